@@ -106,7 +106,7 @@ test('every file of src is reached from the command line, and every file of the 
   // What roles of others import, and lists of what ships.
   const roles = [
     'src/index.ts',
-    'src/live/client/node-client.ts',
+    'src/apps/launch/node-client.ts',
     'src/actors/registry.ts',
     'src/actors/adversaries/registry.ts',
     'src/kernel/well-formed.ts',

@@ -72,16 +72,16 @@ boundaries:
         control: A site declines a training that names anything but what its owner has listed under `trainer`.
         remaining: The installed trainer gets the coordinator's weights and configuration.
         tests:
-          test/live/service/trainings/installed-code.test.ts: ['a site declines, and imports nothing: %s']
-          test/live/service/trainings/summary.test.ts: ['an aggregator with %s judges a plan that imports %s']
-          test/live/service/trainings/trainings.test.ts: [a list can neither read nor place other files beside a model]
+          test/apps/learning/trainings/installed-code.test.ts: ['a site declines, and imports nothing: %s']
+          test/apps/learning/trainings/summary.test.ts: ['an aggregator with %s judges a plan that imports %s']
+          test/apps/learning/trainings/trainings.test.ts: [a list can neither read nor place other files beside a model]
       - id: link-trainings
         category: tampering
         threat: A peer brings a forged or earlier list of trainings, another model, or the messages of another training.
         control: The registrar signs the list, which has the digest of each file. Connections and signatures name their training.
         remaining: Every member can fetch every model, also of a training that it declined.
         tests:
-          test/live/service/trainings/trainings.test.ts:
+          test/apps/learning/trainings/trainings.test.ts:
             - 'judges the list of a peer: %s'
             - connections and signatures of one training do not count in another
             - a transfer goes on where it broke, and wrong bytes get no name
@@ -687,7 +687,7 @@ boundaries:
         remaining: Without that key, a site has no limit before its first private training. Counts and refusals have no noise.
         tests:
           test/protocols/learning/private-training/site-budget.test.ts: [no later scenario raises or dodges the limit of a site]
-          test/live/service/trainings/summary.test.ts: ['a site declines a summary that protects less than its scenario: %s']
+          test/apps/learning/trainings/summary.test.ts: ['a site declines a summary that protects less than its scenario: %s']
       - id: site-budget-renewed
         category: detecting
         threat: A coordinator removes a site and invites it again, so that its rows get a new budget.

@@ -1,10 +1,9 @@
 /** Declares the verb `node` and its flags; verbs/node has the implementation, which is imported when it is needed. */
 import type { Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
+import { addNodeOptions } from '../terminal/node-options.ts';
 import type { NodeVerbFlags, Surroundings } from '../terminal/surroundings.ts';
-import { addNodeOptions } from './node-options.ts';
 import { addRosterCommands } from './roster-commands.ts';
-import { addTrainingCommands } from './training-commands.ts';
 
 /** Declares `orrery node`. */
 export function addNode(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
@@ -27,5 +26,4 @@ export function addNode(program: Command, surroundings: Surroundings, end: (exit
       end(await node(flags, surroundings));
     });
   addRosterCommands(verb, surroundings, end);
-  addTrainingCommands(verb, surroundings, end);
 }

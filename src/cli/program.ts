@@ -135,8 +135,10 @@ export function createProgram(
   addVerify(program, surroundings, end);
 
   program.commandsGroup(helpGroups.systems);
-  for (const [verb, add] of Object.entries(systemVerbs)) {
-    add(program, surroundings, end, argv === undefined || argv.includes(verb) || argv.includes('completion'));
+  for (const [path, add] of Object.entries(systemVerbs)) {
+    const [verb = '', subcommand] = path.split(' ');
+    const parent = subcommand === undefined ? program : program.commands.find((command) => command.name() === verb)!;
+    add(parent, surroundings, end, argv === undefined || argv.includes(verb) || argv.includes('completion'));
   }
   return program;
 }

@@ -1,9 +1,9 @@
 /** Declares the subcommands of `orrery node` that show and change who belongs to a network. */
 import type { Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
+import { asksRegistrar } from '../terminal/node-options.ts';
 import type { Surroundings } from '../terminal/surroundings.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { asksRegistrar } from './node-options.ts';
 
 type End = (exitCode: number) => void;
 

@@ -2,6 +2,7 @@
 // Written by `npm run reference` from src/actors/systems.ts and the folders of the systems. Do not edit.
 import { verbs as dataVerbs } from '../apps/learning/cli/data/commands.ts';
 import { verbs as privacyVerbs } from '../apps/learning/cli/privacy/commands.ts';
+import { verbs as nodeTrainingVerbs } from '../apps/learning/cli/training/commands.ts';
 import { verbs as peerVerbs } from '../apps/peers/cli/commands.ts';
 import { verbs as chainVerbs } from '../apps/chain/cli/commands.ts';
 import { verbs as marketVerbs } from '../apps/market/cli/market/commands.ts';
@@ -17,6 +18,7 @@ import type { Verbs } from '../terminal/verbs.ts';
 export const systemVerbs: Verbs = {
   ...dataVerbs,
   ...privacyVerbs,
+  ...nodeTrainingVerbs,
   ...peerVerbs,
   ...chainVerbs,
   ...marketVerbs,

@@ -13,5 +13,7 @@ export type AddVerb = (
 /**
  * What each commands.ts or command.ts below src/apps exports as `verbs`: top-level verbs by name. `npm run reference`
  * finds these files. Every command loads them, so they must import little.
+ *
+ * A name of two words, such as `node training`, is a subcommand: its function gets that verb in place of the program.
  */
 export type Verbs = Readonly<Record<string, AddVerb>>;

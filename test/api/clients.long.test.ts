@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { NodeClient } from '../../src/live/client/node-client.ts';
+import { NodeClient } from '../../src/apps/launch/node-client.ts';
 import { readControlAddresses } from '../../src/live/service/control-addresses.ts';
 import { textIn } from '../../tools/contracts/descriptions.ts';
 import { launcher } from '../end-to-end/orrery-process.ts';
@@ -194,7 +194,7 @@ it('the examples of the manual print what their comments say, and both clients r
   const node = new NodeClient(address);
   const first = await node.call('chain.block', { height: 1 });
 
-  const entry = pathToFileURL(join(repositoryRoot, 'src', 'live', 'client', 'node-client.ts')).href;
+  const entry = pathToFileURL(join(repositoryRoot, 'src', 'apps', 'launch', 'node-client.ts')).href;
   expect(await runModule(exampleIn('ts', address).replace('orrery/client', entry))).toBe(
     promisedBy(exampleIn('ts', address)),
   );

@@ -2,10 +2,10 @@
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
+import { shippedOperations, NodeClient } from '../../src/apps/launch/node-client.ts';
 import { refusalStatuses } from '../../src/kernel/admission.ts';
 import { fromHex, toHex } from '../../src/kernel/bytes.ts';
 import { encode, type ValueMap } from '../../src/kernel/codec.ts';
-import { shippedOperations, NodeClient } from '../../src/live/client/node-client.ts';
 import { describeValues } from '../../src/live/node/control/json-schemas.ts';
 import { jsonOf, jsonToValue } from '../../src/platform/json-value.ts';
 import { AmountSchema } from '../../src/protocols/chain/ledger/amounts.ts';

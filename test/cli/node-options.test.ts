@@ -1,9 +1,9 @@
 /** The flags of a live node: as the configuration reads them, and with a right word for each wrong one. */
 import { Command } from 'commander';
 import { expect, it } from 'vitest';
-import { addNodeOptions } from '../../src/cli/node-options.ts';
 import { readNodeConfiguration } from '../../src/live/service/node-configuration.ts';
 import type { NodeFlags } from '../../src/live/service/node-layers.ts';
+import { addNodeOptions } from '../../src/terminal/node-options.ts';
 
 it('every flag reaches the configuration under the name of its key', async () => {
   const words = [

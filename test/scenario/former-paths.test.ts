@@ -56,7 +56,7 @@ test.each(['orrery/package.json', 'orrery/schemas/node-api.v1.json', 'orrery-plu
 
 test.each([
   ['protocols/simplex/rules.ts', 'protocols/chain/simplex/rules.ts'],
-  ['client/node-client.ts', 'live/client/node-client.ts'],
+  ['client/node-client.ts', 'apps/launch/node-client.ts'],
   ['node/control/answers.js', 'live/node/control/answers.ts'],
   ['cli/exit-codes.ts', 'terminal/exit-codes.ts'],
   ['server/explorer/page-files.ts', 'explorer/page-files.ts'],

@@ -97,7 +97,6 @@ const outsideFramework: readonly RegExp[] = [
   /^src\/actors\/handlers\/replica\.ts$/u,
   // The entry points of the package that offer parts of ml or of a system.
   /^src\/[^/]+\.ts$/u,
-  /^src\/live\/client\/node-client\.ts$/u,
 ];
 
 export function isFramework(path: string): boolean {

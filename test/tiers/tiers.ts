@@ -53,7 +53,7 @@ const covering = [
   // So are the options and rules of trainings at sites.
   'test/actors/learning/site',
   'test/faults/members/roster.test.ts',
-  'test/live/service/trainings/',
+  'test/apps/learning/trainings/',
   'test/ml/data/site-data.test.ts',
   'test/ml/privacy/trainer-noise.test.ts',
 ];

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systems } from '../../src/actors/systems.ts';
+import { shippedOperations } from '../../src/apps/launch/node-client.ts';
 import { openApiOf } from '../../src/apps/peers/openapi.ts';
 import { operations as ofPeer } from '../../src/apps/peers/operations.ts';
-import { shippedOperations } from '../../src/live/client/node-client.ts';
 import { operationsPath } from '../../src/live/node/control/answers.ts';
 import { controlDescription } from '../../src/live/node/control/description.ts';
 import { workOf } from '../../src/live/service/work.ts';

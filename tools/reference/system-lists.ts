@@ -114,7 +114,7 @@ async function verbsSource(systems: readonly SystemDefinition[]): Promise<string
       declaredIn.set(verb, path);
     }
     if (verbs[0] === undefined) continue;
-    const identifier = `${identifierOf(verbs[0])}Verbs`;
+    const identifier = `${identifierOf(verbs[0].replace(' ', '-'))}Verbs`;
     imports.push(`import { verbs as ${identifier} } from '../${path}';`);
     spreads.push(`  ...${identifier},`);
   }

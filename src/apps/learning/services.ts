@@ -1,12 +1,13 @@
-/** The data sets, kernels and accelerator of the system `learning`, in Node. */
+/** The data sets, kernels, accelerator and live side of the system `learning`, in Node. */
 import { join } from 'node:path';
+import type { LiveServices } from '../../live/service/live-services.ts';
 import { folderRequestOf } from '../../ml/data/folder-names.ts';
 import { folderOfPolicies } from '../../ml/data/sites/site-policy.ts';
 import { denseKernels } from '../../ml/training/dense-kernels.ts';
-import type { FolderSource, PublishedFile, SystemServices } from '../../scenario/services.ts';
+import type { FolderSource, PublishedFile } from '../../scenario/services.ts';
 import { isPublished, knownDataFiles, type KnownDataFile } from './data/data-catalogue.ts';
 
-export const services: SystemServices = {
+export const services: LiveServices = {
   publishedFiles: knownDataFiles.map(publishedFileOf),
   dataSource: (name) => folderSourceOf(name) ?? policySourceOf(name),
   backend: {
@@ -20,6 +21,16 @@ export const services: SystemServices = {
     const { WebGpuAccelerator } = await import('./webgpu/accelerator.ts');
     const { DeviceProcess } = await import('./webgpu/device-process.ts');
     return new WebGpuAccelerator(() => new DeviceProcess(), changed);
+  },
+  async loadStewarded(...request) {
+    const { loadParticipant } = await import('./trainings/participant.ts');
+    return loadParticipant(...request);
+  },
+  async extendPlay(play) {
+    const hasOutcome = play.loaded.specification.role.protocols.some(({ outcome }) => outcome !== undefined);
+    if (!hasOutcome && play.work.releasing === undefined) return undefined;
+    const { extendPlay } = await import('./node/extend-play.ts');
+    return extendPlay(play);
   },
 };
 

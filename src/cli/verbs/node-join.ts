@@ -46,9 +46,9 @@ import { yamlText } from '../../scenario/yaml-text.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { contentOf } from '../../terminal/deployment-record.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
+import { refusalOfProblems } from '../../terminal/registrar-client.ts';
 import type { NodeVerbFlags } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
-import { refusalOfProblems } from './registrar-client.ts';
 
 export interface JoinFlags extends NodeVerbFlags {
   /** Allows giving up a membership whose removal the registrar has not confirmed. */

@@ -4,15 +4,15 @@ import { parseNodeId } from '../../kernel/ids.ts';
 import { printable, printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { dimensions, readQuantity } from '../../kernel/units.ts';
-import { invitationSecondsMax } from '../../live/node/control/roster-operations.ts';
+import { invitationSecondsMax, rosterOperations } from '../../live/node/control/roster-operations.ts';
 import { invitationFileOf } from '../../live/service/membership/invitation.ts';
 import { keepFileOutOfGit } from '../../platform/git-ignore.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { createFile } from '../../platform/whole-file.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
+import { withRegistrar, type RegistrarFlags } from '../../terminal/registrar-client.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
-import { withRegistrar, type RegistrarFlags } from './registrar-client.ts';
 
 interface InviteFlags extends RegistrarFlags {
   readonly out?: string;
@@ -28,7 +28,7 @@ export async function invite(role: string, flags: InviteFlags, terminal: Termina
   if (named !== undefined && existsSync(named)) {
     throw new CommandRefused(`${named} exists already, and stays as it is: name a new file with --out`);
   }
-  const { node, expires, invitation } = await withRegistrar(flags, terminal.environment, (client) =>
+  const { node, expires, invitation } = await withRegistrar(rosterOperations, flags, terminal.environment, (client) =>
     client.call('roster.invite', { role, validSeconds }),
   );
   if (parseNodeId(node) === undefined) throw new CommandRefused('the answer of the registrar names no node');
@@ -47,7 +47,7 @@ export async function invite(role: string, flags: InviteFlags, terminal: Termina
 }
 
 export async function remove(node: string, flags: RegistrarFlags, terminal: Terminal): Promise<number> {
-  const { version, wasInCommittee } = await withRegistrar(flags, terminal.environment, (client) =>
+  const { version, wasInCommittee } = await withRegistrar(rosterOperations, flags, terminal.environment, (client) =>
     client.call('roster.remove', { node }),
   );
   terminal.result(`${node} is removed in version ${version} of the roster.`);
@@ -61,7 +61,9 @@ export async function showRoster(
   flags: RegistrarFlags & { readonly json?: boolean },
   terminal: Terminal,
 ): Promise<number> {
-  const roster = await withRegistrar(flags, terminal.environment, (client) => client.call('roster.list', {}));
+  const roster = await withRegistrar(rosterOperations, flags, terminal.environment, (client) =>
+    client.call('roster.list', {}),
+  );
   if (flags.json === true) {
     terminal.result(printableJson(roster));
     return exitCodes.pass;

@@ -6,8 +6,8 @@
  */
 import { NodeRefused } from '../../live/service/node-refused.ts';
 import { prepareNode } from '../../live/service/run-node.ts';
-import { serveNode, type ServeNodeOptions } from '../../live/service/serve-node.ts';
 import { spareMemory } from '../../live/service/spare-memory.ts';
+import { superviseMachine, type MachineOptions } from '../../live/service/supervisor/machine.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
@@ -16,7 +16,7 @@ import type { NodeVerbFlags, Surroundings } from '../../terminal/surroundings.ts
 /** Runs the node, and returns the exit code. */
 export async function node({ config, ...flags }: NodeVerbFlags, { terminal }: Surroundings): Promise<number> {
   const { environment, words: write, interrupted: signal } = terminal;
-  const prepared = await prepareNode({ config, flags, environment, write, signal }).catch((error: unknown) => {
+  const prepared = await prepareNode({ config, flags, environment, write }).catch((error: unknown) => {
     throw error instanceof NodeRefused ? new CommandRefused(error.message) : error;
   });
   if (prepared.kind === 'refused') {
@@ -24,17 +24,17 @@ export async function node({ config, ...flags }: NodeVerbFlags, { terminal }: Su
     return exitCodes.invalid;
   }
   spareMemory();
-  return serve(prepared.node);
+  return serve(prepared.node, signal);
 }
 
-async function serve(options: ServeNodeOptions): Promise<number> {
+async function serve(options: MachineOptions, signal: AbortSignal): Promise<number> {
   const { log } = options;
   // A supervisor may send a signal both to the launcher and to this process, which then gets it twice; the
   // second one must not end it at once.
   const ignoreSignal = (): void => {};
   process.on('SIGTERM', ignoreSignal);
   try {
-    const { how, words } = await serveNode(options);
+    const { how, words } = await superviseMachine(options, signal);
     if (how !== 'crashed') {
       log.say('info', how === 'finished' ? 'has finished' : 'has left');
       return exitCodes.pass;

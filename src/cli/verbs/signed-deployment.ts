@@ -34,8 +34,7 @@ import {
   type SignedRoster,
 } from '../../live/service/membership/signed-roster.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
-import { machinesWords } from '../../live/service/trainings/participant.ts';
-import { systemAskedBy } from '../../live/service/work.ts';
+import { machinesWords, systemAskedBy } from '../../live/service/work.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { createFile } from '../../platform/whole-file.ts';

@@ -17,8 +17,7 @@ import { resolveEnvironment } from '../../scenario/environment.ts';
 import { LiveNode, type LiveNodeOptions } from '../node/host/live-node.ts';
 import { unconducted } from '../node/host/orders.ts';
 import type { Peer } from '../node/transport/transport.ts';
-import { wallClock } from './live-network.ts';
-import { signingWithin } from './trainings/training-fence.ts';
+import { wallClock, type Fence } from './live-network.ts';
 
 type KeyOf = (node: NodeId) => Uint8Array | undefined;
 
@@ -31,8 +30,7 @@ export interface IncarnationOptions
   readonly roster?: readonly Peer[];
   /** In place of `roster`, where that changes. */
   readonly keyOf?: KeyOf | undefined;
-  /** Signatures are valid only within the training of this id. */
-  readonly trainingId?: string | undefined;
+  readonly fence?: Fence | undefined;
   /** Called if the actor throws, which ends the incarnation. */
   readonly crashed?: (message: string) => void;
 }
@@ -46,7 +44,7 @@ export const newLiveBlobStore = (): BlobStore => new BlobStore(sha256Node, limit
 export async function startIncarnation({
   roster = [],
   keyOf,
-  trainingId,
+  fence,
   crashed,
   ...options
 }: IncarnationOptions): Promise<LiveNode> {
@@ -62,7 +60,7 @@ export async function startIncarnation({
     ...options,
     blobs: options.blobs ?? newLiveBlobStore(),
     environment: options.environment ?? resolveEnvironment({}, () => {}),
-    signer: trainingId === undefined ? signer : signingWithin(trainingId, signer),
+    signer: fence?.signer(signer) ?? signer,
     sha256: sha256Node,
     dice: diceOfSystem,
     report: (report) => {

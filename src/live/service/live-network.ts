@@ -1,5 +1,6 @@
 /** The data that all nodes of one live network share, and that one process needs to host some of them. */
 import type { NodeSpecification } from '../../host/node.ts';
+import type { SignerPort } from '../../host/ports.ts';
 import { present } from '../../kernel/assert.ts';
 import { blobsAttachedTo } from '../../kernel/attached-blobs.ts';
 import type { BlobRef, BlobStore } from '../../kernel/blobs.ts';
@@ -10,8 +11,16 @@ import { specificationsOf } from '../../scenario/prepare.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { Medium } from '../node/transport/options.ts';
+import type { SettingsExchange } from '../node/transport/settings.ts';
 import type { Peer } from '../node/transport/transport.ts';
 import type { Membership } from './membership/membership.ts';
+
+/** Where one network plays several scenarios, it keeps the frames and signatures of one from counting in another. */
+export interface Fence {
+  readonly id: string;
+  readonly settings: (inner: SettingsExchange | undefined) => SettingsExchange;
+  readonly signer: (inner: SignerPort) => SignerPort;
+}
 
 export interface LiveNetwork {
   readonly scenario: ResolvedScenario;
@@ -26,8 +35,7 @@ export interface LiveNetwork {
   readonly peers: readonly Peer[];
   /** Where the roster is signed. It then has the present nodes, and `peers` those at the time of loading. */
   readonly membership?: Membership | undefined;
-  /** Where trainings follow each other. Frames and signatures count only within the training of this id. */
-  readonly trainingId?: string;
+  readonly fence?: Fence;
   /** In a deployment, the folder of the scenario file. */
   readonly sharedFolder?: string;
   readonly medium: Medium;

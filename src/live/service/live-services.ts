@@ -1,4 +1,4 @@
-/** What a system adds to its services (scenario/services.ts) for live nodes: a transport, and the files that it needs. */
+/** What a system adds to its services (scenario/services.ts) for live nodes. Each function loads its code on demand. */
 import type { NodeSpecification } from '../../host/node.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -7,6 +7,11 @@ import { systemServices } from '../../scenario/system-services.ts';
 import type { TransportOptions } from '../node/transport/options.ts';
 import type { Transport, TransportHost } from '../node/transport/transport.ts';
 import type { LiveNetwork } from './live-network.ts';
+import type { LoadedNode, LoadNodeOptions } from './load-node.ts';
+import type { Membership } from './membership/membership.ts';
+import type { NodeConfiguration, NodeConfigurationRequest } from './node-configuration.ts';
+import type { MachineLoaded } from './supervisor/member.ts';
+import type { Play } from './supervisor/play.ts';
 
 export interface LiveServices extends SystemServices {
   /**
@@ -16,6 +21,22 @@ export interface LiveServices extends SystemServices {
   readonly transport?: (request: TransportRequest) => Promise<Transport> | undefined;
   /** What `orrery deploy` adds for this scenario, if anything. Rejects with `SectionRefused`. */
   readonly deployed?: (request: DeploymentRequest) => Promise<SystemDeployment> | undefined;
+  /** Loads a machine under a signed roster, with stewards. Undefined if the network is not this system's. */
+  readonly loadStewarded?: (
+    configuration: NodeConfiguration,
+    request: NodeConfigurationRequest,
+    options: LoadNodeOptions & { readonly membership: Membership },
+  ) => Promise<MachineLoaded | undefined>;
+  /** May watch and change a deployed node before it begins a scenario. Rejects with `NodeRefused`. */
+  readonly extendPlay?: (play: Play) => Promise<PlayExtension | undefined>;
+}
+
+/** What a system changes in the play of a node. */
+export interface PlayExtension {
+  /** The node as it must run. */
+  readonly loaded: LoadedNode;
+  /** Is called while the node's folder is still locked. */
+  readonly incarnationEnded: () => void;
 }
 
 export interface TransportRequest {

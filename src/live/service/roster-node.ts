@@ -23,7 +23,6 @@ import { liveServices, type TransportRequest } from './live-services.ts';
 import type { MemberLinks } from './member-links.ts';
 import type { Membership } from './membership/membership.ts';
 import { changingRosterOf } from './membership/roster-exchange.ts';
-import { withinTraining } from './trainings/training-fence.ts';
 
 export interface RosterNodeOptions extends Pick<LiveNodeOptions, 'isEmbedded' | 'thrown'> {
   readonly specification: NodeSpecification;
@@ -55,7 +54,7 @@ export interface RosterNode {
 export async function startRosterNode(network: LiveNetwork, options: RosterNodeOptions): Promise<RosterNode> {
   const { folder: path, keeping, runnerFor, deviceLimits, transportOptions, links, ...incarnation } = options;
   const { specification, isDeployed = false } = incarnation;
-  const { scenario, registry, peers, medium, now, code, sections, membership, trainingId } = network;
+  const { scenario, registry, peers, medium, now, code, sections, membership, fence } = network;
   const ways = (scenario.machines ?? scenario.carry) && new Ways(scenario);
   const folder = openNodeFolder(path, keeping);
   let stopTelling: (() => void) | undefined;
@@ -77,7 +76,7 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
       isDeployed,
       roster: peers,
       keyOf: membership?.keyOf,
-      trainingId,
+      fence,
       pinned: [...Object.values(sections), attached],
       tasks: registry.tasks,
       runner: runnerFor(blobs),
@@ -101,7 +100,7 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
           },
           protocols: spokenWith(specification.config, specification.role.protocols),
           ...transportOptions,
-          ...(trainingId !== undefined && { settings: withinTraining(trainingId, transportOptions.settings) }),
+          ...(fence && { settings: fence.settings(transportOptions.settings) }),
         };
         const startDirect = (direct: TransportOptions): Promise<Transport> =>
           startOwnTransport({ network, specification, folder: path, isDeployed, host, options: direct, startLibp2p });

@@ -5,19 +5,20 @@ import type { RoleDefinition } from '../../actors/define.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
 import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
+import { liveServices } from './live-services.ts';
 import { loadNodeOf, loadOwnScenario, type LoadNodeOptions } from './load-node.ts';
-import type { LoadedMachine } from './machine/load-machine.ts';
 import { hasRunIn, sharedMachineOf } from './machine/member-places.ts';
 import { openMembership } from './membership/membership.ts';
+import { withMembership } from './membership/serve-member.ts';
 import { readNodeConfiguration, type NodeConfiguration, type NodeConfigurationRequest } from './node-configuration.ts';
 import type { NodeEnd } from './node-end.ts';
 import type { Environment, NodeFlags } from './node-layers.ts';
 import { logNotes, NodeLog } from './node-log.ts';
 import { NodeRefused } from './node-refused.ts';
 import { readToken } from './secret-file.ts';
-import { serveNode, type ServeNodeOptions } from './serve-node.ts';
+import { namedMemberOf, superviseMachine, type MachineOptions } from './supervisor/machine.ts';
+import type { MachineLoaded } from './supervisor/member.ts';
 import { readTraceSettings } from './trace-settings.ts';
-import type { ParticipantLoaded } from './trainings/participant.ts';
 
 export type { NodeEnd };
 
@@ -53,24 +54,23 @@ export async function runNode(options: RunNodeOptions): Promise<NodeEnd> {
   if (prepared.kind === 'refused') {
     throw new NodeRefused(prepared.problems.map((problem) => problemText(problem)).join('\n'));
   }
-  const { how, words } = await serveNode(prepared.node);
-  return { how, words };
+  return superviseMachine(prepared.node, options.signal ?? new AbortController().signal);
 }
 
 /** @internal Its declaration would need the types of libp2p, which users do not have. */
 export type PreparedNode =
-  | { readonly kind: 'prepared'; readonly node: ServeNodeOptions }
+  | { readonly kind: 'prepared'; readonly node: MachineOptions }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
 
 const writeToStandardError = (line: string): void => void process.stderr.write(`${line}\n`);
 
 /**
- * Reads all that `serveNode` needs, and opens the log. Throws `NodeRefused` for wrong variables of OpenTelemetry.
+ * Reads all that `superviseMachine` needs, and opens the log. Throws `NodeRefused` for wrong variables of OpenTelemetry.
  *
  * @internal
  */
 export async function prepareNode(
-  options: RunNodeOptions,
+  options: Omit<RunNodeOptions, 'signal'>,
   givenRoles: readonly RoleDefinition[] = [],
 ): Promise<PreparedNode> {
   const { config, flags = {}, environment = process.env, write = writeToStandardError } = options;
@@ -86,31 +86,29 @@ export async function prepareNode(
   if (token?.kind === 'refused') return { kind: 'refused', problems: [token.problem] };
   const traces = readTraceSettings(environment);
   if (traces.kind === 'refused') throw new NodeRefused(traces.words);
-  const { node: loaded, participant, machine } = loading;
-  const log = new NodeLog({ form, level, run: loaded.run, code: loaded.code, node: id, write });
-  logNotes(log, [...new Set(machine?.members.flatMap((member) => member.loaded.notes) ?? loaded.notes)]);
-  if (participant === undefined && configuration.trainer !== undefined) {
+
+  const { members } = loading.machine;
+  const machine = { ...loading.machine, members: members.map(withMembership) };
+  const { run, code } = namedMemberOf({ machine, configuration }).loaded;
+  const log = new NodeLog({ form, level, run, code, node: id, write });
+  logNotes(log, [...new Set(members.flatMap(({ loaded }) => loaded.notes))]);
+  if (members.every(({ steward }) => steward === undefined) && configuration.trainer !== undefined) {
     log.say('warn', 'trainer has no effect, because this network takes no submitted trainings.');
   }
   for (const warning of traces.warnings) log.say('warn', warning);
-  const signal = options.signal ?? new AbortController().signal;
-  return {
-    kind: 'prepared',
-    node: { configuration, loaded, participant, machine, log, token: token?.text, traces: traces.settings, signal },
-  };
+  return { kind: 'prepared', node: { configuration, machine, log, token: token?.text, traces: traces.settings } };
 }
 
-/** A node of a network that runs trainings begins idle, and any other in its scenario. */
+/** Under a signed roster, a system may load the machine with stewards. Any other plays its own scenario. */
 async function loadFirst(
   configuration: NodeConfiguration,
   request: NodeConfigurationRequest,
   options: LoadNodeOptions,
-): Promise<ParticipantLoaded & { readonly machine?: LoadedMachine }> {
+): Promise<MachineLoaded> {
   const opened = await openMembership(configuration);
   const membership = opened.kind === 'read' ? opened.membership : undefined;
-  if (membership !== undefined) {
-    const { loadParticipant } = await import('./trainings/participant.ts');
-    const loading = await loadParticipant(configuration, request, { ...options, membership });
+  for (const { loadStewarded } of liveServices) {
+    const loading = membership && (await loadStewarded?.(configuration, request, { ...options, membership }));
     if (loading !== undefined) return loading;
   }
   if (opened.kind === 'refused' && configuration.scenario === '') return opened;
@@ -122,7 +120,12 @@ async function loadFirst(
     const { loadMachine } = await import('./machine/load-machine.ts');
     return loadMachine(scenario, configuration, machine, options);
   }
-  if (!hasRunIn(join(data, id))) return loadNodeOf(scenario, configuration, { ...options, membership });
-  const message = `is the folder of a machine, but the scenario gives ${id} none: set data to ${join(data, id)}`;
-  return { kind: 'refused', problems: [{ at: { file: data }, path: '', message }] };
+  if (hasRunIn(join(data, id))) {
+    const message = `is the folder of a machine, but the scenario gives ${id} none: set data to ${join(data, id)}`;
+    return { kind: 'refused', problems: [{ at: { file: data }, path: '', message }] };
+  }
+
+  const lone = await loadNodeOf(scenario, configuration, { ...options, membership });
+  if (lone.kind === 'refused') return lone;
+  return { kind: 'loaded', machine: { members: [{ configuration, loaded: lone.node }] } };
 }

@@ -1,88 +1,49 @@
 /** Computes the answers of a live node's control server. */
 import { leafStatesOf } from '../../actors/chart/leaf-states.ts';
-import type { WorkDefinition, WorkState, WorkView } from '../../actors/system.ts';
+import type { WorkState } from '../../actors/system.ts';
 import { isStrangerId } from '../../kernel/ids.ts';
 import { counted } from '../../kernel/plain-words.ts';
 import { version } from '../../platform/version.ts';
 import type { ControlledNode, Health, NodePeers, NodeStatus } from '../node/control/answers.ts';
-import type { NodeWatcher } from '../node/host/watcher.ts';
 import { peekVaultFile } from '../node/storage/vault-file.ts';
 import { FolderProbe } from '../node/telemetry/folder-probe.ts';
 import { MetricWatcher } from '../node/telemetry/metric-watcher.ts';
 import { Metrics } from '../node/telemetry/metrics.ts';
-import type { NodeView } from '../node/telemetry/node-view.ts';
 import { ProcessMetrics } from '../node/telemetry/process-metrics.ts';
 import { Progress } from '../node/telemetry/progress.ts';
 import { SystemGauges } from '../node/telemetry/system-gauges.ts';
-import type { ClockWatch } from './clock-watch.ts';
-import type { LoadedNode } from './load-node.ts';
-import type { NodeService } from './node-service.ts';
-import type { ReachWatch } from './reach-watch.ts';
+import type { Play } from './supervisor/play.ts';
 
-export interface WatchedParts {
-  readonly loaded: LoadedNode;
-  /** The node's folder. */
-  readonly folder: string;
-  readonly service: NodeService;
-  readonly view: NodeView;
-  readonly work: WorkDefinition;
-  readonly progress: WorkView;
-  readonly clock: ClockWatch;
-  readonly reach: ReachWatch;
-}
-
-export interface WatchedByMetrics {
-  readonly node: ControlledNode;
-  readonly watcher: NodeWatcher;
-  /** Counts a refusal of the control server. */
-  readonly countRefusal: (reason: string) => void;
-  readonly close: () => void;
-}
-
-/** Starts the metrics of a node, and returns the node's interface for its control server. */
-export function watchMetrics(parts: WatchedParts): WatchedByMetrics {
-  const metrics = new Metrics();
-  const ofProcess = new ProcessMetrics(metrics);
-  const {
-    specification: {
-      role: { name: role },
-      config,
-    },
-    network: { registry },
-  } = parts.loaded;
-  const definitions = registry.systems.flatMap((system) => system.gauges ?? []);
-  const gauges = new SystemGauges(definitions, { role, config, vault: () => peekVaultFile(parts.folder) });
-  const common = new MetricWatcher(metrics, role);
-  const wrote: NodeWatcher['wrote'] = (entry) => {
-    common.wrote(entry);
-    gauges.wrote(entry);
-  };
-  return {
-    node: new WatchedNode({ ...parts, metrics, ofProcess, gauges }),
-    watcher: { wrote, settled: common.settled },
-    countRefusal: (reason) => metrics.count('orrery_http_refused_total', reason),
-    close: () => ofProcess.close(),
-  };
-}
-
-interface AllParts extends WatchedParts {
-  readonly metrics: Metrics;
-  readonly ofProcess: ProcessMetrics;
-  readonly gauges: SystemGauges;
-}
-
-class WatchedNode implements ControlledNode {
+/** Keeps the metrics of a play until it is closed. */
+export class WatchedNode implements ControlledNode {
   readonly #version = version();
-  readonly #parts: AllParts;
+  readonly #play: Play;
   readonly #folder: FolderProbe;
   readonly #leaves: ReadonlySet<string>;
   readonly #progress = new Progress();
+  readonly #metrics = new Metrics();
+  readonly #ofProcess = new ProcessMetrics(this.#metrics);
+  readonly #gauges: SystemGauges;
 
-  constructor(parts: AllParts) {
-    this.#parts = parts;
-    this.#folder = new FolderProbe(parts.folder);
-    const { role } = parts.loaded.specification;
+  constructor(play: Play) {
+    const { role, config } = play.loaded.specification;
+    this.#play = play;
+    this.#folder = new FolderProbe(play.folder);
     this.#leaves = new Set([...leafStatesOf(role), ...(role.labels ?? [])]);
+
+    const definitions = play.loaded.network.registry.systems.flatMap((system) => system.gauges ?? []);
+    this.#gauges = new SystemGauges(definitions, { role: role.name, config, vault: () => peekVaultFile(play.folder) });
+    play.watch(new MetricWatcher(this.#metrics, role.name));
+    play.watch({ wrote: (entry) => this.#gauges.wrote(entry), settled: () => {} });
+  }
+
+  /** Counts a refusal of the control server. */
+  countRefusal(reason: string): void {
+    this.#metrics.count('orrery_http_refused_total', reason);
+  }
+
+  close(): void {
+    this.#ofProcess.close();
   }
 
   /** Any answer at all proves that the event loop runs. */
@@ -93,11 +54,8 @@ class WatchedNode implements ControlledNode {
   }
 
   #mailboxCheck(): Health['checks'][number] {
-    const {
-      service: { mailboxSize },
-      view: { steps },
-    } = this.#parts;
-    const stuckMs = this.#progress.stuckMs(mailboxSize, steps, performance.now());
+    const mailboxSize = this.#play.node?.mailboxSize ?? 0;
+    const stuckMs = this.#progress.stuckMs(mailboxSize, this.#play.view.steps, performance.now());
     const since = stuckMs === 0 ? '' : `, and none was handled for ${Math.round(stuckMs / 1_000)} s`;
     return {
       name: 'mailbox',
@@ -107,22 +65,14 @@ class WatchedNode implements ControlledNode {
   }
 
   readiness(): Health {
-    const {
-      service: { phase },
-      view: { steps },
-    } = this.#parts;
-    const isReady = phase === 'resting' || (phase === 'living' && steps > 0);
+    const { phase } = this.#play.supervisor;
+    const isReady = phase === 'resting' || (phase === 'living' && this.#play.view.steps > 0);
     return { checks: [{ name: 'phase', passes: isReady, words: phase }] };
   }
 
   status(): NodeStatus {
-    const {
-      loaded: { specification, network, run, code },
-      service,
-      view,
-      progress,
-      reach,
-    } = this.#parts;
+    const { loaded, supervisor, node, states, waiting, view, progress, reach, compute } = this.#play;
+    const { specification, network, run, code } = loaded;
     return {
       node: specification.id,
       role: specification.role.name,
@@ -130,42 +80,40 @@ class WatchedNode implements ControlledNode {
       run,
       code,
       orrery: this.#version,
-      phase: service.phase,
+      phase: supervisor.phase,
       life: view.life,
-      states: service.states.filter((state) => this.#leaves.has(state)),
+      states: states.filter((state) => this.#leaves.has(state)),
       round: progress.state.round,
-      ...(service.waiting !== null && { waiting: service.waiting }),
+      ...(waiting !== null && { waiting }),
       peersConnected: view.peers.length,
-      mailbox: service.mailboxSize,
+      mailbox: node?.mailboxSize ?? 0,
       lastStep: view.lastStepMs === null ? null : new Date(view.lastStepMs).toISOString(),
-      addresses: service.addresses,
+      addresses: node?.endpoints?.addresses ?? [],
       reachable: reach.isReached,
-      ...service.acceleration,
+      ...compute.status,
     };
   }
 
   peers(): NodePeers {
-    const {
-      loaded: { network, self },
-      service,
-      view,
-    } = this.#parts;
-    const [connected, relayed] = [new Set(view.peers), new Set(service.relayed)];
+    const { loaded, node, view } = this.#play;
+    const { network, self } = loaded;
+    const [connected, relayed] = [new Set(view.peers), new Set(node?.endpoints?.relayed)];
     const others = (network.membership ?? network).peers.filter(({ id }) => id !== self.id);
     const ids = [...others.map(({ id }) => id), ...view.peers.filter(isStrangerId)];
     return { peers: ids.map((id) => ({ id, connected: connected.has(id), relayed: relayed.has(id) })) };
   }
 
   work(): WorkState {
-    return this.#parts.progress.state;
+    return this.#play.progress.state;
   }
 
   metrics(): string {
-    const { metrics, ofProcess, service, view, work, progress, clock, gauges } = this.#parts;
-    ofProcess.refresh();
-    gauges.showIn(metrics);
+    const { node, view, work, progress, clock } = this.#play;
+    const metrics = this.#metrics;
+    this.#ofProcess.refresh();
+    this.#gauges.showIn(metrics);
     metrics.note('orrery_peers_connected', view.peers.length);
-    metrics.note('orrery_mailbox_inputs', service.mailboxSize);
+    metrics.note('orrery_mailbox_inputs', node?.mailboxSize ?? 0);
     if (view.lastStepMs !== null) metrics.note('orrery_last_step_timestamp_seconds', view.lastStepMs / 1_000);
     for (const [name, { about, figure }] of Object.entries(work.gauges)) {
       const value = progress.state[figure];
@@ -176,10 +124,10 @@ class WatchedNode implements ControlledNode {
   }
 
   startWork(): string | undefined {
-    return this.#parts.service.startWork();
+    return this.#play.startWork();
   }
 
   stopWork(): string | undefined {
-    return this.#parts.service.stopWork();
+    return this.#play.stopWork();
   }
 }

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { parse } from 'yaml';
-import { NodeClient, Refused } from '../../../src/live/client/node-client.ts';
+import { NodeClient, Refused } from '../../../src/apps/launch/node-client.ts';
 import { ended, startOrrery } from '../../end-to-end/orrery-process.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';

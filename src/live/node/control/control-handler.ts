@@ -5,12 +5,10 @@ import * as HttpRouter from 'effect/http/HttpRouter';
 import * as HttpServer from 'effect/http/HttpServer';
 import * as Layer from 'effect/Layer';
 import * as Redacted from 'effect/Redacted';
-import type { OperationDefinitions } from '../../../actors/define.ts';
 import type { WorkDefinition } from '../../../actors/system.ts';
 import { callerByToken } from '../../../platform/http/gated-server.ts';
 import { workAnswer, type ControlledNode, type Health } from './answers.ts';
 import { controlApiOf, NotPossible, OwnerCheck, ReaderCheck, Unauthorized, Unwell } from './control-api.ts';
-import { controlDescription, type DescribedMembers } from './description.ts';
 import type { Guarding } from './operation-router.ts';
 
 export interface ControlHandler {
@@ -40,15 +38,13 @@ const orNotPossible = (refusal: string | undefined): Effect.Effect<void, NotPoss
 
 /** Creates the request handler. Handlers are matched to the API's groups and endpoints by name. */
 export function controlHandler(
-  node: ControlledNode,
+  current: () => { readonly node: ControlledNode; readonly describe: () => object },
   work: WorkDefinition,
   { token, guardsReading }: Guarding,
-  operations?: OperationDefinitions,
-  members?: DescribedMembers,
+  isMachine: boolean,
 ): ControlHandler {
-  const controlApi = controlApiOf(work, members !== undefined);
-  const standing = () => workAnswer(work, node.work());
-  let description: object | undefined;
+  const controlApi = controlApiOf(work, isMachine);
+  const standing = () => workAnswer(work, current().node.work());
   const check = tokenCheck(token);
   const owner = Layer.succeed(OwnerCheck, {
     bearer: (answer, { credential }) => Effect.andThen(check(credential), answer),
@@ -58,23 +54,21 @@ export function controlHandler(
   });
   const probes = HttpApiBuilder.group(controlApi, 'probes', (handlers) =>
     handlers
-      .handle('health', () => Effect.suspend(() => orUnwell(node.health())))
-      .handle('readiness', () => Effect.suspend(() => orUnwell(node.readiness()))),
+      .handle('health', () => Effect.suspend(() => orUnwell(current().node.health())))
+      .handle('readiness', () => Effect.suspend(() => orUnwell(current().node.readiness()))),
   );
   const reading = HttpApiBuilder.group(controlApi, 'reading', (handlers) =>
     handlers
-      .handle('metrics', () => Effect.sync(() => node.metrics()))
-      .handle('status', () => Effect.sync(() => node.status()))
-      .handle('peers', () => Effect.sync(() => node.peers()))
+      .handle('metrics', () => Effect.sync(() => current().node.metrics()))
+      .handle('status', () => Effect.sync(() => current().node.status()))
+      .handle('peers', () => Effect.sync(() => current().node.peers()))
       .handle('work', () => Effect.sync(standing))
-      .handle('description', () =>
-        Effect.sync(() => (description ??= controlDescription(work, operations, members)) as never),
-      ),
+      .handle('description', () => Effect.sync(() => current().describe() as never)),
   );
   const changing = HttpApiBuilder.group(controlApi, 'changing', (handlers) =>
     handlers
-      .handle('startWork', () => Effect.suspend(() => Effect.as(orNotPossible(node.startWork()), standing())))
-      .handle('stopWork', () => Effect.suspend(() => Effect.as(orNotPossible(node.stopWork()), standing()))),
+      .handle('startWork', () => Effect.suspend(() => Effect.as(orNotPossible(current().node.startWork()), standing())))
+      .handle('stopWork', () => Effect.suspend(() => Effect.as(orNotPossible(current().node.stopWork()), standing()))),
   );
   const routes = HttpApiBuilder.layer(controlApi).pipe(
     Layer.provide([probes, reading, changing]),

@@ -10,6 +10,7 @@ import { bearerOf, callerByToken, type Caller, type GatingOptions } from '../../
 import { serveReplies, uncachedHeaders, type Reply } from '../../../platform/http/serving.ts';
 import { membersPath, operationsPath, type ControlledNode } from './answers.ts';
 import { controlHandler, type ControlHandler } from './control-handler.ts';
+import { controlDescription } from './description.ts';
 import { isAskedByLoopbackName, isLoopback } from './loopback.ts';
 import { httpLimitsOf, nodeRouter, type ServedOperations } from './operation-requests.ts';
 import type { Guarding, OperationRouter } from './operation-router.ts';
@@ -33,46 +34,68 @@ export interface ControlledMember {
   readonly operations: ServedOperations | undefined;
 }
 
-type ServedApi = Pick<ControlOptions, 'work' | 'operations' | 'members'>;
+/** What a server answers from. */
+export interface ServedApi extends Pick<ControlOptions, 'work' | 'operations' | 'members'> {
+  readonly node: ControlledNode;
+}
 
 export interface ControlServer {
   /** `http://127.0.0.1:7070` */
   readonly address: string;
+  /** Answers from another API of the same nodes and work. False if its requests need other limits, which are fixed. */
+  replace(api: ServedApi): boolean;
   close(): Promise<void>;
 }
 
 const probePaths: ReadonlySet<string | undefined> = new Set(['/healthz', '/readyz']);
 
 /** What answers the paths of one node, or the usual paths of a machine. */
-interface Site extends ControlHandler {
+interface Site {
+  readonly node: ControlledNode;
   readonly router: OperationRouter;
+  readonly describe: () => object;
 }
 
-function siteOf(node: ControlledNode, { work, operations, members }: ServedApi, guarding: Guarding): Site {
+function siteOf({ node, work, operations, members }: ServedApi, guarding: Guarding): Site {
   const described = members && new Map([...members].map(([id, one]) => [id, one.operations?.definitions ?? {}]));
-  const handler = controlHandler(node, work, guarding, operations?.definitions, described);
   const advice = members && ` One that several nodes of this machine have is at ${membersPath}ID${operationsPath}NAME.`;
-  return { ...handler, router: nodeRouter(operations, guarding, advice) };
+  let description: object | undefined;
+  const describe = (): object => (description ??= controlDescription(work, operations?.definitions, described));
+  return { node, describe, router: nodeRouter(operations, guarding, advice) };
+}
+
+/** By the ids of the members. The usual paths have the empty id. */
+function sitesOf(api: ServedApi, guarding: Guarding): ReadonlyMap<string, Site> {
+  const sites = new Map([['', siteOf(api, guarding)]]);
+  for (const [id, member] of api.members ?? []) sites.set(id, siteOf({ ...member, work: api.work }, guarding));
+  return sites;
+}
+
+function limitsOf({ operations, members }: Omit<ServedApi, 'node'>): ReturnType<typeof httpLimitsOf> {
+  const largest = [...(members?.values() ?? [])].find((member) => member.operations?.takesLarge === true);
+  return httpLimitsOf(largest?.operations ?? operations);
 }
 
 /** Starts the server. Rejects with the system's error where it cannot listen. */
 export async function serveControl(node: ControlledNode, options: ControlOptions): Promise<ControlServer> {
-  const { host, token, work, operations, members = new Map<string, ControlledMember>() } = options;
+  const { host, token, work } = options;
   const isOpen = !isLoopback(host);
   const guarding = { token, guardsReading: isOpen };
-  const whole = siteOf(node, options, guarding);
-  const sites = new Map(
-    [...members].map(([id, one]) => [id, siteOf(one.node, { work, operations: one.operations }, guarding)]),
+  const limits = limitsOf(options);
+  let sites = sitesOf({ ...options, node }, guarding);
+  const isMachine = sites.size > 1;
+  const handlers = new Map(
+    [...sites.keys()].map((id) => [id, controlHandler(() => sites.get(id)!, work, guarding, isMachine && id === '')]),
   );
-  const routeOf = ({ url = '/' }: IncomingMessage): { readonly site: Site; readonly url: string } => {
+
+  const routeOf = ({ url = '/' }: IncomingMessage): { readonly id: string; readonly url: string } => {
     const [id = ''] = url.startsWith(membersPath) ? url.slice(membersPath.length).split('/', 1) : [];
-    const site = sites.get(id);
-    return site === undefined ? { site: whole, url } : { site, url: url.slice(membersPath.length + id.length) };
+    return id !== '' && sites.has(id) ? { id, url: url.slice(membersPath.length + id.length) } : { id: '', url };
   };
   const isJob = (request: IncomingMessage): boolean => {
-    const { site, url } = routeOf(request);
+    const { id, url } = routeOf(request);
     return url.startsWith(operationsPath)
-      ? site.router.changes(url)
+      ? sites.get(id)!.router.changes(url)
       : request.method !== 'GET' && request.method !== 'HEAD';
   };
   const callerOf = (request: IncomingMessage): Caller => {
@@ -84,20 +107,28 @@ export async function serveControl(node: ControlledNode, options: ControlOptions
     if (!isOpen && !isAskedByLoopbackName(request)) {
       return refusal(421, 'This server answers at 127.0.0.1 and localhost alone.');
     }
-    const { site, url } = routeOf(request);
-    if (url.startsWith(operationsPath)) return site.router.replyTo(request, url, gone);
-    if (sites.size > 0 && url.startsWith(membersPath)) {
+    const { id, url } = routeOf(request);
+    if (url.startsWith(operationsPath)) return sites.get(id)!.router.replyTo(request, url, gone);
+    if (isMachine && url.startsWith(membersPath)) {
       return refusal(404, 'This machine has no such node. /v1/status lists its members.');
     }
     if (hasBody(request)) return refusal(413, 'Requests must not have a body.');
-    return askHandler(request, url, site.handler).catch(() => refusal(400, 'The request is malformed.'));
+    return askHandler(request, url, handlers.get(id)!.handler).catch(() => refusal(400, 'The request is malformed.'));
   };
-  const largest = [...members.values()].find((one) => one.operations?.takesLarge === true)?.operations ?? operations;
-  const server = await serveReplies({ limits: httpLimitsOf(largest), callerOf, isJob, replyTo }, options);
-  const dispose = async (): Promise<void> => {
-    for (const site of [whole, ...sites.values()]) await site.dispose();
+
+  const server = await serveReplies({ limits, callerOf, isJob, replyTo }, options);
+  return {
+    address: server.address,
+    replace(api) {
+      if (limitsOf(api).bodyBytes !== limits.bodyBytes) return false;
+      sites = sitesOf(api, guarding);
+      return true;
+    },
+    async close() {
+      await server.close();
+      for (const handler of handlers.values()) await handler.dispose();
+    },
   };
-  return { address: server.address, close: () => server.close().then(dispose) };
 }
 
 const hasBody = ({ headers }: IncomingMessage): boolean =>

@@ -13,3 +13,15 @@ export interface NodeWatcher {
 }
 
 export const unwatched: NodeWatcher = { wrote: () => {}, settled: () => {} };
+
+/** One watcher for a list, which may still grow. */
+export function joinWatchers(watchers: readonly NodeWatcher[]): NodeWatcher {
+  return {
+    wrote: (entry) => {
+      for (const watcher of watchers) watcher.wrote(entry);
+    },
+    settled: () => {
+      for (const watcher of watchers) watcher.settled();
+    },
+  };
+}

@@ -12,16 +12,12 @@ import { limits } from '../../../kernel/limits.ts';
 import { printable } from '../../../kernel/plain-words.ts';
 import { fromPlain } from '../../../kernel/rich-values.ts';
 import type { JournalEntry } from '../../node/host/journal-entry.ts';
-import type { LiveNode } from '../../node/host/live-node.ts';
 import type { NodeEnd } from '../node-end.ts';
-import type { Embedding } from '../node-service.ts';
-import { serveNode, type ServeNodeOptions } from '../serve-node.ts';
-import { Changes } from './changes.ts';
+import { namedMemberOf, superviseMachine, type Embedding, type MachineOptions } from '../supervisor/machine.ts';
+import type { Play } from '../supervisor/play.ts';
 import { CallDeclined, OutcomeUnknown } from './errors.ts';
 import { ObservationBuffer } from './observation-buffer.ts';
 import type { CallOptions, ObservationOptions, RunningNode, RunningNodeEnd } from './running-node.ts';
-
-export type EmbeddedSettings = Omit<ServeNodeOptions, 'signal' | 'embedding'>;
 
 /** Node fires a longer timer at once. */
 const timerMsMax = 2 ** 31 - 1;
@@ -43,26 +39,24 @@ export class EmbeddedNode {
   readonly #stopping = new AbortController();
   readonly #observations = new ObservationBuffer(limits.keptObservationsMax, limits.keptObservationBytesMax);
   readonly #ready = Promise.withResolvers<void>();
-  readonly #incarnations = new Changes();
-  /** The latest incarnation; undefined if none is about to follow it. */
-  #incarnation: LiveNode | undefined;
+  #supervisor: Play['supervisor'] | undefined;
   #control: RunningNode['control'];
   #isRestored = false;
   #error: Error | undefined;
 
   /** Resolves once the role has its records. If it rejects, nothing stays open. */
-  static async start(settings: EmbeddedSettings): Promise<EmbeddedNode> {
+  static async start(settings: MachineOptions): Promise<EmbeddedNode> {
     const node = new EmbeddedNode(settings);
     const end = await Promise.race([node.#ready.promise, node.ended]);
     if (end?.error !== undefined) throw end.error;
     return node;
   }
 
-  private constructor(settings: EmbeddedSettings) {
-    this.id = settings.loaded.specification.id;
-    this.#role = settings.loaded.specification.role;
+  private constructor(settings: MachineOptions) {
+    this.id = settings.configuration.id;
+    this.#role = namedMemberOf(settings).loaded.specification.role;
     const embedding = this.#embedding(settings.token);
-    this.ended = serveNode({ ...settings, embedding, signal: this.#stopping.signal })
+    this.ended = superviseMachine({ ...settings, embedding }, this.#stopping.signal)
       .then((end) => {
         if (end.how === 'crashed') settings.log.say('error', `crashed: ${end.words}`);
         return end;
@@ -72,7 +66,7 @@ export class EmbeddedNode {
         return { how: 'crashed', words: this.#error.message };
       })
       .then(({ how, words }) => {
-        this.#follow(undefined);
+        this.#supervisor = undefined;
         this.#observations.close(this.#error);
         return { how, words, ...(this.#error && { error: this.#error }) };
       });
@@ -83,23 +77,19 @@ export class EmbeddedNode {
       served: (address) => {
         this.#control = { address, token };
       },
-      begun: (incarnation) => {
-        this.#follow(incarnation);
-        if (incarnation === undefined) this.#ready.resolve();
+      prepared: (play) => {
+        this.#supervisor = play.supervisor;
+        play.watch({ wrote: (entry) => this.#wrote(entry), settled: () => this.#settled() });
       },
+      rested: this.#ready.resolve,
       thrown: (thrown) => {
         this.#error = errorOf(thrown);
-      },
-      wrote: (entry) => this.#wrote(entry),
-      settled: () => {
-        if (this.#isRestored) this.#ready.resolve();
       },
     };
   }
 
-  #follow(incarnation: LiveNode | undefined): void {
-    this.#incarnation = incarnation;
-    this.#incarnations.announce();
+  #settled(): void {
+    if (this.#isRestored) this.#ready.resolve();
   }
 
   #wrote(entry: JournalEntry): void {
@@ -135,9 +125,9 @@ export class EmbeddedNode {
 
   async #operate(name: string, input: ValueMap, wait: AbortSignal): Promise<Value> {
     // A node restarts by itself when its journal is full.
-    while (this.#incarnation?.hasEnded === true && !wait.aborted) await this.#incarnations.next(wait);
+    const current = this.#supervisor?.current?.node;
+    const incarnation = current?.hasEnded === false ? current : (await this.#supervisor?.running(wait))?.node;
     const endOfWait = () => (wait.reason === 'timeout' ? 'timeout' : 'aborted');
-    const incarnation = this.#incarnation;
     if (incarnation === undefined || wait.aborted) {
       const reason = wait.aborted ? endOfWait() : 'nodeStopped';
       throw this.#declined(name, reason, this.#wordsOf(reason));
@@ -176,8 +166,8 @@ export class EmbeddedNode {
   }
 
   async leave(): Promise<RunningNodeEnd> {
-    while (this.#incarnation?.hasEnded === true) await this.#incarnations.next();
-    await this.#incarnation?.leave();
+    const incarnation = await this.#supervisor?.running();
+    await incarnation?.node.leave();
     return this.stop();
   }
 

@@ -2,7 +2,7 @@
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { encodedSize } from '../../../kernel/encoded-size.ts';
-import { Changes } from './changes.ts';
+import { Changes } from '../supervisor/changes.ts';
 import { ObservationsMissed } from './errors.ts';
 
 export class ObservationBuffer {

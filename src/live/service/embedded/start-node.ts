@@ -9,6 +9,7 @@ import { newToken } from '../key-files.ts';
 import { logNotes, NodeLog } from '../node-log.ts';
 import { NodeRefused } from '../node-refused.ts';
 import { prepareNode, type RunNodeOptions } from '../run-node.ts';
+import { namedMemberOf } from '../supervisor/machine.ts';
 import { EmbeddedNode } from './embedded-node.ts';
 import { loadListedNode } from './listed-network.ts';
 import type { RunningNode } from './running-node.ts';
@@ -73,7 +74,7 @@ async function startListed(role: RoleDefinition, options: StartNodeOptions): Pro
   const log = new NodeLog({ form: 'text', level, run: loaded.run, code: loaded.code, node: id, write });
   logNotes(log, loaded.notes);
   try {
-    return await EmbeddedNode.start({ configuration, loaded, log, token, traces: undefined });
+    return await EmbeddedNode.start({ configuration, machine: { members: [{ configuration, loaded }] }, log, token });
   } catch (error) {
     if (!(error instanceof NodeRefused && error.cause instanceof OtherIdentity)) throw error;
     const advice = `give ${id} a folder of its own, or, if you have changed the secret, move identity.pem out of it`;
@@ -93,7 +94,7 @@ async function startDeployed(role: RoleDefinition | undefined, options: Deployed
   decodeOptions(deployedSchema, options);
   const prepared = await prepareNode({ ...options, write: options.write ?? silent }, role && [role]);
   if (prepared.kind === 'refused') throw new NodeRefused(prepared.problems.map(problemText).join('\n'));
-  const { id, role: configured } = prepared.node.loaded.specification;
+  const { id, role: configured } = namedMemberOf(prepared.node).loaded.specification;
   if (role !== undefined && role.name !== configured.name) {
     refuseOption('config', `${options.config} configures ${id}: give the role ${configured.name}, not ${role.name}`);
   }

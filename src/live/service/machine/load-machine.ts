@@ -10,31 +10,13 @@ import { loadNodeOf, type LoadedNode, type LoadNodeOptions } from '../load-node.
 import type { NodeConfiguration } from '../node-configuration.ts';
 import type { LoadedScenario } from '../node-needs.ts';
 import { refusalOf } from '../node-refused.ts';
+import type { LoadedMember, MachineLoaded } from '../supervisor/member.ts';
 import { workOf } from '../work.ts';
 import { hasRunIn, machineFolderOf, mountedKeyOf, movedPort } from './member-places.ts';
 
-export interface LoadedMember {
-  readonly configuration: NodeConfiguration;
-  readonly loaded: LoadedNode;
-}
-
-export interface LoadedMachine {
-  /** It has a folder for each node. */
-  readonly folder: string;
-  /** In id order. */
-  readonly members: readonly LoadedMember[];
-  /** The nodes that only carry the frames of others. */
-  readonly carriers: ReadonlySet<NodeId>;
-  readonly isConfidential: boolean;
-}
-
-export type MachineLoaded =
-  | { readonly kind: 'loaded'; readonly node: LoadedNode; readonly machine: LoadedMachine }
-  | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
-
 const journalBytesMin = 65_536;
 
-/** `node` is the one that the configuration names. Throws `NodeRefused` for an unusable key. */
+/** Throws `NodeRefused` for an unusable key. */
 export async function loadMachine(
   scenario: LoadedScenario,
   given: NodeConfiguration,
@@ -58,8 +40,7 @@ export async function loadMachine(
   }
   const distinct = new Map(problems.map((problem) => [problemText(problem), problem]));
   if (distinct.size > 0) return { kind: 'refused', problems: [...distinct.values()] };
-  const node = members[machine.indexOf(given.id)]!.loaded;
-  return { kind: 'loaded', node, machine: { folder, members, carriers, isConfidential } };
+  return { kind: 'loaded', machine: { folder, members, carriers } };
 }
 
 function mountedSecret(folder: string, position: number): Pick<LoadedNode, 'secret'> {

@@ -8,7 +8,11 @@ import { openIdentity } from '../../../../src/live/node/storage/identity.ts';
 import { entriesOf } from '../../../../src/live/node/storage/merged-journals.ts';
 import { rosterText } from '../../../../src/live/service/roster.ts';
 import { prepareNode, type RunNodeOptions } from '../../../../src/live/service/run-node.ts';
-import { serveNode, type ServeNodeOptions } from '../../../../src/live/service/serve-node.ts';
+import {
+  namedMemberOf,
+  superviseMachine,
+  type MachineOptions,
+} from '../../../../src/live/service/supervisor/machine.ts';
 import { chainProtocol } from '../../../../src/protocols/chain/protocol.ts';
 import { FoldedLife } from '../../../../src/run/live/folded-life.ts';
 import { keyOf, OpenNodes } from '../../../live/node/open/open-nodes.ts';
@@ -17,10 +21,12 @@ import { patiently } from '../../../support/patience.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { DeployedChain } from './deployed-chain.ts';
 
-async function prepared(options: RunNodeOptions): Promise<ServeNodeOptions> {
+type LoneNode = MachineOptions & ReturnType<typeof namedMemberOf>;
+
+async function prepared(options: RunNodeOptions): Promise<LoneNode> {
   const result = await prepareNode({ environment: {}, write: () => {}, ...options });
   if (result.kind === 'refused') throw new Error(result.problems.map(({ message }) => message).join('\n'));
-  return result.node;
+  return { ...result.node, ...namedMemberOf(result.node) };
 }
 
 async function openChain() {
@@ -32,7 +38,7 @@ async function openChain() {
   const founders = withoutAddresses(validator.loaded.network.peers);
   const { addresses } = validator.loaded.self;
   writeFileSync(chain.file('public-roster.json'), rosterText(founders));
-  const stranger = (role: string, changes: RunNodeOptions['flags'] = {}): Promise<ServeNodeOptions> => {
+  const stranger = (role: string, changes: RunNodeOptions['flags'] = {}): Promise<LoneNode> => {
     const [{ id, secret }, data] = [keyOf(role), temporaryFolder()];
     openIdentity(data, { secret }, false);
     const files = { scenario: chain.file('chain.yaml'), roster: chain.file('public-roster.json'), data };
@@ -42,13 +48,13 @@ async function openChain() {
   return { chain, validator, founders, addresses, stranger, opening: validator.loaded.transportOptions.open! };
 }
 
-const journalOf = ({ configuration: { data, id } }: ServeNodeOptions) =>
+const journalOf = ({ configuration: { data, id } }: LoneNode) =>
   Array.from(entriesOf(data, id, 0), ({ entry }) => entry);
 
-const observedBy = (node: ServeNodeOptions, kind: string) =>
+const observedBy = (node: LoneNode, kind: string) =>
   journalOf(node).flatMap((entry) => (entry.entry === 'observed' && entry.kind === kind ? [entry.data] : []));
 
-function differencesInFold(node: ServeNodeOptions): string[] {
+function differencesInFold(node: LoneNode): string[] {
   const [first, ...entries] = journalOf(node);
   if (first?.entry !== 'life') return ['no life'];
   const life = new FoldedLife(node.loaded.specification, first, seedKey(1, 0), () => {});
@@ -72,7 +78,7 @@ test('a validator serves strangers as clients only, and the journals of both fol
   chain.start('validator-00');
   onTestFinished(() => chain.kill('validator-00'));
   await chain.until(['account', 'validator-00']);
-  const running = serveNode({ ...provider, signal });
+  const running = superviseMachine(provider, signal);
   onTestFinished(async () => void (life.abort(), await running));
   await expect.poll(() => observedBy(provider, 'participant-declared'), patiently).toHaveLength(1);
   const account = String(observedBy(provider, 'participant-declared')[0]!['account']);

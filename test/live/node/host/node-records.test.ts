@@ -1,6 +1,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { beginRecords } from '../../../../src/apps/learning/trainings/training-records.ts';
 import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { InputEvent } from '../../../../src/kernel/contract.ts';
 import { seedKey } from '../../../../src/kernel/draws.ts';
@@ -11,7 +12,6 @@ import { beginJournal } from '../../../../src/live/node/storage/journals.ts';
 import { copyStorage, replaceStorage } from '../../../../src/live/node/storage/node-copy.ts';
 import { openNodeFolder } from '../../../../src/live/node/storage/open-node-folder.ts';
 import { SqliteRecords } from '../../../../src/live/node/storage/records.ts';
-import { beginRecords } from '../../../../src/live/node/storage/training-records.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { lowerLimit } from '../../../support/lower-limit.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';

@@ -1,8 +1,8 @@
 /** What local and carried links add to the contract of transports. */
 import { describe, expect, it } from 'vitest';
+import { withinTraining } from '../../../../src/apps/learning/trainings/training-fence.ts';
 import { equalBytes, toHex } from '../../../../src/kernel/bytes.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
-import { withinTraining } from '../../../../src/live/service/trainings/training-fence.ts';
 import { LiveMembers } from '../../../support/carriage/live-members.ts';
 import type { LiveNode } from '../../../support/live-nodes.ts';
 import { saidTo } from '../../../support/transport-contract.ts';

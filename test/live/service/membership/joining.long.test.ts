@@ -1,8 +1,8 @@
 /** Sites join and leave a running network, by the commands that their owners use. */
 import { cpSync, existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
+import { ControlClient } from '../../../../src/apps/launch/node-client.ts';
 import { fromHex } from '../../../../src/kernel/bytes.ts';
-import { ControlClient } from '../../../../src/live/client/node-client.ts';
 import { startTransport } from '../../../../src/live/node/transport/start-transport.ts';
 import { peerOf } from '../../../../src/live/service/membership/signed-roster.ts';
 import { simulatedMachine } from '../../../end-to-end/accidents/machines.ts';

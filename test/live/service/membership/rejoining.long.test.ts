@@ -16,11 +16,11 @@ import { readKey } from '../../../../src/live/node/storage/identity.ts';
 import { peekVaultFile, writeVaultFile } from '../../../../src/live/node/storage/vault-file.ts';
 import { Rejoining } from '../../../../src/live/service/membership/rejoin.ts';
 import { NodeRefused } from '../../../../src/live/service/node-refused.ts';
+import { coordinator, federation } from '../../../apps/learning/trainings/federation.ts';
 import { simulatedMachine, type Invocation, type Outcome } from '../../../end-to-end/accidents/machines.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { patients, tableSites } from '../../../support/site-project.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
-import { coordinator, federation } from '../trainings/federation.ts';
 
 // Each round costs a row one Gaussian mechanism with the multiplier 4.
 const privacy = { mechanism: 'dp-fedavg', epsilon: 1.5, noiseMultiplier: 8 };

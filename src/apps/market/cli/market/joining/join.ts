@@ -6,7 +6,7 @@ import { toBigInt } from '../../../../../kernel/integers.ts';
 import { NodeFolderRefused } from '../../../../../live/node/storage/refused.ts';
 import { NodeRefused } from '../../../../../live/service/node-refused.ts';
 import { prepareNode } from '../../../../../live/service/run-node.ts';
-import { serveNode } from '../../../../../live/service/serve-node.ts';
+import { superviseMachine } from '../../../../../live/service/supervisor/machine.ts';
 import { accountKey, parametersKey } from '../../../../../protocols/chain/ledger/entries.ts';
 import { memberKey } from '../../../../../protocols/market/entries.ts';
 import { problemText } from '../../../../../scenario/problems.ts';
@@ -95,10 +95,10 @@ async function run(call: JoinCall, watching: Watching | undefined): Promise<Show
   const { environment, words: write, interrupted } = call.terminal;
   const ended = new AbortController();
   const signal = AbortSignal.any([interrupted, ended.signal]);
-  const prepared = await prepareNode({ config: joinPath(folderOf(call), 'node.yaml'), environment, write, signal });
+  const prepared = await prepareNode({ config: joinPath(folderOf(call), 'node.yaml'), environment, write });
   if (prepared.kind === 'refused') throw new CommandRefused(prepared.problems.map(problemText).join('\n'));
   const [{ how, words }] = await Promise.all([
-    serveNode({ ...prepared.node, watcher: progressWatcher(call) }).finally(() => ended.abort()),
+    superviseMachine({ ...prepared.node, watcher: progressWatcher(call) }, signal).finally(() => ended.abort()),
     watching && watchMember(call, watching, signal).finally(() => ended.abort()),
   ]);
   if (how !== 'crashed') return stopped;

@@ -1,0 +1,56 @@
+/** `orrery node training approve` and `decline`: a site's owner answers for the training that its node waits with. */
+import { hostname } from 'node:os';
+import { printable, printableLines, shellWord } from '../../../../kernel/plain-words.ts';
+import { readNodeConfiguration } from '../../../../live/service/node-configuration.ts';
+import { orRefuse } from '../../../../platform/refused.ts';
+import { yamlText } from '../../../../scenario/yaml-text.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
+import { exitCodes } from '../../../../terminal/exit-codes.ts';
+import { refusalOfProblems } from '../../../../terminal/registrar-client.ts';
+import type { NodeVerbFlags } from '../../../../terminal/surroundings.ts';
+import type { Terminal } from '../../../../terminal/terminal.ts';
+import { readRequest, saveAnswer, type ApprovalRequest } from '../../trainings/approval.ts';
+
+/** Without `training`, it shows what the site is asked to do, and answers nothing. */
+export async function answerTraining(
+  training: string | undefined,
+  isApproved: boolean,
+  { config = 'node.yaml', ...flags }: NodeVerbFlags,
+  terminal: Terminal,
+): Promise<number> {
+  const read = await readNodeConfiguration({
+    file: config,
+    flags,
+    environment: terminal.environment,
+    hostname: hostname(),
+  });
+  if (read.kind === 'refused') throw refusalOfProblems(read.problems);
+  const { id, data } = read.configuration;
+  const request = readRequest(data);
+  if (request === undefined) {
+    throw new CommandRefused(
+      `no training waits for approval at ${id}: a running node asks if its policy has approval: required`,
+    );
+  }
+
+  const { number, name } = request;
+  if (training === undefined) return showRequest(request, config, terminal);
+  if (training !== String(number) && training !== name) {
+    throw new CommandRefused(
+      printable(`the training that waits at ${id} is ${number} (${name}), and not "${training}"`),
+    );
+  }
+  orRefuse('write', data, () => saveAnswer(data, request, isApproved));
+  terminal.result(printable(`Training ${number} (${name}) is ${isApproved ? 'approved' : 'declined'}.`));
+  return exitCodes.pass;
+}
+
+function showRequest({ number, name, scenario, notes }: ApprovalRequest, config: string, terminal: Terminal): number {
+  terminal.result(printable(`Training ${number} (${name}) waits for your answer.`));
+  terminal.result(printableLines(yamlText(JSON.parse(scenario)).trimEnd()));
+  for (const note of notes) terminal.result(printable(note));
+  for (const answer of ['approve', 'decline']) {
+    terminal.words(`  npx orrery node training ${answer} ${number} --config ${shellWord(config)}`);
+  }
+  return exitCodes.pass;
+}

@@ -1,0 +1,181 @@
+/** `orrery node training …`: submits, lists, stops and fetches the trainings of a running network. */
+import { hash } from 'node:crypto';
+import { join } from 'node:path';
+import type { ValueMap } from '../../../../kernel/codec.ts';
+import type { NodeId } from '../../../../kernel/ids.ts';
+import { counted, printable, printableJson } from '../../../../kernel/plain-words.ts';
+import type { LoadedScenario } from '../../../../live/service/node-needs.ts';
+import { unappliedKeyNotes } from '../../../../live/service/unapplied-keys.ts';
+import { hasEnded, pieceBytes, type ListedTraining } from '../../../../protocols/learning/training-operations.ts';
+import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
+import { deploymentProblems } from '../../../../scenario/live-refusals.ts';
+import { loadScenario, readText } from '../../../../scenario/load.ts';
+import { systemsOnDemand as systems } from '../../../../scenario/systems-on-demand.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
+import { exitCodes } from '../../../../terminal/exit-codes.ts';
+import { scenarioFile } from '../../../../terminal/scenario-names.ts';
+import type { Terminal } from '../../../../terminal/terminal.ts';
+import { fetchTraining, waitForTraining, type TrainingsClient } from '../../trainings/client.ts';
+import { forNodes, makeSummary, TrainingRefused, travellingText, wordsOf } from '../../trainings/submission.ts';
+
+export interface TrainingFlags {
+  readonly set?: readonly string[];
+  readonly wait?: boolean;
+  readonly force?: boolean;
+  readonly json?: boolean;
+  readonly out?: string;
+}
+
+export interface TrainingCommand {
+  readonly client: TrainingsClient;
+  /** A scenario, or the number or name of a training. */
+  readonly argument: string | undefined;
+  readonly flags: TrainingFlags;
+  readonly terminal: Terminal;
+}
+
+export async function submit(command: TrainingCommand): Promise<number> {
+  const { client, argument, flags, terminal } = command;
+  const { nodes } = await client.call('training.list', {});
+  const { words, summary } = await prepare(await scenarioFile(argument!), nodes, command).catch((error: unknown) => {
+    throw error instanceof TrainingRefused ? new CommandRefused(`nothing was submitted:\n${error.message}`) : error;
+  });
+  const options = { signal: terminal.interrupted };
+  const uploaded = summary && { summary: await upload(summary, command) };
+  const training = await client.call('training.submit', { scenario: travellingText(words), ...uploaded }, options);
+  return flags.wait === true ? follow(training, command) : show([training], command);
+}
+
+async function prepare(
+  file: string,
+  nodes: readonly NodeId[],
+  { flags: { set = [] }, terminal }: TrainingCommand,
+): Promise<{ readonly words: ValueMap; readonly summary: Uint8Array | undefined }> {
+  const read = await readText(file);
+  if (read.kind === 'refused') throw new TrainingRefused(read.problems);
+  // The file as it is written gives messages their lines.
+  const written = await load(file, read.text, set);
+  for (const note of [...written.notes, ...unappliedKeyNotes(written, 'deployment')]) terminal.words(note);
+  const words = forNodes(wordsOf(read.text, file, set), nodes);
+  const loaded = await load(file, JSON.stringify(words), []);
+  if (printableJson(loaded.scenario.nodes) !== printableJson(written.scenario.nodes)) {
+    const counts = Object.entries(loaded.scenario.nodes).map(([role, { length }]) => counted(length, role));
+    terminal.words(`The roster takes the place of the scenario's nodes: ${counts.join(', ')}.`);
+  }
+  const placed = { ...loaded, place: written.place };
+  return { words, summary: await makeSummary(placed, dataFoldersOf(terminal.environment), terminal.interrupted) };
+}
+
+async function load(file: string, text: string, overrides: readonly string[]): Promise<LoadedScenario> {
+  const loaded = await loadScenario({ file, text, overrides, systems, isUnjudged: true });
+  if (loaded.kind === 'refused') throw new TrainingRefused(loaded.problems);
+  const problems = deploymentProblems(loaded);
+  if (problems.length > 0) throw new TrainingRefused(problems);
+  return loaded;
+}
+
+async function upload(bytes: Uint8Array, { client, terminal }: TrainingCommand): Promise<string> {
+  const sha256 = hash('sha256', bytes);
+  for (let offset = 0; offset < bytes.length; offset += pieceBytes) {
+    const content = bytes.subarray(offset, offset + pieceBytes);
+    await client.call('training.upload', { sha256, offset, content }, { signal: terminal.interrupted });
+  }
+  return sha256;
+}
+
+export async function list(command: TrainingCommand): Promise<number> {
+  return show((await command.client.call('training.list', {})).trainings, command);
+}
+
+export async function wait(command: TrainingCommand): Promise<number> {
+  return follow(await chosen(command, 'there is no training yet', (all) => all.at(-1)), command);
+}
+
+export async function stop(command: TrainingCommand): Promise<number> {
+  const { client, flags } = command;
+  const { number } = await chosen(command, 'no training runs', (all) => all.find((training) => !hasEnded(training)));
+  const training = await client.call('training.stop', { number, force: flags.force === true });
+  if (!hasEnded(training)) {
+    command.terminal.words('It stops after the current round. If that never closes, add --force.');
+  }
+  return show([training], command);
+}
+
+export async function fetch(command: TrainingCommand): Promise<number> {
+  const { client, flags, terminal } = command;
+  const training = await chosen(command, 'no training has a model yet', (all) =>
+    all.findLast(({ files }) => files.length > 0),
+  );
+  const { number, name, state, files } = training;
+  if (files.length === 0) {
+    const why = hasEnded(training)
+      ? `has ${state} without a model here; aggregators keep any in models/${name}`
+      : `is ${state}: wait for its end`;
+    throw new CommandRefused(`training ${number} (${name}) ${why}`);
+  }
+  const folder = flags.out ?? join('models', name);
+  const paths = await fetchTraining(client, training, folder, { signal: terminal.interrupted });
+  for (const path of paths) terminal.result(path);
+  return exitCodes.pass;
+}
+
+async function chosen(
+  { client, argument }: TrainingCommand,
+  whyNoDefault: string,
+  byDefault: (all: readonly ListedTraining[]) => ListedTraining | undefined,
+): Promise<ListedTraining> {
+  const { trainings } = await client.call('training.list', {});
+  const named = trainings[Number(argument) - 1] ?? trainings.find(({ name }) => name === argument);
+  const training = argument === undefined ? byDefault(trainings) : named;
+  if (training !== undefined) return training;
+  const why = argument === undefined ? whyNoDefault : `there is no training "${argument}"`;
+  throw new CommandRefused(`${why}: see orrery node training list`);
+}
+
+/** Shows each change on standard error, and the end as the result. */
+async function follow({ number }: ListedTraining, command: TrainingCommand): Promise<number> {
+  const { client, terminal } = command;
+  let shown: readonly string[] = [];
+  const ended = await waitForTraining(client, number, { signal: terminal.interrupted }, (training) => {
+    const lines = linesOf(training);
+    for (const line of lines) if (!shown.includes(line)) terminal.words(line);
+    shown = lines;
+  }).catch((error: unknown) => {
+    throw terminal.interrupted.aborted ? new CommandRefused(`interrupted, but training ${number} goes on`) : error;
+  });
+  show([ended], command);
+  if (command.flags.json !== true) await showStatistics(ended, command);
+  return ended.state === 'finished' || ended.files.length > 0 ? exitCodes.pass : exitCodes.fail;
+}
+
+async function showStatistics({ number, files }: ListedTraining, { client, terminal }: TrainingCommand): Promise<void> {
+  const file = files.find(({ name }) => name === 'statistics.txt');
+  if (file === undefined) return;
+
+  const pieces: Uint8Array[] = [];
+  for (let offset = 0; offset < file.bytes; offset += pieceBytes) {
+    const request = { number, file: file.name, offset };
+    pieces.push((await client.call('training.read', request, { signal: terminal.interrupted })).content);
+  }
+  for (const line of Buffer.concat(pieces).toString().trimEnd().split('\n')) terminal.result(printable(line));
+}
+
+function show(trainings: readonly ListedTraining[], { flags, terminal }: TrainingCommand): number {
+  const nameWidth = Math.max(...trainings.map(({ name }) => name.length));
+  const lines = trainings.flatMap((training) =>
+    flags.json === true ? [printableJson(training)] : linesOf(training, nameWidth),
+  );
+  for (const line of lines) terminal.result(line);
+  return exitCodes.pass;
+}
+
+function linesOf(training: ListedTraining, nameWidth = 0): string[] {
+  const { number, name, state, round, reason, waitsFor, waiting = [], declined } = training;
+  const facts: string[] = [reason === null ? state : `${state}: ${reason}`];
+  if (round !== null) facts.push(`round ${round}`);
+  const missing = state === 'preparing' ? 'waits for' : 'hears nothing from';
+  if (waitsFor.length > 0) facts.push(`${missing} ${waitsFor.join(', ')}`);
+  const declines = declined.map((decline) => `   ${decline.node} declined: ${decline.reason}`);
+  const waits = waiting.map((sentence) => `   ${sentence}`);
+  return [`${number}  ${name.padEnd(nameWidth)}  ${facts.join(', ')}`, ...waits, ...declines].map(printable);
+}

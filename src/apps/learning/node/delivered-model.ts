@@ -1,0 +1,104 @@
+/** Writes a finished model that a live node has received into its folder, with its metrics and its artifact. */
+import { hash } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { removeVersion } from '../../../platform/model-version.ts';
+import { version } from '../../../platform/version.ts';
+import { publishDraft, replaceThrough, writing } from '../../../platform/whole-file.ts';
+import type { RunOutcome } from '../../../protocols/define.ts';
+import type { RunStatistics } from '../../../protocols/statistics.ts';
+
+export interface DeliveredModel {
+  readonly outcome: RunOutcome;
+  readonly section: ValueMap;
+  /** The name of the training. */
+  readonly job: string;
+  /** The data of the observation that reported the model. */
+  readonly data: ValueMap;
+  readonly hasOtherSettings?: boolean;
+  readonly fileOf: (blob: string) => Uint8Array | undefined;
+}
+
+const jsonOf = (document: object): Uint8Array => Buffer.from(`${JSON.stringify(document, null, 2)}\n`);
+
+const holds = (path: string, content: Uint8Array): boolean => existsSync(path) && readFileSync(path).equals(content);
+
+/** Returns the file at `path` if it differs from `model` only in the version that wrote it, and otherwise `model`. */
+function preferStored(path: string, model: Uint8Array | undefined): Uint8Array | undefined {
+  if (model === undefined || !existsSync(path)) return model;
+  const stored = readFileSync(path);
+  return Buffer.compare(removeVersion(stored), removeVersion(model)) === 0 ? stored : model;
+}
+
+/** Moves a file of another training, or of the user, out of the way. */
+function setAside(folder: string, name: string): void {
+  const path = join(folder, name);
+  const digest = hash('sha256', readFileSync(path));
+  mkdirSync(join(folder, 'earlier-models'), { recursive: true });
+  publishDraft(path, join(folder, 'earlier-models', `${digest.slice(0, 12)}-${name}`));
+}
+
+/** Leaves this content under a name, or no file if there is no content. */
+function put(folder: string, name: string, content: Uint8Array | undefined): void {
+  const path = join(folder, name);
+  if (content !== undefined && holds(path, content)) return;
+  if (existsSync(path)) setAside(folder, name);
+  if (content !== undefined) replaceThrough(`${path}.unfinished`, path, writing(content, { flush: true }));
+}
+
+/** Whether a finished training of the node's network has a model without an artifact, or statistics without noise. */
+function hasUnprotectedModel(folder: string): boolean {
+  const models = join(folder, 'models');
+  const has = (training: string, name: string): boolean => existsSync(join(models, training, name));
+  const trainings = existsSync(models) ? readdirSync(models) : [];
+  const hasExactStatistics = (training: string): boolean =>
+    has(training, 'statistics.json') &&
+    /"noise":\s*null/u.test(readFileSync(join(models, training, 'statistics.json'), 'utf8'));
+  return trainings.some(
+    (training) =>
+      (has(training, 'model.safetensors') && !has(training, 'artifact.json')) || hasExactStatistics(training),
+  );
+}
+
+function artifactOf(folder: string, delivered: DeliveredModel, model: Uint8Array): Uint8Array | undefined {
+  const { outcome, section, job, data, hasOtherSettings = false } = delivered;
+  if (outcome.artifact?.isWanted(section) !== true) return undefined;
+  const { document } = outcome.artifact.make(section, {
+    job,
+    orrery: version(),
+    modelDigest: hash('sha256', model),
+    round: Number(data[outcome.roundField]),
+    mostOfOneNode: outcome.delivery!.roundsBegun(data),
+    isSimulated: false,
+    hasOtherSettings,
+    followsUnprotected: hasUnprotectedModel(folder),
+    atUs: Date.now() * 1_000,
+  });
+  return jsonOf(document);
+}
+
+/** The model comes last, so a reader of it finds the other files too. Returns its path. Throws the system's errors. */
+export function writeDelivered(folder: string, delivered: DeliveredModel): string {
+  const { outcome, data, fileOf } = delivered;
+  const { bestField, metrics } = outcome.delivery!;
+  const path = join(folder, 'model.safetensors');
+  const model = preferStored(path, fileOf(String(data[outcome.modelField])));
+  if (model === undefined) throw new Error("it is not the scenario's model");
+  const best = data[bestField];
+  const bestModel = typeof best === 'string' ? fileOf(best) : undefined;
+  // A restarted node receives its model again, and the artifact keeps its first date.
+  const hasArtifact = existsSync(join(folder, 'artifact.json')) && holds(path, model);
+  if (!hasArtifact) put(folder, 'artifact.json', artifactOf(folder, delivered, model));
+  put(folder, 'metrics.json', jsonOf(metrics(data, delivered.section)));
+  put(folder, 'best-model.safetensors', preferStored(join(folder, 'best-model.safetensors'), bestModel));
+  put(folder, 'model.safetensors', model);
+  return path;
+}
+
+/** Returns the path of the document. Throws the system's errors. */
+export function writeStatistics(folder: string, { document, lines }: RunStatistics): string {
+  put(folder, 'statistics.txt', Buffer.from(`${lines.join('\n')}\n`));
+  put(folder, 'statistics.json', jsonOf(document));
+  return join(folder, 'statistics.json');
+}

@@ -1,0 +1,47 @@
+/** What learning adds to a deployed node: the provenance of its records, its model files, and its log of releases. */
+import type { SettingsExchange } from '../../../live/node/transport/settings.ts';
+import type { PlayExtension } from '../../../live/service/live-services.ts';
+import type { Play } from '../../../live/service/supervisor/play.ts';
+import { ModelKeeper } from './model-keeper.ts';
+import { openProvenance, type ProvenanceKeeper } from './provenance-keeper.ts';
+import { ReleaseLog } from './release-log.ts';
+
+/** Throws `NodeRefused` if the node's records are those of another training. */
+export async function extendPlay(play: Play): Promise<PlayExtension> {
+  const { folder, log, work, supervisor } = play;
+  const { loaded, keeper } = await openProvenance(play.loaded, folder, log);
+  const { specification, network } = loaded;
+  const listed = specification.config['trainingRun'] as { readonly number?: number } | undefined;
+  if (work.releasing !== undefined) play.watch(new ReleaseLog(folder, listed?.number ?? 1, log).watch(work.releasing));
+
+  const models = new ModelKeeper({
+    job: network.scenario.name,
+    isListedTraining: listed !== undefined,
+    role: specification.role,
+    sections: network.sections,
+    folder,
+    log,
+    named: (blob) => supervisor.current?.blobs.named(blob),
+    provenance: keeper?.provenance,
+  });
+  play.watch(models);
+
+  const transportOptions = { ...loaded.transportOptions, ...(keeper && { settings: exchangeOf(keeper, play) }) };
+  return { loaded: { ...loaded, transportOptions }, incarnationEnded: () => models.write() };
+}
+
+function exchangeOf(keeper: ProvenanceKeeper, { supervisor }: Play): SettingsExchange {
+  return {
+    own: () => keeper.provenance.statement(),
+    async accepts(peer, settings) {
+      // The transport listens before the incarnation has begun.
+      const incarnation = supervisor.current ?? (await supervisor.running());
+      if (incarnation === undefined) return false;
+
+      const { isAccepted, isNews = false } = await keeper.hear(peer, settings, incarnation.folder.records);
+      // Peers ask once for each connection, and the next incarnation has new ones.
+      if (isNews) supervisor.restart();
+      return isAccepted && !isNews;
+    },
+  };
+}

@@ -1,0 +1,166 @@
+/**
+ * Loads a scenario that came over the network, if it names nothing but what the node's owner has installed: the
+ * commands and modules under the node's key `trainer`, and those of the node's own `scenario`.
+ *
+ * No other module is imported, and no data file is read or command started here.
+ */
+import { dirname, join, normalize, resolve, sep } from 'node:path';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { isModulePath } from '../../../kernel/modules.ts';
+import { isRecord } from '../../../kernel/rich-values.ts';
+import { needsOf, type LoadedScenario, type SectionNeed } from '../../../live/service/node-needs.ts';
+import { dataSourceOf, isPublishedFile, isShipped } from '../../../scenario/data/data-sources.ts';
+import { deploymentProblems } from '../../../scenario/live-refusals.ts';
+import { loadScenario, type LoadRequest } from '../../../scenario/load.ts';
+import { namedProgram } from '../../../scenario/programs.ts';
+import { ownRolesOf } from '../../../scenario/role-files.ts';
+import { folderKeys, TrainingRefused } from './submission.ts';
+
+export interface Installation extends Pick<LoadRequest, 'systems'> {
+  readonly node: NodeId;
+  /** Commands run here, and the paths of modules begin here. */
+  readonly folder: string;
+  readonly trainer: readonly string[];
+  /** The scenario with which the coordinator has deployed this node. A site needs none. */
+  readonly deployed: LoadedScenario | undefined;
+  /** False for the coordinator's own nodes, which read the data files that a training names. */
+  readonly isSite: boolean;
+  /** The file or folder of the node's own data. */
+  readonly site: string | undefined;
+}
+
+/** The scenario is loaded as if it were a file of this name in the node's folder. */
+const fileName = 'submitted scenario';
+const placeInFile = new RegExp(`^(warning: )?.*?${fileName}[:\\d]*: `, 'u');
+
+/** A message without its place in that file, which does not exist. */
+export const withoutPlace = (message: string): string => message.replace(placeInFile, '$1');
+
+const fileOf = ({ place }: LoadedScenario): string => place([]).at.file;
+
+const notInstalled = (name: string, { node }: Installation): string =>
+  `"${name}" is not installed at ${node}: its owner can list it under trainer in its configuration`;
+
+function refuse(path: string, message: string): never {
+  throw new TrainingRefused([{ at: { file: fileName }, path, message }]);
+}
+
+/** `hasSummary` says whether one comes with the scenario. Throws `TrainingRefused`. */
+export async function admitScenario(
+  words: ValueMap,
+  hasSummary: boolean,
+  installation: Installation,
+): Promise<LoadedScenario> {
+  const { node, folder, deployed } = installation;
+  const pathKey = [...folderKeys, 'recording'].find((key) => Object.hasOwn(words, key));
+  if (pathKey !== undefined) refuse(pathKey, `a submitted scenario may name no path of ${node}`);
+  const refuseModule = (path: string): string | undefined =>
+    isInstalledModule(path, installation) ? undefined : notInstalled(path, installation);
+  const roles = withDeployedCode(isRecord(words['roles']) ? words['roles'] : {}, deployed);
+  for (const [name, path] of Object.entries(roles)) {
+    const refusal = typeof path === 'string' ? refuseModule(path) : 'expected the path of a role file';
+    if (refusal !== undefined) refuse(`roles.${name}`, refusal);
+  }
+  const loaded = await loadScenario({
+    file: join(folder, fileName),
+    text: JSON.stringify({ ...words, roles }),
+    overrides: [],
+    systems: installation.systems,
+    isUnjudged: true,
+    refuseModule,
+  });
+  if (loaded.kind === 'refused') throw new TrainingRefused(loaded.problems);
+  const problems = deploymentProblems(loaded);
+  if (problems.length > 0) throw new TrainingRefused(problems);
+  refuseOtherCommand(loaded, hasSummary, installation);
+  if (installation.isSite) refuseOnSite(loaded, hasSummary, installation);
+  return deployed === undefined ? loaded : inDeployedFolders(loaded, deployed);
+}
+
+const deployedCode = (deployed: LoadedScenario | undefined): ReturnType<typeof ownRolesOf> =>
+  deployed === undefined ? [] : ownRolesOf(deployed.scenario, fileOf(deployed));
+
+function isInstalledModule(path: string, { folder, trainer, deployed }: Installation): boolean {
+  const installed = [...trainer.filter(isModulePath), ...deployedCode(deployed).map((code) => code.path)];
+  return installed.some((entry) => resolve(folder, entry) === resolve(folder, path));
+}
+
+/** The code of a deployed scenario stays in the project, and `roles` says where. */
+function withDeployedCode(roles: ValueMap, deployed: LoadedScenario | undefined): ValueMap {
+  const meant = deployedCode(deployed).filter(({ name, path }) => {
+    const written = roles[name];
+    if (typeof written !== 'string') return isModulePath(name);
+    return path.endsWith(normalize(sep + written));
+  });
+  return { ...roles, ...Object.fromEntries(meant.map(({ name, path }) => [name, path])) };
+}
+
+/** The sections that a node prepares itself, from their files and their program. */
+const ownWork = (loaded: LoadedScenario, hasSummary: boolean, node: NodeId): SectionNeed[] =>
+  needsOf(loaded, node).filter(({ isUsed, summary }) => isUsed && !(hasSummary && summary !== undefined));
+
+/** The command as the scenario writes it, and the further code that the program loads at this node. */
+function codeOfProgram(loaded: LoadedScenario, hasSummary: boolean, node: NodeId): { path: string; name: string }[] {
+  const { scenario, registry } = loaded;
+  const program = namedProgram(scenario, registry);
+  if (program === undefined) return [];
+  const command = { key: program.key, name: String(scenario.sections[program.section]?.[program.key]) };
+  const isSummarized = !ownWork(loaded, hasSummary, node).some(({ hasProgram }) => hasProgram);
+  const code = [command, ...(program.otherCode?.(node, isSummarized) ?? [])];
+  return code.map(({ key, name }) => ({ path: `${program.section}.${key}`, name }));
+}
+
+/** The whole command must match, so a training can add no argument or variable to it. */
+function refuseOtherCommand(loaded: LoadedScenario, hasSummary: boolean, installation: Installation): void {
+  const { node, trainer, deployed } = installation;
+  const startsProgram = needsOf(loaded, node).some(
+    ({ isUsed, hasProgram, summary }) => isUsed && hasProgram && !(hasSummary && summary?.callsProgram === false),
+  );
+  if (!startsProgram) return;
+  const ofDeployment = deployed === undefined ? [] : codeOfProgram(deployed, false, node).map(({ name }) => name);
+  const other = codeOfProgram(loaded, hasSummary, node).find(
+    ({ name }) => !trainer.includes(name) && !ofDeployment.includes(name),
+  );
+  if (other !== undefined) refuse(other.path, notInstalled(other.name, installation));
+}
+
+/** The private files and folders that a scenario has a node read. */
+function privateFiles(
+  loaded: LoadedScenario,
+  hasSummary: boolean,
+  { node, site }: Installation,
+): { key: string; name: string }[] {
+  const folder = site === undefined ? namedProgram(loaded.scenario, loaded.registry)?.sites?.folder : undefined;
+  return ownWork(loaded, hasSummary, node).flatMap(({ key, files, hasProgram }) => {
+    const names = files.filter((name) => !isShipped(name) && !isPublishedFile(name));
+    if (hasProgram && folder !== undefined) names.push(folder);
+    return names.map((name) => ({ key, name }));
+  });
+}
+
+const adversaryAt = (node: NodeId, loaded: LoadedScenario | undefined): string | undefined =>
+  loaded?.scenario.wrap.find(({ nodes }) => nodes.includes(node))?.as;
+
+/** Only a site's own configuration and scenario can have it read a private file, or run as an adversary. */
+function refuseOnSite(loaded: LoadedScenario, hasSummary: boolean, installation: Installation): void {
+  const { node, deployed } = installation;
+  const adversary = adversaryAt(node, loaded);
+  if (adversary !== undefined && adversary !== adversaryAt(node, deployed)) {
+    refuse('wrap', `${node} does not run as the adversary ${adversary}`);
+  }
+  const own = deployed === undefined ? [] : privateFiles(deployed, false, installation).map(({ name }) => name);
+  const other = privateFiles(loaded, hasSummary, installation).find(({ name }) => !own.includes(name));
+  if (other !== undefined) {
+    refuse(other.key, `${node} reads no file that a training names: ${dataSourceOf(other.name).name}`);
+  }
+}
+
+function inDeployedFolders(loaded: LoadedScenario, deployed: LoadedScenario): LoadedScenario {
+  const { programFolder = '.', dataFolder = '.' } = deployed.scenario;
+  const beside = dirname(fileOf(deployed));
+  const ofProgram = namedProgram(deployed.scenario, deployed.registry) && {
+    programFolder: resolve(beside, programFolder),
+  };
+  return { ...loaded, scenario: { ...loaded.scenario, dataFolder: resolve(beside, dataFolder), ...ofProgram } };
+}

@@ -1,0 +1,44 @@
+/** Logs only lasting changes of connections. Every node closes its own when a training begins or ends. */
+import type { LinkLog } from '../../../live/service/log-watcher.ts';
+import type { NodeLog } from '../../../live/service/node-log.ts';
+
+export class LastingLinks implements LinkLog {
+  readonly #log: Pick<NodeLog, 'say'>;
+  readonly #patienceMs: number;
+  /** What the log last said of each peer of the roster. */
+  readonly #told = new Map<string, 'up' | 'down'>();
+  readonly #untoldLosses = new Map<string, NodeJS.Timeout>();
+  #hasBegun = false;
+
+  constructor(log: Pick<NodeLog, 'say'>, patienceMs: number = 15_000) {
+    this.#log = log;
+    this.#patienceMs = patienceMs;
+  }
+
+  began(line: string): void {
+    this.#log.say(this.#hasBegun ? 'debug' : 'info', line);
+    this.#hasBegun = true;
+  }
+
+  up(peer: string, line: string): void {
+    clearTimeout(this.#untoldLosses.get(peer));
+    this.#untoldLosses.delete(peer);
+    this.#log.say(this.#told.get(peer) === 'up' ? 'debug' : 'info', line);
+    this.#told.set(peer, 'up');
+  }
+
+  down(peer: string, line: string): void {
+    this.#log.say('debug', line);
+    if (this.#told.get(peer) === 'down' || this.#untoldLosses.has(peer)) return;
+    const tell = (): void => {
+      this.#untoldLosses.delete(peer);
+      this.#told.set(peer, 'down');
+      this.#log.say('info', `${line}, ${this.#patienceMs / 1_000} s ago`);
+    };
+    this.#untoldLosses.set(peer, setTimeout(tell, this.#patienceMs));
+  }
+
+  close(): void {
+    for (const timer of this.#untoldLosses.values()) clearTimeout(timer);
+  }
+}

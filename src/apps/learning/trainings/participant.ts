@@ -1,0 +1,122 @@
+/** What a node needs to take part in one training after another, and the idle role that it plays in between. */
+import { dirname, resolve } from 'node:path';
+import { roleSetup, type RoleDefinition } from '../../../actors/define.ts';
+import type { RoleDuties, WorkDefinition } from '../../../actors/system.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { loadNodeOf, loadOwnScenario, type LoadNodeOptions, type NodeLoaded } from '../../../live/service/load-node.ts';
+import type { Membership } from '../../../live/service/membership/membership.ts';
+import {
+  readNodeConfiguration,
+  type NodeConfiguration,
+  type NodeConfigurationRequest,
+} from '../../../live/service/node-configuration.ts';
+import { configVariable } from '../../../live/service/node-keys.ts';
+import type { LoadedScenario } from '../../../live/service/node-needs.ts';
+import type { MachineLoaded, Steward } from '../../../live/service/supervisor/member.ts';
+import { lastingNetworkId, machinesWords, systemAskedBy } from '../../../live/service/work.ts';
+import { deploymentProblems } from '../../../scenario/live-refusals.ts';
+import { loadScenario } from '../../../scenario/load.ts';
+import { problemText, type Problem } from '../../../scenario/problems.ts';
+import type { Installation } from './installed-code.ts';
+import { serveTrainings } from './serve-trainings.ts';
+import { TrainingRefused } from './submission.ts';
+
+export interface Participant {
+  readonly membership: Membership;
+  readonly work: WorkDefinition;
+  readonly duties: RoleDuties | undefined;
+  readonly dataFolders: string | undefined;
+  /** The node's own scenario. A site needs none. */
+  readonly deployed: LoadedScenario | undefined;
+  /** Reads the owner's settings again, so that a new trainer or new data need no restart. Throws `TrainingRefused`. */
+  readonly installation: () => Promise<Installation & { readonly configuration: NodeConfiguration }>;
+}
+
+/** Undefined for a network that runs no trainings. Its member begins as the idle node. */
+export async function loadParticipant(
+  configuration: NodeConfiguration,
+  request: NodeConfigurationRequest,
+  options: LoadNodeOptions & { readonly membership: Membership },
+): Promise<MachineLoaded | undefined> {
+  const { membership, systems, dataFolders } = options;
+  const hasScenario = configuration.scenario !== '' || membership.isRegistrar;
+  const deployed = hasScenario ? await loadOwnScenario(configuration, options) : undefined;
+  if (deployed?.kind === 'refused') return deployed;
+  const system = systemAskedBy(membership.registrar, deployed?.registry ?? { systems, own: new Set() });
+  if (system?.work === undefined) return undefined;
+  const problems = [...idleSettings(configuration), ...(deployed === undefined ? [] : deploymentProblems(deployed))];
+  if (deployed?.scenario.machines !== undefined) {
+    problems.push({ ...deployed.place(['machines']), message: machinesWords });
+  }
+  if (problems.length > 0) return { kind: 'refused', problems };
+  const idle = await loadIdleNode(configuration, membership);
+  if (idle.kind === 'refused') return idle;
+  const folder = resolve(dirname(request.file ?? request.environment[configVariable] ?? ''));
+  const isSite = deployed === undefined || !isCoordinators(configuration.id, membership, system.duties);
+  const installation: Participant['installation'] = async () => {
+    const current = await withCurrentSettings(configuration, request);
+    const { id: node, trainer = [], site } = current;
+    return { node, trainer, site, isSite, configuration: current, folder, deployed, systems };
+  };
+  const participant = { membership, work: system.work, duties: system.duties, dataFolders, deployed, installation };
+  const loaded = { ...idle.node, notes: [], run: lastingNetworkId(membership.founders) };
+  const steward: Steward = (handle, signal) => serveTrainings(handle, participant, signal);
+  const member = { configuration: { ...configuration, start: 'now' as const }, loaded, work: system.work, steward };
+  return { kind: 'loaded', machine: { members: [member] } };
+}
+
+/** A worker may be a site even if it has a scenario and was in the first roster. */
+function isCoordinators(node: NodeId, membership: Membership, duties: RoleDuties | undefined): boolean {
+  const serves = [duties?.committee, duties?.entrance].includes(parseNodeId(node)!.role);
+  return membership.isRegistrar || (serves && membership.founders.some(({ id }) => id === node));
+}
+
+function idleSettings({ start, scenario, set, seed }: NodeConfiguration): Problem[] {
+  const isIdle = { start: start === 'demand', set: scenario === '' && set.length > 0, seed: seed !== undefined };
+  const idle = Object.entries(isIdle).flatMap(([key, holds]) => (holds ? [key] : []));
+  const message = 'the registrar decides what this network trains, and when: leave it out';
+  return idle.map((file) => ({ at: { file }, path: '', message }));
+}
+
+function withoutOwnersSettings(configuration: NodeConfiguration): NodeConfiguration {
+  const { trainer: _trainer, site: _site, policy: _policy, masks: _masks, epsilonMax: _limit, ...rest } = configuration;
+  return rest;
+}
+
+async function withCurrentSettings(
+  first: NodeConfiguration,
+  request: NodeConfigurationRequest,
+): Promise<NodeConfiguration> {
+  const read = await readNodeConfiguration(request);
+  if (read.kind === 'refused') {
+    const output = read.problems.map(problemText);
+    throw new TrainingRefused([{ at: { file: first.id }, path: '', message: 'its configuration is invalid', output }]);
+  }
+  const { trainer, site, policy, masks, epsilonMax } = read.configuration;
+  return {
+    ...withoutOwnersSettings(first),
+    ...(trainer && { trainer }),
+    ...(site !== undefined && { site }),
+    ...(policy !== undefined && { policy }),
+    ...(masks && { masks }),
+    ...(epsilonMax !== undefined && { epsilonMax }),
+  };
+}
+
+async function loadIdleNode(configuration: NodeConfiguration, membership: Membership): Promise<NodeLoaded> {
+  const { role: name, index } = parseNodeId(configuration.id)!;
+  const machine = roleSetup().createMachine({ id: name, context: {}, initial: 'idle', states: { idle: {} } });
+  const idle: RoleDefinition = { name, about: 'Waits for a training.', machine, protocols: [], knows: [], tasks: [] };
+  const loaded = await loadScenario({
+    file: 'idle',
+    text: JSON.stringify({ name: 'idle', nodes: { [name]: [index] } }),
+    givenRoles: [idle],
+    overrides: [],
+    systems: [],
+    isUnjudged: true,
+  });
+  if (loaded.kind === 'refused') return loaded;
+  const options = { membership, dataFolders: undefined, summaryPath: null };
+  const loading = await loadNodeOf(loaded, withoutOwnersSettings(configuration), options);
+  return loading.kind === 'refused' ? loading : { kind: 'loaded', node: { ...loading.node, isWithoutData: true } };
+}

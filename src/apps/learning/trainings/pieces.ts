@@ -1,0 +1,58 @@
+/** Moves the files of trainings in pieces, so that none has to fit into memory. */
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { mkdir, open, rm, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { publishDraft } from '../../../platform/whole-file.ts';
+import { pieceBytes, type TrainingFile } from '../../../protocols/learning/training-operations.ts';
+
+/** Undefined if there is no such file. */
+export async function sha256OfFile(path: string): Promise<string | undefined> {
+  const stats = await stat(path).catch(() => {});
+  if (stats?.isFile() !== true) return undefined;
+  const digest = createHash('sha256');
+  for await (const piece of createReadStream(path, { highWaterMark: pieceBytes })) digest.update(piece);
+  return digest.digest('hex');
+}
+
+/** Undefined if the file cannot be opened. */
+export async function readPiece(path: string, offset: number): Promise<Uint8Array | undefined> {
+  const file = await open(path).catch(() => {});
+  if (file === undefined) return undefined;
+  try {
+    const { buffer, bytesRead } = await file.read(new Uint8Array(pieceBytes), 0, pieceBytes, offset);
+    return buffer.subarray(0, bytesRead);
+  } finally {
+    await file.close();
+  }
+}
+
+/**
+ * Writes a file from pieces, and goes on where an earlier attempt ended. The file gets its name only if its digest is
+ * right. Resolves to false otherwise, or if a piece is missing.
+ */
+export async function receiveFile(
+  path: string,
+  { sha256, bytes }: TrainingFile,
+  pieceAt: (offset: number) => Promise<Uint8Array | undefined>,
+): Promise<boolean> {
+  const draft = `${path}.${sha256.slice(0, 12)}.part`;
+  await mkdir(dirname(path), { recursive: true });
+  const file = await open(draft, 'a');
+  try {
+    let offset = (await file.stat()).size;
+    while (offset < bytes) {
+      const piece = await pieceAt(offset);
+      if (piece?.length !== Math.min(pieceBytes, bytes - offset)) return false;
+      await file.appendFile(piece);
+      offset += piece.length;
+    }
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  const isWhole = (await sha256OfFile(draft)) === sha256;
+  if (isWhole) publishDraft(draft, path, { flush: true });
+  else await rm(draft, { force: true });
+  return isWhole;
+}

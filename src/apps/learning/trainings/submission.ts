@@ -1,0 +1,82 @@
+/** Makes what travels to the nodes from a scenario file: its words as JSON, and a summary with the first weights. */
+import { newcomersOf } from '../../../faults/members.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { summaryBytes } from '../../../live/service/data-summary.ts';
+import { needsOf, type LoadedScenario } from '../../../live/service/node-needs.ts';
+import { nodeIdsOf } from '../../../live/service/roster.ts';
+import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
+import { SectionRefused } from '../../../protocols/define.ts';
+import { readDataFiles } from '../../../scenario/data/data-files.ts';
+import { problemText, type Problem } from '../../../scenario/problems.ts';
+import { openScenario } from '../../../scenario/resolve.ts';
+import { plainValue } from '../../../scenario/source.ts';
+
+/** A training cannot be submitted, or a node cannot take part in it. */
+export class TrainingRefused extends Error {
+  static override readonly name = 'TrainingRefused';
+  override readonly name = 'TrainingRefused';
+  readonly problems: readonly Problem[];
+
+  constructor(problems: readonly Problem[]) {
+    super(problems.map(problemText).join('\n'));
+    this.problems = problems;
+  }
+
+  /** For other nodes: without the places in this node's files, and without what its trainer has printed. */
+  get reason(): string {
+    return this.problems.map(({ path, message }) => (path === '' ? message : `${path}: ${message}`)).join('; ');
+  }
+}
+
+/** The keys that only a run applies. They may name nodes that the network no longer has. */
+const runKeys = ['faults', 'chaos', 'operate', 'workload', 'finally', 'linearizable', 'expect'];
+/** The keys that name folders of the machine where the scenario was written. */
+export const folderKeys: readonly string[] = ['programFolder', 'dataFolder'];
+
+const without = (words: ValueMap, keys: readonly string[]): ValueMap =>
+  Object.fromEntries(Object.entries(words).filter(([key]) => !keys.includes(key)));
+
+/** Parses a scenario, and imports nothing. Throws `TrainingRefused`. */
+export function wordsOf(text: string, file: string, set: readonly string[] = []): ValueMap {
+  const opened = openScenario(text, file, set);
+  if (opened.kind === 'refused') throw new TrainingRefused(opened.problems);
+  return plainValue(opened.root) as ValueMap;
+}
+
+/** The scenario for the nodes that the network has now. Its aggregators are the first committee. */
+export function forNodes(words: ValueMap, ids: readonly NodeId[]): ValueMap {
+  const parsed = ids.flatMap((id) => parseNodeId(id) ?? []);
+  const byRole = [...Map.groupBy(parsed, ({ role }) => role)];
+  const nodes = Object.fromEntries(byRole.map(([role, all]) => [role, all.map(({ index }) => index)]));
+  return { ...without(words, runKeys), nodes };
+}
+
+/** The nodes with which a training begins. In a run, a fault admits the others later. */
+export function foundersOf({ nodes, faults }: LoadedScenario['scenario']): NodeId[] {
+  const newcomers = new Set(newcomersOf(faults));
+  return nodeIdsOf(nodes).filter((node) => !newcomers.has(node));
+}
+
+export const travellingText = (words: ValueMap): string => JSON.stringify(without(words, folderKeys), null, 1);
+
+/** Reads the data, and asks the trainer for its model. Undefined if no node takes a summary. Throws `TrainingRefused`. */
+export async function makeSummary(
+  loaded: LoadedScenario,
+  dataFolders: string | undefined,
+  signal: AbortSignal,
+): Promise<Uint8Array | undefined> {
+  const { scenario, registry, place } = loaded;
+  const spared = nodeIdsOf(scenario.nodes).filter((id) => needsOf(loaded, id).some(({ summary }) => summary));
+  const [node] = spared;
+  if (node === undefined) return undefined;
+  const options = { fresh: true, isOffline: true, signal, node };
+  const data = await readDataFiles(scenario, registry, place, dataFolders, options).finally(stopIdlePrograms);
+  if (data.kind === 'refused') throw new TrainingRefused(data.problems);
+  try {
+    return summaryBytes(loaded, place([]).at.file, data.files, spared);
+  } catch (error) {
+    if (error instanceof SectionRefused) throw new TrainingRefused([{ ...place(error.path), message: error.message }]);
+    throw error;
+  }
+}

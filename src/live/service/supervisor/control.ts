@@ -1,0 +1,98 @@
+/** The one control server of a machine. It opens when all members play, and outlasts their scenarios. */
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import type { ControlledMember, ControlServer, ServedApi } from '../../node/control/control-server.ts';
+import type { ServedOperations } from '../../node/control/operation-requests.ts';
+import { joinOperations } from '../host-operations.ts';
+import { controlRefusalOf } from '../node-refused.ts';
+import type { ControlAddress } from '../node-words.ts';
+import { operationsOfRole } from '../role-operations.ts';
+import type { WatchedNode } from '../watched-node.ts';
+import type { MachineOptions } from './machine.ts';
+import type { Play } from './play.ts';
+
+interface Shown extends ControlledMember {
+  readonly node: WatchedNode;
+  readonly work: Play['work'];
+}
+
+/** Does nothing, and loads no server, if the configuration has no `control`. */
+export class MachineControl {
+  readonly #options: MachineOptions;
+  readonly #shown = new Map<NodeId, Shown>();
+  readonly #gathered = Promise.withResolvers<void>();
+  /** The last change of the server. Each waits for the one before. */
+  #updated: Promise<void> = this.#gathered.promise;
+  #server: ControlServer | undefined;
+
+  constructor(options: MachineOptions) {
+    this.#options = options;
+  }
+
+  /** Answers for this play of a member from now on. Resolves when the server listens. Throws `NodeRefused`. */
+  async show(play: Play, ofSteward: readonly ServedOperations[]): Promise<void> {
+    const { control } = this.#options.configuration;
+    if (control === undefined) return;
+    const { WatchedNode } = await import('../watched-node.ts');
+    const { specification } = play.loaded;
+    const operations = joinOperations([...ofSteward, ...operationsOfRole(specification, play.operate)]);
+    this.#shown.get(specification.id)?.node.close();
+    this.#shown.set(specification.id, { node: new WatchedNode(play), operations, work: play.work });
+
+    if (this.#isComplete) this.#gathered.resolve();
+    this.#updated = this.#updated.then(() => this.#update(control));
+    await this.#updated;
+  }
+
+  /** A member has ended, so the others no longer wait for its first play. */
+  stopWaiting(): void {
+    this.#gathered.resolve();
+  }
+
+  get #isComplete(): boolean {
+    return this.#shown.size === this.#options.machine.members.length;
+  }
+
+  async #update(address: ControlAddress): Promise<void> {
+    if (!this.#isComplete) return;
+    const { configuration, log, token, embedding } = this.#options;
+    const { main, api } = await this.#describe();
+    if (this.#server?.replace(api) === true) return;
+    await this.#server?.close();
+    this.#server = undefined;
+
+    const { serveControl } = await import('../../node/control/control-server.ts');
+    const gating = {
+      settings: configuration.httpLimits,
+      count: (reason: string) => this.#shown.get(main)!.node.countRefusal(reason),
+      log: (line: string) => log.say('warn', line),
+    };
+    this.#server = await serveControl(api.node, { ...api, ...address, token, gating }).catch((error: unknown) => {
+      throw controlRefusalOf(error, address) ?? error;
+    });
+    log.say('info', `status, health and metrics at ${this.#server.address}`);
+    embedding?.served(this.#server.address);
+  }
+
+  /** The status of `main` stands for the machine. */
+  async #describe(): Promise<{ readonly main: NodeId; readonly api: ServedApi }> {
+    const { machine } = this.#options;
+    const ids = machine.members.map(({ configuration }) => configuration.id);
+    const members = new Map(ids.map((id) => [id, this.#shown.get(id)!]));
+    const askers = ids.filter((id) => parseNodeId(id)!.role === members.get(id)!.work.asker.role);
+    const main = askers[0] ?? ids.find((id) => machine.carriers?.has(id) !== true) ?? ids[0]!;
+    if (ids.length === 1) return { main, api: members.get(main)! };
+
+    const { machineOf, soleOperationsOf } = await import('../../node/control/machine-answers.ts');
+    const { work } = members.get(main)!;
+    const node = machineOf(members, { main, askers, workName: work.name });
+    return { main, api: { node, work, members, operations: soleOperationsOf(members) } };
+  }
+
+  async close(): Promise<void> {
+    try {
+      await this.#server?.close();
+    } finally {
+      for (const { node } of this.#shown.values()) node.close();
+    }
+  }
+}

@@ -1,0 +1,213 @@
+/** Deployed nodes whose scenario is edited during or after their training. All run in this process, on loopback. */
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { expect, onTestFinished, test } from 'vitest';
+import { systems } from '../../../../src/actors/systems.ts';
+import { openNodeFolder } from '../../../../src/live/node/storage/open-node-folder.ts';
+import { loadNode } from '../../../../src/live/service/load-node.ts';
+import { readNodeConfiguration } from '../../../../src/live/service/node-configuration.ts';
+import { NodeLog } from '../../../../src/live/service/node-log.ts';
+import { superviseMachine } from '../../../../src/live/service/supervisor/machine.ts';
+import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
+import { version } from '../../../../src/platform/version.ts';
+import { withHash } from '../../../../src/protocols/personal-data/documents.ts';
+import { writeLiveNetwork } from '../../../support/live-network-folder.ts';
+import { freePorts } from '../../../support/ports.ts';
+import { clinic, privacy, PrivateProject, publicTable } from '../../../support/private-project.ts';
+
+const aggregator = 'nodes/aggregator-00';
+const reordered = publicTable
+  .split('\n')
+  .map((line) => line.split(',').toReversed())
+  .join('\n');
+const scenario = (training: object): string =>
+  clinic({ rounds: 1, retryAfter: '200ms', roundTimeout: 'off', ...training }, 1);
+
+class Deployment extends PrivateProject {
+  log = '';
+  #wake = (): void => {};
+  #running: { stop: AbortController; ended: Promise<unknown> }[] = [];
+
+  async start(id: string, training: object, more: object = {}): Promise<{ ended: Promise<unknown> }> {
+    this.write(`${id}.json`, scenario(training));
+    const flags = { scenario: this.path(`${id}.json`), ...more };
+    const read = await readNodeConfiguration({ file: this.path(`${id}.yaml`), flags, environment: {}, hostname: '' });
+    if (read.kind === 'refused') throw new Error(JSON.stringify(read.problems));
+    const { configuration } = read;
+    const loaded = await loadNode(configuration, { systems, dataFolders: undefined });
+    if (loaded.kind === 'refused') throw new Error(JSON.stringify(loaded.problems));
+    const write = (line: string): void => {
+      this.log += `${line}\n`;
+      this.#wake();
+    };
+    const log = new NodeLog({ form: 'text', level: 'info', run: '', code: '', node: id, write });
+    const stop = new AbortController();
+    const machine = { members: [{ configuration, loaded: loaded.node }] };
+    const ended = superviseMachine({ configuration, machine, log, token: undefined }, stop.signal);
+    this.#running.push({ stop, ended: ended.catch(() => {}) });
+    return { ended };
+  }
+
+  async logged(pattern: RegExp): Promise<void> {
+    while (!pattern.test(this.log)) await new Promise<void>((resolve) => (this.#wake = resolve));
+  }
+
+  async stop(): Promise<void> {
+    for (const { stop, ended } of this.#running.splice(0)) {
+      stop.abort();
+      await ended;
+    }
+  }
+
+  async train(training: object, ofWorker: object = {}, until: RegExp = /training-finished/u): Promise<void> {
+    this.log = '';
+    for (const id of ['aggregator-00', 'bootstrap-00', 'client-00']) await this.start(id, training);
+    await this.start('worker-00', { ...training, ...ofWorker });
+    await this.logged(until);
+    await this.stop();
+  }
+
+  /** The artifact under a scenario with these settings, or why there is none. */
+  async artifact(training: object = {}): Promise<unknown> {
+    this.write('edited.yaml', scenario(training));
+    rmSync(this.path('model.safetensors'), { force: true });
+    await this.output(`privacy model edited.yaml ${aggregator}`);
+    const { exitCode, stdout, stderr } = await this.orrery('privacy artifact edited.yaml --model model.safetensors');
+    return exitCode === 0 ? JSON.parse(stdout) : stderr;
+  }
+
+  model(name: string = `${aggregator}/model.safetensors`) {
+    return readSafetensors(new Uint8Array(readFileSync(this.path(name))));
+  }
+}
+
+async function deployed(): Promise<Deployment> {
+  const project = new Deployment();
+  onTestFinished(() => project.stop());
+  await writeLiveNetwork(project.folder, { workers: 1 });
+  await project.consent('ada 007');
+  await project.output('privacy enrol clinic.yaml nodes/worker-00 --consent consents.jsonl --rows rows.csv');
+  return project;
+}
+
+test('an artifact has the weakest settings that trained its model, and metrics have what was spent', async () => {
+  const project = await deployed();
+  const noisier = {
+    privacy: { ...privacy, noiseMultiplier: 20, delta: 1e-9, clip: 0.1, samplingRate: '25%' },
+    seed: 2,
+  };
+  await project.train({});
+  const { spent } = (await project.accounts())['ada']!;
+  const truth = {
+    private: true,
+    epsilon: spent,
+    noiseMultiplier: 2,
+    delta: 1e-5,
+    clip: 1,
+    samplingRate: 0.5,
+    rounds: 1,
+  };
+  const artifact = await project.artifact(noisier);
+  expect(artifact).toMatchObject(truth);
+  project.write('false.json', JSON.stringify(withHash({ ...(artifact as object), noiseMultiplier: 20 })));
+  expect(await project.refusal('privacy verify false.json --model model.safetensors')).toContain('2 instead of 20');
+  const text = JSON.stringify(artifact);
+  project.write('false.json', JSON.stringify(withHash(JSON.parse(text.replaceAll(String(spent), '0.01')))));
+  expect(await project.refusal('privacy verify false.json')).toContain('it states ε = 0.01, but its 2 steps cost');
+  project.write('false.json', JSON.stringify(withHash(JSON.parse(text.replace('steps = 2', 'steps = 1')))));
+  expect(await project.refusal('privacy verify false.json --model model.safetensors')).toContain('2 instead of 1');
+
+  const [port] = await freePorts(1);
+  await project.start('worker-00', {}, { control: `127.0.0.1:${port}` });
+  await project.logged(/metrics at/u);
+  const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+  expect(metrics).toContain(`orrery_privacy_epsilon_spent ${spent}\n`);
+  expect(metrics).toContain('orrery_privacy_epsilon_budget 8\n');
+  await project.stop();
+
+  // A restart that closes no round changes nothing, and neither does a restore.
+  await project.train({ privacy: undefined });
+  await project.output('backup aggregator-00.yaml --out backup');
+  rmSync(project.path(aggregator), { recursive: true });
+  await project.output('restore backup aggregator-00.yaml --rewind');
+  expect(await project.artifact({ privacy: undefined })).toMatchObject(truth);
+
+  await project.train({ ...noisier, rounds: 2 }, { privacy: { ...privacy, noiseMultiplier: 1.5 } });
+  expect(await project.artifact(noisier)).toMatchObject({
+    private: true,
+    noiseMultiplier: 1.5,
+    delta: 1e-5,
+    rounds: 2,
+  });
+
+  const folder = openNodeFolder(project.path(aggregator));
+  await folder.records.save('orrery/provenance', null, () => new Uint8Array(0));
+  folder.close();
+  const unrecorded = { private: false, notPrivateBecause: [expect.stringContaining('earlier Orrery')] };
+  expect(await project.artifact({ rounds: 2 })).toMatchObject(unrecorded);
+  await project.train({ rounds: 3 });
+  expect(await project.artifact()).toMatchObject(unrecorded);
+});
+
+test('rounds without noise are never called private: not by one site, a restart or a new training', async () => {
+  const project = await deployed();
+  await project.train({}, { privacy: undefined }, /worker-00 is ignored, because the worker has no noise/u);
+  expect(project.log).not.toContain('update-sent');
+  await project.train({ privacy: undefined });
+  expect(await project.artifact()).toContain('was trained without noise');
+  await project.train({ rounds: 2 });
+  expect(await project.artifact()).toContain('was trained in part without noise');
+
+  const earlier = project.model();
+  project.write('first.safetensors', readFileSync(project.path(`${aggregator}/model.safetensors`)));
+  for (const name of ['records.sqlite', 'journal']) rmSync(project.path(`${aggregator}/${name}`), { recursive: true });
+  await project.output('privacy reset nodes/worker-00');
+  await project.train({ start: 'first.safetensors' });
+  expect(await project.artifact()).toMatchObject({ private: false, firstWeights: 'given' });
+  const aside = readdirSync(project.path(`${aggregator}/earlier-models`));
+  expect(aside.map((name) => project.model(`${aggregator}/earlier-models/${name}`))).toEqual([earlier]);
+});
+
+test('a restart and a resumed run match a reordered table and keep the best model; another model is refused', async () => {
+  const project = await deployed();
+  const training = { privacy: undefined, consent: undefined, earlyStopping: { patience: 2, minDelta: 100 } };
+  project.write('plain.yaml', scenario(training));
+  const run = (flags: string) => project.output(`run plain.yaml --no-report --threads 1 ${flags}`);
+  await run('--out whole --set training.rounds=9 --set training.saveEvery=1');
+  const [best, last] = [
+    project.model('whole/checkpoints/1/model.safetensors'),
+    project.model('whole/model.safetensors'),
+  ];
+  expect(best).not.toEqual(last);
+  await run('--out live --set training.rounds=9 --world memory --set committee.checkpointEvery=1');
+  await project.train(training);
+  for (const [edit, words] of [
+    [{ model: 'mlp' }, 'holds another model'],
+    [{ ignore: ['age'] }, 'columns "age"'],
+  ] as const) {
+    await expect((await project.start('aggregator-00', { ...training, ...edit })).ended).rejects.toThrow(words);
+  }
+  expect(project.model()).toEqual(best);
+  project.write('public.csv', reordered);
+  await project.train({ ...training, rounds: 9 });
+  await run('--out resumed --set training.rounds=9 --resume whole/checkpoints/2');
+  for (const folder of ['whole', 'live', 'resumed', aggregator]) {
+    expect(project.model(`${folder}/best-model.safetensors`), folder).toEqual(best);
+    expect(project.model(`${folder}/model.safetensors`), folder).toEqual(last);
+  }
+  await project.output(`privacy model plain.yaml ${aggregator} --best`);
+  expect(project.model('model.safetensors').tensors).toEqual(best.tensors);
+  for (const { metadata } of [best, last, project.model('model.safetensors')]) {
+    expect(metadata['orrery.version']).toBe(version());
+  }
+  const unfit = 'run plain.yaml --resume whole --set training.rounds=9 --set training.ignore=[age]';
+  expect(await project.refusal(unfit)).toContain('columns "age"');
+});
+
+test('rows that were enrolled in another order of columns are not trained on until they are converted', async () => {
+  const project = await deployed();
+  project.write('public.csv', reordered);
+  await project.train({}, {}, /aggregator-00 is ignored, because its columns or classes are in another order/u);
+  await project.output('privacy enrol clinic.yaml nodes/worker-00 --consent consents.jsonl');
+  await project.train({});
+  expect(await project.artifact()).toMatchObject({ private: true });
+});

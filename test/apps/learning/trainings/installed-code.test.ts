@@ -1,0 +1,92 @@
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { systems } from '../../../../src/actors/systems.ts';
+import { admitScenario, type Installation } from '../../../../src/apps/learning/trainings/installed-code.ts';
+import type { ValueMap } from '../../../../src/kernel/codec.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
+
+const nodes = { bootstrap: 1, aggregator: 1, worker: 2, client: 1 };
+const installed = ['python train.py', 'flower:client:app'];
+
+function site(trainer: readonly string[] = installed, node = 'worker-00') {
+  const folder = temporaryFolder();
+  const mark = join(folder, 'imported');
+  writeFileSync(join(folder, 'other.mjs'), `(await import('node:fs')).writeFileSync(${JSON.stringify(mark)}, '');`);
+  const admit = (words: ValueMap, hasSummary = true, deployed?: Installation['deployed']) =>
+    admitScenario({ name: 'study', nodes, ...words }, hasSummary, {
+      node,
+      folder,
+      trainer,
+      systems,
+      deployed,
+      isSite: true,
+      site: undefined,
+    });
+  return { admit, hasImported: () => existsSync(mark) };
+}
+
+const atSites = (trainer: string, more: ValueMap = {}): ValueMap => ({
+  training: { dataset: 'sites', trainer, ...more },
+});
+const other = '"./other.mjs" is not installed at worker-00';
+
+test.each<[string, ValueMap, string]>([
+  ['another command', atSites('python other.py'), '"python other.py" is not installed'],
+  ['a further argument', atSites('python train.py --all'), '"python train.py --all" is not installed'],
+  ['a variable', atSites('MODE=1 python train.py'), '"MODE=1 python train.py" is not installed'],
+  ['another client of Flower', atSites('flower:other:app'), '"flower:other:app" is not installed'],
+  ['a model', { training: { model: './other.mjs' } }, other],
+  ['a strategy', { strategies: { mine: './other.mjs' }, training: { strategy: 'mine' } }, other],
+  ['a rule', { training: { aggregate: './other.mjs' } }, other],
+  ['a role', { roles: { worker: './other.mjs' } }, other],
+  ['an upgrade', { faults: [{ id: 'up', at: '1s', upgrade: { nodes: 'all', to: './other.mjs' } }] }, other],
+  ['a program folder', { ...atSites('python train.py'), programFolder: '..' }, 'programFolder: a submitted'],
+  ['a data folder', { dataFolder: '..' }, 'dataFolder: a submitted'],
+  ['a recording', { recording: 'other' }, 'recording: a submitted'],
+  ['a run to resume', { training: { resume: 'runs/earlier' } }, 'reads no file that a training names: runs/earlier'],
+])('a site declines, and imports nothing: %s', async (_, words, reason) => {
+  const { admit, hasImported } = site();
+  await expect(admit(words)).rejects.toThrow(reason);
+  expect(hasImported()).toBe(false);
+});
+
+test('a site takes what its owner has listed', async () => {
+  const { admit, hasImported } = site([...installed, 'other.mjs']);
+  for (const command of installed) await admit(atSites(command));
+  await admit({ training: { model: './other.mjs' } });
+  expect(hasImported()).toBe(true);
+});
+
+test('a node that takes the summary needs neither the trainer nor the data', async () => {
+  const { admit } = site([], 'client-00');
+  for (const words of [atSites('python train.py'), { training: { start: 'first.safetensors' } }]) {
+    await admit(words);
+    await expect(admit(words, false)).rejects.toThrow(/train\.py|first\.safetensors/u);
+  }
+});
+
+test('an aggregator needs a strategy of Flower installed, and a site does not', async () => {
+  const words = atSites('flower:client:app', { strategy: 'flower:server:strategy' });
+  await site().admit(words);
+  await expect(site(installed, 'aggregator-00').admit(words)).rejects.toThrow(
+    '"flower:server:strategy" is not installed',
+  );
+  await site([...installed, 'flower:server:strategy'], 'aggregator-00').admit(words);
+});
+
+test('a site without a summary loads no strategy and opens no folder of the scenario', async () => {
+  const withStrategy = atSites('flower:client:app', { strategy: 'flower:other.py' });
+  await expect(site().admit(withStrategy, false)).rejects.toThrow('"flower:other.py" is not installed');
+  const withFolder = atSites('python train.py', { sites: { folder: 'archive' } });
+  await site().admit(withFolder);
+  await expect(site().admit(withFolder, false)).rejects.toThrow('reads no file that a training names: archive');
+});
+
+test('a site with a scenario of its own reads only the files of that', async () => {
+  const { admit } = site();
+  const startingFrom = (start: string): ValueMap => ({ training: { start } });
+  const own = await admit(startingFrom('own.safetensors'));
+  await admit(startingFrom('own.safetensors'), false, own);
+  await expect(admit(startingFrom('other.safetensors'), false, own)).rejects.toThrow('names: other.safetensors');
+});
