@@ -9,8 +9,9 @@ import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { isMap, parseDocument } from 'yaml';
 import { fromHex, toHex } from '../kernel/bytes.ts';
-import { foundersOf, isSignedFormat, parseSignedRoster } from '../live/service/membership/signed-roster.ts';
+import { parseRosterText } from '../live/service/membership/roster-store.ts';
 import { rosterText } from '../live/service/roster.ts';
+import { foundersOf, isSignedFormat } from '../protocols/roster/signed-roster.ts';
 
 export type Content = string | Uint8Array;
 
@@ -49,7 +50,7 @@ const Roster = Schema.fromJsonString(
 export function rosterEntries(content: Content): (typeof Roster.Type)['nodes'] | undefined {
   const text = textOf(content);
   if (!isSignedFormat(text)) return Option.getOrUndefined(Schema.decodeUnknownOption(Roster)(text))?.nodes;
-  const roster = parseSignedRoster(text);
+  const roster = parseRosterText(text);
   if (typeof roster === 'string') return undefined;
   return foundersOf(roster).map((peer) => ({ ...peer, publicKey: toHex(peer.publicKey) }));
 }

@@ -11,7 +11,6 @@ import {
   type ClientOptions,
 } from '../../live/client/control-client.ts';
 import { workFields } from '../../live/node/control/answers.ts';
-import { rosterOperations } from '../../live/node/control/roster-operations.ts';
 import { chainOperations } from '../../protocols/chain/operations.ts';
 import { inferenceOperations } from '../../protocols/inference/operations.ts';
 import { clientReceiptOperations } from '../../protocols/inference/receipts/operations.ts';
@@ -22,6 +21,7 @@ import { ownerOperations } from '../../protocols/market/home/operations.ts';
 import { requesterOperations } from '../../protocols/market/posting/operations.ts';
 import { ownMessageOperations } from '../../protocols/own-messages.ts';
 import { revocationOperations } from '../../protocols/personal-data/revocation.ts';
+import { rosterOperations } from '../../protocols/roster/operations.ts';
 import { fetchTraining, waitForTraining } from '../learning/trainings/client.ts';
 
 export type { ListedTraining } from '../../protocols/learning/training-operations.ts';

@@ -17,7 +17,6 @@ import { guardName, lockFolder, refuseHalfRestored } from '../../live/node/stora
 import { NodeFolderInUse, NodeFolderRefused } from '../../live/node/storage/refused.ts';
 import { peekVaultFile } from '../../live/node/storage/vault-file.ts';
 import { transportOptionsOf } from '../../live/service/load-node.ts';
-import { parseInvitation, type Invitation } from '../../live/service/membership/invitation.ts';
 import { InvitationSpent, askStanding, redeem, type Applicant } from '../../live/service/membership/redeem.ts';
 import {
   findEarlierMembership,
@@ -25,12 +24,7 @@ import {
   Rejoining,
   type EarlierMembership,
 } from '../../live/service/membership/rejoin.ts';
-import {
-  networkKeyOf,
-  parseSignedRoster,
-  signedRosterText,
-  type SignedRoster,
-} from '../../live/service/membership/signed-roster.ts';
+import { parseRosterText } from '../../live/service/membership/roster-store.ts';
 import { readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
 import { flagOf, nodeKeyNames, nodeKeys } from '../../live/service/node-keys.ts';
 import type { NodeFlags } from '../../live/service/node-layers.ts';
@@ -39,6 +33,8 @@ import { ed25519Node } from '../../platform/ed25519.ts';
 import { gitIgnoreName, keepFileOutOfGit } from '../../platform/git-ignore.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { createFile, replaceFile } from '../../platform/whole-file.ts';
+import { parseInvitation, type Invitation } from '../../protocols/roster/invitation.ts';
+import { networkKeyOf, signedRosterText, type SignedRoster } from '../../protocols/roster/signed-roster.ts';
 import { readText } from '../../scenario/load.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import { systemsOnDemand } from '../../scenario/systems-on-demand.ts';
@@ -347,7 +343,7 @@ function versionAt(file: string, { registrar }: Invitation): number {
   const content = contentOf(file);
   if (content === undefined) return 0;
 
-  const roster = parseSignedRoster(String(content));
+  const roster = parseRosterText(String(content));
   if (typeof roster !== 'string' && networkKeyOf(roster) === registrar.publicKey) return roster.version;
   const advice = 'name another file with --roster, and the folder of a site that has joined before with --data';
   throw new CommandRefused(`${file} is no roster of this network, and stays as it is: ${advice}`);

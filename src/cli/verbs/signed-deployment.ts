@@ -6,6 +6,7 @@
  */
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { secretBytes } from '../../crypto/identity.ts';
 import { rosterEntries } from '../../deploy/edited-files.ts';
 import type { NetworkPlan } from '../../deploy/network-plan.ts';
 import { lateInviteesOf, newcomersOf } from '../../faults/members.ts';
@@ -14,30 +15,30 @@ import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { counted } from '../../kernel/plain-words.ts';
 import { addressAt } from '../../live/node/node-address.ts';
 import { seedOf } from '../../live/service/key-files.ts';
-import {
-  invitationFileOf,
-  invitationSecondsDefault,
-  invitationText,
-  invitedEntry,
-  newInvitation,
-  parseInvitation,
-  type Invitation,
-} from '../../live/service/membership/invitation.ts';
-import {
-  entryOf,
-  foundersOf,
-  isSignedFormat,
-  parseSignedRoster,
-  signedRosterText,
-  signRoster,
-  type Entry,
-  type SignedRoster,
-} from '../../live/service/membership/signed-roster.ts';
+import { parseRosterText } from '../../live/service/membership/roster-store.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
 import { machinesWords, systemAskedBy } from '../../live/service/work.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { createFile } from '../../platform/whole-file.ts';
+import {
+  invitationFileOf,
+  invitationSecondsDefault,
+  invitationText,
+  invitedEntries,
+  newInvitation,
+  parseInvitation,
+  type Invitation,
+} from '../../protocols/roster/invitation.ts';
+import {
+  entryOf,
+  foundersOf,
+  isSignedFormat,
+  signedRosterText,
+  signRoster,
+  type Entry,
+  type SignedRoster,
+} from '../../protocols/roster/signed-roster.ts';
 import { planFirstRoster } from '../../scenario/invitations/first-roster.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -66,7 +67,7 @@ export function signedDeployment(request: Request): SignedDeployment | undefined
   const texts = files.map((file) => String(contentOf(file)));
   const signed = texts.flatMap((text, index) => {
     if (!isSignedFormat(text)) return [];
-    const roster = parseSignedRoster(text);
+    const roster = parseRosterText(text);
     if (typeof roster !== 'string') return [roster];
     throw new CommandRefused(`${files[index]} ${roster}; replace it with the roster.json in the folder of a node`);
   });
@@ -167,10 +168,10 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
       });
       const signing = members.find(({ id }) => id === registrar)!;
       invitations = invited.map((node) => invitationAt(fileOf(node), node, signing));
-      const nodes = [...members, ...invitations.map(invitedEntry)];
+      const nodes = [...members, ...invitations.flatMap((invitation) => invitedEntries(invitation, ed25519Node))];
       const signer = ed25519Node.signerOf(secretOf(registrar, pemOf(registrar)));
       const text = signedRosterText(signRoster(signer, { version: 1, registrar, roles, nodes }));
-      const checked = parseSignedRoster(text);
+      const checked = parseRosterText(text);
       if (typeof checked !== 'string') return text;
       throw new CommandRefused(`the signed roster ${checked}: a node has at most 4 addresses, over TCP`);
     },
@@ -199,7 +200,8 @@ function refuseMachines(
 
 /** A command that was killed before it wrote the roster may have left the invitation. */
 function invitationAt(file: string, node: NodeId, registrar: Entry): Invitation {
-  const fresh = newInvitation(node, registrar, Date.now() + invitationSecondsDefault * 1_000);
+  const expiresMs = Date.now() + invitationSecondsDefault * 1_000;
+  const fresh = newInvitation({ node, registrar, expiresMs }, crypto.getRandomValues(new Uint8Array(secretBytes)));
   const content = contentOf(file);
   if (content === undefined) return fresh;
   const found = parseInvitation(String(content));

@@ -7,6 +7,7 @@ import { forEachBlobRef, largestBlobBytesIn, type BlobRef, type BlobStore } from
 import { seedKey } from '../../kernel/draws.ts';
 import { Ways } from '../../kernel/machines.ts';
 import { readMachine } from '../../platform/machine-device.ts';
+import { rosterStateOf } from '../../protocols/roster/signed-roster.ts';
 import type { JournalEntry } from '../node/host/journal-entry.ts';
 import type { LiveNode, LiveNodeOptions } from '../node/host/live-node.ts';
 import type { DeviceLimits } from '../node/host/node-device.ts';
@@ -22,7 +23,6 @@ import { startingBlobsOf, type LiveNetwork } from './live-network.ts';
 import { liveServices, type TransportRequest } from './live-services.ts';
 import type { MemberLinks } from './member-links.ts';
 import type { Membership } from './membership/membership.ts';
-import { changingRosterOf } from './membership/roster-exchange.ts';
 
 export interface RosterNodeOptions extends Pick<LiveNodeOptions, 'isEmbedded' | 'thrown'> {
   readonly specification: NodeSpecification;
@@ -59,7 +59,6 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
   const folder = openNodeFolder(path, keeping);
   let stopTelling: (() => void) | undefined;
   try {
-    membership?.keep();
     const attached = startingBlobsOf(network, specification.id);
     const blobs = blobsAtStart(network, specification, attached);
     const group = scenario.weather.devices?.find(({ nodes }) => nodes.includes(specification.id));
@@ -89,7 +88,7 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
           id: specification.id,
           secret: folder.secret,
           peers,
-          changing: membership && changingRosterOf(membership),
+          changing: membership?.forTransport,
           medium,
           events,
           blobs,
@@ -134,7 +133,7 @@ async function startLibp2p(options: TransportOptions): Promise<Transport> {
 
 /** Gives the roster to the actor, now and at each change. Returns the function that ends this. */
 function tellOfRoster(node: LiveNode, membership: Membership): () => void {
-  const tell = (): void => node.obey({ kind: 'roster', roster: membership.state });
+  const tell = (): void => node.obey({ kind: 'roster', roster: rosterStateOf(membership.roster) });
   tell();
   return membership.onChange(tell);
 }

@@ -10,13 +10,14 @@ import * as Schema from 'effect/Schema';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
 import { compareNodeIds, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
+import { foundersOf, membersOf, signedRosterFormat } from '../../protocols/roster/signed-roster.ts';
 import { readText } from '../../scenario/load.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { decodeStrictly } from '../../scenario/schema-problems.ts';
 import { isTcpAddress, tcpAddressForm } from '../node/address-form.ts';
 import type { Peer } from '../node/transport/transport.ts';
-import { foundersOf, membersOf, parseSignedRoster, signedRosterFormat } from './membership/signed-roster.ts';
+import { parseRosterText } from './membership/roster-store.ts';
 
 /**
  * The version of the format below. A roster of format 1 does not contain it, because all nodes of a network
@@ -65,7 +66,7 @@ export async function readRoster(file: string, nodes: ResolvedScenario['nodes'])
   }
   const format = Number((value as { readonly format?: unknown } | null)?.format);
   if (format === signedRosterFormat) {
-    const roster = parseSignedRoster(text.text);
+    const roster = parseRosterText(text.text);
     if (typeof roster !== 'string') return { kind: 'read', peers: membersOf(roster), founders: foundersOf(roster) };
     report('', roster);
     return { kind: 'refused', problems };

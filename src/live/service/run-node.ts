@@ -9,7 +9,6 @@ import { liveServices } from './live-services.ts';
 import { loadNodeOf, loadOwnScenario, type LoadNodeOptions } from './load-node.ts';
 import { hasRunIn, sharedMachineOf } from './machine/member-places.ts';
 import { openMembership } from './membership/membership.ts';
-import { withMembership } from './membership/serve-member.ts';
 import { readNodeConfiguration, type NodeConfiguration, type NodeConfigurationRequest } from './node-configuration.ts';
 import type { NodeEnd } from './node-end.ts';
 import type { Environment, NodeFlags } from './node-layers.ts';
@@ -87,12 +86,12 @@ export async function prepareNode(
   const traces = readTraceSettings(environment);
   if (traces.kind === 'refused') throw new NodeRefused(traces.words);
 
-  const { members } = loading.machine;
-  const machine = { ...loading.machine, members: members.map(withMembership) };
+  const { machine } = loading;
+  const { members } = machine;
   const { run, code } = namedMemberOf({ machine, configuration }).loaded;
   const log = new NodeLog({ form, level, run, code, node: id, write });
   logNotes(log, [...new Set(members.flatMap(({ loaded }) => loaded.notes))]);
-  if (members.every(({ steward }) => steward === undefined) && configuration.trainer !== undefined) {
+  if (members.every(({ openService }) => openService === undefined) && configuration.trainer !== undefined) {
     log.say('warn', 'trainer has no effect, because this network takes no submitted trainings.');
   }
   for (const warning of traces.warnings) log.say('warn', warning);

@@ -5,7 +5,6 @@ import { fromHex, toHex } from '../../kernel/bytes.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { privateHandle, type PrivateRef } from '../../kernel/vault.ts';
-import { OperationDeclined } from '../operation-declined.ts';
 import {
   invitationText,
   invitedEntries,
@@ -15,6 +14,7 @@ import {
   secretOfMate,
   type Invitation,
 } from './invitation.ts';
+import { OperationDeclined } from './operation-declined.ts';
 import { idsToInvite, reconciled, redeemed, withEntries, without, type Application } from './roster-changes.ts';
 import {
   applicationOf,

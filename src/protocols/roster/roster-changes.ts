@@ -4,7 +4,7 @@ import type { Signer, VerifySignature } from '../../crypto/identity.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { isoTextOf } from '../../kernel/time.ts';
-import { OperationDeclined } from '../operation-declined.ts';
+import { OperationDeclined } from './operation-declined.ts';
 import {
   Addresses,
   applicationOf,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { replaceFile } from '../../../platform/whole-file.ts';
-import type { TrainingEntry } from './training-list.ts';
+import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 
 const requestName = 'approval-request.json';
 const answerName = 'approval.json';

@@ -12,13 +12,13 @@ import {
 } from '../../../live/service/node-configuration.ts';
 import { configVariable } from '../../../live/service/node-keys.ts';
 import type { LoadedScenario } from '../../../live/service/node-needs.ts';
-import type { MachineLoaded, Steward } from '../../../live/service/supervisor/member.ts';
+import type { MachineLoaded, MemberHandle } from '../../../live/service/supervisor/member.ts';
 import { lastingNetworkId, machinesWords, systemAskedBy } from '../../../live/service/work.ts';
 import { deploymentProblems } from '../../../scenario/live-refusals.ts';
 import { loadScenario } from '../../../scenario/load.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
 import type { Installation } from './installed-code.ts';
-import { serveTrainings } from './serve-trainings.ts';
+import { QueueService } from './queue-service.ts';
 import { TrainingRefused } from './submission.ts';
 
 export interface Participant {
@@ -60,8 +60,8 @@ export async function loadParticipant(
   };
   const participant = { membership, work: system.work, duties: system.duties, dataFolders, deployed, installation };
   const loaded = { ...idle.node, notes: [], run: lastingNetworkId(membership.founders) };
-  const steward: Steward = (handle, signal) => serveTrainings(handle, participant, signal);
-  const member = { configuration: { ...configuration, start: 'now' as const }, loaded, work: system.work, steward };
+  const openService = (handle: MemberHandle): Promise<QueueService> => QueueService.open(handle, participant);
+  const member = { configuration: { ...configuration, start: 'now' as const }, loaded, work: system.work, openService };
   return { kind: 'loaded', machine: { members: [member] } };
 }
 

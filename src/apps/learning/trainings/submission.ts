@@ -1,5 +1,5 @@
 /** Makes what travels to the nodes from a scenario file: its words as JSON, and a summary with the first weights. */
-import { newcomersOf } from '../../../faults/members.ts';
+import { allNewcomersOf } from '../../../faults/members.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { summaryBytes } from '../../../live/service/data-summary.ts';
@@ -30,7 +30,7 @@ export class TrainingRefused extends Error {
 }
 
 /** The keys that only a run applies. They may name nodes that the network no longer has. */
-const runKeys = ['faults', 'chaos', 'operate', 'workload', 'finally', 'linearizable', 'expect'];
+const runKeys = ['invite', 'faults', 'chaos', 'operate', 'workload', 'finally', 'linearizable', 'expect'];
 /** The keys that name folders of the machine where the scenario was written. */
 export const folderKeys: readonly string[] = ['programFolder', 'dataFolder'];
 
@@ -52,10 +52,10 @@ export function forNodes(words: ValueMap, ids: readonly NodeId[]): ValueMap {
   return { ...without(words, runKeys), nodes };
 }
 
-/** The nodes with which a training begins. In a run, a fault admits the others later. */
-export function foundersOf({ nodes, faults }: LoadedScenario['scenario']): NodeId[] {
-  const newcomers = new Set(newcomersOf(faults));
-  return nodeIdsOf(nodes).filter((node) => !newcomers.has(node));
+/** The nodes with which a training begins. In a run, a fault or a call admits the others later. */
+export function foundersOf(scenario: LoadedScenario['scenario']): NodeId[] {
+  const newcomers = allNewcomersOf(scenario);
+  return nodeIdsOf(scenario.nodes).filter((node) => !newcomers.has(node));
 }
 
 export const travellingText = (words: ValueMap): string => JSON.stringify(without(words, folderKeys), null, 1);

@@ -11,9 +11,9 @@ import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, t
 import { dirname, join } from 'node:path';
 import { orRefuse } from '../../../platform/refused.ts';
 import { publishDraft, replaceFile, syncFolder } from '../../../platform/whole-file.ts';
-import { hasEnded, type TrainingFile } from '../../../protocols/learning/training-operations.ts';
+import { inputsOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import type { TrainingFile } from '../../../protocols/learning/training-operations.ts';
 import { readPiece, receiveFile, sha256OfFile } from './pieces.ts';
-import { inputsOf, type TrainingEntry } from './training-list.ts';
 
 const uploadsMax = 4;
 
@@ -95,8 +95,10 @@ export class TrainingFiles {
 
   async copyInput(name: string, path: string): Promise<TrainingFile | null> {
     const file = await describeFile(path, name);
-    const isCopied = file && (await receiveFile(this.inputPath(file), file, (offset) => readPiece(path, offset)));
-    return isCopied === true ? file! : null;
+    if (file === undefined) return null;
+
+    const copy = this.inputPath(file);
+    return existsSync(copy) || (await receiveFile(copy, file, (offset) => readPiece(path, offset))) ? file : null;
   }
 
   /** Writes a piece, unless it would leave a gap. Gives the size of the upload. */
@@ -127,8 +129,12 @@ export class TrainingFiles {
     move(path, this.inputPath(file));
   }
 
-  dropEndedInputs(trainings: readonly TrainingEntry[]): void {
-    const inputs = trainings.filter((training) => !hasEnded(training)).flatMap(inputsOf);
+  /** The names that the owner's folder `models` has. */
+  modelNames(): string[] {
+    return namesIn(join(this.#folder, 'models'));
+  }
+
+  dropInputsBut(inputs: readonly TrainingFile[]): void {
     const unused = namesIn(this.#inputs).filter((name) => !inputs.some(({ sha256 }) => name.startsWith(sha256)));
     for (const name of unused) rmSync(join(this.#inputs, name), { force: true });
   }

@@ -24,12 +24,11 @@ import { BodyRoom, roomDeadline, smallBodyBytesMax } from './large-bodies.ts';
 import { OperationRouter, type Guarding, type ReadingRoute } from './operation-router.ts';
 
 /** The node's process gives a message when it declines. An actor gives only a word. */
-type ServedOutcome = OperationOutcome | { readonly declined: string; readonly message: string };
 
 export interface ServedOperations {
   readonly definitions: OperationDefinitions;
   /** `signal` ends the wait, and not the operation. */
-  readonly operate: (name: string, input: ValueMap, signal: AbortSignal) => Promise<ServedOutcome>;
+  readonly operate: (name: string, input: ValueMap, signal: AbortSignal) => Promise<OperationOutcome>;
   /** How long a request waits for the actor; by default ten seconds. */
   readonly timeoutMs?: number;
   /** Set for a user's role. The built-in roles need no large inputs, and some of them serve strangers. */

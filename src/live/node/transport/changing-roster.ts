@@ -1,6 +1,6 @@
 /**
- * The transport's part in a roster that changes: it compares rosters on every connection, keeps the connections that
- * news needs, and lets guests in for a moment.
+ * The transport's part in a roster that changes: it admits the members, keeps the connections that news needs,
+ * and lets guests in for a moment.
  *
  * A guest has the key of an open invitation or of a removed node. It gets no link, so no frame, blob or address.
  */
@@ -9,11 +9,9 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
 import type { Link } from './link.ts';
 import type { TransportLimits } from './options.ts';
-import { answer, askLong, longQuestions, streamNameOfQuestion } from './questions.ts';
+import { answer, longQuestions, streamNameOfQuestion } from './questions.ts';
 import type { Guest, Roster } from './roster.ts';
 import type { Peer } from './transport.ts';
-
-export type AskPeer = (question: Value) => Promise<Value>;
 
 export interface ChangingRoster {
   readonly registrar: NodeId;
@@ -23,10 +21,10 @@ export interface ChangingRoster {
   guests(): readonly Guest[];
   /** Returns the function that ends the calls. */
   onChange(listener: () => void): () => void;
-  /** Leaves both nodes with the newer roster. It is repeated if it rejects. */
-  compare(peer: NodeId, ask: AskPeer): Promise<void>;
-  answerMember(peer: NodeId, question: Value): Value;
-  answerGuest(guest: NodeKey, question: Value): Value;
+  /** There is a new connection to a member. */
+  linked(peer: NodeId): void;
+  /** Answers `rosterQuestion` for a member or a guest. */
+  answer(asker: NodeKey, question: Value): Promise<Value>;
 }
 
 export const rosterQuestion = 'roster';
@@ -43,16 +41,12 @@ export interface FollowerParts {
   readonly roster: Roster;
   readonly links: ReadonlyMap<NodeId, Link>;
   readonly limits: TransportLimits;
-  /** Aborts when this node has ended. */
-  readonly over: AbortSignal;
   /** Makes the links match `roster`. */
   readonly relink: () => void;
 }
 
 export class RosterFollower {
   readonly #parts: FollowerParts;
-  /** The connections on which the present roster is compared. */
-  #compared = new WeakSet<Connection>();
   readonly #guestStreams = new WeakMap<Connection, number>();
   #timer: NodeJS.Timeout | undefined;
   #unsubscribe: (() => void) | undefined;
@@ -96,7 +90,7 @@ export class RosterFollower {
 
   opened(connection: Connection): void {
     const peer = this.#parts.roster.nodeOf(connection.remotePeer);
-    if (peer !== undefined) return this.#compare(peer, connection);
+    if (peer !== undefined) return this.#parts.changing.linked(peer);
 
     const endVisit = (visit: Connection): void => visit.abort(new Error('the visit is over'));
     setTimeout(() => endVisit(connection), visitMsMax).unref();
@@ -111,19 +105,17 @@ export class RosterFollower {
     }
   }
 
-  #reply(asker: PeerId, question: Value): Value {
+  async #reply(peerId: PeerId, question: Value): Promise<Value> {
     const { roster, changing } = this.#parts;
-    const peer = roster.nodeOf(asker);
-    if (peer !== undefined) return changing.answerMember(peer, question);
-    const guest = roster.guestOf(asker);
-    return guest === undefined ? null : changing.answerGuest(guest, question);
+    const member = roster.nodeOf(peerId);
+    const asker = changing.peers().find(({ id }) => id === member) ?? roster.guestOf(peerId);
+    return asker === undefined ? null : changing.answer(asker, question);
   }
 
   #follow(): void {
     const { roster, changing, relink } = this.#parts;
     roster.replace(changing.peers(), changing.guests());
     relink();
-    this.#compared = new WeakSet();
     if (this.#timer !== undefined) this.#tend();
   }
 
@@ -133,19 +125,7 @@ export class RosterFollower {
     const peers = changing.peers();
     const isDialed = peers.some(({ id, addresses }) => id === self && addresses.length > 0);
     for (const { id, addresses } of peers) {
-      const link = links.get(id);
-      if (link?.connection !== undefined) this.#compare(id, link.connection);
-      else if (id === changing.registrar || (!isDialed && addresses.length > 0)) void link?.connect();
+      if (id === changing.registrar || (!isDialed && addresses.length > 0)) void links.get(id)?.connect();
     }
-  }
-
-  #compare(peer: NodeId, connection: Connection): void {
-    const { changing, over } = this.#parts;
-    const compared = this.#compared;
-    if (compared.has(connection)) return;
-    compared.add(connection);
-    changing
-      .compare(peer, (question) => askLong(connection, rosterQuestion, question, over))
-      .catch(() => compared.delete(connection));
   }
 }

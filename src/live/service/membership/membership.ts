@@ -1,40 +1,25 @@
-/**
- * One node's view of a signed roster, for the life of its process: it checks the rosters that peers offer, keeps the
- * newest, and tells its listeners. On the registrar it also signs.
- */
-import type { Signer } from '../../../crypto/identity.ts';
-import { assert } from '../../../kernel/assert.ts';
+/** The roster that a node's steward has told its supervisor to admit, as the node's transport and actor see it. */
+import { present, assert } from '../../../kernel/assert.ts';
 import { fromHex } from '../../../kernel/bytes.ts';
-import type { Value } from '../../../kernel/codec.ts';
-import type { RosterState } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { ed25519Node } from '../../../platform/ed25519.ts';
-import { FolderRefused } from '../../../platform/refused.ts';
-import { openIdentity } from '../../node/storage/identity.ts';
-import type { Peer } from '../../node/transport/transport.ts';
-import type { NodeConfiguration } from '../node-configuration.ts';
-import { NodeRefused } from '../node-refused.ts';
-import { reconciled } from './roster-changes.ts';
-import { readStoredRoster, refusalAt, storeRoster, type Refusal, type StoredRoster } from './roster-store.ts';
 import {
+  entriesMax,
   entryOf,
-  forgottenBy,
   foundersOf,
-  isMember,
-  isSignatureOf,
   membersOf,
   networkKeyOf,
-  parseSignedRoster,
-  removalOf,
-  roleOf,
-  signDocument,
   type Entry,
   type SignedRoster,
-} from './signed-roster.ts';
+} from '../../../protocols/roster/signed-roster.ts';
+import type { ChangingRoster } from '../../node/transport/changing-roster.ts';
+import type { Guest } from '../../node/transport/roster.ts';
+import type { Peer } from '../../node/transport/transport.ts';
+import type { NodeConfiguration } from '../node-configuration.ts';
+import { readStoredRoster, refusalAt, storeRoster, type Refusal, type StoredRoster } from './roster-store.ts';
 
 type Place = Pick<NodeConfiguration, 'id' | 'roster' | 'data'>;
 
-const removalWords = (id: NodeId): string =>
+export const removalWords = (id: NodeId): string =>
   `${id} was removed from the network. To take part again, ask for a new invitation and run orrery node join ` +
   'in the same folder, which keeps its settings and its privacy account';
 
@@ -55,35 +40,24 @@ export async function openMembership(
   return { kind: 'read', membership: new Membership(place, read.stored) };
 }
 
-/** Each warning is logged once, because peers repeat their attempts. After this many, they may be logged again. */
-const warningsMax = 1_000;
-
 export class Membership {
-  /** Writes a line of the node's log. */
-  say: (level: 'info' | 'warn', line: string) => void = () => {};
-  /** Whether the network has no trainings, which would bring a site its scenario. */
-  needsScenario = false;
+  /** Set before the node's transport starts. */
+  steward: Pick<ChangingRoster, 'answer' | 'linked'> | undefined;
   readonly #place: Place;
+  readonly #configuredVersion: number;
   readonly #listeners = new Set<() => void>();
-  readonly #removal = new AbortController();
-  readonly #warnings = new Set<string>();
-  #stored: StoredRoster;
+  #roster: SignedRoster;
   #peers: readonly Peer[];
-  #signer: Signer | undefined;
-  #isKept = false;
 
-  constructor(place: Place, stored: StoredRoster) {
+  constructor(place: Place, { newest, configuredVersion }: StoredRoster) {
     this.#place = place;
-    this.#stored = stored;
-    this.#peers = membersOf(stored.newest);
+    this.#configuredVersion = configuredVersion;
+    this.#roster = newest;
+    this.#peers = membersOf(newest);
   }
 
   get roster(): SignedRoster {
-    return this.#stored.newest;
-  }
-
-  get version(): number {
-    return this.roster.version;
+    return this.#roster;
   }
 
   get registrar(): NodeId {
@@ -109,42 +83,23 @@ export class Membership {
     return foundersOf(this.roster);
   }
 
-  /** The roster as actors get it. */
-  get state(): RosterState {
-    const removed = this.roster.nodes.filter((entry) => entry.removed !== undefined);
-    return { version: this.version, nodes: this.#peers.map(({ id }) => id), removed: removed.map(({ id }) => id) };
-  }
-
-  /** Aborts with a `NodeRefused` when this node learns that it was removed. */
-  get removed(): AbortSignal {
-    return this.#removal.signal;
-  }
-
-  /** The members and invited nodes of a role. */
-  idsOf(role: string): NodeId[] {
-    return this.roster.nodes
-      .filter((entry) => roleOf(entry) === role && entry.removed === undefined)
-      .map(({ id }) => id);
+  get forTransport(): ChangingRoster {
+    return {
+      ...present(this.steward, `the steward of ${this.#place.id}`),
+      registrar: this.registrar,
+      peersMax: entriesMax,
+      peers: () => this.peers,
+      guests: () => this.roster.nodes.flatMap((entry) => guestsOf(entry, this.isRegistrar)),
+      onChange: (listener) => this.onChange(listener),
+    };
   }
 
   /** Undefined for all but members. */
   readonly keyOf = (node: NodeId): Uint8Array | undefined => this.#peers.find(({ id }) => id === node)?.publicKey;
 
-  get signer(): Signer {
-    assert(this.isRegistrar, 'only the registrar signs for the network');
-    this.#signer ??= ed25519Node.signerOf(
-      openIdentity(this.#place.data, { publicKey: fromHex(this.networkKey) }, true),
-    );
-    return this.#signer;
-  }
-
-  sign(kind: string, version: number, body: Value): string {
-    return signDocument(this.signer, { kind, version, body });
-  }
-
-  verify(kind: string, version: number, body: Value, signature: unknown): boolean {
-    return isSignatureOf(this.networkKey, { kind, version, body }, signature);
-  }
+  /** Writes a roster to the node's folder. Throws `FolderRefused`. */
+  readonly store = (newest: SignedRoster): void =>
+    storeRoster(this.#place.data, { newest, configuredVersion: this.#configuredVersion });
 
   /** Returns the function that ends the calls. */
   onChange(listener: () => void): () => void {
@@ -152,79 +107,20 @@ export class Membership {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Whether this process has locked the node's folder, and so may change the roster there. */
-  get isKept(): boolean {
-    return this.#isKept;
-  }
+  /** The order `roster/admit`. */
+  admit(roster: SignedRoster): void {
+    if (roster.signature === this.#roster.signature) return;
+    assert(roster.version > this.#roster.version, 'a roster never rolls back');
 
-  /** Binds the node's folder, which must be locked, to this network and version. */
-  keep(): void {
-    if (!this.#isKept) this.#tryToStore(this.roster);
-    this.#isKept = true;
-  }
-
-  /** Takes a roster that this registrar has signed. It is on the disk before any peer gets it. Throws `FolderRefused`. */
-  publish(roster: SignedRoster): void {
-    if (roster === this.roster) return;
-    storeRoster(this.#place.data, { ...this.#stored, newest: roster });
-    this.#adopt(roster);
-  }
-
-  /** Takes a peer's roster if it continues the one of this node, and logs why not otherwise. */
-  offer(peer: NodeId, text: string): void {
-    const refuse = (reason: string): void => this.warnOnce(`refuses the roster from ${peer}, which ${reason}`);
-    const offered = parseSignedRoster(text);
-    if (typeof offered === 'string') return refuse(offered);
-    if (networkKeyOf(offered) !== this.networkKey) return refuse('is that of another network');
-    if (offered.signature === this.roster.signature) return;
-    if (offered.version > this.version && forgottenBy(offered, this.roster).length === 0) {
-      this.#tryToStore(offered);
-      return this.#adopt(offered);
-    }
-    if (offered.version < this.version && forgottenBy(this.roster, offered).length === 0) {
-      return refuse(`would be rolled back from version ${this.version} to ${offered.version}`);
-    }
-    if (this.isRegistrar) return this.publish(reconciled(this.roster, offered, this.signer));
-    refuse(`contradicts version ${this.version}: the registrar was rolled back, and will join the two`);
-  }
-
-  /** A peer says that this node was removed. Only the registrar's signature proves it. */
-  hearRemoval(signature: unknown): void {
-    const { id } = this.#place;
-    if (isSignatureOf(this.networkKey, removalOf(id), signature)) {
-      this.#removal.abort(new NodeRefused(removalWords(id)));
-    }
-  }
-
-  warnOnce(line: string): void {
-    if (this.#warnings.has(line)) return;
-    if (this.#warnings.size >= warningsMax) this.#warnings.clear();
-    this.#warnings.add(line);
-    this.say('warn', line);
-  }
-
-  /** A removal must take effect even when the disk is full. */
-  #tryToStore(newest: SignedRoster): void {
-    try {
-      storeRoster(this.#place.data, { ...this.#stored, newest });
-    } catch (error) {
-      if (!(error instanceof FolderRefused)) throw error;
-      this.say('warn', `has version ${newest.version} of the roster only in memory: ${error.message}`);
-    }
-  }
-
-  #adopt(newest: SignedRoster): void {
-    const before = new Set(this.roster.nodes.map(newsOf));
-    const news = newest.nodes.map(newsOf).filter((line) => !before.has(line));
-    this.#stored = { ...this.#stored, newest };
-    this.#peers = membersOf(newest);
-    this.say('info', [`has version ${newest.version} of the roster`, ...news].join('; '));
-    this.hearRemoval(entryOf(newest, this.#place.id)!.removed);
+    this.#roster = roster;
+    this.#peers = membersOf(roster);
     for (const listener of this.#listeners) listener();
   }
 }
 
-function newsOf(entry: Entry): string {
-  if (isMember(entry)) return `${entry.id} has joined`;
-  return entry.removed === undefined ? `${entry.id} is invited` : `${entry.id} is removed`;
+/** A removed node may come to hear of its removal. An invitation admits its holder only while it can be redeemed. */
+function guestsOf({ id, publicKey, invitation, removed }: Entry, isRegistrar: boolean): Guest[] {
+  if (publicKey !== undefined) return removed === undefined ? [] : [{ id, publicKey: fromHex(publicKey) }];
+  if (!isRegistrar || invitation === undefined || removed !== undefined) return [];
+  return [{ id, publicKey: fromHex(invitation.key), untilMs: Date.parse(invitation.expires) }];
 }

@@ -6,21 +6,21 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, matchesGlob } from 'node:path';
-import { toHex } from '../../../kernel/bytes.ts';
+import { fromHex } from '../../../kernel/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { RecoveryRule } from '../../../kernel/recovery.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { gitIgnoreName } from '../../../platform/git-ignore.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { publishDraft, syncFolder } from '../../../platform/whole-file.ts';
+import { publicKeyOf, type Invitation } from '../../../protocols/roster/invitation.ts';
+import { networkKeyOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
 import { identityFileName, readKey } from '../../node/storage/identity.ts';
 import { earlierMembershipsName, nodeFileNames, restoreMarkName } from '../../node/storage/node-folder.ts';
 import { peekVaultFile, settleVaultFile, writeVaultFile } from '../../node/storage/vault-file.ts';
 import type { NodeConfiguration } from '../node-configuration.ts';
 import { NodeRefused } from '../node-refused.ts';
-import { invitedEntry, type Invitation } from './invitation.ts';
-import { keptRosterName, versionsName } from './roster-store.ts';
-import { networkKeyOf, parseSignedRoster, type SignedRoster } from './signed-roster.ts';
+import { parseRosterText, keptRosterName, versionsName } from './roster-store.ts';
 
 /** What a node's folder was before an invitation. */
 export interface EarlierMembership {
@@ -112,13 +112,13 @@ type Places = Pick<NodeConfiguration, 'data' | 'roster'>;
 
 function signedRostersAt({ data, roster: configured }: Places): SignedRoster[] {
   return [join(data, keptRosterName), configured].filter(existsSync).flatMap((file) => {
-    const roster = parseSignedRoster(orRefuse('read', file, () => readFileSync(file, 'utf8')));
+    const roster = parseRosterText(orRefuse('read', file, () => readFileSync(file, 'utf8')));
     return typeof roster === 'string' ? [] : [roster];
   });
 }
 
 function idOfKey(secret: Uint8Array, roster: SignedRoster): NodeId | undefined {
-  const publicKey = toHex(ed25519Node.signerOf(secret).publicKey);
+  const publicKey = publicKeyOf(secret, ed25519Node);
   return roster.nodes.find((entry) => entry.publicKey === publicKey)?.id;
 }
 
@@ -171,7 +171,7 @@ export class Rejoining {
 
   constructor(data: string, invitation: Invitation) {
     // Two networks may invite the same id.
-    const name = `before-${invitation.node}-${invitedEntry(invitation).invitation!.key.slice(0, 8)}`;
+    const name = `before-${invitation.node}-${publicKeyOf(fromHex(invitation.secret), ed25519Node).slice(0, 8)}`;
     this.#data = data;
     this.archive = join(data, earlierMembershipsName, name);
     this.keyFolder = join(this.archive, 'next-key');

@@ -8,10 +8,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { limits } from '../../../kernel/limits.ts';
+import { ed25519Node } from '../../../platform/ed25519.ts';
 import { replaceFile, syncFolder } from '../../../platform/whole-file.ts';
-import { readText } from '../../../scenario/load.ts';
-import type { Problem } from '../../../scenario/problems.ts';
-import type { NodeConfiguration } from '../node-configuration.ts';
 import {
   decodeJson,
   isSignedFormat,
@@ -19,7 +17,11 @@ import {
   parseSignedRoster,
   signedRosterText,
   type SignedRoster,
-} from './signed-roster.ts';
+} from '../../../protocols/roster/signed-roster.ts';
+import { readText } from '../../../scenario/load.ts';
+import type { Problem } from '../../../scenario/problems.ts';
+import { isTcpAddress } from '../../node/address-form.ts';
+import type { NodeConfiguration } from '../node-configuration.ts';
 
 export const keptRosterName = 'roster.json';
 export const versionsName = 'roster-versions.json';
@@ -36,6 +38,14 @@ export const refusalAt = (file: string, message: string): Refusal => ({
   kind: 'refused',
   problems: [{ at: { file }, path: '', message }],
 });
+
+/** `parseSignedRoster` with real signatures, and addresses that libp2p can dial. */
+export function parseRosterText(text: string): SignedRoster | string {
+  const roster = parseSignedRoster(text, ed25519Node.verify);
+  const undialable =
+    typeof roster === 'string' ? undefined : roster.nodes.find(({ addresses = [] }) => !addresses.every(isTcpAddress));
+  return undialable === undefined ? roster : `has a wrong address of ${undialable.id}`;
+}
 
 const copyAdvice = `replace it with the ${keptRosterName} in the folder of a running node`;
 
@@ -59,7 +69,7 @@ export async function readStoredRoster({
   Refusal | { readonly kind: 'read'; readonly stored?: StoredRoster }
 > {
   const keptFile = join(data, keptRosterName);
-  const kept = await readIfThere(keptFile, parseSignedRoster, copyAdvice);
+  const kept = await readIfThere(keptFile, parseRosterText, copyAdvice);
   const read = await readText(file, 'roster', limits.rosterBytesMax);
   if (read.kind === 'refused' || !isSignedFormat(read.text)) {
     // A node may have its unsigned roster in its own folder, under the name of the kept one.
@@ -69,7 +79,7 @@ export async function readStoredRoster({
     return refusalAt(file, `is damaged, or rolled back to a roster without signature; ${copyAdvice}`);
   }
   if (kept.kind === 'refused') return kept;
-  const configured = parseSignedRoster(read.text);
+  const configured = parseRosterText(read.text);
   if (typeof configured === 'string') return refusalAt(file, `${configured}; ${copyAdvice}`);
   const own = kept.content ?? configured;
   if (networkKeyOf(own) !== networkKeyOf(configured)) {

@@ -2,7 +2,6 @@
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { ControlledMember, ControlServer, ServedApi } from '../../node/control/control-server.ts';
 import type { ServedOperations } from '../../node/control/operation-requests.ts';
-import { joinOperations } from '../host-operations.ts';
 import { controlRefusalOf } from '../node-refused.ts';
 import type { ControlAddress } from '../node-words.ts';
 import { operationsOfRole } from '../role-operations.ts';
@@ -95,4 +94,15 @@ export class MachineControl {
       for (const { node } of this.#shown.values()) node.close();
     }
   }
+}
+
+/** Serves several sets of operations as one. Of two operations with one name, the later counts. */
+function joinOperations(sets: readonly ServedOperations[]): ServedOperations | undefined {
+  if (sets.length <= 1) return sets[0];
+  return {
+    definitions: Object.fromEntries(sets.flatMap(({ definitions }) => Object.entries(definitions))),
+    takesLarge: sets.some(({ takesLarge }) => takesLarge === true),
+    operate: (name, input, signal) =>
+      sets.findLast(({ definitions }) => Object.hasOwn(definitions, name))!.operate(name, input, signal),
+  };
 }

@@ -15,7 +15,7 @@ import { refusalOf } from '../node-refused.ts';
 import type { TraceSettings } from '../trace-settings.ts';
 import { workOf } from '../work.ts';
 import { MachineControl } from './control.ts';
-import { playOnce, type LoadedMachine, type LoadedMember, type MemberHandle } from './member.ts';
+import type { LoadedMachine, LoadedMember, MemberHandle } from './member.ts';
 import { Play } from './play.ts';
 
 /** What a user's program hears of a node that runs inside it. */
@@ -82,7 +82,7 @@ async function runMembers(options: MachineOptions, control: MachineControl, oute
 
   const runMember = async (member: LoadedMember): Promise<void> => {
     const handle = handleOf(member, options, control, links);
-    const { how, words } = await (member.steward ?? playOnce)(handle, signal);
+    const { how, words } = await runToEnd(member, handle, signal);
     if (end.how === 'crashed') return;
     if (how === 'crashed') {
       end = { how, words: members.length > 1 ? `${member.configuration.id}: ${words}` : words };
@@ -105,6 +105,17 @@ async function runMembers(options: MachineOptions, control: MachineControl, oute
   return end;
 }
 
+/** Only a member with a signed roster has a steward, and loads its code. */
+async function runToEnd(
+  { loaded, openService }: LoadedMember,
+  handle: MemberHandle,
+  signal: AbortSignal,
+): Promise<NodeEnd> {
+  if (loaded.network.membership === undefined) return handle.play(loaded, signal);
+  const { superviseSteward } = await import('../membership/supervise-steward.ts');
+  return superviseSteward(handle, signal, openService);
+}
+
 function handleOf(
   { configuration, loaded: first, work = workOf(first.network.registry.systems) }: LoadedMember,
   options: MachineOptions,
@@ -117,12 +128,12 @@ function handleOf(
   const ofProcess = { links, isConfidential, traces: options.traces, isEmbedded: options.embedding !== undefined };
   const parts = { ...ofProcess, configuration, work, log, embedding: named?.embedding };
   const operations: ServedOperations[] = [];
-  let isPlaying = false;
+  let playing: Play | undefined;
 
   const play: MemberHandle['play'] = async (loaded, signal, { watcher, linkLog, prepared } = {}) => {
-    assert(!isPlaying, 'a member plays one scenario at a time');
-    isPlaying = true;
+    assert(playing === undefined, 'a member plays one scenario at a time');
     const current = new Play({ ...parts, loaded, linkLog });
+    playing = current;
     try {
       await current.open();
       current.watch(named?.watcher, watcher);
@@ -134,8 +145,13 @@ function handleOf(
       throw refusalOf(error) ?? error;
     } finally {
       await current.close();
-      isPlaying = false;
+      playing = undefined;
     }
   };
-  return { configuration, loaded: first, log, play, addOperations: (added) => void operations.push(added) };
+  const ask: MemberHandle['ask'] = async (peer, name, question, signal) => {
+    if (signal?.aborted === true) return undefined;
+    // The caller asks again after a failure, which the end of each incarnation causes.
+    return playing?.node?.endpoints?.ask?.(peer, name, question, signal).catch(() => undefined);
+  };
+  return { configuration, loaded: first, log, play, ask, addOperations: (added) => void operations.push(added) };
 }

@@ -1,11 +1,13 @@
-/** The members of a supervised machine, and what a steward may do with its member. */
+/** The members of a supervised machine, and what the orders of a steward can do with one. */
 import type { WorkDefinition } from '../../../actors/system.ts';
+import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import type { ServedOperations } from '../../node/control/operation-requests.ts';
 import type { NodeWatcher } from '../../node/host/watcher.ts';
 import type { LoadedNode } from '../load-node.ts';
 import type { LinkLog } from '../log-watcher.ts';
+import type { StewardService } from '../membership/supervise-steward.ts';
 import type { NodeConfiguration } from '../node-configuration.ts';
 import type { NodeEnd } from '../node-end.ts';
 import type { NodeLog } from '../node-log.ts';
@@ -15,8 +17,8 @@ import type { Play } from './play.ts';
 export interface LoadedMember {
   readonly configuration: NodeConfiguration;
   readonly loaded: LoadedNode;
-  /** `playOnce` by default. */
-  readonly steward?: Steward;
+  /** Set where its steward decides which scenarios it plays. Its first play must not wait for other members. */
+  readonly openService?: (member: MemberHandle) => Promise<StewardService>;
   /** The work of its network; by default that of the scenario of `loaded`. */
   readonly work?: WorkDefinition;
 }
@@ -36,13 +38,7 @@ export type MachineLoaded =
   | { readonly kind: 'loaded'; readonly machine: LoadedMachine }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
 
-/**
- * Decides which scenarios a member plays, until `signal` fires. Its end is the member's, and if it rejects, the machine
- * ends. It must begin its first play without waiting for other members, because they all start together.
- */
-export type Steward = (member: MemberHandle, signal: AbortSignal) => Promise<NodeEnd>;
-
-/** What a steward adds to one play. */
+/** What a `StewardService` adds to one play. */
 export interface PlayOptions {
   readonly watcher?: NodeWatcher | undefined;
   readonly linkLog?: LinkLog | undefined;
@@ -50,14 +46,13 @@ export interface PlayOptions {
   readonly prepared?: (play: Play) => void;
 }
 
-/** A steward's handle on its member. */
+/** The supervisor's handle on one member. */
 export interface MemberHandle extends Pick<LoadedMember, 'configuration' | 'loaded'> {
   readonly log: NodeLog;
   /** Runs the node in one scenario until it ends or the signal fires; one at a time. Throws `NodeRefused`. */
   play(loaded: LoadedNode, signal: AbortSignal, options?: PlayOptions): Promise<NodeEnd>;
+  /** Puts a question to a peer over the current incarnation's transport. Undefined unless the peer answers. */
+  ask(peer: NodeId, name: string, question: Value, signal?: AbortSignal): Promise<Value | undefined>;
   /** Adds operations to the control API, from the next play on. Of two with one name, the later counts. */
   addOperations(operations: ServedOperations): void;
 }
-
-/** The steward of a member that has no other. */
-export const playOnce: Steward = (member, signal) => member.play(member.loaded, signal);

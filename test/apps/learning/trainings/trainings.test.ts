@@ -2,40 +2,40 @@ import { hash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Attendance } from '../../../../src/apps/learning/trainings/attendance.ts';
+import { trainingQueue } from '../../../../src/actors/learning/queue/queue.ts';
 import { LastingLinks } from '../../../../src/apps/learning/trainings/lasting-links.ts';
 import { receiveFile } from '../../../../src/apps/learning/trainings/pieces.ts';
+import { readDeclines, readList } from '../../../../src/apps/learning/trainings/queue-records.ts';
 import { signingWithin, withinTraining } from '../../../../src/apps/learning/trainings/training-fence.ts';
 import { TrainingFiles } from '../../../../src/apps/learning/trainings/training-files.ts';
-import { TrainingList, type TrainingEntry } from '../../../../src/apps/learning/trainings/training-list.ts';
-import { TrainingQueue } from '../../../../src/apps/learning/trainings/training-queue.ts';
 import type { SignerPort } from '../../../../src/host/ports.ts';
-import { toHex } from '../../../../src/kernel/bytes.ts';
-import { isSignatureOf, signDocument } from '../../../../src/live/service/membership/signed-roster.ts';
 import { ed25519Node } from '../../../../src/platform/ed25519.ts';
 import { replaceFile } from '../../../../src/platform/whole-file.ts';
+import { documentOfList, turnOf, type TrainingEntry } from '../../../../src/protocols/learning/queue/list.ts';
+import { whyCannotBegin } from '../../../../src/protocols/learning/queue/rules.ts';
 import { pieceBytes } from '../../../../src/protocols/learning/training-operations.ts';
+import { signRoster, signDocument } from '../../../../src/protocols/roster/signed-roster.ts';
 import { patiently } from '../../../support/patience.ts';
+import { answering, keyOf, signerOf, startSteward } from '../../../support/steward.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
-const signerOf = (seed: number) => ed25519Node.signerOf(new Uint8Array(32).fill(seed));
+const listIn = (folder: string) => readList(folder, keyOf(1));
 
-function listIn(folder: string = temporaryFolder(), seed = 1): TrainingList {
-  const signer = signerOf(seed);
-  return new TrainingList(folder, {
-    sign: (kind, version, body) => signDocument(signer, { kind, version, body }),
-    verify: (kind, version, body, signature) =>
-      isSignatureOf(toHex(signer.publicKey), { kind, version, body }, signature),
+const rosterOf = (ids: readonly string[]) =>
+  signRoster(signerOf(1), {
+    version: 1,
+    registrar: 'client-00',
+    roles: {},
+    nodes: ['client-00', ...ids].map((id, index) => ({ id, publicKey: keyOf(index + 1) })),
   });
-}
 
 const stored = join(import.meta.dirname, 'format-1');
 
 test('reads the list and the declines of format 1', () => {
   const list = listIn(stored);
   expect(list.trainings).toMatchObject([{ name: 'study', state: 'finished', round: 2 }]);
-  expect(list.turn).toBe(2);
-  expect(new Attendance(stored).declinesOf(1)).toEqual([{ node: 'worker-02', reason: 'it has no data' }]);
+  expect(turnOf(list)).toBe(2);
+  expect(readDeclines(stored)).toEqual([{ number: 1, node: 'worker-02', reason: 'it has no data' }]);
 });
 
 test.each<[string, Partial<TrainingEntry>, number, string | undefined]>([
@@ -45,14 +45,23 @@ test.each<[string, Partial<TrainingEntry>, number, string | undefined]>([
   ['another training under its number', { id: 'other' }, 1, 'rolls back training 1 (study)'],
   ['a second training with its id', { number: 2 }, 1, 'gives two trainings one id'],
   ['a name that is a path', { name: '../study' }, 1, 'is damaged'],
-])('judges the list of a peer: %s', (_, change, seed, refusal) => {
-  const [folder, first] = [temporaryFolder(), listIn(stored)];
-  const [own, offered] = [listIn(folder), listIn(undefined, seed)];
-  own.adopt(first.signed);
-  for (const training of [first.numbered(1)!, { ...first.numbered(1)!, ...change }]) offered.publish(training);
-  expect(own.adopt(offered.signed)).toBe(refusal);
-  own.adopt(first.signed);
-  expect(listIn(folder).version).toBe(refusal === undefined ? 2 : 1);
+])('judges the list of a peer: %s', async (_, change, seed, refusal) => {
+  const first = listIn(stored);
+  const changed = { ...first.trainings[0]!, ...change };
+  const trainings = first.trainings.toSpliced(changed.number - 1, 1, changed);
+  const offered = {
+    format: 1,
+    version: 2,
+    trainings,
+    signature: signDocument(signerOf(seed), documentOfList(2, trainings)),
+  };
+  const { ask, isOver } = answering('trainings', [offered, first]);
+  const parts = { ask, extension: trainingQueue, stored: { trainings: first } };
+  const { warnings, saved } = startSteward(['worker-00', 2], rosterOf(['worker-00']), parts);
+
+  await isOver;
+  expect(warnings).toEqual(refusal === undefined ? [] : [`refuses the trainings of client-00: the list ${refusal}`]);
+  expect(saved['trainings']).toEqual(refusal === undefined ? offered : first);
 });
 
 test.each([
@@ -101,7 +110,7 @@ test('a transfer goes on where it broke, and wrong bytes get no name', async () 
 test('a list can neither read nor place other files beside a model', async () => {
   const files = new TrainingFiles(temporaryFolder(), ['model', 'metrics']);
   const listed = ['model', 'metrics', 'predict.py'].map((name) => ({ name, sha256: hash('sha256', 'ours'), bytes: 4 }));
-  const training = { ...listIn(stored).numbered(1)!, files: listed };
+  const training = { ...listIn(stored).trainings[0]!, files: listed };
   await files.completeStaged(training, (file, path) => receiveFile(path, file, async () => Buffer.from('ours')));
   files.releaseStaged(training);
   const folder = files.modelFolder(training);
@@ -114,18 +123,11 @@ test('a list can neither read nor place other files beside a model', async () =>
 });
 
 test.each([
-  [1, 'running'],
-  [2, 'failed'],
-])('a queued training that has lost %i of its 3 aggregators is %s', async (replaced, state) => {
-  const folder = temporaryFolder();
+  [1, undefined],
+  [2, 'too many of its aggregators were removed: submit it again'],
+])('a queued training that has lost %i of its 3 aggregators fails with %s', (replaced, failure) => {
   const committeeFrom = (first: number): string[] => [0, 1, 2].map((index) => `aggregator-0${first + index}`);
-  const membership = { peers: [], idsOf: () => committeeFrom(replaced), registrar: 'client-00', networkKey: '' };
-  const parts = { list: listIn(folder), files: new TrainingFiles(folder, []), attendance: new Attendance(folder) };
-  const queue = new TrainingQueue({ ...parts, membership, committee: 'aggregator', log: { say: () => {} } });
-  queue.announce(queue.add('study', '{}', null).number, null);
-  for (const node of committeeFrom(replaced)) parts.attendance.note(node, { number: 1, reason: null });
-  await queue.begin(1, committeeFrom(0), new AbortController().signal);
-  expect(parts.list.numbered(1)?.state).toBe(state);
+  expect(whyCannotBegin(committeeFrom(0), [], rosterOf(committeeFrom(replaced)))).toBe(failure);
 });
 
 test('a connection that comes back at once is no news, and a lasting loss is logged once', async () => {

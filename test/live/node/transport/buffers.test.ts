@@ -34,9 +34,8 @@ async function meet(standing: Standing) {
     peers: () => peers,
     guests: () => [guest],
     onChange: () => () => {},
-    compare: async () => {},
-    answerMember: () => 'welcome',
-    answerGuest: () => 'welcome',
+    linked: () => {},
+    answer: async () => 'welcome',
   };
   const node = await nodes.start(0, { peers, changing, open: standing === 'stranger' ? opening : undefined });
   const honest = await nodes.start(1, { peers });

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { ControlClient } from '../../../../src/apps/launch/node-client.ts';
 import { fromHex } from '../../../../src/kernel/bytes.ts';
 import { startTransport } from '../../../../src/live/node/transport/start-transport.ts';
-import { peerOf } from '../../../../src/live/service/membership/signed-roster.ts';
+import { peerOf } from '../../../../src/protocols/roster/signed-roster.ts';
 import { simulatedMachine } from '../../../end-to-end/accidents/machines.ts';
 import { LiveNode } from '../../../support/live-nodes.ts';
 import { patiently } from '../../../support/patience.ts';

@@ -3,16 +3,17 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { toHex } from '../../../../src/kernel/bytes.ts';
-import { invitedEntry, parseInvitation, type Invitation } from '../../../../src/live/service/membership/invitation.ts';
 import { openMembership } from '../../../../src/live/service/membership/membership.ts';
+import { rosterText } from '../../../../src/live/service/roster.ts';
+import { ed25519Node } from '../../../../src/platform/ed25519.ts';
+import { invitedEntries, parseInvitation, type Invitation } from '../../../../src/protocols/roster/invitation.ts';
 import {
-  idToInvite,
+  idsToInvite,
   reconciled,
   redeemed,
   withEntries,
   without,
-} from '../../../../src/live/service/membership/roster-changes.ts';
+} from '../../../../src/protocols/roster/roster-changes.ts';
 import {
   applicationOf,
   entryOf,
@@ -22,13 +23,11 @@ import {
   signedRosterText,
   signRoster,
   type SignedRoster,
-} from '../../../../src/live/service/membership/signed-roster.ts';
-import { rosterText } from '../../../../src/live/service/roster.ts';
-import { ed25519Node } from '../../../../src/platform/ed25519.ts';
+} from '../../../../src/protocols/roster/signed-roster.ts';
+import { patiently } from '../../../support/patience.ts';
+import { answering, keyOf, signerOf, startSteward } from '../../../support/steward.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
-const signerOf = (number: number) => ed25519Node.signerOf(new Uint8Array(32).fill(number));
-const keyOf = (number: number): string => toHex(signerOf(number).publicKey);
 const registrar = signerOf(0);
 const invited = (id: string) => ({ id, invitation: { key: keyOf(9), expires: new Date(1_000).toISOString() } });
 
@@ -51,11 +50,8 @@ async function nodeWithSecond() {
   writeFileSync(place.roster, signedRosterText(second));
   const opened = await openMembership(place);
   if (opened.kind === 'refused') throw new Error(opened.problems[0]!.message);
-  const membership = opened.membership!;
-  const lines: string[] = [];
-  membership.say = (_level, line) => void lines.push(line);
-  membership.keep();
-  return { place, membership, lines };
+  opened.membership!.store(second);
+  return { place };
 }
 
 const bad: [words: string, text: string][] = [
@@ -69,12 +65,14 @@ const forgetful = signedRosterText(signRoster(registrar, { ...first, version: 3 
 test.each([...bad, ['contradicts version 2', forgetful], ['no JSON', '{']])(
   'refuses the roster of a peer: %s',
   async (words, text) => {
-    const { membership, lines } = await nodeWithSecond();
-    membership.offer('hub-00', text);
-    expect(lines).toEqual([expect.stringMatching(`from hub-00.*${words}`)]);
-    expect(membership.roster).toEqual(second);
-    membership.offer('hub-00', signedRosterText(withEntries(second, [invited('site-00')], registrar)));
-    expect(membership.state).toEqual({ version: 3, nodes: ['hub-00', 'hub-01'], removed: ['hub-02'] });
+    const { askedBy, warnings, saved, orders } = startSteward(['hub-01', 1], second);
+    await askedBy('hub-00', 'roster', { roster: text });
+    expect(warnings).toEqual([expect.stringMatching(`from hub-00.*${words}`)]);
+    expect(saved['roster']).toEqual(second);
+
+    const third = withEntries(second, [invited('site-00')], registrar);
+    await askedBy('hub-00', 'roster', { roster: signedRosterText(third) });
+    expect([saved, orders.get('roster/admit')]).toEqual([{ roster: third }, { roster: third }]);
   },
 );
 
@@ -94,24 +92,33 @@ test("an unsigned roster may lie in the node's own folder", async () => {
 });
 
 test('no peer can end a node with the removal of another', async () => {
-  const { membership } = await nodeWithSecond();
-  membership.hearRemoval(entryOf(second, 'hub-02')!.removed);
-  expect(membership.removed.aborted).toBe(false);
-  membership.hearRemoval(entryOf(without(first, 'hub-01', registrar), 'hub-01')!.removed);
-  expect(membership.removed.aborted).toBe(true);
+  const { ask, isOver } = answering('roster', [{ removed: entryOf(second, 'hub-02')!.removed! }]);
+  const deceived = startSteward(['hub-01', 1], second, { ask });
+  await isOver;
+  expect(deceived.orders.has('roster/leave')).toBe(false);
+
+  const removed = entryOf(without(first, 'hub-01', registrar), 'hub-01')!.removed!;
+  const { orders } = startSteward(['hub-01', 1], second, { ask: answering('roster', [{ removed }]).ask });
+  await expect.poll(() => orders.has('roster/leave'), patiently).toBe(true);
 });
 
 test('a site must prove a key that no node has had, and a committee keeps its majority', () => {
   const applying = (id: string, key: number, prover: number) => () => {
     const proof = signDocument(signerOf(prover), applicationOf(keyOf(0), id));
-    return redeemed(second, invited(id), { publicKey: keyOf(key), proof, addresses: [], usesRelay: false }, 999);
+    return redeemed(
+      second,
+      invited(id),
+      { publicKey: keyOf(key), proof, addresses: [], usesRelay: false },
+      999,
+      ed25519Node.verify,
+    )[0]!;
   };
   expect(applying('site-00', 7, 7)().publicKey).toBe(keyOf(7));
   expect(applying('site-00', 7, 8)).toThrow('has not proved');
   expect(applying('site-00', 2, 2)).toThrow('the key of hub-02');
   expect(applying('hub-03', 7, 7)).toThrow('--listen');
-  expect(idToInvite(second, 'hub')).toBe('hub-03');
-  expect(() => idToInvite(second, 'hub-02')).toThrow('no id is used twice');
+  expect(idsToInvite(second, 'hub')).toEqual(['hub-03']);
+  expect(() => idsToInvite(second, 'hub-02')).toThrow('no id is used twice');
   expect(() => without(second, 'hub-01', registrar)).toThrow('1 of 2 are no majority');
 });
 
@@ -120,7 +127,7 @@ test('nodes on either side of a fork accept the roster that joins the two', () =
   const after = (history: readonly (string | number)[]): SignedRoster =>
     history.reduce<SignedRoster>((roster, fate) => {
       const entry = {
-        ...invited(idToInvite(roster, 'site')),
+        ...invited(idsToInvite(roster, 'site')[0]!),
         ...(typeof fate === 'number' && { publicKey: keyOf(fate) }),
       };
       const next = withEntries(roster, [entry], registrar);
@@ -153,5 +160,5 @@ test('reads the stored roster of format 2, its versions, and its invitation', as
   const opened = await openMembership({ id: 'client-00', roster: join(data, 'roster.json'), data });
   const membership = opened.kind === 'read' ? opened.membership : undefined;
   expect(membership?.networkKey).toBe(invitation.registrar.publicKey);
-  expect(membership?.roster.nodes).toContainEqual(invitedEntry(invitation));
+  expect(membership?.roster.nodes).toContainEqual(invitedEntries(invitation, ed25519Node)[0]);
 });

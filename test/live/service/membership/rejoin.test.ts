@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, matchesGlob } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeFileNames } from '../../../../src/live/node/storage/node-folder.ts';
-import type { Invitation } from '../../../../src/live/service/membership/invitation.ts';
 import { namesByFate, Rejoining } from '../../../../src/live/service/membership/rejoin.ts';
+import type { Invitation } from '../../../../src/protocols/roster/invitation.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 test('every file of a node has one fate', () => {

@@ -1,8 +1,8 @@
 /** The registrar's judgement of a removal, from the views of real Raft members. */
 import { expect, test } from 'vitest';
 import { committeeViewOf } from '../../../../src/actors/learning/aggregator/reseating.ts';
-import { shortageWithout } from '../../../../src/apps/learning/trainings/committee-guard.ts';
 import type { NodeId } from '../../../../src/kernel/ids.ts';
+import { shortageWithout } from '../../../../src/protocols/learning/queue/rules.ts';
 import { wishMembers } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { committeeOf, CommitteeWorld } from '../../../support/committee-world.ts';
 

@@ -1,0 +1,66 @@
+/** The files in which a node's steward keeps the list of trainings, and why nodes declined them. */
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import * as Schema from 'effect/Schema';
+import { NodeRefused } from '../../../live/service/node-refused.ts';
+import { ed25519Node } from '../../../platform/ed25519.ts';
+import { orRefuse } from '../../../platform/refused.ts';
+import { replaceFile, syncFolder } from '../../../platform/whole-file.ts';
+import { checkList, emptyList, type SignedList } from '../../../protocols/learning/queue/list.ts';
+import type { Decline } from '../../../protocols/learning/queue/supervision.ts';
+
+const fileBytesMax = 64 * 1_048_576;
+
+const listPathIn = (folder: string): string => join(folder, 'trainings.json');
+const declinesPathIn = (folder: string): string => join(folder, 'trainings', 'declines.json');
+
+const Declines = Schema.Struct({
+  format: Schema.Literal(1),
+  declines: Schema.Array(Schema.Struct({ number: Schema.Int, node: Schema.String, reason: Schema.String })),
+});
+
+/** The value of a JSON file; null if it holds no JSON. */
+function readJson(path: string): unknown {
+  const stats = statSync(path);
+  if (!stats.isFile() || stats.size > fileBytesMax) return null;
+
+  const text = new TextDecoder().decode(orRefuse('read', path, () => readFileSync(path)));
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}
+
+/** Throws `NodeRefused`. */
+export function readList(folder: string, networkKey: string): SignedList {
+  const path = listPathIn(folder);
+  if (!existsSync(path)) return emptyList;
+
+  const checked = checkList(readJson(path), networkKey, ed25519Node.verify);
+  if ('list' in checked) return checked.list;
+  throw new NodeRefused(`${path} ${checked.problem}. If you move it away, the node gets the list from its peers`);
+}
+
+/** Throws `FolderRefused`. */
+export function saveList(folder: string, list: SignedList): void {
+  replaceFile(listPathIn(folder), `${JSON.stringify(list)}\n`, { flush: true, mode: 0o600 });
+  syncFolder(folder);
+}
+
+/** Throws `NodeRefused`. */
+export function readDeclines(folder: string): readonly Decline[] {
+  const path = declinesPathIn(folder);
+  if (!existsSync(path)) return [];
+
+  const stored = readJson(path);
+  if (Schema.is(Declines)(stored)) return stored.declines;
+  throw new NodeRefused(
+    `${path} is damaged, or of a later Orrery: move it away; it only says why nodes declined trainings`,
+  );
+}
+
+/** Throws `FolderRefused`. */
+export function saveDeclines(folder: string, declines: readonly Decline[]): void {
+  replaceFile(declinesPathIn(folder), `${JSON.stringify({ format: 1, declines })}\n`, { flush: true });
+}

@@ -1,0 +1,148 @@
+/** Starts and stops a node's actor as its steward orders. Between trainings an idle role keeps the node connected. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeWatcher } from '../../../live/node/host/watcher.ts';
+import { countLives } from '../../../live/node/storage/journals.ts';
+import type { TransportOptions } from '../../../live/node/transport/options.ts';
+import type { LoadedNode } from '../../../live/service/load-node.ts';
+import type { NodeEnd } from '../../../live/service/node-end.ts';
+import { NodeRefused } from '../../../live/service/node-refused.ts';
+import type { MemberHandle } from '../../../live/service/supervisor/member.ts';
+import type { Play } from '../../../live/service/supervisor/play.ts';
+import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
+import { isAggregator } from '../../../protocols/learning/queue/rules.ts';
+import type { Inspection, PlayEnd, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
+import type { InputOf } from '../../../protocols/roster/supervision.ts';
+import { LastingLinks } from './lasting-links.ts';
+import { foundersOf } from './submission.ts';
+import { fenceOf } from './training-fence.ts';
+import type { TrainingFiles } from './training-files.ts';
+import { beginRecords, trainingOfRecords } from './training-records.ts';
+
+/** A bootstrap node does not listen for some seconds when a training begins or ends. */
+const bootstrapQuietFailures = 5;
+
+/** The next order often follows at once, and saves the start of an idle role. */
+const idleAfterMs = 20;
+
+interface PlayerParts {
+  /** Its `loaded` is the idle node. */
+  readonly member: MemberHandle;
+  readonly files: TrainingFiles;
+  readonly answers: NonNullable<TransportOptions['answers']>;
+  readonly isRegistrar: boolean;
+  /** Gets the error that ends the idle role. */
+  readonly failed: (error: unknown) => void;
+}
+
+export class TrainingPlayer {
+  readonly #parts: PlayerParts;
+  readonly #linkLog: LastingLinks;
+  /** Ends what the node does now. */
+  #interruption = new AbortController();
+  /** Resolves when that has ended. */
+  #ended: Promise<void> = Promise.resolve();
+  /** Set while the actor of a training runs. */
+  #playing: Play | undefined;
+  #isStopOrdered = false;
+
+  constructor(parts: PlayerParts) {
+    this.#parts = parts;
+    this.#linkLog = new LastingLinks(parts.member.log);
+  }
+
+  /** Stops the node's actor, runs a task, and then leaves the node idle. */
+  #switchTo<Result>(task: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+    this.#interruption.abort();
+    this.#interruption = new AbortController();
+    const { signal } = this.#interruption;
+    const result = this.#ended.then(() => task(signal)).finally(stopIdlePrograms);
+    this.#ended = result.then(() => this.#idle(signal)).catch(this.#parts.failed);
+    return result;
+  }
+
+  /** The order `queue/enter`. `loading` settles when the interrupted loading has ended. */
+  enter({ number, hasNeverRun }: InputOf<QueueOrders['queue/enter']>, loading: Promise<unknown>): Promise<number> {
+    const { member, files } = this.#parts;
+    return this.#switchTo(async () => {
+      await loading;
+      const recorded = trainingOfRecords(member.configuration.data);
+      if (recorded >= number) return recorded;
+
+      files.stageResults(recorded);
+      await beginRecords(member.configuration.data, number, hasNeverRun);
+      return number;
+    });
+  }
+
+  /** The order `queue/play`. */
+  play(order: InputOf<QueueOrders['queue/play']>, loaded: LoadedNode, watcher: NodeWatcher): Promise<PlayEnd> {
+    const { member, files, isRegistrar } = this.#parts;
+    const prepared = (play: Play): void => {
+      this.#playing = play;
+      if (this.#isStopOrdered) play.stopWork();
+    };
+
+    this.#isStopOrdered = false;
+    return this.#switchTo(async (signal) => {
+      if (signal.aborted) return { how: 'interrupted' };
+
+      const { how, words } = await this.#run(this.#bind(order, loaded), signal, { watcher, prepared });
+      const { phase, round, reason = null } = this.#playing!.progress.state;
+      this.#playing = undefined;
+      if (how === 'crashed') member.log.say('error', `crashed, which is a bug in its role or in Orrery: ${words}`);
+      if (how !== 'finished') return { how: how === 'crashed' ? 'crashed' : 'interrupted' };
+
+      if (isRegistrar) files.stageResults(order.training.number);
+      const results = isRegistrar ? await files.describeStaged(order.training.number) : [];
+      return { how: phase === 'stopped' ? 'stopped' : 'finished', round, reason, files: results };
+    });
+  }
+
+  /** The order `queue/stop`. */
+  stopTraining(): void {
+    this.#isStopOrdered = true;
+    this.#playing?.stopWork();
+  }
+
+  /** The order `queue/inspect`. */
+  inspect(): Inspection {
+    const play = this.#playing;
+    const context = play?.node?.context;
+    const committee = context === undefined ? null : play!.loaded.specification.role.committeeView?.(context);
+    return { round: play?.progress.state.round ?? null, waiting: play?.waiting ?? null, committee: committee ?? null };
+  }
+
+  async close(): Promise<void> {
+    this.#interruption.abort();
+    await this.#ended;
+    this.#linkLog.close();
+  }
+
+  /** Tells the actor and its host which training this is. */
+  #bind({ training, hasNeverRun }: InputOf<QueueOrders['queue/play']>, loaded: LoadedNode): LoadedNode {
+    const { number, id, decliners } = training;
+    const { network, specification } = loaded;
+    const committee = foundersOf(network.scenario).filter(isAggregator);
+    const start = hasNeverRun && { firstIncarnation: countLives(this.#parts.member.configuration.data) };
+    const config = { ...specification.config, trainingRun: { number, id, committee, decliners, ...start } };
+    return { ...loaded, network: { ...network, fence: fenceOf(id) }, specification: { ...specification, config } };
+  }
+
+  async #idle(signal: AbortSignal): Promise<void> {
+    await sleep(idleAfterMs);
+    if (signal.aborted) return;
+
+    const { how, words } = await this.#run(this.#parts.member.loaded, signal);
+    if (how === 'crashed') throw new NodeRefused(`cannot wait for a training: ${words}`);
+  }
+
+  #run(...[node, signal, options]: Parameters<MemberHandle['play']>): Promise<NodeEnd> {
+    const { member, answers } = this.#parts;
+    const limits = { ...node.transportOptions.limits, bootstrapQuietFailures };
+    const transportOptions = { ...node.transportOptions, limits, answers };
+    return member.play({ ...node, transportOptions, run: member.loaded.run }, signal, {
+      ...options,
+      linkLog: this.#linkLog,
+    });
+  }
+}

@@ -1,0 +1,128 @@
+/** Runs the steward of a deployed node beside it, and carries out its orders about the roster. */
+import * as Schema from 'effect/Schema';
+import type { Value } from '../../../kernel/codec.ts';
+import { FolderRefused } from '../../../platform/refused.ts';
+import { rosterOperations } from '../../../protocols/roster/operations.ts';
+import { rosterRecord, type RosterOrders } from '../../../protocols/roster/supervision.ts';
+import { buildName } from '../../../scenario/identity.ts';
+import { isTcpAddress } from '../../node/address-form.ts';
+import type { ServedOperations } from '../../node/control/operation-requests.ts';
+import { openNodeFolder } from '../../node/storage/open-node-folder.ts';
+import { rosterQuestion } from '../../node/transport/changing-roster.ts';
+import type { NodeEnd } from '../node-end.ts';
+import { NodeRefused, refusalOf } from '../node-refused.ts';
+import type { LoadedMember, MemberHandle } from '../supervisor/member.ts';
+import { LiveSteward, type OrderHandlers, type StewardParts } from './live-steward.ts';
+import { removalWords, type Membership } from './membership.ts';
+
+/** The live side of a `StewardExtension`. Its orders decide which scenarios the node plays. */
+export interface StewardService extends Pick<StewardParts, 'extension' | 'records' | 'orders'> {
+  /** Resolves when the node has stopped after the signal. Rejects with what ends the node earlier. */
+  run(steward: LiveSteward, signal: AbortSignal): Promise<NodeEnd>;
+}
+
+/**
+ * Without a service, the node plays its own scenario once. One that learns of its removal shuts down gracefully, and
+ * then this throws `NodeRefused`.
+ */
+export async function superviseSteward(
+  member: MemberHandle,
+  outer: AbortSignal,
+  openService: LoadedMember['openService'],
+): Promise<NodeEnd> {
+  const failure = new AbortController();
+  const signal = AbortSignal.any([outer, failure.signal]);
+  let steward: LiveSteward | undefined;
+  try {
+    const opening = claimFolder(member);
+    const service = await openService?.(member);
+    steward = startSteward(member, opening, service, (error) => failure.abort(error));
+
+    const end = await (service?.run(steward, signal) ?? member.play(member.loaded, signal));
+    failure.signal.throwIfAborted();
+    return end;
+  } catch (error) {
+    throw error instanceof FolderRefused ? new NodeRefused(error.message) : (refusalOf(error) ?? error);
+  } finally {
+    steward?.close();
+  }
+}
+
+const membershipOf = ({ loaded }: MemberHandle): Membership => loaded.network.membership!;
+
+/** Refuses another node's folder and one that is in use, and binds the folder to this network and version. */
+function claimFolder(member: MemberHandle): StewardParts['opening'] {
+  const { configuration, loaded, log } = member;
+  const { roster, networkKey, store } = membershipOf(member);
+  const folder = openNodeFolder(configuration.data, {
+    publicKey: loaded.self.publicKey,
+    ...(loaded.secret && { secret: loaded.secret }),
+  });
+  const opening = { secret: folder.secret, networkKey, roster, isNew: folder.lives === 0 };
+
+  log.say('info', `has version ${roster.version} of the roster, signed by ${roster.registrar}`);
+  try {
+    store(roster);
+  } catch (error) {
+    if (!(error instanceof FolderRefused)) throw error;
+    log.say('warn', `has version ${roster.version} of the roster only in memory: ${error.message}`);
+  } finally {
+    folder.close();
+  }
+  return opening;
+}
+
+function startSteward(
+  member: MemberHandle,
+  opening: StewardParts['opening'],
+  service: StewardService | undefined,
+  failed: StewardParts['failed'],
+): LiveSteward {
+  const { id: node } = member.configuration;
+  const membership = membershipOf(member);
+  const { registrar } = membership;
+  const orders: OrderHandlers<RosterOrders> = {
+    'roster/admit': ({ roster }) => membership.admit(roster),
+    'roster/leave': () => failed(new NodeRefused(removalWords(node))),
+  };
+
+  const steward = new LiveSteward({
+    config: { node, registrar, upstream: registrar, build: service === undefined ? null : buildName() },
+    extension: service?.extension,
+    opening,
+    records: { [rosterRecord]: { value: null, save: membership.store }, ...service?.records },
+    orders: { ...orders, ...service?.orders },
+    async ask(peer, topic, question) {
+      const body = await member.ask(peer, topic, question.body);
+      return body === undefined ? { body: null, failure: 'broken' } : { body };
+    },
+    log: (level, line) => member.log.say(level, line),
+    failed,
+  });
+
+  membership.steward = {
+    linked: (peer) => steward.linked(peer),
+    answer: (asker, question) => steward.answer(asker, rosterQuestion, hasBadAddress(question) ? null : question),
+  };
+  member.addOperations(rosterRequests(steward));
+  return steward;
+}
+
+const hasAddresses = Schema.is(Schema.Struct({ addresses: Schema.Array(Schema.String) }));
+
+/** Only libp2p knows which addresses it can dial, and a site must get no other into the roster. */
+const hasBadAddress = (question: Value): boolean => hasAddresses(question) && !question.addresses.every(isTcpAddress);
+
+function rosterRequests(steward: LiveSteward): ServedOperations {
+  return {
+    definitions: rosterOperations,
+    async operate(name, input, signal) {
+      const outcome = await steward.operate(name, input, [], signal);
+      if (name !== 'roster.invite' || 'declined' in outcome) return outcome;
+
+      // The vault gives private content as bytes.
+      const result = outcome.result as { readonly invitation: Uint8Array };
+      return { result: { ...result, invitation: new TextDecoder().decode(result.invitation) } };
+    },
+  };
+}
