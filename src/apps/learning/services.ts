@@ -1,11 +1,34 @@
 /** The data sets, kernels, accelerator and live side of the system `learning`, in Node. */
 import { join } from 'node:path';
-import type { LiveServices } from '../../live/service/live-services.ts';
+import { trainingWork } from '../../actors/learning/training-work.ts';
+import type { LiveServices, NodeFiles } from '../../live/service/live-services.ts';
 import { folderRequestOf } from '../../ml/data/folder-names.ts';
 import { folderOfPolicies } from '../../ml/data/sites/site-policy.ts';
 import { denseKernels } from '../../ml/training/dense-kernels.ts';
 import type { FolderSource, PublishedFile } from '../../scenario/services.ts';
 import { isPublished, knownDataFiles, type KnownDataFile } from './data/data-catalogue.ts';
+
+const resultNames = [...(trainingWork.results ?? []), 'earlier-models'];
+
+const nodeFiles: NodeFiles = {
+  ofNetwork: ['models', ...resultNames],
+  ofMember: ['trainings.json', 'trainings', 'approval-request.json', 'approval.json'],
+  kept: ['releases.jsonl'],
+  backedUp: ['trainings.json'],
+  ownPathsUnder(name, list) {
+    if (resultNames.includes(name)) return [];
+    if (name === 'trainings') return ['inputs', 'uploads', 'results', 'declines.json'].map((one) => join(name, one));
+    if (name !== 'models') return undefined;
+
+    const paths = list(name).map((entry) => join(name, entry));
+    return paths.filter((path) => isDeliveredResult(list(path)));
+  },
+};
+
+function isDeliveredResult(names: readonly string[]): boolean {
+  const isComplete = ['metrics.json', 'model.safetensors'].every((name) => names.includes(name));
+  return (isComplete || names.includes('statistics.json')) && names.every((name) => resultNames.includes(name));
+}
 
 export const services: LiveServices = {
   publishedFiles: knownDataFiles.map(publishedFileOf),
@@ -25,6 +48,17 @@ export const services: LiveServices = {
   async loadStewarded(...request) {
     const { loadParticipant } = await import('./trainings/participant.ts');
     return loadParticipant(...request);
+  },
+  nodeFiles,
+  async completeNode(...request) {
+    const { completeNode } = await import('./node/complete-node.ts');
+    return completeNode(...request);
+  },
+  async watchRecords({ protocols }, store, blobs) {
+    const outcome = protocols.find((protocol) => protocol.outcome?.isBest !== undefined)?.outcome;
+    if (outcome === undefined) return undefined;
+    const { watchBestModel } = await import('./node/model-records.ts');
+    return watchBestModel(outcome, store, blobs);
   },
   async extendPlay(play) {
     const hasOutcome = play.loaded.specification.role.protocols.some(({ outcome }) => outcome !== undefined);

@@ -5,6 +5,7 @@ import { backedUp } from '../../kernel/recovery.ts';
 import { describeBackup, writeBackup, type NodeToBackUp } from '../../live/node/storage/backup.ts';
 import { variablesOf } from '../../live/node/storage/encryption.ts';
 import { copyNode, hasRecords } from '../../live/node/storage/node-copy.ts';
+import { backedUpFiles } from '../../live/service/system-files.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
@@ -21,7 +22,7 @@ function whyLeftOut({ rule, role, data }: ConfiguredNode): string | undefined {
 function* copiesOf(nodes: readonly ConfiguredNode[], ofFolder: FolderFiles): Generator<NodeToBackUp> {
   for (const { node, scenario, publicKey, data, rule } of nodes) {
     const takenAtMs = Date.now();
-    const copy = copyNode(data, fromHex(publicKey));
+    const copy = copyNode(data, fromHex(publicKey), backedUpFiles);
     const carriesFolder = node === nodes[0]!.node && ofFolder.length > 0;
     const added = carriesFolder && { files: { ...copy.files, ...asFilesOfNode(ofFolder) } };
     yield { node, scenario, publicKey, takenAtMs, copy: { ...copy, ...added, stored: backedUp(rule!, copy.stored) } };

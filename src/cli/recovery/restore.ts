@@ -17,6 +17,7 @@ import {
   hasRecords,
   lockEmptyFolder,
 } from '../../live/node/storage/node-copy.ts';
+import { backedUpFiles } from '../../live/service/system-files.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
@@ -119,15 +120,15 @@ export async function restore(
   try {
     await refusingFiles(async () => {
       for (const { data, publicKey } of chosen) {
-        unlocks.push(lockEmptyFolder(data));
+        unlocks.push(lockEmptyFolder(data, backedUpFiles));
         if (existsSync(join(data, identityFileName))) openIdentity(data, { publicKey: fromHex(publicKey) }, true);
       }
       if (isWhole) restoreFolderFiles(places[0]!, keys, terminal.words);
-      for (const { data } of chosen) beginRestore(data);
+      for (const { data } of chosen) beginRestore(data, backedUpFiles);
       for (const { data, rule, publicKey, backedUp } of chosen) {
         const copy = readBackedUp(folder, backedUp);
         const stored = restoredFrom(rule!, copy.stored, { atUs: nowMs * 1_000, rewinds });
-        await fillFolder(data, { ...copy, stored }, livesAt(backedUp, nowMs));
+        await fillFolder(data, { ...copy, stored }, livesAt(backedUp, nowMs), backedUpFiles);
         // The key comes last: with a key and nothing else, a node would take itself for a new one.
         openIdentity(data, { secret: copy.secret, publicKey: fromHex(publicKey) }, false);
       }

@@ -5,8 +5,8 @@ import { rosterEntries } from '../../deploy/edited-files.ts';
 import { siteKeysIn, type FoundRoster, type KeyHistory } from '../../deploy/site-keys.ts';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { nodeFileNames } from '../../live/node/storage/node-folder.ts';
 import { keyFileOf, newKey, readKeyFile, saveKeyFiles } from '../../live/service/key-files.ts';
+import { allFileNames } from '../../live/service/system-files.ts';
 import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
 import { problemText } from '../../scenario/problems.ts';
@@ -143,7 +143,7 @@ function refuseUnlistedKeys(copies: ReadonlyMap<NodeId, string>, written: Readon
 
 function installKey(original: string, copy: string, wanted: string, isOfSite: boolean): void {
   mkdirSync(dirname(copy), { recursive: true });
-  keepFolderOutOfGit(dirname(copy), nodeFileNames);
+  keepFolderOutOfGit(dirname(copy), allFileNames);
   const found = publicKeyIn(copy);
   if (found === wanted) return;
   // `keys` may have been moved away by mistake, and this be the last copy of the former key.

@@ -1,15 +1,20 @@
 /** What a system adds to its services (scenario/services.ts) for live nodes. Each function loads its code on demand. */
+import type { RoleDefinition } from '../../actors/define.ts';
 import type { NodeSpecification } from '../../host/node.ts';
+import type { BlobStore } from '../../kernel/blobs.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { SystemServices } from '../../scenario/services.ts';
 import { systemServices } from '../../scenario/system-services.ts';
+import type { NodeWatcher } from '../node/host/watcher.ts';
+import type { RecordStore } from '../node/storage/node-folder.ts';
 import type { TransportOptions } from '../node/transport/options.ts';
 import type { Transport, TransportHost } from '../node/transport/transport.ts';
 import type { LiveNetwork } from './live-network.ts';
-import type { LoadedNode, LoadNodeOptions } from './load-node.ts';
+import type { LoadedNode, LoadNodeOptions, NodeLoaded } from './load-node.ts';
 import type { Membership } from './membership/membership.ts';
 import type { NodeConfiguration, NodeConfigurationRequest } from './node-configuration.ts';
+import type { LoadedScenario } from './node-needs.ts';
 import type { MachineLoaded } from './supervisor/member.ts';
 import type { Play } from './supervisor/play.ts';
 
@@ -27,8 +32,35 @@ export interface LiveServices extends SystemServices {
     request: NodeConfigurationRequest,
     options: LoadNodeOptions & { readonly membership: Membership },
   ) => Promise<MachineLoaded | undefined>;
+  /** Applies the keys of a deployed node's configuration that concern this system. */
+  readonly completeNode?: (
+    node: LoadedNode,
+    configuration: NodeConfiguration,
+    scenario: LoadedScenario,
+  ) => Promise<NodeLoaded>;
   /** May watch and change a deployed node before it begins a scenario. Rejects with `NodeRefused`. */
   readonly extendPlay?: (play: Play) => Promise<PlayExtension | undefined>;
+  /** Keeps records beside those of one incarnation's actor (host-records.ts), in live runs too. */
+  readonly watchRecords?: (
+    role: RoleDefinition,
+    store: RecordStore,
+    blobs: BlobStore,
+  ) => Promise<NodeWatcher | undefined>;
+  readonly nodeFiles?: NodeFiles;
+}
+
+/** The names of what a system writes into a node's folder. */
+export interface NodeFiles {
+  /** Archived when the node joins another network, which may use the names again. */
+  readonly ofNetwork: readonly string[];
+  /** Archived when its id changes. */
+  readonly ofMember: readonly string[];
+  /** They stay under every id. */
+  readonly kept: readonly string[];
+  /** Small files that a backup takes as they are. Each is replaced as a whole when it changes. */
+  readonly backedUp: readonly string[];
+  /** In a folder that the user shares, the paths under a name that are surely the node's; undefined for all. */
+  readonly ownPathsUnder: (name: string, list: (path: string) => readonly string[]) => string[] | undefined;
 }
 
 /** What a system changes in the play of a node. */

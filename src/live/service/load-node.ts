@@ -26,22 +26,21 @@ import type { Problem } from '../../scenario/problems.ts';
 import type { Program } from '../../scenario/programs.ts';
 import { wordsWithoutPaths, type Registry } from '../../scenario/registry.ts';
 import { ownRolesOf, roleFilesOf, type OwnRole } from '../../scenario/role-files.ts';
-import { nodeFileNames } from '../node/storage/node-folder.ts';
 import { strangeAddresses } from '../node/strange-addresses.ts';
 import type { TransportOptions } from '../node/transport/options.ts';
 import type { Peer } from '../node/transport/transport.ts';
 import { attachedFor, specificationOf, wallClock, type LiveNetwork } from './live-network.ts';
+import { liveServices } from './live-services.ts';
 import { openMembership, type Membership } from './membership/membership.ts';
 import { refusalAt } from './membership/roster-store.ts';
 import { noScenario, type NodeConfiguration } from './node-configuration.ts';
 import { needsOf, type LoadedScenario } from './node-needs.ts';
 import { readSupplies } from './node-supplies.ts';
 import { strangerIn, strangerRoleOf } from './open-node.ts';
-import { whyUnwilling, withOwnersLimits } from './owners-limits.ts';
 import { readProxyFile } from './proxy-settings.ts';
 import { readRoster, type RosterRead } from './roster.ts';
 import { readNetworkKey } from './secret-file.ts';
-import { withSite } from './site.ts';
+import { allFileNames } from './system-files.ts';
 import { unappliedKeyNotes } from './unapplied-keys.ts';
 import { workOf } from './work.ts';
 
@@ -57,12 +56,8 @@ export interface LoadedNode {
   /** The scenario's own roles, for the threads that compute. */
   readonly ownRoles: readonly OwnRole[];
   readonly program: Program | undefined;
-  /** Whether the scenario has data that the node's role does not use. Such a node has nothing to train. */
+  /** Whether the scenario has data that the node's role does not use. */
   readonly isWithoutData: boolean;
-  /** Why its site takes no part, in words that quote nothing of it. The node runs, to tell the others. */
-  readonly siteRefusal?: string | undefined;
-  /** Set if its site takes part in a submitted training only with its owner's approval: what it found in its data. */
-  readonly notesForApproval?: readonly string[] | undefined;
   /** The id of the network, which is the same for all of its nodes, also where they run different code. */
   readonly run: string;
   /** The id of the code, including the scenario's own roles. */
@@ -81,10 +76,10 @@ export interface LoadNodeOptions extends Pick<LoadRequest, 'variables' | 'givenR
   readonly dataFolders: string | undefined;
   /** That of the process, if it has opened one already. */
   readonly membership?: Membership | undefined;
-  /** Of a submitted training; null if it has no summary. */
+  /** Of a scenario that came over the network; null if it has no summary. */
   readonly summaryPath?: string | null;
-  /** What the actor is told of a submitted training. */
-  readonly trainingRun?: ValueMap;
+  /** Is added to the actor's configuration. */
+  readonly config?: ValueMap;
 }
 
 const refused = (...problems: readonly Problem[]): NodeLoaded => ({ kind: 'refused', problems });
@@ -111,7 +106,7 @@ export async function loadNodeOf(
   options: Omit<LoadNodeOptions, 'systems'>,
 ): Promise<NodeLoaded> {
   const { scenario, registry, place } = loaded;
-  const { dataFolders, summaryPath, trainingRun } = options;
+  const { dataFolders, summaryPath } = options;
   const configuration = { ...given, scenario: place([]).at.file };
   const { scenario: file, id } = configuration;
   const problems = deploymentProblems(loaded);
@@ -129,11 +124,8 @@ export async function loadNodeOf(
   if ('message' in self) return refused(self);
   try {
     const prepared = sectionsOf({ ...loaded, registry: data.registry }, configuration, data.files, options);
-    const own = await withSite(loaded, configuration, prepared, data.program);
-    if ('message' in own) return refused(own);
     const casting = {
       ...prepared,
-      sections: own.sections,
       scenario,
       registry: data.registry,
       peers: read.peers,
@@ -149,14 +141,9 @@ export async function loadNodeOf(
       now: wallClock(),
       code: codeId(),
     };
-    const limited = withOwnersLimits(specificationOf(network, id), configuration);
-    const specification = { ...limited, config: { ...limited.config, ...(trainingRun && { trainingRun }) } };
-    const unfit = (await whyUnfit(loaded, specification)) ?? whyUnwilling(specification, configuration);
-    if (unfit !== null) return refused({ at: { file }, path: '', message: unfit });
-    const notes = [...loaded.notes, ...data.notes, ...own.notes, ...unappliedKeyNotes(loaded, 'deployment')];
-    if (own.needsApproval === true && trainingRun === undefined) {
-      notes.push('warning: approval has no effect, because this node runs only the scenario that its owner starts.');
-    }
+    const cast = specificationOf(network, id);
+    const specification = { ...cast, config: { ...cast.config, ...options.config } };
+    const notes = [...loaded.notes, ...data.notes, ...unappliedKeyNotes(loaded, 'deployment')];
     const run = networkId(
       wordsWithoutPaths(loaded.words, registry),
       scenario.seed,
@@ -165,13 +152,29 @@ export async function loadNodeOf(
     const code = codeId(roleFilesOf(scenario, file)).slice(0, 12);
     const [ownRoles, program] = [ownRolesOf(scenario, file), data.program];
     const node = { network, specification, self, transportOptions, ownRoles, program, run, code, notes };
-    const ofSite = { siteRefusal: own.refused, notesForApproval: own.needsApproval === true ? own.notes : undefined };
     const isWithoutData = needsOf(loaded, id).some(({ isUsed }) => !isUsed);
-    return { kind: 'loaded', node: { ...node, ...ofSite, isWithoutData } };
+    return await completeBySystems({ ...node, isWithoutData }, configuration, loaded);
   } catch (error) {
     if (error instanceof SectionRefused) return refused({ ...place(error.path), message: error.message });
     throw error;
   }
+}
+
+async function completeBySystems(
+  first: LoadedNode,
+  configuration: NodeConfiguration,
+  scenario: LoadedScenario,
+): Promise<NodeLoaded> {
+  let node = first;
+  for (const { completeNode } of liveServices) {
+    const completed = await completeNode?.(node, configuration, scenario);
+    if (completed?.kind === 'refused') return completed;
+    node = completed?.node ?? node;
+  }
+
+  const message = await whyUnfit(scenario, node.specification);
+  if (message === null) return { kind: 'loaded', node };
+  return refused({ at: { file: configuration.scenario }, path: '', message });
 }
 
 /** This node with its key, or why it has no place in the network. */
@@ -258,7 +261,7 @@ function sectionsOf(
 ): PreparedSections {
   const prepare = (blobs: BlobStore): PreparedSections['sections'] =>
     prepareSections(scenario, registry, { files, gunzip: gunzipData }, blobs);
-  // For a submitted training, the cache would be a second copy of its summary.
+  // For a scenario that came over the network, the cache would be a second copy of its summary.
   if (summaryPath !== undefined) {
     const shared = new BlobStore(sha256Node);
     return { sections: prepare(shared), shared };
@@ -338,7 +341,7 @@ function keep(file: string, folder: string, content: Content): void {
   const bytes = encode(content as unknown as Value);
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
-    keepFolderOutOfGit(folder, nodeFileNames);
+    keepFolderOutOfGit(folder, allFileNames);
     replaceThrough(`${file}.unfinished`, file, writing(concatBytes(sha256Node(bytes), bytes), { mode: 0o600 }));
   } catch {
     // Opening the node's folder reports the cause later.

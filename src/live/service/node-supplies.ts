@@ -23,7 +23,7 @@ interface Places {
   /** The scenario's file. */
   readonly file: string;
   readonly dataFolders: string | undefined;
-  /** The summary of a submitted training, or null if it has none. No file of the node takes precedence over it. */
+  /** The summary of a submitted scenario, or null if it has none. No file of the node takes precedence over it. */
   readonly summaryPath?: string | null | undefined;
   readonly site?: string | undefined;
 }
@@ -84,7 +84,7 @@ function contradictions(
   needs: readonly SectionNeed[],
   { scenario, place }: LoadedScenario,
 ): Problem[] {
-  const message = 'the summary contradicts the scenario: submit it again with orrery node training submit';
+  const message = 'the summary contradicts the scenario: submit it again';
   return needs.flatMap(({ key, summary }) => {
     const option = summary?.contradictedKey?.(sections[key] ?? {}, membersOf(scenario).counts);
     return option === undefined ? [] : [{ ...place([key, option]), message }];

@@ -12,7 +12,7 @@ import type { JournalEntry } from '../node/host/journal-entry.ts';
 import type { LiveNode, LiveNodeOptions } from '../node/host/live-node.ts';
 import type { DeviceLimits } from '../node/host/node-device.ts';
 import type { NodeReport, Standing } from '../node/host/orders.ts';
-import type { NodeWatcher } from '../node/host/watcher.ts';
+import { joinWatchers, type NodeWatcher } from '../node/host/watcher.ts';
 import type { NodeFolder } from '../node/storage/node-folder.ts';
 import { openNodeFolder, type NodeFolderOptions } from '../node/storage/open-node-folder.ts';
 import { defaultLimits, type TransportLimits, type TransportOptions } from '../node/transport/options.ts';
@@ -62,8 +62,14 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
     const attached = startingBlobsOf(network, specification.id);
     const blobs = blobsAtStart(network, specification, attached);
     const group = scenario.weather.devices?.find(({ nodes }) => nodes.includes(specification.id));
+    const watchers = [options.watcher];
+    for (const { watchRecords } of liveServices) {
+      watchers.push(await watchRecords?.(specification.role, folder.records, blobs));
+    }
+
     const node = await startIncarnation({
       ...incarnation,
+      watcher: joinWatchers(watchers.filter((watcher) => watcher !== undefined)),
       report: (report) => {
         if (report.kind === 'ended') stopTelling?.();
         incarnation.report(report);

@@ -91,9 +91,6 @@ export async function prepareNode(
   const { run, code } = namedMemberOf({ machine, configuration }).loaded;
   const log = new NodeLog({ form, level, run, code, node: id, write });
   logNotes(log, [...new Set(members.flatMap(({ loaded }) => loaded.notes))]);
-  if (members.every(({ openService }) => openService === undefined) && configuration.trainer !== undefined) {
-    log.say('warn', 'trainer has no effect, because this network takes no submitted trainings.');
-  }
   for (const warning of traces.warnings) log.say('warn', warning);
   return { kind: 'prepared', node: { configuration, machine, log, token: token?.text, traces: traces.settings } };
 }

@@ -9,7 +9,6 @@ import type { BlobStore } from '../../kernel/blobs.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { NodeOrder, NodeReport, Standing } from '../../live/node/host/orders.ts';
 import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
-import { keepingBestModel } from '../../live/service/best-model.ts';
 import { castOf, type LiveNetwork } from '../../live/service/live-network.ts';
 import { MemberLinks } from '../../live/service/member-links.ts';
 import { startRosterNode, type RosterNode, type RosterNodeOptions } from '../../live/service/roster-node.ts';
@@ -72,7 +71,6 @@ export class LocalLauncher implements Launcher {
       standing,
       links: this.#links,
       ...this.#options.journaling,
-      ...keepingBestModel(specification.role, () => this.#incarnations.get(id), this.#options.journaling?.watcher),
       report: (report) => {
         if (report.kind === 'started') started = report;
         else hear(id, report.kind === 'ended' ? this.#ended(id, report) : report);

@@ -244,7 +244,7 @@ it('no node starts from a restore that did not end', async () => {
   const [folder, copy] = [temporaryFolder(), readBackedUp(backup, nodesOfBackup(backup)[0]!)];
   cpSync(join(dataOf('aggregator-00'), 'identity.pem'), join(folder, 'identity.pem'));
   lowerLimit('recordsPerNodeMax', 0);
-  await expect(fillFolder(folder, copy, 5)).rejects.toThrow('did not take all of the backup');
+  await expect(fillFolder(folder, copy, 5, [])).rejects.toThrow('did not take all of the backup');
   expect(() => openNodeFolder(folder)).toThrow('it is empty, though the node has run here before');
 });
 

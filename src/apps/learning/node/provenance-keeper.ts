@@ -2,7 +2,6 @@
 import { equalBytes } from '../../../kernel/bytes.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { readAllRecords, saveProvenance } from '../../../live/node/storage/host-records.ts';
 import type { RecordStore } from '../../../live/node/storage/node-folder.ts';
 import { openNodeFolder } from '../../../live/node/storage/open-node-folder.ts';
 import { SaveFailed } from '../../../live/node/storage/save-failed.ts';
@@ -12,6 +11,7 @@ import { NodeRefused, refusalOf } from '../../../live/service/node-refused.ts';
 import type { Hearing, NodeProvenance } from '../../../protocols/provenance.ts';
 import { forActors } from '../../../scenario/prepare.ts';
 import { provenanceOf } from '../../../scenario/systems-on-demand.ts';
+import { readAllRecords, saveProvenance } from './model-records.ts';
 
 export class ProvenanceKeeper {
   readonly provenance: NodeProvenance;

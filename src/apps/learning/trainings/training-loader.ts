@@ -8,6 +8,7 @@ import { type NodeLog, logNotes } from '../../../live/service/node-log.ts';
 import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
 import { inputsOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import type { Problem } from '../../../scenario/problems.ts';
+import type { SiteNode } from '../node/complete-node.ts';
 import { ReleaseLog } from '../node/release-log.ts';
 import { digestOfTraining, readAnswer, removeRequest, saveRequest } from './approval.ts';
 import { admitScenario, withoutPlace } from './installed-code.ts';
@@ -96,7 +97,7 @@ export class TrainingLoader {
   }
 
   /** Throws `TrainingRefused`, or the signal's reason if that fires before the owner answers. */
-  async #loadApproved(training: TrainingEntry, signal: AbortSignal): Promise<LoadedNode> {
+  async #loadApproved(training: TrainingEntry, signal: AbortSignal): Promise<SiteNode> {
     const { folder, files, log } = this.#parts;
     const { number, name } = training;
     const digest = digestOfTraining(training);
@@ -120,13 +121,13 @@ export class TrainingLoader {
     throw refusalOfSite('its owner has declined it');
   }
 
-  async #loadNode(training: TrainingEntry): Promise<LoadedNode> {
+  async #loadNode(training: TrainingEntry): Promise<SiteNode> {
     const { participant, files } = this.#parts;
     const { membership, dataFolders } = participant;
     const summaryPath = training.summary && files.inputPath(training.summary);
     const installation = await participant.installation();
     const scenario = await admitScenario(this.#wordsOf(training), summaryPath !== null, installation);
-    const options = { membership, dataFolders, summaryPath, trainingRun: { number: training.number } };
+    const options = { membership, dataFolders, summaryPath, config: { trainingRun: { number: training.number } } };
     const loading = await loadNodeOf(scenario, installation.configuration, options);
     if (loading.kind === 'refused') throw new TrainingRefused(loading.problems.map(withoutTrainersWords));
     logNotes(this.#parts.log, loading.node.notes.map(withoutPlace));

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { decode, type ValueMap } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { checksumOf } from '../../../live/node/storage/checksum.ts';
-import { trainingKey } from '../../../live/node/storage/host-records.ts';
 import { hasRecords } from '../../../live/node/storage/node-copy.ts';
 import { lockFolder } from '../../../live/node/storage/open-node-folder.ts';
 import { damagedFile, readRecordsFile } from '../../../live/node/storage/records-file.ts';
@@ -15,6 +14,7 @@ import { SqliteRecords } from '../../../live/node/storage/records.ts';
 import { RecordsRefused } from '../../../live/node/storage/refused.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { publishDraft } from '../../../platform/whole-file.ts';
+import { trainingKey } from '../node/model-records.ts';
 
 /** Throws `RecordsRefused`. */
 export function trainingOfRecords(folder: string): number {

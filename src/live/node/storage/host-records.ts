@@ -1,18 +1,9 @@
-/**
- * Records that a live node's host keeps: its provenance, its best model, and the number of its training.
- * Backups hold them; the actor never sees them.
- */
-import { BlobStore, isBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
-import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
-import { sha256Node } from '../../../platform/sha256.ts';
-import type { RecordStore } from './node-folder.ts';
+/** The keys of the records that systems keep beside a live actor's. Backups hold them; the actor never sees them. */
 
-const provenanceKey = 'orrery/provenance';
-const bestModelKey = 'orrery/best-model';
-export const trainingKey = 'orrery/training';
-const hostKeys = [provenanceKey, bestModelKey, trainingKey];
+/** The list is part of the stored format: a further key would hide an actor's record of that name. */
+export const hostKeys = ['orrery/provenance', 'orrery/best-model', 'orrery/training'] as const;
 
-export const isHostRecord = (key: string): boolean => hostKeys.includes(key);
+export const isHostRecord = (key: string): boolean => hostKeys.some((hostKey) => hostKey === key);
 
 const likeHostKey = new RegExp(`^(?:${hostKeys.join('|')})\uFFFF*$`, 'u');
 
@@ -20,46 +11,3 @@ const likeHostKey = new RegExp(`^(?:${hostKeys.join('|')})\uFFFF*$`, 'u');
 export const storedKeyOf = (actorKey: string): string => (likeHostKey.test(actorKey) ? `${actorKey}\uFFFF` : actorKey);
 export const actorKeyOf = (storedKey: string): string =>
   likeHostKey.test(storedKey) ? storedKey.slice(0, -1) : storedKey;
-
-type BestModel = { readonly round: number; readonly model: BlobRef };
-
-export interface AllRecords {
-  /** The values of the actor's records. */
-  readonly records: ValueMap;
-  readonly blobs: BlobStore;
-  /** The provenance. */
-  readonly stored: Value | undefined;
-  readonly best: BestModel | undefined;
-}
-
-export function readAllRecords(store: RecordStore): AllRecords {
-  const blobs = new BlobStore(sha256Node);
-  // host/node-records stores each value with its revision, and a removal without a value.
-  const values = Object.entries(store.restore((bytes) => void blobs.put(bytes)).records).map(
-    ([key, record]) => [key, (record as ValueMap | null)?.['value'] ?? null] as const,
-  );
-  const {
-    [provenanceKey]: ref = null,
-    [bestModelKey]: best,
-    [trainingKey]: _,
-    ...records
-  } = Object.fromEntries(values.filter(([, value]) => value !== null));
-  return {
-    records,
-    blobs,
-    stored: isBlobRef(ref) ? decode(blobs.get(ref)) : undefined,
-    best: best as BestModel | undefined,
-  };
-}
-
-/** Rejects with `SaveFailed`. */
-export function saveProvenance(store: RecordStore, provenance: Value): Promise<void> {
-  const bytes = encode(provenance);
-  return store.save(provenanceKey, { revision: 0, value: new BlobStore(sha256Node).put(bytes) }, () => bytes);
-}
-
-/** Rejects with `SaveFailed`. */
-export function saveBestModel(store: RecordStore, round: number, weights: Uint8Array): Promise<void> {
-  const value: BestModel = { round, model: new BlobStore(sha256Node).put(weights) };
-  return store.save(bestModelKey, { revision: 0, value }, () => weights);
-}

@@ -37,17 +37,17 @@ export interface NodeCopy {
   readonly stored: Stored;
   /** By SHA-256, at least the blobs that the records name. */
   readonly blobs: ReadonlyMap<string, Uint8Array>;
-  /** Those of `backedUpFiles` that it has. */
+  /** Small files of its folder, by name. */
   readonly files?: Readonly<Record<string, Uint8Array>>;
 }
 
 export type StorageCopy = Pick<NodeCopy, 'stored' | 'blobs' | 'files'>;
 
-/** Small files of a node's folder that a backup takes as they are. Each is replaced as a whole when it changes. */
-const backedUpFiles: readonly string[] = ['roster.json', 'trainings.json'];
+/** The names of the files that a backup takes as they are. */
+type FileNames = readonly string[];
 
-function copyFiles(folder: string): Pick<NodeCopy, 'files'> {
-  const files = backedUpFiles.flatMap((name) => {
+function copyFiles(folder: string, fileNames: FileNames): Pick<NodeCopy, 'files'> {
+  const files = fileNames.flatMap((name) => {
     const path = join(folder, name);
     if (!existsSync(path)) return [];
     return [[name, new Uint8Array(orRefuseAs(NodeFolderRefused, 'read', path, () => readFileSync(path)))] as const];
@@ -110,11 +110,11 @@ export function copyStorage(folder: string): StorageCopy {
 }
 
 /** The same with the node's key, which must be the one of `publicKey`. */
-export function copyNode(folder: string, publicKey: Uint8Array): NodeCopy {
+export function copyNode(folder: string, publicKey: Uint8Array, fileNames: FileNames): NodeCopy {
   return {
     secret: openIdentity(folder, { publicKey }, true),
     ...copyStorage(folder),
-    ...copyFiles(folder),
+    ...copyFiles(folder, fileNames),
     lives: countLives(folder),
   };
 }
@@ -163,13 +163,14 @@ const harmless: ReadonlySet<string> = new Set([
 
 /** The names of what a restore writes, but for the finished key. */
 const restoredPattern = /^(?:records\.sqlite(?:\.new)?(?:-\w+)?|vault(?:\.new)?|journal|identity\.pem\.unfinished)$/u;
-const isRestored = (name: string): boolean => restoredPattern.test(name) || backedUpFiles.includes(name);
+const isRestored = (name: string, fileNames: FileNames): boolean =>
+  restoredPattern.test(name) || fileNames.includes(name);
 
 /** Marks a folder that `lockEmptyFolder` has locked, and removes what an interrupted restore left there. */
-export function beginRestore(folder: string): void {
+export function beginRestore(folder: string, fileNames: FileNames): void {
   orRefuseAs(NodeFolderRefused, 'write', folder, () => {
     writeFileSync(join(folder, restoreMarkName), '', { mode: 0o600 });
-    const leftOver = readdirSync(folder).filter(isRestored);
+    const leftOver = readdirSync(folder).filter((name) => isRestored(name, fileNames));
     for (const name of leftOver) rmSync(join(folder, name), { recursive: true });
     syncFolder(folder);
   });
@@ -186,11 +187,11 @@ export function endRestore(folder: string): void {
  * Makes and locks a folder, and gives the function that unlocks it. Throws `NodeFolderRefused` unless it is free and
  * empty.
  */
-export function lockEmptyFolder(folder: string): () => void {
+export function lockEmptyFolder(folder: string, fileNames: FileNames): () => void {
   orRefuseAs(NodeFolderRefused, 'make', folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
   const unlock = lockFolder(folder);
   const names = readdirSync(folder);
-  const isLeftOver = (name: string): boolean => name === restoreMarkName || isRestored(name);
+  const isLeftOver = (name: string): boolean => name === restoreMarkName || isRestored(name, fileNames);
   const stored = names.includes(restoreMarkName) ? names.filter((name) => !isLeftOver(name)) : names;
   const found = stored.find((name) => !harmless.has(name) && !isDraft(name));
   if (found === undefined) return unlock;
@@ -202,11 +203,16 @@ export function lockEmptyFolder(folder: string): () => void {
 }
 
 /** Fills a folder that `lockEmptyFolder` has locked. `nextLife` is at least 1. */
-export async function fillFolder(folder: string, copy: StorageCopy, nextLife: number): Promise<void> {
+export async function fillFolder(
+  folder: string,
+  copy: StorageCopy,
+  nextLife: number,
+  fileNames: FileNames,
+): Promise<void> {
   // A node refuses an empty file of records once it has a journal, so an interrupted restore starts no node.
   orRefuseAs(NodeFolderRefused, 'write', folder, () => writeFileSync(recordsPath(folder), '', { mode: 0o600 }));
   beginJournal(folder, nextLife - 1, true).close();
-  for (const name of backedUpFiles) {
+  for (const name of fileNames) {
     const content = copy.files?.[name];
     if (content !== undefined) replaceFile(join(folder, name), content, { flush: true });
   }

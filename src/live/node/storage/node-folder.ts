@@ -14,7 +14,7 @@ import type { RecordChange } from '../../../kernel/contract.ts';
 /** The folder in which a node that has joined again keeps the keys and files of its earlier ids. */
 export const earlierMembershipsName = 'earlier-memberships';
 
-/** What a node or peer stores in its folder (assets/operator/inventory.yaml), as patterns of a .gitignore. */
+/** What any node or peer stores in its folder, as patterns of a .gitignore. Systems add their own. */
 export const nodeFileNames: readonly string[] = [
   'identity.pem*',
   'records.sqlite*',
@@ -26,25 +26,13 @@ export const nodeFileNames: readonly string[] = [
   'probe',
   'prepared.cbor*',
   'addresses.txt*',
-  'model.safetensors*',
   'settings.json*',
   'control.json*',
   'roster.json*',
   'roster-versions.json*',
   'vault.with-*',
-  'statistics.json*',
-  'statistics.txt*',
-  'best-model.safetensors*',
-  'metrics.json*',
-  'artifact.json*',
-  'earlier-models',
   earlierMembershipsName,
-  'trainings.json*',
-  'trainings',
-  'models',
   'restore.unfinished',
-  'releases.jsonl',
-  'approval*.json*',
 ];
 
 /** An empty file that marks a folder while `orrery restore` fills it. */

@@ -28,6 +28,8 @@ export interface NodeFolderOptions extends IdentityOptions {
   readonly keepsJournal?: boolean;
   /** Maximum size of the file of records; past it saves fail with `diskFull`. */
   readonly diskBytesMax?: number;
+  /** What is kept out of git in a folder that the user shares; `nodeFileNames` by default. */
+  readonly fileNames?: readonly string[];
 }
 
 /**
@@ -38,7 +40,7 @@ export function openNodeFolder(path: string, options: NodeFolderOptions = {}): N
   const folder = resolve(path);
   const made = orRefuseAs(NodeFolderRefused, 'make', folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
   if (made !== undefined) orRefuseAs(NodeFolderRefused, 'sync', folder, () => syncFolder(dirname(made)));
-  const unlock = lockFolder(folder);
+  const unlock = lockFolder(folder, options.fileNames);
   try {
     refuseHalfRestored(folder);
     const opened = new OpenNodeFolder(folder, options, unlock);
@@ -125,7 +127,7 @@ const busy = 5;
 const held = new Set<DatabaseSync>();
 
 /** Locks the folder for this process, and returns the function that unlocks it. Throws `NodeFolderInUse`. */
-export function lockFolder(folder: string): () => void {
+export function lockFolder(folder: string, fileNames: readonly string[] = nodeFileNames): () => void {
   const { DatabaseSync: Database } = loadSqlite();
   let guard: DatabaseSync | undefined;
   try {
@@ -133,7 +135,7 @@ export function lockFolder(folder: string): () => void {
     guard.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');
     // The process that wrote it has ended, or the lock would not have been free.
     rmSync(join(folder, lockFileName), { force: true });
-    keepFolderOutOfGit(folder, nodeFileNames);
+    keepFolderOutOfGit(folder, fileNames);
     writeLock(folder);
     held.add(guard);
     return unlockOf(folder, guard);

@@ -53,7 +53,7 @@ export interface RecordsFileOptions {
   readonly bytesMax: number;
   /** A node that has lived had records, so an empty file is a damaged one. */
   readonly hasLived: boolean;
-  /** Whether a file that is made now is the first for its node and training, and so replaces no lost one. */
+  /** Whether a file that is made now is the first for its node and scenario, and so replaces no lost one. */
   readonly isOriginal?: boolean;
 }
 

@@ -16,10 +16,11 @@ import { publishDraft, syncFolder } from '../../../platform/whole-file.ts';
 import { publicKeyOf, type Invitation } from '../../../protocols/roster/invitation.ts';
 import { networkKeyOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
 import { identityFileName, readKey } from '../../node/storage/identity.ts';
-import { earlierMembershipsName, nodeFileNames, restoreMarkName } from '../../node/storage/node-folder.ts';
+import { earlierMembershipsName, restoreMarkName } from '../../node/storage/node-folder.ts';
 import { peekVaultFile, settleVaultFile, writeVaultFile } from '../../node/storage/vault-file.ts';
 import type { NodeConfiguration } from '../node-configuration.ts';
 import { NodeRefused } from '../node-refused.ts';
+import { allFileNames, systemFiles } from '../system-files.ts';
 import { parseRosterText, keptRosterName, versionsName } from './roster-store.ts';
 
 /** What a node's folder was before an invitation. */
@@ -33,23 +34,12 @@ export interface EarlierMembership {
   readonly changesNetwork: boolean;
 }
 
-/** The files of one result. */
-const resultNames = [
-  'model.safetensors',
-  'best-model.safetensors',
-  'metrics.json',
-  'artifact.json',
-  'statistics.json',
-  'statistics.txt',
-  'earlier-models',
-];
-
-/** What becomes of each of `nodeFileNames` when the id changes. */
+/** What becomes of each of `allFileNames` when the id changes. */
 export const namesByFate = {
   /** Archived first. */
   key: [identityFileName],
   /** Archived if the network changes, because another network may use their names again. */
-  ofNetwork: ['models', ...resultNames],
+  ofNetwork: systemFiles.ofNetwork,
   /** Always archived. The roster comes last, because it shows whether the network changes. */
   ofMember: [
     'records.sqlite-wal',
@@ -60,10 +50,7 @@ export const namesByFate = {
     'addresses.txt',
     'settings.json',
     'control.json',
-    'trainings.json',
-    'trainings',
-    'approval-request.json',
-    'approval.json',
+    ...systemFiles.ofMember,
     versionsName,
     keptRosterName,
   ],
@@ -72,7 +59,7 @@ export const namesByFate = {
     'vault',
     'vault.new',
     'vault.with-*',
-    'releases.jsonl',
+    ...systemFiles.kept,
     'node.lock',
     'run.lock',
     'probe',
@@ -82,30 +69,18 @@ export const namesByFate = {
 } as const;
 
 /** A node does not always write these, so in a folder that it shares they may be the user's. */
-const commonNames = new Set([...resultNames, 'addresses.txt', 'settings.json', 'control.json']);
-
-/** What a node writes in the folder `trainings`. */
-const namesInTrainings = ['inputs', 'uploads', 'results', 'declines.json'];
+const commonNames = new Set(['addresses.txt', 'settings.json', 'control.json']);
 
 const entriesOf = (folder: string): string[] =>
   statSync(folder, { throwIfNoEntry: false })?.isDirectory() === true ? readdirSync(folder) : [];
 
 const isOfNode = (name: string): boolean =>
-  name === gitIgnoreName || nodeFileNames.some((pattern) => matchesGlob(name, pattern));
-
-function isDeliveredResult(folder: string): boolean {
-  const names = entriesOf(folder);
-  const isComplete = ['metrics.json', 'model.safetensors'].every((name) => names.includes(name));
-  return (isComplete || names.includes('statistics.json')) && names.every((name) => resultNames.includes(name));
-}
+  name === gitIgnoreName || allFileNames.some((pattern) => matchesGlob(name, pattern));
 
 /** The paths under a name that are the node's, in a folder which also has files of the user, as with `data: .`. */
 function ownPathsUnder(data: string, name: string): string[] {
-  if (name === 'trainings') return namesInTrainings.map((entry) => join(name, entry));
-  if (name !== 'models') return commonNames.has(name) ? [] : [name];
-
-  const paths = entriesOf(join(data, name)).map((entry) => join(name, entry));
-  return paths.filter((path) => isDeliveredResult(join(data, path)));
+  if (commonNames.has(name)) return [];
+  return systemFiles.ownPathsUnder(name, (path) => entriesOf(join(data, path))) ?? [name];
 }
 
 type Places = Pick<NodeConfiguration, 'data' | 'roster'>;

@@ -12,7 +12,6 @@ import { unconducted, type NodeReport } from '../../node/host/orders.ts';
 import { joinWatchers, type NodeWatcher } from '../../node/host/watcher.ts';
 import { NodeView } from '../../node/telemetry/node-view.ts';
 import type { SpanExporter } from '../../node/telemetry/span-exporter.ts';
-import { keepingBestModel } from '../best-model.ts';
 import { ClockWatch } from '../clock-watch.ts';
 import { JournalLimit } from '../journal-limit.ts';
 import { liveServices, type PlayExtension } from '../live-services.ts';
@@ -24,6 +23,7 @@ import type { NodeLog } from '../node-log.ts';
 import { publicOperationsOf } from '../open-node.ts';
 import { ReachWatch } from '../reach-watch.ts';
 import { startRosterNode, type RosterNode } from '../roster-node.ts';
+import { allFileNames } from '../system-files.ts';
 import type { TraceSettings } from '../trace-settings.ts';
 import type { Embedding } from './machine.ts';
 import { NodeCompute } from './node-compute.ts';
@@ -151,7 +151,7 @@ export class Play {
         this.#hear(news);
         report(news);
       },
-      ...keepingBestModel(role, () => this.supervisor.current, joinWatchers(this.#watchers)),
+      watcher: joinWatchers(this.#watchers),
       folder,
       links,
       isDeployed: true,
@@ -161,6 +161,7 @@ export class Play {
       keeping: {
         publicKey: self.publicKey,
         ...(secret && { secret }),
+        fileNames: allFileNames,
         fsync: journal === 'fsync',
         keepsJournal: journal !== 'off' && role.confidential !== true,
       },

@@ -2,16 +2,16 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, matchesGlob } from 'node:path';
 import { expect, test } from 'vitest';
-import { nodeFileNames } from '../../../../src/live/node/storage/node-folder.ts';
 import { namesByFate, Rejoining } from '../../../../src/live/service/membership/rejoin.ts';
+import { allFileNames } from '../../../../src/live/service/system-files.ts';
 import type { Invitation } from '../../../../src/protocols/roster/invitation.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 test('every file of a node has one fate', () => {
   const names: string[] = Object.values(namesByFate).flat();
 
-  expect(nodeFileNames.filter((pattern) => !names.some((name) => matchesGlob(name, pattern)))).toEqual([]);
-  expect(names.filter((name) => !nodeFileNames.some((pattern) => matchesGlob(name, pattern)))).toEqual([]);
+  expect(allFileNames.filter((pattern) => !names.some((name) => matchesGlob(name, pattern)))).toEqual([]);
+  expect(names.filter((name) => !allFileNames.some((pattern) => matchesGlob(name, pattern)))).toEqual([]);
   expect(new Set(names).size).toBe(names.length);
 });
 

@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { limits } from '../../../../kernel/limits.ts';
-import { readAllRecords, type AllRecords } from '../../../../live/node/storage/host-records.ts';
 import { lockFolder } from '../../../../live/node/storage/open-node-folder.ts';
 import { SqliteRecords } from '../../../../live/node/storage/records.ts';
 import { NodeFolderRefused } from '../../../../live/node/storage/refused.ts';
@@ -22,6 +21,7 @@ import {
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import { readAllRecords, type AllRecords } from '../../node/model-records.ts';
 import { loadTraining } from './training-scenario.ts';
 
 export interface ModelFlags {

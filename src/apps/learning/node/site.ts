@@ -6,18 +6,18 @@
  */
 import { existsSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
-import type { BlobStore } from '../../kernel/blobs.ts';
-import type { ValueMap } from '../../kernel/codec.ts';
-import { printable } from '../../kernel/plain-words.ts';
-import { gunzipData } from '../../platform/gunzip.ts';
-import { linesOf } from '../../platform/programs/program-output.ts';
-import type { SiteDefinition, SiteOwner, SiteRead } from '../../protocols/sites.ts';
-import { readNamedFiles } from '../../scenario/data/data-files.ts';
-import { problemText, type Problem } from '../../scenario/problems.ts';
-import type { Program } from '../../scenario/programs.ts';
-import { findPolicyFile, readPolicyFile } from '../../scenario/site-policy-file.ts';
-import type { NodeConfiguration } from './node-configuration.ts';
-import type { LoadedScenario } from './node-needs.ts';
+import type { BlobStore } from '../../../kernel/blobs.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { printable } from '../../../kernel/plain-words.ts';
+import type { NodeConfiguration } from '../../../live/service/node-configuration.ts';
+import type { LoadedScenario } from '../../../live/service/node-needs.ts';
+import { gunzipData } from '../../../platform/gunzip.ts';
+import { linesOf } from '../../../platform/programs/program-output.ts';
+import type { SiteDefinition, SiteOwner, SiteRead } from '../../../protocols/sites.ts';
+import { readNamedFiles } from '../../../scenario/data/data-files.ts';
+import { problemText, type Problem } from '../../../scenario/problems.ts';
+import type { Program } from '../../../scenario/programs.ts';
+import { findPolicyFile, readPolicyFile } from '../../../scenario/site-policy-file.ts';
 
 type Sections = Readonly<Record<string, ValueMap>>;
 

@@ -1,0 +1,69 @@
+/** Applies what an owner has set for a deployed node: its data, its policy, and the limits on their use. */
+import type { NodeSpecification } from '../../../host/node.ts';
+import { NodeFolderRefused } from '../../../live/node/storage/refused.ts';
+import { peekVaultFile } from '../../../live/node/storage/vault-file.ts';
+import { specificationOf } from '../../../live/service/live-network.ts';
+import type { LoadedNode, NodeLoaded } from '../../../live/service/load-node.ts';
+import type { NodeConfiguration } from '../../../live/service/node-configuration.ts';
+import type { LoadedScenario } from '../../../live/service/node-needs.ts';
+import { withSite } from './site.ts';
+
+const limitsOf = ({ epsilonMax, masks }: NodeConfiguration): NodeSpecification['config'] => ({
+  ...(epsilonMax !== undefined && { epsilonMax }),
+  ...(masks !== undefined && { masks }),
+});
+
+/** A loaded node, with what its site has decided. */
+export interface SiteNode extends LoadedNode {
+  /** Why its site takes no part, in words that quote nothing of it. The node runs, to tell the others. */
+  readonly siteRefusal?: string | undefined;
+  /** Set if its site takes part in a submitted training only with its owner's approval: what it found in its data. */
+  readonly notesForApproval?: readonly string[] | undefined;
+}
+
+/** Gives a `SiteNode`. */
+export async function completeNode(
+  node: LoadedNode,
+  configuration: NodeConfiguration,
+  scenario: LoadedScenario,
+): Promise<NodeLoaded> {
+  const site = await withSite(scenario, configuration, node.network, node.program);
+  if ('message' in site) return { kind: 'refused', problems: [site] };
+
+  const network = { ...node.network, sections: site.sections };
+  const withData = site.sections === node.network.sections ? {} : specificationOf(network, configuration.id).config;
+  const config = { ...node.specification.config, ...withData, ...limitsOf(configuration) };
+  const specification = { ...node.specification, config };
+  const message = whyUnwilling(specification, configuration);
+  if (message !== null) {
+    return { kind: 'refused', problems: [{ at: { file: configuration.scenario }, path: '', message }] };
+  }
+
+  const notes = [...node.notes, ...site.notes];
+  const isSubmitted = 'trainingRun' in config;
+  if (!isSubmitted && site.needsApproval === true) {
+    notes.push('warning: approval has no effect, because this node runs only the scenario that its owner starts.');
+  }
+  if (!isSubmitted && configuration.trainer !== undefined && specification.role.carrier === undefined) {
+    notes.push('warning: trainer has no effect, because this network takes no submitted trainings.');
+  }
+
+  const notesForApproval = site.needsApproval === true ? site.notes : undefined;
+  const completed: SiteNode = { ...node, network, specification, notes, notesForApproval, siteRefusal: site.refused };
+  return { kind: 'loaded', node: completed };
+}
+
+/** Why the node must not run its scenario; null if it may. */
+function whyUnwilling({ id, role, config }: NodeSpecification, configuration: NodeConfiguration): string | null {
+  if (role.whyUnwilling === undefined) {
+    const [key] = Object.keys(limitsOf(configuration));
+    return key === undefined ? null : `${key} limits a site, and ${id} is none: leave it out`;
+  }
+  try {
+    const entries = peekVaultFile(configuration.data);
+    return role.whyUnwilling(config, new Map(entries.map(({ handle, value }) => [handle, value])));
+  } catch (error) {
+    if (error instanceof NodeFolderRefused) return error.message;
+    throw error;
+  }
+}
