@@ -11,6 +11,7 @@
  * If the role has a vault, `content` is a private field, and `contents` may be private references.
  */
 import type { ValueMap } from '../kernel/codec.ts';
+import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 
 export interface CarrierDefinition {
@@ -28,11 +29,26 @@ export interface CarrierDefinition {
     sections: Readonly<Record<string, ValueMap>>,
     counts: CarrierNetwork['counts'],
   ) => string | undefined;
+  /** Gives a function that says why no piece can ever pass between two of its nodes, and what to do. */
+  readonly checkReach?: (
+    sections: Readonly<Record<string, ValueMap>>,
+    layout: CarrierLayout,
+  ) => (from: NodeId, to: NodeId) => string | undefined;
+}
+
+/** Where the nodes of a scenario are. */
+export interface CarrierLayout {
+  /** In id order. */
+  readonly nodesOf: (role: string) => readonly NodeId[];
+  /** The carrier's nodes within the radio's range of each; undefined without a radio, or if devices walk. */
+  readonly inRange: ReadonlyMap<NodeId, readonly NodeId[]> | undefined;
 }
 
 /** What a scenario says about the links below a carrier. */
 export interface CarrierNetwork {
   readonly bandwidthBitsPerSecond: number;
+  /** The time from one scan for links to the next, where the scenario has a radio. */
+  readonly scanEveryUs?: Micros | undefined;
   /** The number of nodes of each role. */
   readonly counts: Readonly<Record<string, number>>;
 }
@@ -46,6 +62,8 @@ export interface CarrierFigures {
   readonly roundTripUs: Micros;
   /** How long passengers wait for a silent peer until they get `linkDown`. */
   readonly patienceUs: Micros;
+  /** How long its nodes may need, after their start, to find each other; 0 if left out. */
+  readonly startUs?: Micros;
 }
 
 export const carrySend = 'carry.send';

@@ -12,6 +12,8 @@ export interface CarryRule {
   readonly over: string;
   /** The nodes whose roles are that carrier. A machine has at most one. */
   readonly carriers: readonly NodeId[];
+  /** The paths of the time-outs that do not follow from this carrier, such as `swarm.slack`. */
+  readonly keepTimeouts?: readonly string[];
 }
 
 export interface Placing {

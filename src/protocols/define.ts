@@ -19,6 +19,7 @@ import { digitsOf } from '../kernel/rich-values.ts';
 import { hashOfText } from '../kernel/short-hash.ts';
 import { acceptanceOf } from './acceptance.ts';
 import type { ArtifactDefinition } from './artifacts.ts';
+import type { CarriedTimeout } from './carried-timeouts.ts';
 import type { CheckpointDefinition } from './checkpoints.ts';
 import type { DeliveryDefinition } from './delivery.ts';
 import type { IdleKeys } from './idle-keys.ts';
@@ -29,7 +30,6 @@ import type { NetworkOpening, ProgramDefinition, SummaryUse } from './section-su
 import type { SiteDefinition } from './sites.ts';
 import type { StatisticsDefinition } from './statistics.ts';
 import type { Thief } from './thief.ts';
-import type { TimedTransfers } from './timed-transfers.ts';
 
 const messageKindPattern = /^[A-Z][A-Za-z0-9]*$/u;
 
@@ -299,8 +299,8 @@ export interface SectionDefinition {
   readonly whyNotAccelerated?: (prepared: ValueMap) => string | undefined;
   /** The least memory that a simulation of a prepared section takes. `orrery run` refuses it on a smaller machine. */
   readonly simulationBytesMin?: (prepared: ValueMap, counts: PrepareInput['counts']) => number;
-  /** What a carrier must bring in time. A scenario with `carry` is refused if its carrier is too slow for that. */
-  readonly timedTransfers?: TimedTransfers;
+  /** The time-outs whose defaults follow from the carrier, in a scenario with `carry`. */
+  readonly timeouts?: readonly CarriedTimeout[];
   readonly place?: PlaceSection;
   readonly castStandIns?: CastStandIns;
   /** The keys that have no effect beside certain other values. */

@@ -333,6 +333,8 @@ function headerOf(scenario: ResolvedScenario, { specifications, data }: Prepared
       specifications.map(({ role }) => role),
     ),
   };
-  const named = { ...rest, ...calls, roles: Object.keys(roles) } as unknown as Value;
+  // Raised time-outs show in the events. A run in which none is raised has one trace, whichever are kept.
+  const carry = rest.carry && { carry: rest.carry.map(({ keepTimeouts: _kept, ...rule }) => rule) };
+  const named = { ...rest, ...calls, ...carry, roles: Object.keys(roles) } as unknown as Value;
   return { scenario: named, seed: scenario.seed, nodes: inIdOrder(specifications.map(({ id }) => id)), data };
 }

@@ -10,6 +10,7 @@ import type { Finding } from '../judge/verdict.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { Supplies } from '../scenario/prepare.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { WireForm } from '../simulator/world-options.ts';
 import type { BreakPoint } from './break-point.ts';
@@ -42,7 +43,7 @@ export interface Standing {
   readonly activeFaults: readonly string[];
 }
 
-export interface RunOptions {
+export interface RunOptions extends Pick<Supplies, 'onCarrierNote'> {
   /** The scenario file, for the role files that it names relative to itself. */
   readonly scenarioFile: string;
   /** Bytes of the data files that the scenario's sections ask for (see data-files.ts). */

@@ -51,6 +51,7 @@ export async function simulateScenario(
       files: options.files,
       memoryBytes: Math.min(totalmem(), process.constrainedMemory() || Infinity),
       gunzip: gunzipData,
+      onCarrierNote: options.onCarrierNote,
       sha256: sha256Node,
       signatures: ed25519Node,
       primitives: primitivesNode,

@@ -4,14 +4,10 @@ import type { CarrierFigures } from '../actors/carrier.ts';
 import { radioUseOf, type RoleDefinition } from '../actors/define.ts';
 import type { SelectorSchemas } from '../faults/define.ts';
 import type { SelectorWords } from '../faults/selector-words.ts';
-import { inIdOrder, makeNodeId, parseNodeId, type NodeId } from '../kernel/ids.ts';
-import { limits } from '../kernel/limits.ts';
+import { inIdOrder, parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { Ways, type CarryRule, type Machine } from '../kernel/machines.ts';
-import { grouped } from '../kernel/plain-words.ts';
-import { microsPerSecond } from '../kernel/time.ts';
-import { listOf, SectionRefused } from '../protocols/define.ts';
+import { listOf } from '../protocols/define.ts';
 import { described } from '../protocols/quantities.ts';
-import type { CarriedCount, TimedTransfer } from '../protocols/timed-transfers.ts';
 import { resolveMachines, type MachinesWords } from './machines.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath } from './problems.ts';
@@ -21,17 +17,26 @@ import type { ResolvedScenario } from './resolved.ts';
 import { resolveSelector } from './selectors.ts';
 
 const rulesMax = 64;
+const keptTimeoutsMax = 256;
 
 export const carryWords = (who: SelectorSchemas['who']) =>
   listOf(
     Schema.Struct({
       nodes: described(Schema.Union([who, Schema.String]), 'The passengers: a role, or a selector.'),
       over: described(Schema.String, 'The carrier: tunnels, mixnet or mesh.'),
+      keepTimeouts: described(
+        Schema.optionalKey(listOf(Schema.String, keptTimeoutsMax)),
+        'The time-outs that are not raised for this carrier, such as swarm.slack; by default those that the file states.',
+      ),
     }),
     rulesMax,
   ).annotate({ description: 'Sends all messages between these nodes and other machines over a carrier.' });
 
-type CarryWords = readonly { readonly nodes: SelectorWords | string; readonly over: string }[];
+type CarryWords = readonly {
+  readonly nodes: SelectorWords | string;
+  readonly over: string;
+  readonly keepTimeouts?: readonly string[];
+}[];
 
 const roleOf = (node: NodeId, { vocabulary }: ResolveContext): RoleDefinition =>
   vocabulary.roles.get(parseNodeId(node)!.role)!;
@@ -40,22 +45,39 @@ const roleOf = (node: NodeId, { vocabulary }: ResolveContext): RoleDefinition =>
 export const sharesProtocol = (a: RoleDefinition, b: RoleDefinition): boolean =>
   a.protocols.some(({ name }) => b.protocols.some((other) => other.name === name));
 
+/** The paths of all time-outs of these sections that may follow from a carrier. */
+function timeoutPathsOf(sections: ResolvedScenario['sections'], registry: Registry): string[] {
+  const pathsOf = (section: string): string[] =>
+    (registry.sections.get(section)?.timeouts ?? []).map(({ key }) => `${section}.${key}`);
+  return [...new Set(Object.keys(sections).flatMap(pathsOf))].sort();
+}
+
 /** What `machines` and `carry` say, each left out if it says nothing. */
 export function resolvePlacing(
   words: Readonly<Record<string, unknown>>,
   registry: Registry,
   context: ResolveContext,
+  isWritten: (path: KeyPath) => boolean,
 ): Pick<ResolvedScenario, 'machines' | 'carry'> {
   const [machinesKey, carryKey] = [youngerKey('machines', registry), youngerKey('carry', registry)];
   if (words[machinesKey] === undefined && words[carryKey] === undefined) return {};
   const machines = resolveMachines((words[machinesKey] ?? []) as MachinesWords, machinesKey, context);
-  const carry = resolveCarry((words[carryKey] ?? []) as CarryWords, carryKey, machines, context);
+
+  const stated = timeoutPathsOf(context.sections, registry).filter((path) => isWritten(path.split('.')));
+  const rules = ((words[carryKey] ?? []) as CarryWords).map((rule) => ({ keepTimeouts: stated, ...rule }));
+  const carry = resolveCarry(rules, carryKey, machines, context);
   return { ...(machines.length > 0 && { machines }), ...(carry.length > 0 && { carry }) };
 }
 
 /** The words of a file that mean the same. */
-export function placingWordsOf({ machines, carry }: ResolvedScenario, registry: Registry): object {
-  const rules = carry?.map(({ nodes, over }) => ({ nodes: { ids: nodes }, over }));
+export function placingWordsOf({ machines, carry, sections }: ResolvedScenario, registry: Registry): object {
+  const known = timeoutPathsOf(sections, registry);
+  const rules = carry?.map(({ nodes, over, keepTimeouts = [] }) => ({
+    nodes: { ids: nodes },
+    over,
+    // A run's own file states every default, so it must say which of them the user stated.
+    ...(known.length > 0 && { keepTimeouts: keepTimeouts.filter((path) => known.includes(path)) }),
+  }));
   return {
     ...(machines && { [youngerKey('machines', registry)]: machines }),
     ...(rules && { [youngerKey('carry', registry)]: rules }),
@@ -77,10 +99,14 @@ function resolveCarry(
     },
   };
   const taken = new Set<NodeId>();
-  const rules = words.map(({ nodes: who, over }, index) => {
+  const timeouts = timeoutPathsOf(context.sections, context.vocabulary);
+  const rules = words.map(({ nodes: who, over, keepTimeouts = [] }, index) => {
+    const unknown = keepTimeouts.find((path) => !timeouts.includes(path));
+    if (unknown !== undefined) reportUnknown(checked, [key, index, 'keepTimeouts'], 'time-out', unknown, timeouts);
+
     const nodes = passengersOf(who, [key, index, 'nodes'], taken, checked);
     for (const node of nodes) taken.add(node);
-    return { nodes, over, carriers: carriersOf(over, [key, index, 'over'], checked) };
+    return { nodes, over, carriers: carriersOf(over, [key, index, 'over'], checked), keepTimeouts };
   });
   const ways = new Ways({ machines, carry: rules });
   for (const [index, rule] of rules.entries()) {
@@ -173,10 +199,11 @@ function whyStranded({ nodes, over, carriers }: CarryRule, ways: Ways, context: 
 }
 
 /** Nodes of one role are taken to talk only if the role knows itself. */
-const mayTalk = (a: RoleDefinition, b: RoleDefinition): boolean =>
+export const mayTalk = (a: RoleDefinition, b: RoleDefinition): boolean =>
   a === b ? a.knows.includes(a.name) : sharesProtocol(a, b);
 
-const countsOf = ({ nodes }: ResolvedScenario): Record<string, number> =>
+/** The number of nodes of each role, with those that join later. */
+export const countsOf = ({ nodes }: ResolvedScenario): Record<string, number> =>
   Object.fromEntries(Object.entries(nodes).map(([role, { length }]) => [role, length]));
 
 /** What the carrier of a rule can do in a scenario. */
@@ -184,70 +211,6 @@ export function figuresOf({ carriers }: CarryRule, scenario: ResolvedScenario, {
   const role = roles.get(parseNodeId(carriers[0]!)!.role)!;
   const { network, radio } = scenario.weather;
   const { bandwidthBitsPerSecond } = { ...network, ...(radioUseOf(role) && radio?.link) };
-  return role.carrier!.figures(scenario.sections, { bandwidthBitsPerSecond, counts: countsOf(scenario) });
-}
-
-/** What a piece adds to its share of a message, about (host/carriage/pieces.ts). */
-const pieceOverheadBytes = 130;
-
-/** Throws `SectionRefused` if a time-out of the prepared sections cannot hold even at a carrier's best rate. */
-export function refuseSlowCarriers(
-  scenario: ResolvedScenario,
-  registry: Registry,
-  sections: ResolvedScenario['sections'],
-): void {
-  const ways = new Ways(scenario);
-  const nodesOf = (role: string): NodeId[] => (scenario.nodes[role] ?? []).map((index) => makeNodeId(role, index));
-  for (const rule of scenario.carry ?? []) {
-    const figures = figuresOf(rule, scenario, registry);
-    checkFigures(rule.over, figures);
-    const carried: CarriedCount = (from, to) => {
-      const [sender] = nodesOf(from);
-      const all = sender === undefined ? [] : nodesOf(to).map((node) => ways.between(sender, node));
-      return all.filter((way) => way.kind === 'carried' && way.over === rule.over).length;
-    };
-    for (const [key, section] of Object.entries(sections)) {
-      const transfers = registry.sections.get(key)?.timedTransfers?.(section, countsOf(scenario), carried) ?? [];
-      refuseIfLate(transfers, key, rule.over, figures);
-    }
-  }
-}
-
-/** A user's role may be a carrier. */
-function checkFigures(over: string, figures: CarrierFigures): void {
-  const least = { pieceBytesMax: 256, bytesPerSecond: 1, roundTripUs: 1, patienceUs: 4 * figures.roundTripUs };
-  for (const [name, bound] of Object.entries(least)) {
-    const value = figures[name as keyof CarrierFigures];
-    if (value >= bound) continue;
-    throw new SectionRefused(`the carrier ${over} has a ${name} of ${value}, and needs at least ${bound}`, ['carry']);
-  }
-}
-
-const seconds = (us: number): string => `${Math.ceil(us / 100_000) / 10}s`;
-
-/** Tells of the first transfer that is late in full, and of the time-outs that all of them need. */
-function refuseIfLate(
-  transfers: readonly TimedTransfer[],
-  section: string,
-  over: string,
-  figures: CarrierFigures,
-): void {
-  const huge = transfers.find(({ largestBytes }) => largestBytes > limits.carriedBytesMax);
-  if (huge !== undefined) {
-    const limit = `a carried message has at most ${grouped(limits.carriedBytesMax)} bytes`;
-    throw new SectionRefused(`${huge.what} cannot go over ${over}: ${limit}`, [section]);
-  }
-  const rate = Math.floor(figures.bytesPerSecond * (1 - pieceOverheadBytes / figures.pieceBytesMax));
-  const neededUs = ({ bytes }: TimedTransfer): number => (bytes / rate) * microsPerSecond + figures.roundTripUs;
-  const late = transfers.filter((one) => neededUs(one) > (one.withinUs ?? Infinity));
-  const [first] = late;
-  if (first === undefined) return;
-  const need = `${first.what} need at least ${seconds(neededUs(first))} over ${over}`;
-  const pace = `${grouped(rate)} bytes a second, with a round trip of ${seconds(figures.roundTripUs)}`;
-  const raised = late.map((one) => `${section}.${one.key} to ${Math.ceil((2 * neededUs(one)) / microsPerSecond)}s`);
-  const remedy = `raise ${raised.join(' and ')}, or take a smaller model`;
-  throw new SectionRefused(`allows ${seconds(first.withinUs!)}, but ${need} (${pace}): ${remedy}`, [
-    section,
-    first.key,
-  ]);
+  const scanEveryUs = radio && radio.scanOnUs + radio.scanOffUs;
+  return role.carrier!.figures(scenario.sections, { bandwidthBitsPerSecond, scanEveryUs, counts: countsOf(scenario) });
 }

@@ -4,7 +4,7 @@ import type { NetworkOpening } from '../protocols/define.ts';
 import type { Loaded } from './load.ts';
 import type { Problem } from './problems.ts';
 
-type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
+type LoadedScenario = Pick<Extract<Loaded, { kind: 'loaded' }>, 'scenario' | 'registry' | 'place'>;
 
 /** Set if a section opens the deployed network to nodes outside its roster. */
 export function openingOf({ scenario, registry }: LoadedScenario): NetworkOpening | undefined {
@@ -15,7 +15,8 @@ export function openingOf({ scenario, registry }: LoadedScenario): NetworkOpenin
 export function fixedRosterProblems(loaded: LoadedScenario, isRosterSigned: boolean): Problem[] {
   const { scenario, registry, place } = loaded;
   if (scenario.carry !== undefined && openingOf(loaded) !== undefined) {
-    const message = 'cannot be used in a network that is open to strangers: choose one of the two';
+    const message =
+      'cannot be used in a network that is open to strangers, because a carrier knows only the nodes of the scenario: choose one of the two';
     return [{ ...place(['carry']), message }];
   }
   if (!isRosterSigned) return [];

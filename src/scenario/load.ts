@@ -110,10 +110,13 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   const roles = [...givenRoles, ...own.roles, ...versions.roles];
   const parts = { written, roles, isStored: isResolvedText(text.text) };
   const needed = await loadSystems(request.systems, roleNamesIn(written.root).concat(request.strangerRole ?? []));
-  const loaded = await loadAmong(needed, parts, request);
-  if (loaded.kind === 'loaded' || !needed.some(isUnloaded)) return loaded;
+  let loaded = await loadAmong(needed, parts, request);
   // The file may name an adversary of another system, and a message should offer the names of all.
-  return loadAmong(await loadSystems(needed), parts, request);
+  if (loaded.kind === 'refused' && needed.some(isUnloaded)) {
+    loaded = await loadAmong(await loadSystems(needed), parts, request);
+  }
+  if (loaded.kind === 'refused' || loaded.scenario.carry === undefined) return loaded;
+  return (await import('./carrier-warnings.ts')).withCarrierWarnings(loaded, request.isDeployed === true);
 }
 
 interface ScenarioParts {

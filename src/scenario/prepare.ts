@@ -18,7 +18,7 @@ import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import { addLate } from '../kernel/late-fields.ts';
 import type { OwnModule } from '../kernel/modules.ts';
 import { SectionRefused, withoutModules } from '../protocols/define.ts';
-import { refuseSlowCarriers } from './carry.ts';
+import { fitTimeouts, type CarrierNote } from './carrier-timeouts.ts';
 import { amongRoles, type Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { versionsOf } from './role-versions.ts';
@@ -33,6 +33,8 @@ export interface Supplies {
   readonly publicKeyOf: (node: NodeId) => Uint8Array;
   /** The role that honest nodes run in place of a registered one: the same, watched for coverage. */
   readonly honestRole?: (role: RoleDefinition) => RoleDefinition;
+  /** Is told which time-outs were raised for a carrier, and which stated ones are too short for it. */
+  readonly onCarrierNote?: ((note: CarrierNote) => void) | undefined;
   /** Prepares the sections where runs share them (section-cache.ts). */
   readonly sectionCache?: {
     prepare(scenario: ResolvedScenario, registry: Registry, supplies: Supplies, blobs: BlobStore): Prepared['sections'];
@@ -101,7 +103,7 @@ export function membersOf(scenario: ResolvedScenario): {
 export function prepareSections(
   scenario: ResolvedScenario,
   registry: Registry,
-  { files, gunzip }: Pick<Supplies, 'files' | 'gunzip'>,
+  { files, gunzip, onCarrierNote }: Pick<Supplies, 'files' | 'gunzip' | 'onCarrierNote'>,
   blobs: Pick<BlobStore, 'put'>,
 ): Record<string, ValueMap> {
   const { counts } = membersOf(scenario);
@@ -113,8 +115,11 @@ export function prepareSections(
     const input = { files, counts, indices: scenario.nodes, beside: scenario.sections, gunzip, write, module };
     sections[key] = underKey(key, () => definition.prepare?.(section, input) ?? section);
   }
-  if (scenario.carry !== undefined) refuseSlowCarriers(scenario, registry, sections);
-  return sections;
+  if (scenario.carry === undefined) return sections;
+
+  const fitted = fitTimeouts(scenario, registry, sections);
+  for (const note of fitted.notes) onCarrierNote?.(note);
+  return fitted.sections;
 }
 
 /** For a deployed network that sites join. */

@@ -148,6 +148,8 @@ class Resolver {
     this.#problems.push({ message, ...placeOf(this.#root, path), ...(nearest === undefined ? {} : { nearest }) });
   };
 
+  readonly #isWritten = (path: KeyPath): boolean => nodeAt(this.#root, path) !== undefined;
+
   resolve(words: ScenarioWords & Record<string, unknown>): Resolution {
     const seed = words.seed ?? this.#options.seed ?? 1;
     const salt = words.salt ?? 0;
@@ -169,7 +171,7 @@ class Resolver {
       latency: environment.network.latency,
       report: this.#report,
     };
-    const placing = resolvePlacing(words, this.#registry, unplaced);
+    const placing = resolvePlacing(words, this.#registry, unplaced, this.#isWritten);
     const context = { ...unplaced, ...placing, nodes: cast.selectable };
     const hasOwners = this.#options.isDeployed === true || hasCalls(words, this.#registry);
     const written =
@@ -400,13 +402,8 @@ class Resolver {
   }
 
   #addDefaults(sections: Record<string, ValueMap>, bandwidthBitsPerSecond: number): void {
-    const isWritten = (path: KeyPath): boolean => nodeAt(this.#root, path) !== undefined;
-    const input = {
-      isWritten,
-      beside: sections,
-      bandwidthBitsPerSecond,
-      isDeployed: this.#options.isDeployed === true,
-    };
+    const isDeployed = this.#options.isDeployed === true;
+    const input = { isWritten: this.#isWritten, beside: sections, bandwidthBitsPerSecond, isDeployed };
     for (const [key, section] of Object.entries(sections)) {
       sections[key] = this.#registry.sections.get(key)!.withDefaults?.(section, input) ?? section;
     }

@@ -8,6 +8,7 @@ import { allNewcomersOf } from '../faults/members.ts';
 import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
 import { equalBytes } from '../kernel/bytes.ts';
 import { encode, type ValueMap } from '../kernel/codec.ts';
+import { figuresOf } from './carry.ts';
 import { prepareSections, type Supplies } from './prepare.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
@@ -34,8 +35,8 @@ export class SectionCache {
     const hasOwnCode = registry.own.size > 0 || registry.modules.size > 0;
     const guarded = (bytes: Uint8Array): Uint8Array => (hasOwnCode ? new Uint8Array(bytes) : bytes);
     const newcomers = [...allNewcomersOf(scenario)];
-    const { machines = [], carry, weather } = scenario;
-    const carried = carry?.map((rule) => ({ ...rule, machines, bits: weather.network.bandwidthBitsPerSecond })) ?? [];
+    const { machines = [], carry } = scenario;
+    const carried = carry?.map((rule) => ({ ...rule, machines, ...figuresOf(rule, scenario, registry) })) ?? [];
     const key = encode([Object.entries(scenario.nodes), Object.entries(scenario.sections), newcomers, carried]);
     const known = this.#find(key, registry, supplies);
     if (known !== undefined) {

@@ -3,6 +3,7 @@ import { allNewcomersOf } from '../faults/members.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { printable } from '../kernel/plain-words.ts';
 import { stepsOf, valueAt, type IdleKeys, type Settings } from '../protocols/idle-keys.ts';
+import type { CarrierNote } from './carrier-timeouts.ts';
 import { idleFrameworkKeys } from './idle-framework-keys.ts';
 import { inOrderOfPlace, problemText, type KeyPath, type Problem } from './problems.ts';
 import type { Registry } from './registry.ts';
@@ -11,6 +12,14 @@ import { nodeAt, placeOf, plainValue, positionOf, type SourceNode } from './sour
 
 /** `warning: a.yaml:7:3: training.alpha: has no effect, because …` */
 export const warningText = (problem: Problem): string => `warning: ${problemText(problem)}`;
+
+/** A note about a key is a warning at the place of that key. */
+export function carrierNoteText(
+  { path, message }: CarrierNote,
+  place: (path: KeyPath) => Pick<Problem, 'at' | 'path'>,
+): string {
+  return path === undefined ? message : warningText({ ...place(path), message });
+}
 
 /** How many nodes of each role the first roster has. */
 function countsOf(scenario: ResolvedScenario): Record<string, number> {

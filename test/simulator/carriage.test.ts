@@ -154,9 +154,9 @@ test.each([
 
 test.each([
   [
-    { 'training.model': 'bowl', 'training.dimensions': 1_000_000 },
+    { 'training.model': 'bowl', 'training.dimensions': 1_000_000, 'training.roundTimeout': '4s' },
     'allows 4s, but a model of 4,000,000 bytes for 3 workers and an update of 4,000,000 bytes need at least 18.5s over ' +
-      'couriers (870,000 bytes a second, with a round trip of 0.1s): raise training.roundTimeout to 37s, or',
+      'couriers (870,000 bytes a second, with a round trip of 0.1s): raise training.roundTimeout to 151s, or',
   ],
   [
     { 'training.joinTimeout': '1s', 'training.roundTimeout': '1s' },

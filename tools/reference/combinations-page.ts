@@ -1,4 +1,7 @@
 /** Writes docs/reference/combinations.md. */
+import { systems } from '../../src/actors/systems.ts';
+import { createRegistry } from '../../src/scenario/registry.ts';
+import { featureNames, features, pairRefusals } from './features.ts';
 import { labelOf, learningOptions, refusals, ways } from './learning-options.ts';
 
 const row = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
@@ -19,9 +22,23 @@ function optionsTable(): string {
 
 const refusalRows = refusals.map(({ one, other, reason, remedy }) => [one.label, other.label, reason, remedy]);
 
+const featureRows = featureNames.map((name) => [name, features[name].join(', ')]);
+const pairRefusalRows = pairRefusals.map(({ label, reason, remedy, run }) => [...label, reason, remedy, run]);
+
+function timeoutsTable(): string {
+  const rows = [...createRegistry(systems).sections].flatMap(([section, { timeouts = [] }]) => {
+    const keysOf = (some: typeof timeouts): string => [...new Set(some.map(({ key }) => `\`${key}\``))].join(', ');
+    const checked = ['warning', 'refusal'].map((how) =>
+      keysOf(timeouts.filter(({ ifTooShort }) => ifTooShort === how)),
+    );
+    return timeouts.length === 0 ? [] : [[`\`${section}\``, keysOf(timeouts), ...checked]];
+  });
+  return table(['section', 'raised unless stated', 'warning if too short', 'refused if too short'], rows);
+}
+
 export const combinationsPage = (): string => `# Combinations of options
 
-<!-- \`npm run reference\` writes this page from tools/reference/learning-options.ts. -->
+<!-- \`npm run reference\` writes this page from learning-options.ts and features.ts in tools/reference. -->
 
 Any two options of a [way of training](../learning/ways-of-training.md) work together, unless [the pair is refused](#refused-pairs) before the run.
 \`npm test -- test/ml/pairs\` tries every pair on a model with [each kind of tensor](../learning/models.md#kinds-of-tensor):
@@ -53,6 +70,20 @@ Only \`training\` takes [\`dataset: sites\`](../learning/data.md#data-that-stay-
 | \`scaffold\` | takes the share of sites that are asked for the share of samples, with a warning |
 | the adversary \`label-flip\` | fails to train where the trainer reads the data |
 | the adversary \`curious\` | measures nothing: it compares with the shards that it dealt |
+
+## Features of a network
+
+${table(['feature', 'values'], featureRows)}
+
+Without faults, any two of these give the result of the plain run, unless \`orrery deploy\` refuses the pair.
+
+${table(['feature', 'with', 'the message says', 'instead', '`orrery run`'], pairRefusalRows)}
+
+## Time-outs that follow from a carrier
+
+A key is [raised](../guides/machines.md#time-outs) only where the messages that it waits for are carried.
+
+${timeoutsTable()}
 
 ## Programs
 

@@ -1,6 +1,7 @@
 /** What the mesh promises as a carrier. */
 import { frameBytesMax, piecePace } from '../../protocols/mesh/bounds.ts';
 import type { MeshOptions } from '../../protocols/mesh/options.ts';
+import { checkMeshReach } from '../../protocols/mesh/piece-reach.ts';
 import { pieceBytesMax } from '../../protocols/mesh/pieces.ts';
 import type { CarrierDefinition } from '../carrier.ts';
 
@@ -12,7 +13,7 @@ const hopUs = 33_000;
 
 export const meshCarrier: CarrierDefinition = {
   name: 'mesh',
-  figures(sections, { bandwidthBitsPerSecond, counts }) {
+  figures(sections, { bandwidthBitsPerSecond, counts, scanEveryUs = 0 }) {
     const { ttl, neighbours } = sections['mesh'] as MeshOptions;
     const hops = neighbours === 'all' ? 1 : Math.max(1, Math.min(ttl, counts['phone']! - 1));
     const everyUs = Math.max(piecePace.everyUs, Math.ceil((bitsOfPiece * 1_000_000) / bandwidthBitsPerSecond));
@@ -23,6 +24,9 @@ export const meshCarrier: CarrierDefinition = {
       roundTripUs,
       // Twice the time in which a device with the default scans finds a new link.
       patienceUs: Math.max(30_000_000, 16 * roundTripUs),
+      startUs: neighbours === undefined ? 2 * scanEveryUs : 0,
     };
   },
+  checkReach: (sections, { nodesOf, inRange }) =>
+    checkMeshReach(sections['mesh'] as MeshOptions, nodesOf('phone'), inRange),
 };

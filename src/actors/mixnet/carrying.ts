@@ -25,7 +25,7 @@ export const mixnetCarrier: CarrierDefinition = {
   name: 'mixnet',
   figures(sections, { bandwidthBitsPerSecond }) {
     const options = sections['mixnet'] as MixnetOptions;
-    const { size, sendEvery, delay, layers, patience } = options;
+    const { size, sendEvery, delay, layers, patience, announceEvery } = options;
     if (size < pieceBytesMin) {
       const words = `is ${size} B, but a mixnet that carries needs at least ${pieceBytesMin} B: raise it`;
       throw new SectionRefused(words, ['mixnet', 'size']);
@@ -39,6 +39,8 @@ export const mixnetCarrier: CarrierDefinition = {
       roundTripUs,
       // While a dead mix is not yet suspected, most round trips may fail.
       patienceUs: 16 * (roundTripUs + patience),
+      // A node learns the keys of the others in answer to its announcements.
+      startUs: 2 * announceEvery,
     };
   },
 };

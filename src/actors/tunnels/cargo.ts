@@ -8,7 +8,7 @@
 import { microsPerSecond } from '../../kernel/time.ts';
 import { isPrivateRef, privateHandle } from '../../kernel/vault.ts';
 import { keepPiece } from '../../protocols/tunnels/tunnel/acts.ts';
-import { inboxPiecesMax, whyNoCarrier } from '../../protocols/tunnels/tunnel/carrying.ts';
+import { inboxPiecesMax, whyNoCarrier, whyNoRoute } from '../../protocols/tunnels/tunnel/carrying.ts';
 import { carriedPieceBytesMax } from '../../protocols/tunnels/tunnel/operations.ts';
 import { longestOpeningUs, type TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
 import { nodeLettersMax, type Parcel } from '../../protocols/tunnels/tunnel/records.ts';
@@ -27,6 +27,11 @@ export const tunnelCarrier: CarrierDefinition = {
   }),
   entrance: 'tunnel-server',
   whyUnfit: (sections, counts) => whyNoCarrier(sections['tunnels']!, counts),
+  checkReach(sections, { nodesOf }) {
+    const [options, gateways] = [sections['tunnels'] as TunnelOptions, nodesOf('gateway')];
+    const reasons = new Map(nodesOf('tunnel-client').map((client) => [client, whyNoRoute(options, client, gateways)]));
+    return (from, to) => reasons.get(from) ?? reasons.get(to);
+  },
 };
 
 export type CargoState = {

@@ -1,9 +1,3 @@
-import { componentLettersMore } from '../../deploy/kubernetes-sets.ts';
-import { objectName } from '../../deploy/kubernetes-target.ts';
-import { usesLinks } from '../../live/service/member-links.ts';
-import { hostedOf } from '../../live/service/role-operations.ts';
-import { nodeIdsOf } from '../../live/service/roster.ts';
-import { unappliedKeyNotes } from '../../live/service/unapplied-keys.ts';
 /**
  * `orrery deploy SCENARIO --target compose|kubernetes|systemd --out DIR`: files that run a scenario as a live
  * network, and the keys of its nodes.
@@ -11,6 +5,12 @@ import { unappliedKeyNotes } from '../../live/service/unapplied-keys.ts';
  * It starts nothing and connects to no cluster. src/deploy has the contents of the files; the keys and the
  * user's edits in DIR are kept.
  */
+import { componentLettersMore } from '../../deploy/kubernetes-sets.ts';
+import { objectName } from '../../deploy/kubernetes-target.ts';
+import { usesLinks } from '../../live/service/member-links.ts';
+import { hostedOf } from '../../live/service/role-operations.ts';
+import { nodeIdsOf } from '../../live/service/roster.ts';
+import { unappliedKeyNotes } from '../../live/service/unapplied-keys.ts';
 import { dutiesOf, isOperated } from '../../scenario/invitations/first-roster.ts';
 import { fixedRosterProblems } from '../../scenario/joining-refusals.ts';
 import { deploymentProblems } from '../../scenario/live-refusals.ts';
@@ -30,6 +30,7 @@ import {
 import { changeFolder, readRecord } from '../../terminal/deployment-record.ts';
 import type { DeployFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { codeOverrides } from './deployed-code.ts';
+import { checkCarriedTimeouts } from './deployed-timeouts.ts';
 import { dataWordsOf, findData } from './deployment-data.ts';
 import { chooseKeys, type ChosenKeys } from './deployment-keys.ts';
 import { addedBySystems, withAddedFiles } from './deployment-systems.ts';
@@ -53,6 +54,7 @@ export async function deployNetwork(
   for (const note of unappliedKeyNotes(loaded, 'deployment')) surroundings.terminal.words(note);
   const { scenario, registry } = loaded;
   const data = await findData(loaded, file!, flags, surroundings.terminal);
+  await checkCarriedTimeouts(loaded, data, surroundings.terminal);
   const duties = dutiesOf(registry);
   const signed = signedDeployment({ scenario, registry, flags, pemOf: (node) => keys.pemOf(node) });
   const [unfixed] = fixedRosterProblems(loaded, signed !== undefined);

@@ -14,6 +14,7 @@ import { loadSystems } from '../../scenario/needed-systems.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { overridesOf } from '../../scenario/switches.ts';
+import { carrierNoteText } from '../../scenario/warnings.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import type { Engine } from '../../terminal/engine.ts';
 import type { LoadedScenario, RunFlags, Surroundings } from '../../terminal/surroundings.ts';
@@ -125,7 +126,7 @@ function refuseInapplicableFlags(world: ResolvedScenario['world'], { twice, pure
 }
 
 async function execute(
-  { scenario, registry }: LoadedScenario,
+  { scenario, registry, place }: LoadedScenario,
   { files, notes }: Extract<DataFiles, { kind: 'read' }>,
   { file, flags, terminal }: RunRequest,
   { executeScenario, writeReport }: Pick<Engine, 'executeScenario' | 'writeReport'>,
@@ -151,6 +152,7 @@ async function execute(
     webGpu,
     signal: terminal.interrupted,
     onProgress: progress.show,
+    onCarrierNote: (note) => terminal.words(carrierNoteText(note, place)),
     scenarioFile: file,
     twice: flags.twice ?? false,
     pure: flags.pure ?? false,

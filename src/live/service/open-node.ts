@@ -1,7 +1,7 @@
+/** What a deployed node needs in an open network, as a node of the roster or as a stranger. */
 import type { RoleDefinition } from '../../actors/define.ts';
 import { isStrangerId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
-/** What a deployed node needs in an open network, as a node of the roster or as a stranger. */
 import { openingOf } from '../../scenario/joining-refusals.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import type { PublicOperations } from '../node/open/options.ts';

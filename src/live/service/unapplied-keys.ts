@@ -1,5 +1,5 @@
-import { liveRefusals } from '../../scenario/live-refusals.ts';
 /** Which keys of a scenario live nodes apply, and warnings about the written keys that they do not. */
+import { liveRefusals } from '../../scenario/live-refusals.ts';
 import type { Loaded } from '../../scenario/load.ts';
 import type { KeyPath } from '../../scenario/problems.ts';
 import { youngerKey, type YoungerKey } from '../../scenario/registry.ts';

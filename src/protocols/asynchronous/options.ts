@@ -9,10 +9,17 @@ import { counted } from '../../kernel/plain-words.ts';
 import { leastUpdates, refusalOf, type AggregationRule } from '../../ml/rules/aggregation-rule.ts';
 import { definitionOf } from '../../ml/strategies/strategy.ts';
 import type { UpdateForm } from '../../ml/tasks/compressed-updates.ts';
+import type { TimedTransfer, TransferInput } from '../carried-timeouts.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../define.ts';
 import { notWith } from '../idle-keys.ts';
 import { sparsityAdvice } from '../learning/compression-options.ts';
-import { learnerOptionsOf, learnerSection, learnerWords, type LearnerOptions } from '../learning/learner/options.ts';
+import {
+  learnerOptionsOf,
+  learnerSection,
+  learnerWords,
+  lengthOf,
+  type LearnerOptions,
+} from '../learning/learner/options.ts';
 import {
   aggregationAdvice,
   aggregationModules,
@@ -28,6 +35,7 @@ import {
   strategyWords,
   type StrategyOptions,
 } from '../learning/training/strategy.ts';
+import { toEachPeer } from '../learning/training/timeouts.ts';
 import { described, DurationUs, withDefault } from '../quantities.ts';
 
 /** Each update of a buffer has a record on the server's disk. */
@@ -175,6 +183,11 @@ function advise(words: Words, counts: PrepareInput['counts']): readonly string[]
   return advice;
 }
 
+const transferOfModels = ({ sections, peers }: TransferInput): TimedTransfer =>
+  toEachPeer('models', 4 * lengthOf(learnerOptionsOf(sections, 'asynchronous')), peers);
+
+const withWorkers = { from: 'parameter-server', to: ['async-worker'], transfer: transferOfModels };
+
 const sectionOver = (written: ReadonlyMap<string, Uint8Array>): SectionDefinition =>
   learnerSection({
     key: 'asynchronous',
@@ -185,6 +198,10 @@ const sectionOver = (written: ReadonlyMap<string, Uint8Array>): SectionDefinitio
     modules: (words) => [...strategyModules(words), ...aggregationModules(words)],
     prepare: (options, input) => prepare(options, input, ({ blob }) => written.get(blob)!),
     advise,
+    timeouts: [
+      { ...withWorkers, key: 'patience', roundTrips: 8, includesStart: true, transfers: 6, ifTooShort: 'warning' },
+      { ...withWorkers, key: 'retryAfter', roundTrips: 1.5 },
+    ],
   });
 
 export const asynchronousSection: SectionDefinition = {

@@ -51,6 +51,7 @@ export const chainSection: SectionDefinition = {
       'checkpointFrom',
     ]);
   },
+  timeouts: [{ key: 'statusEvery', from: 'validator', roundTrips: 1.5 }],
 };
 
 export const chainOptionsOf = (config: ValueMap): ChainOptions => config[chainSection.key] as ChainOptions;

@@ -85,6 +85,10 @@ export const inferenceSection: SectionDefinition = {
     { each: 'requests', on: 'the text', ...notWith('temperature', 0, ['topK', 'topP', 'seed']) },
     { each: 'requests', ...notWith('times', 1, ['every']) },
   ],
+  timeouts: [
+    { key: 'deadlineMin', from: 'inference-client', roundTrips: 0.5 },
+    { key: 'patience', from: 'inference-client', roundTrips: 16, includesStart: true, ifTooShort: 'warning' },
+  ],
 };
 
 export const inferenceOptionsOf = (config: ValueMap): InferenceOptions => config['inference'] as InferenceOptions;

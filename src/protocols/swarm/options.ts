@@ -8,6 +8,7 @@ import { isNeverSent, isStatistic, untrainedTensorsOf } from '../../ml/models/te
 import { scalesUpdates } from '../../ml/rules/untrained-tensors.ts';
 import { localStepsMax } from '../../ml/tasks/task-inputs.ts';
 import { momentsOf } from '../../ml/training/optimizer.ts';
+import type { CarriedTimeout, TimedTransfer, TransferInput } from '../carried-timeouts.ts';
 import { between, SectionRefused } from '../define.ts';
 import { idleIf, onlyWith } from '../idle-keys.ts';
 import { sparsityAdvice } from '../learning/compression-options.ts';
@@ -19,8 +20,8 @@ import {
   type LearnerOptions,
 } from '../learning/learner/options.ts';
 import { idleRuleKeys } from '../learning/training/idle-keys.ts';
+import { toEachPeer } from '../learning/training/timeouts.ts';
 import { BitsPerSecond, described, DurationUs, withDefault } from '../quantities.ts';
-import type { CarriedCount, TimedTransfer } from '../timed-transfers.ts';
 import { allReduceSettingsOf, allReduceWords, type AllReduceSettings } from './all-reduce/options.ts';
 import { bytesOfSpan } from './all-reduce/plan.ts';
 import { groupSizeMax } from './matchmaking/messages.ts';
@@ -108,15 +109,32 @@ function withUntrained(settings: AllReduceSettings, model: Model): AllReduceSett
 }
 
 /** In one step of all-reduce a peer sends each other its part. The deadline follows from the declared bandwidth. */
-function carriedBySwarm({ allReduce, bandwidth, learners }: SwarmOptions, carried: CarriedCount): TimedTransfer[] {
-  const peers = carried('swarm-peer', 'swarm-peer');
-  if (peers === 0) return [];
+function transferOfParts({ sections, peers }: TransferInput): TimedTransfer {
+  const { allReduce, bandwidth, learners } = swarmOptionsOf(sections);
   const partBytes = bytesOfSpan(allReduce, { offset: 0, length: Math.floor(allReduce.length / learners.count) });
   const declaredUs = (8 * (learners.count - 1) * partBytes * microsPerSecond) / Math.min(...[bandwidth].flat());
   const what = `the parts of a model, of ${grouped(partBytes)} bytes each for ${counted(peers, 'peer')},`;
-  const withinUs = allReduce.slackUs + declaredUs;
-  return [{ what, bytes: peers * partBytes, largestBytes: partBytes, withinUs, key: 'slack' }];
+  return { what, bytes: peers * partBytes, largestBytes: partBytes, allowanceUs: declaredUs };
 }
+
+function transferOfState({ sections }: TransferInput): TimedTransfer {
+  const options = swarmOptionsOf(sections);
+  return toEachPeer('weights and moments', 4 * lengthOf(options) * (1 + options.moments), 1);
+}
+
+const amongPeers = { from: 'swarm-peer', to: ['swarm-peer'] };
+/** Every other message may wait behind the parts of a step. */
+const behindParts = { ...amongPeers, transfer: transferOfParts };
+
+const timeouts: readonly CarriedTimeout[] = [
+  { ...behindParts, key: 'slack', preparedKey: 'allReduce.slackUs', roundTrips: 3, ifTooShort: 'refusal' },
+  { ...behindParts, key: 'groupWait', roundTrips: 8, includesStart: true },
+  { ...behindParts, key: 'requestTimeout', roundTrips: 1.5, transfers: 1 },
+  { ...behindParts, key: 'heartbeatEvery', roundTrips: 3, transfers: 1 },
+  { ...behindParts, key: 'linger', roundTrips: 8 },
+  { ...amongPeers, key: 'groupWait', roundTrips: 1, ifTooShort: 'warning' },
+  { ...amongPeers, key: 'stateTimeout', roundTrips: 4, transfer: transferOfState, ifTooShort: 'warning' },
+];
 
 export const swarmSection = learnerSection({
   key: 'swarm',
@@ -135,7 +153,7 @@ export const swarmSection = learnerSection({
     ),
   ],
   advise: sparsityAdvice,
-  timedTransfers: (prepared, _, carried) => carriedBySwarm(swarmOptionsOf({ swarm: prepared }), carried),
+  timeouts,
   prepare(options) {
     const {
       method,

@@ -111,7 +111,7 @@ export function networkOnThisMachine(
   originNs: bigint,
 ): { readonly network: LiveNetwork; readonly secrets: ReadonlyMap<NodeId, Uint8Array> } {
   const shared = new BlobStore(sha256Node);
-  const sections = prepareSections(scenario, registry, { files: options.files, gunzip: gunzipData }, shared);
+  const sections = prepareSections(scenario, registry, { ...options, gunzip: gunzipData }, shared);
   const secrets = new Map(
     nodeIdsOf(scenario.nodes).map((id) => [id, crypto.getRandomValues(new Uint8Array(secretBytes))]),
   );

@@ -37,7 +37,7 @@ export function request(
   key: string,
   question: Question,
   next: Continuation,
-  seconds: number = expectations[question.kind].seconds,
+  seconds: number = Math.max(expectations[question.kind].seconds, node.state.requestSeconds ?? 0),
 ): void {
   const { name: peer, introduced } = node.contactByKey(key) ?? {};
   if (peer === undefined || introduced) return resume(node, next, requestError('unknown', 'it is no longer a contact'));

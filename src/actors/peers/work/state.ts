@@ -97,6 +97,8 @@ export type WorkState = {
   readonly submitted: readonly (Update & { readonly submitter: Submitter })[];
   readonly problem: string | null;
 
+  /** The least time that a request waits, where the scenario or its carrier sets one. */
+  readonly requestSeconds?: number;
   readonly workload: (Workload & { readonly peers: readonly string[] }) | null;
 };
 
@@ -130,6 +132,7 @@ export function initialState({ config }: StartInput): WorkState {
     absent: {},
     submitted: [],
     problem: null,
+    ...(workload?.requestSeconds !== undefined && { requestSeconds: workload.requestSeconds }),
     workload: workload !== undefined && workload.rounds > 0 && peers.length > 1 ? { ...workload, peers } : null,
   };
 }

@@ -121,11 +121,15 @@ const trainingStart = operation({
     epochs: optional(Settings.fields.epochs, 'Passes over a shard in each round. Default: as before, or 1.'),
     batch: optional(Settings.fields.batch, 'Samples in each step. Default: as before, or 16.'),
     rate: optional(Settings.fields.rate, 'The learning rate. Default: as before, or 0.02.'),
-    timeoutSeconds: optional(between(1, 3_600), 'How long a round waits for a worker. Default: 60.'),
+    timeoutSeconds: optional(
+      between(1, trainingLimits.timeoutSecondsMax),
+      'How long a round waits for a worker. Default: 60.',
+    ),
     fresh: optional(Schema.Boolean, 'Discards the current model and its settings.'),
   },
   result: statusFields,
-  run(node, { rounds = 10, timeoutSeconds = 60, fresh = false, ...chosen }, id) {
+  run(node, { rounds = 10, timeoutSeconds: asked, fresh = false, ...chosen }, id) {
+    const timeoutSeconds = asked ?? Math.max(60, node.state.requestSeconds ?? 0);
     const { dataset, training } = node.state;
     if (dataset === null) {
       return node.decline(id, occupationOf(node) ?? 'there is no data set; run dataset.distribute first');

@@ -6,6 +6,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { choose } from '../../../kernel/draws.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import type { Workload } from '../../../protocols/peers/training/options.ts';
+import { trainingLimits } from '../../../protocols/peers/training/rules.ts';
 import { after, continuation } from './continuations.ts';
 import { remoteShards } from './distribution.ts';
 import { nameOf, type WorkNode } from './state.ts';
@@ -52,7 +53,8 @@ function coordinate(node: WorkNode, { rounds, workers, samples, timeoutSeconds =
   const { dataset, training, isPreparing, absent } = node.state;
   if (isPreparing || training?.phase === 'finished') return;
   if (dataset === null) return node.operate('dataset.distribute', { workers, samples });
-  if (training?.phase !== 'running') return node.operate('training.start', { rounds, timeoutSeconds });
+  const order = { rounds, timeoutSeconds: Math.min(timeoutSeconds, trainingLimits.timeoutSecondsMax) };
+  if (training?.phase !== 'running') return node.operate('training.start', order);
   for (const { key } of remoteShards(node)) {
     if (key in absent && node.isConnected(nameOf(node, key))) node.operate('work.start', { peer: nameOf(node, key) });
   }

@@ -28,6 +28,11 @@ export const simplexSection: SectionDefinition = {
       'If true, a leader waits that long with transactions too, so that no sender can shorten deadlines that count blocks.',
     ),
   }),
+  timeouts: [
+    { key: 'delta', from: 'validator', to: ['validator'], roundTrips: 2 },
+    // The ledger's deadlines count blocks, so they grow with this wait.
+    { key: 'emptyBlockAfter', from: 'validator', roundTrips: 0.4 },
+  ],
 };
 
 export const simplexOptionsOf = (config: ValueMap): SimplexOptions => config[simplexSection.key] as SimplexOptions;

@@ -6,6 +6,8 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
+import { parameterCount } from '../../../ml/models/models.ts';
+import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { onlyFor } from '../../idle-keys.ts';
 import { idleLearningKeys } from '../../learning/training/idle-keys.ts';
@@ -19,6 +21,7 @@ import {
   type LearningOptions,
 } from '../../learning/training/learning.ts';
 import { modelModules } from '../../learning/training/model.ts';
+import { modelsAndUpdate } from '../../learning/training/timeouts.ts';
 import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { jobBlocksMax } from '../ledger/jobs.ts';
 import { acceptedMax, roundsMax } from '../ledger/transactions.ts';
@@ -85,6 +88,11 @@ function prepare(section: ValueMap, input: PrepareInput): ValueMap {
   }
 }
 
+function transferOfRound({ sections, peers }: TransferInput): TimedTransfer {
+  const bytes = 4 * parameterCount(chainTrainingOptionsOf(sections).model);
+  return modelsAndUpdate(bytes, bytes, peers, 'contributor');
+}
+
 export const chainTrainingSection: SectionDefinition = {
   key,
   about: 'The job that a sponsor posts on the chain, and what its contributors train.',
@@ -96,6 +104,18 @@ export const chainTrainingSection: SectionDefinition = {
   modules: (section) => modelModules(wordsOf(section)),
   notesOnFiles: (section, input) => notesOnData(wordsOf(section), input),
   prepare,
+  // A contributor learns of a round by proofs from the chain, which take several round trips.
+  timeouts: [
+    {
+      key: 'roundTimeout',
+      from: 'sponsor',
+      to: ['contributor'],
+      roundTrips: 32,
+      includesStart: true,
+      transfer: transferOfRound,
+      ifTooShort: 'warning',
+    },
+  ],
   idleKeys: [
     onlyFor(['sponsor'], Object.keys(Words.fields)),
     onlyFor(['light-client'], ['watchers']),

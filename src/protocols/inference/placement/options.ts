@@ -80,4 +80,9 @@ export const placementSection: SectionDefinition = {
     return section;
   },
   idleKeys: [onlyOfNodes(serverRole, 'servers')],
+  timeouts: [
+    { key: 'askEvery', from: serverRole, roundTrips: 1 },
+    { key: 'gatherFor', from: serverRole, to: [serverRole], roundTrips: 3, includesStart: true },
+    { key: 'fetchTimeout', from: serverRole, to: [serverRole], roundTrips: 4 },
+  ],
 };

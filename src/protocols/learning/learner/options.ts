@@ -14,7 +14,6 @@ import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { described, withDefault } from '../../quantities.ts';
-import type { TimedTransfers } from '../../timed-transfers.ts';
 import { compressionOf, compressionWords } from '../compression-options.ts';
 import { idleLearningKeys } from '../training/idle-keys.ts';
 import {
@@ -86,7 +85,7 @@ interface LearnerSection<Words extends LearnerWords> {
   readonly prepare?: (options: LearnerOptions<Words>, input: PrepareInput) => object;
   readonly idleKeys?: SectionDefinition['idleKeys'];
   readonly advise?: (words: Words, counts: PrepareInput['counts']) => readonly string[];
-  readonly timedTransfers?: TimedTransfers;
+  readonly timeouts?: SectionDefinition['timeouts'];
   /** Modules beside the model's. */
   readonly modules?: (words: Words) => readonly string[];
 }
@@ -117,7 +116,7 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
         throw error instanceof SectionRefused ? new SectionRefused(renamed(error.message), error.path) : error;
       }
     },
-    ...(definition.timedTransfers && { timedTransfers: definition.timedTransfers }),
+    ...(definition.timeouts && { timeouts: definition.timeouts }),
     idleKeys: [...idleLearningKeys, ...(definition.idleKeys ?? [])],
     advise(section, counts) {
       const words = wordsOf(section);

@@ -28,6 +28,15 @@ export const membershipSection: SectionDefinition = {
     ),
     retryAfter: withDefault(DurationUsOrOff, '1s').annotateKey(about('First wait before a request is repeated.')),
   }),
+  timeouts: [
+    {
+      key: 'presenceTimeout',
+      from: 'bootstrap',
+      to: ['worker', 'aggregator', 'client'],
+      roundTrips: 4,
+      ifTooShort: 'warning',
+    },
+  ],
 };
 
 /** The options of a node's configuration. */

@@ -1,13 +1,15 @@
 /** What a scenario may set under `committee`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
 import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { withDefault } from '../../quantities.ts';
 import type { RaftOptions } from '../../raft/member.ts';
 import { membersMax } from '../../raft/messages.ts';
 import { raftOptionFields } from '../../raft/options.ts';
 import { majorityOf } from '../../raft/rules.ts';
-import type { TimeoutOptions } from '../training/timeouts.ts';
+import { largestSum } from '../training/blob-sizes.ts';
+import { toEachPeer, type TimeoutOptions } from '../training/timeouts.ts';
 
 /** `config.committee` of every role that speaks the protocol. */
 export interface CommitteeOptions extends RaftOptions {
@@ -18,6 +20,12 @@ export interface CommitteeOptions extends RaftOptions {
 }
 
 const about = (text: string) => ({ description: text });
+
+const amongMembers = { from: 'aggregator', to: ['aggregator'] };
+
+/** A leader's heartbeats wait behind what it sends of a round. */
+const transferOfSums = ({ sections, peers }: TransferInput): TimedTransfer =>
+  toEachPeer('sums', largestSum(sections), peers);
 
 export const committeeSection: SectionDefinition = {
   key: 'committee',
@@ -36,6 +44,11 @@ export const committeeSection: SectionDefinition = {
   }),
   prepare: prepareCommittee,
   advise: adviseCommittee,
+  timeouts: [
+    { ...amongMembers, key: 'electionTimeout', roundTrips: 4, transfer: transferOfSums },
+    { ...amongMembers, key: 'electionTimeout', roundTrips: 1, ifTooShort: 'warning' },
+    { ...amongMembers, key: 'heartbeatEvery', roundTrips: 1, unlessStated: 'electionTimeout' },
+  ],
 };
 
 /** Fixes the quorum. Throws `SectionRefused` for one that cannot be met, or that is not a majority. */

@@ -36,7 +36,6 @@ import {
   ruleOf,
 } from './aggregation.ts';
 import { simulatedBlobBytes } from './blob-sizes.ts';
-import { carriedByTraining } from './carried.ts';
 import { prepareCompression, type CompressionOptions } from './compression.ts';
 import { earlyStoppingWords, refuseEndless } from './early-stopping.ts';
 import { flowerStrategyName } from './flower.ts';
@@ -76,7 +75,13 @@ import {
   type StrategyOptions,
 } from './strategy.ts';
 import { contradictedKey } from './summary-check.ts';
-import { timeoutWords, withDefaultTimeouts, withStretchedTimeouts, type TimeoutOptions } from './timeouts.ts';
+import {
+  carriedTrainingTimeouts,
+  timeoutWords,
+  withDefaultTimeouts,
+  withStretchedTimeouts,
+  type TimeoutOptions,
+} from './timeouts.ts';
 import { simulatedTrainerKeys, trainerProgram, trainerWords } from './trainer.ts';
 import { prepareWeighing, weighingAdvice, withShareOfRound } from './weighing.ts';
 
@@ -284,7 +289,7 @@ export const trainingSection: SectionDefinition = {
   prepare: (section, input) => withResumed(withStretchedTimeouts(prepareTraining(section, input), input.counts), input),
   simulationBytesMin: (prepared, { worker = 0 }) =>
     simulatedBlobBytes(prepared as unknown as TrainingOptions, workersPerRound(prepared as unknown as Words, worker)),
-  timedTransfers: (prepared, ...rest) => carriedByTraining(prepared as unknown as TrainingOptions, ...rest),
+  timeouts: carriedTrainingTimeouts,
   idleKeys: idleTrainingKeys,
   advise: (section, counts) => {
     const words = section as unknown as Words;

@@ -1,5 +1,5 @@
 /**
- * Default time-outs that follow from the size of the model and from the bandwidth.
+ * Default time-outs that follow from the size of the model, from the bandwidth, and from a carrier.
  *
  * The plain defaults suit a small model in a simulation. With `dataset: sites` or a `bandwidth`, each time-out that the
  * scenario does not state is stretched by an allowance. No formula knows how long a site trains, so a stretched round
@@ -7,11 +7,16 @@
  */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { counted, grouped } from '../../../kernel/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
+import { parameterCount } from '../../../ml/models/models.ts';
+import type { CarriedTimeout, TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';
 import { BitsPerSecond } from '../../quantities.ts';
 import type { DefaultsInput } from '../../section-defaults.ts';
-import { largestModel, largestSum } from './blob-sizes.ts';
+import { largestModel, largestSum, updateBytesOf } from './blob-sizes.ts';
+import type { TrainingOptions } from './options.ts';
+import { workersPerRound } from './participation.ts';
 import type { Pace } from './transfers.ts';
 
 /** The keys above each time-out. */
@@ -110,3 +115,77 @@ export function withStretchedTimeouts(training: ValueMap, counts: PrepareInput['
     ...derived,
   };
 }
+
+const optionsOf = ({ sections }: TransferInput): TrainingOptions => sections['training'] as unknown as TrainingOptions;
+
+/** One node sends a model to each of its peers, and the last of them answers with an update. */
+export function modelsAndUpdate(modelBytes: number, updateBytes: number, peers: number, noun: string): TimedTransfer {
+  const sent = `a model of ${grouped(modelBytes)} bytes for ${counted(peers, noun)}`;
+  return {
+    what: `${sent} and an update of ${grouped(updateBytes)} bytes`,
+    bytes: peers * modelBytes + updateBytes,
+    largestBytes: Math.max(modelBytes, updateBytes),
+  };
+}
+
+/** One node sends a message of this size to each of its peers. `what` is a plural. */
+export const toEachPeer = (what: string, bytes: number, peers: number): TimedTransfer => ({
+  what: `${what} of ${grouped(bytes)} bytes for ${counted(peers, 'peer')}`,
+  bytes: peers * bytes,
+  largestBytes: bytes,
+});
+
+function transferOfRound(input: TransferInput): TimedTransfer {
+  const { worker: all = 1, aggregator = 1 } = input.counts;
+  const options = optionsOf(input);
+
+  // Aggregators share the workers, and a round has only the selected ones.
+  const workers = Math.ceil((input.peers * workersPerRound(options, all)) / all / aggregator);
+  return modelsAndUpdate(4 * parameterCount(options.model), updateBytesOf(options), workers, 'worker');
+}
+
+function transferOfShards(input: TransferInput): TimedTransfer {
+  const { worker: all = 1, aggregator = 1 } = input.counts;
+  const shardBytes = Math.floor((optionsOf(input).train?.bytes ?? 0) / all);
+  const served = Math.ceil(input.peers / aggregator);
+  return {
+    what: `the data, about ${grouped(shardBytes)} bytes each for ${counted(served, 'worker')},`,
+    bytes: served * shardBytes,
+    largestBytes: shardBytes,
+  };
+}
+
+const transferOfUpdate = (input: TransferInput): TimedTransfer =>
+  toEachPeer('updates', updateBytesOf(optionsOf(input)), 1);
+
+/** What a worker gets of each other one in a step of secure aggregation: keys and a signature, or sealed shares. */
+const maskBytesPerWorker = 250;
+
+const transferOfKeys = ({ peers, counts: { worker = 1 } }: TransferInput): TimedTransfer =>
+  toEachPeer('keys and shares', worker * maskBytesPerWorker, peers);
+
+const withWorkers = { from: 'aggregator', to: ['worker'] };
+const ofStep = { ...withWorkers, key: 'secureAggregation.stepTimeout', roundTrips: 3 };
+// Scenarios that state `roundTimeout` keep their traces.
+const besideRound = { ...withWorkers, unlessStated: 'roundTimeout' };
+
+/** What a carrier raises, after the time-outs have been stretched. */
+export const carriedTrainingTimeouts: readonly CarriedTimeout[] = [
+  { ...withWorkers, key: 'roundTimeout', roundTrips: 6, transfer: transferOfRound, ifTooShort: 'refusal' },
+  {
+    ...withWorkers,
+    key: 'joinTimeout',
+    roundTrips: 16,
+    includesStart: true,
+    transfer: transferOfShards,
+    ifTooShort: 'refusal',
+  },
+  { ...ofStep, transfer: transferOfRound },
+  { ...ofStep, transfer: transferOfKeys },
+  { ...ofStep, transfer: transferOfUpdate, ifTooShort: 'warning' },
+  // A worker's heartbeats wait behind its update.
+  { ...withWorkers, key: 'deviationMin', roundTrips: 0, transfer: transferOfUpdate, transfers: 1 },
+  { ...besideRound, key: 'deviationMin', roundTrips: 0.3, transfer: transferOfRound, transfers: 0.5 },
+  { ...besideRound, key: 'resendAfter', roundTrips: 2, transfer: transferOfRound },
+  { ...besideRound, key: 'resendAfter', roundTrips: 2, transfer: transferOfShards },
+];

@@ -149,6 +149,9 @@ export const sessionsSection: SectionDefinition = {
       ? 'these peers derive their keys from their ids, so anyone can compute them: set `identity: own`, and list their keys as `contacts`'
       : undefined,
   idleKeys: [onlyWith('handshake', ['hardened'], ['pattern', 'pinned']), onlyWith('pattern', ['XX'], ['pinned'])],
+  timeouts: [
+    { key: 'limits.timeout', from: 'peer', to: ['peer'], roundTrips: 8, includesStart: true, ifTooShort: 'warning' },
+  ],
 };
 
 export const sessionOptionsOf = (config: ValueMap): SessionOptions => config[sessionsSection.key] as SessionOptions;

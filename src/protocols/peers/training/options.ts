@@ -1,5 +1,7 @@
 /** What a scenario may set under `peerWork`: the workload that stands in for the owners of the peers. */
 import * as Schema from 'effect/Schema';
+import { counted, grouped } from '../../../kernel/plain-words.ts';
+import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
 import { between, type SectionDefinition } from '../../define.ts';
 import { notWith } from '../../idle-keys.ts';
 import { described, withDefault } from '../../quantities.ts';
@@ -17,6 +19,9 @@ const Workload = Schema.Struct({
   ),
   samples: described(withDefault(between(40, 8_000), 200), 'Training images of the built-in digits.'),
   timeoutSeconds: Schema.optionalKey(described(between(1, 600), 'How long a round waits for a worker. Default: 3.')),
+  requestSeconds: Schema.optionalKey(
+    described(between(1, 86_400), 'The least time that any other request of a peer waits for its reply. Default: 5.'),
+  ),
   control: described(
     withDefault(Schema.Boolean, false),
     'Whether each peer also tries to pause, stop or query another once a second, authorised or not.',
@@ -24,9 +29,42 @@ const Workload = Schema.Struct({
 });
 export type Workload = typeof Workload.Type;
 
+/** An image of the built-in digits with its label, and the softmax regression of them. */
+const sampleBytes = 28 * 28 + 1;
+const modelBytes = 4 * 10 * sampleBytes;
+
+const workloadOf = ({ sections }: TransferInput): Workload => sections['peerWork'] as Workload;
+
+function transferOfRound(input: TransferInput): TimedTransfer {
+  const { workers, authorizing } = workloadOf(input);
+  const count = Math.min(input.peers, workers, authorizing);
+  const what = `a model of ${grouped(modelBytes)} bytes for ${counted(count, 'worker')} and an update`;
+  return { what, bytes: (count + 1) * modelBytes, largestBytes: modelBytes };
+}
+
+function transferOfShards(input: TransferInput): TimedTransfer {
+  const bytes = workloadOf(input).samples * sampleBytes;
+  return { what: `the data, of ${grouped(bytes)} bytes,`, bytes, largestBytes: bytes };
+}
+
+const amongPeers = { from: 'peer', to: ['peer'], roundTrips: 4 };
+const ofRequests = { ...amongPeers, key: 'requestSeconds', defaultSeconds: 5, includesStart: true };
+
 export const peerWorkSection: SectionDefinition = {
   key: 'peerWork',
   about: 'Training that one peer gives to others.',
   schema: Workload,
   idleKeys: [notWith('rounds', 0, ['authorizing', 'workers', 'samples', 'timeoutSeconds', 'control'])],
+  timeouts: [
+    {
+      ...amongPeers,
+      key: 'timeoutSeconds',
+      defaultSeconds: 3,
+      transfer: transferOfRound,
+      ifTooShort: 'warning',
+      isUsed: ({ rounds }) => rounds !== 0,
+    },
+    { ...ofRequests, transfer: transferOfRound },
+    { ...ofRequests, transfer: transferOfShards },
+  ],
 };

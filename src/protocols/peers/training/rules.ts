@@ -22,6 +22,7 @@ export const trainingLimits = {
   submittedSamplesMax: 16_000,
   /** Floating-point operations of one worker in one round. */
   operationsMax: 5e10,
+  timeoutSecondsMax: 3_600,
   curvePointsMax: 200,
 } as const;
 

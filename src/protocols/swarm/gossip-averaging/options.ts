@@ -4,6 +4,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Compression } from '../../../ml/compression/compression.ts';
 import { aggregationFields, refusalOf, type RobustRule } from '../../../ml/rules/aggregation-rule.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
+import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
 import { between, SectionRefused } from '../../define.ts';
 import { idleIf } from '../../idle-keys.ts';
 import {
@@ -15,6 +16,7 @@ import {
 } from '../../learning/learner/options.ts';
 import { aggregationWords, ruleOf } from '../../learning/training/aggregation.ts';
 import { idleRuleKeys } from '../../learning/training/idle-keys.ts';
+import { toEachPeer } from '../../learning/training/timeouts.ts';
 import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { degreeOf, neighboursMax } from './topology.ts';
 
@@ -121,6 +123,12 @@ function prepare(options: LearnerOptions<typeof Words.Type>): Pick<GossipOptions
   };
 }
 
+/** A node's first message to a neighbour is its whole model, also under compression. */
+function transferOfModels({ sections, peers }: TransferInput): TimedTransfer {
+  const options = gossipOptionsOf(sections);
+  return toEachPeer('models', 4 * lengthOf(options), Math.min(peers, degreeOf(options)));
+}
+
 export const gossipAveragingSection = learnerSection({
   key: 'gossip-averaging',
   about: 'How nodes train and average their models with a few neighbours.',
@@ -131,6 +139,17 @@ export const gossipAveragingSection = learnerSection({
     idleIf(['compression.errorFeedback'], () => true, 'gossip always feeds the error of compression back'),
   ],
   prepare,
+  timeouts: [
+    {
+      key: 'wait',
+      from: 'gossip-learner',
+      to: ['gossip-learner'],
+      roundTrips: 8,
+      includesStart: true,
+      transfer: transferOfModels,
+      ifTooShort: 'warning',
+    },
+  ],
   advise: ({ aggregate, byzantine }) =>
     aggregate !== 'mean' && byzantine === 0
       ? [

@@ -33,4 +33,8 @@ export const checkpointsSection: SectionDefinition = {
   key: 'shared-checkpoints',
   about: 'How peers hold the state of a training in shares, and take it from there.',
   schema: Options,
+  timeouts: [
+    { key: 'retryAfter', from: 'swarm-peer', to: ['swarm-peer'], roundTrips: 1.5 },
+    { key: 'shareTimeout', from: 'swarm-peer', to: ['swarm-peer'], roundTrips: 8 },
+  ],
 };

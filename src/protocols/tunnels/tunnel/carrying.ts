@@ -1,8 +1,9 @@
 /** What tunnels can do as a carrier, and how much a server holds for its clients. */
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { weightOf } from './delivery.ts';
 import { carriedPieceBytesMax } from './operations.ts';
-import type { TunnelOptions } from './options.ts';
+import { defaultRoute, isRealRoute, type Route, type TunnelOptions } from './options.ts';
 
 /** The pieces that wait for `carry.receive`. */
 export const inboxPiecesMax = 256;
@@ -37,4 +38,17 @@ export function whyNoCarrier(section: ValueMap, counts: Readonly<Record<string, 
     return 'the tunnels have no route: add a gateway under nodes, or a route with an address under tunnels.routes';
   }
   return undefined;
+}
+
+/** Why a client has no route that it may take to the server. */
+export function whyNoRoute(options: TunnelOptions, client: NodeId, gateways: readonly NodeId[]): string | undefined {
+  const { routes: written, policy, policyOf, privacyFloor } = options;
+  const routes = written.length > 0 ? written : gateways.map((name): Route => ({ ...defaultRoute, name }));
+  const isOnWay = (node: string): boolean => gateways.includes(node) || parseNodeId(node)?.role === 'tunnel-server';
+  const leading = routes.filter((route) => route.address === undefined || isOnWay(route.address) || isRealRoute(route));
+  if (leading.length === 0) return 'no route has a gateway of this scenario, or a real address: correct tunnels.routes';
+
+  const floor = (policyOf[client] ?? policy) === 'privacy-first' ? privacyFloor : 0;
+  if (leading.some(({ privacy }) => privacy >= floor)) return undefined;
+  return `${client} takes only routes with a privacy of ${floor}: lower tunnels.privacyFloor, or add such a route`;
 }

@@ -1,0 +1,139 @@
+/** A small network of each system, with default time-outs, and how its result is read. */
+import type { SystemName } from '../../../tools/reference/features.ts';
+import { clinic, lease, offering } from '../../actors/market/clinic.ts';
+
+export interface Network {
+  readonly nodes: Readonly<Record<string, number>>;
+  /** The role whose nodes lie apart from the others: the passengers, and the invited nodes. */
+  readonly sites: string;
+  readonly words: Readonly<Record<string, unknown>>;
+  /** The result is the set of these fields in the observations of this kind. It is complete with `count` members. */
+  readonly result: {
+    readonly kind: string;
+    readonly fields: readonly string[];
+    readonly count: number;
+    /** Where the model depends on the order of arrival: the observation of an expired time-out. */
+    readonly spoiledBy?: string;
+  };
+}
+
+const resultOf = (count: number, kind: string, ...fields: string[]): Network['result'] => ({ kind, fields, count });
+
+/** The model needs several pieces of the mixnet and of the mesh. */
+const learning = { model: 'quadratic', dimensions: 600, rounds: 2 };
+
+const rounds: Network = {
+  nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3 },
+  sites: 'worker',
+  words: { training: learning },
+  result: resultOf(1, 'client-finished', 'rounds', 'weights'),
+};
+
+const inference: Network = {
+  nodes: { 'layer-server': 2, 'inference-client': 1 },
+  sites: 'inference-client',
+  words: {
+    inference: { model: 'tiny', weightsOn: [0, 1], cacheTokens: 128, requests: [{ prompt: 'Mars is', tokensMax: 3 }] },
+  },
+  result: resultOf(3, 'inference-token', 'index', 'token'),
+};
+
+export const networks: Readonly<Record<SystemName, Network>> = {
+  rounds,
+  'rounds with masks': { ...rounds, words: { training: { ...learning, secureAggregation: { protocol: 'secagg' } } } },
+  'rounds with a committee': { ...rounds, nodes: { ...rounds.nodes, aggregator: 3 } },
+  asynchronous: {
+    nodes: { 'parameter-server': 1, 'async-worker': 3 },
+    sites: 'async-worker',
+    words: { asynchronous: { ...learning, buffer: 3 } },
+    result: { ...resultOf(2, 'round-evaluated', 'round'), spoiledBy: 'parameter-server-waiting' },
+  },
+  swarm: {
+    nodes: { 'swarm-peer': 4 },
+    sites: 'swarm-peer',
+    words: { swarm: learning },
+    result: resultOf(4, 'swarm-finished', 'node', 'round', 'digest'),
+  },
+  'gossip averaging': {
+    nodes: { 'gossip-learner': 3 },
+    sites: 'gossip-learner',
+    words: { 'gossip-averaging': learning },
+    result: { ...resultOf(6, 'round-finished', 'node', 'round'), spoiledBy: 'gossip-neighbour-late' },
+  },
+  "peers' training": {
+    nodes: { peer: 3 },
+    sites: 'peer',
+    words: { peerWork: { rounds: 2, samples: 40 } },
+    result: resultOf(2, 'peer-round-closed', 'round', 'updates', 'missing'),
+  },
+  chat: {
+    nodes: { peer: 3 },
+    sites: 'peer',
+    words: { chat: { groups: 1, members: 3, messages: 1 } },
+    result: resultOf(6, 'chat-read', 'node', 'from'),
+  },
+  rumours: {
+    nodes: { gossiper: 3 },
+    sites: 'gossiper',
+    words: { gossip: { tellers: 1, rumours: 2 } },
+    result: resultOf(6, 'rumour-heard', 'node', 'teller', 'number'),
+  },
+  payments: {
+    nodes: { validator: 2, 'light-client': 2 },
+    sites: 'light-client',
+    words: { lightClients: { transfers: { payers: 2, count: 2 } } },
+    result: resultOf(2, 'transfers-finished', 'node', 'count', 'refused'),
+  },
+  'training on the chain': {
+    nodes: { validator: 1, sponsor: 1, contributor: 2 },
+    sites: 'contributor',
+    words: { chainTraining: learning },
+    result: resultOf(2, 'job-round-closed', 'round', 'model'),
+  },
+  'jobs of the market': {
+    nodes: { validator: 1, requester: 1, provider: 1, auditor: 2 },
+    sites: 'provider',
+    words: {
+      simplex: { steadyBlocks: true },
+      ledger: { market: { auditRateBps: 10_000, segments: 2, samples: 2, beaconMembers: 2, stakeBps: 40_000 } },
+      market: { jobs: 1, steps: 2 },
+    },
+    result: resultOf(1, 'job-concluded', 'status', 'done', 'state'),
+  },
+  'data leases': {
+    nodes: clinic.nodes,
+    sites: 'owner',
+    words: {
+      simplex: clinic.simplex,
+      ledger: clinic.ledger,
+      market: clinic.market,
+      operate: [...offering(), lease({}, { observe: 'product-offered' })],
+    },
+    result: resultOf(2, 'data-round-paid', 'round'),
+  },
+  inference,
+  'paid inference': {
+    ...inference,
+    nodes: { validator: 1, ...inference.nodes },
+    words: { ...inference.words, receipts: { price: 10, settleAfter: '500ms' } },
+    result: resultOf(1, 'receipt-settled'),
+  },
+  tunnels: {
+    nodes: { 'tunnel-client': 1, 'tunnel-server': 1, gateway: 1 },
+    sites: 'tunnel-client',
+    words: { tunnels: { workload: { flows: 1, messages: 3 } } },
+    result: resultOf(1, 'tunnel-workload-done', 'node'),
+  },
+  mixnet: {
+    nodes: { 'mix-directory': 1, mix: 3, 'mix-client': 2 },
+    sites: 'mix-client',
+    words: { 'mix-client': { messages: 1 } },
+    result: resultOf(2, 'mix-message-answered', 'node'),
+  },
+  mesh: {
+    nodes: { phone: 3 },
+    sites: 'phone',
+    words: { mesh: { neighbours: 'line', messages: 3, sendFrom: '3s', sendUntil: '4s' } },
+    result: resultOf(3, 'mesh-acknowledged', 'node'),
+  },
+};
