@@ -407,7 +407,7 @@ entries:
   - kind: file
     names: [settings.json, control.json, settings.json.*, control.json.*]
     roles: [peer]
-    holds: A peer's address, the password of its proxy, and the token of its API
+    holds: A peer's address, its seeds, the password of its proxy, and the token of its API
     personal: yes
     purpose: The peer starts with the same settings, and its owner operates it.
     retention: The token while the peer runs; the settings until they are changed.

@@ -11,6 +11,8 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { HostEvent, Stamp, StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
+import { checkAddress, proveAddress } from '../../protocols/peers/discovery/acts.ts';
+import { discoveryProtocol } from '../../protocols/peers/discovery/protocol.ts';
 import { handshakeActs, sessionCiphers } from '../../protocols/peers/handshake/acts.ts';
 import { loadIdentity, scenarioKeys } from '../../protocols/peers/handshake/identity.ts';
 import type { HandshakeStep } from '../../protocols/peers/handshake/steps.ts';
@@ -20,6 +22,14 @@ import { sessionsProtocol } from '../../protocols/peers/sessions/protocol.ts';
 import { ownKey } from '../../protocols/security.ts';
 import { defineRole, roleSetup, type RoleDefinition } from '../define.ts';
 import { stepActions, type EventOf } from '../step-actions.ts';
+import {
+  discoveryHandlers,
+  discoveryName,
+  finishProof,
+  greetSeed,
+  renewAddresses,
+  type DiscoveryTicket,
+} from './discovery-addresses.ts';
 import { hostedOperationsOf } from './hosted-operations.ts';
 import { PartView } from './part-node.ts';
 import type { OperationDefinition, Part } from './part.ts';
@@ -115,6 +125,7 @@ function begin(parts: readonly Part[], step: Step, { results }: Happened<'vaultD
   }
   for (const { from, to } of options.dials) if (from === self) dial(step, to);
   if (options.probeEvery !== null) step.wakeAt(step.now + options.probeEvery, 'probe');
+  renewAddresses(step);
 }
 
 function timerHandler(name: string, wake: (step: Step) => void): Handlers {
@@ -137,6 +148,9 @@ function messageHandlers(parts: readonly Part[]): Handlers {
     handlers[hello] = (step, { from, message }: Arrived) => takeHello(step, from, message);
     for (const kind of later) handlers[kind] = (step, { from, message }: Arrived) => takeLater(step, from, message);
   }
+  for (const [kind, handle] of Object.entries(discoveryHandlers)) {
+    handlers[kind] = (step, { from, message }: Arrived) => handle(step, from, message);
+  }
   for (const [kind, handle] of Object.entries(controlHandlers)) {
     handlers[kind] = (step, { from, session: id, message }: Arrived) => {
       const session = heardIn(step, from, id);
@@ -157,6 +171,7 @@ function messageHandlers(parts: readonly Part[]): Handlers {
 }
 
 const linkHandlers: Handlers = {
+  linkUp: (step, { peer: link }: Happened<'linkUp'>) => greetSeed(step, link),
   linkDown: (step, { peer: link, reason }: Happened<'linkDown'>) => linkLost(step, link, reason),
   sendRefused(step, { to: link, kind, reason }: Happened<'sendRefused'>) {
     step.count(reason);
@@ -179,12 +194,14 @@ function answerHandlers(parts: readonly Part[]): Handlers {
       const [name, inner] = ticket as [string, Value];
       const index = names.indexOf(name);
       if (index >= 0) parts[index]!.vaultDone?.(new PartView(step, name, index), inner as never, results);
+      else if (name === discoveryName) finishProof(step, inner as DiscoveryTicket, results[0]!);
       else if (inner !== null) handshakeStepped(step, inner as HandshakeTicket, results[0] as HandshakeStep);
     },
     vaultRefused(step, { ticket, reason, call }: Happened<'vaultRefused'>) {
       const [name, inner] = ticket as [string, Value];
       const index = names.indexOf(name);
       if (index >= 0) parts[index]!.vaultRefused?.(new PartView(step, name, index), inner as never, reason, call);
+      else if (name === discoveryName) step.reject(reason, { link: (inner as DiscoveryTicket).link });
       else if (inner !== null) handshakeFailed(step, inner as HandshakeTicket, reason);
     },
   };
@@ -261,6 +278,7 @@ function chartOf(parts: readonly Part[]): AnyStateMachine {
     answerHandlers(parts),
     timerHandler(ownName, wakeSessions),
     timerHandler('probe', probe),
+    timerHandler(discoveryName, renewAddresses),
     ...parts.map((part, index) => timerHandler(part.name, (step) => part.wake?.(new PartView(step, part.name, index)))),
   );
   const restore = action((step, { type, records, damaged }: EventOf<'restored'>) => {
@@ -307,7 +325,7 @@ const operationsWith = (parts: readonly Part[]): readonly OperationDefinition[] 
 
 /** The role with other parts than the built-in ones. */
 export function peerWith(parts: readonly Part[]): RoleDefinition {
-  const names = [ownName, 'probe', ...parts.map(({ name }) => name)];
+  const names = [ownName, discoveryName, 'probe', ...parts.map(({ name }) => name)];
   assert(new Set(names).size === names.length, `the names of a peer's parts must differ: ${names.join(', ')}`);
   const clear = parts.flatMap(({ protocol }) => protocol.messages).find(({ sealed }) => sealed !== true);
   assert(clear === undefined, `the message ${clear?.kind} of a peer's part must be declared with { sealed: true }`);
@@ -315,11 +333,11 @@ export function peerWith(parts: readonly Part[]): RoleDefinition {
     name: 'peer',
     about: 'Proves its key to other peers, and talks with them in encrypted sessions.',
     machine: chartOf(parts),
-    protocols: [...new Set([sessionsProtocol, ...parts.map(({ protocol }) => protocol)])],
+    protocols: [...new Set([sessionsProtocol, ...parts.map(({ protocol }) => protocol), discoveryProtocol])],
     knows: ['peer'],
     ticks: true,
     tasks: [...new Set(parts.flatMap(({ tasks = [] }) => tasks))],
-    acts: [...new Set([...handshakeActs, ...parts.flatMap(({ acts = [] }) => acts)])],
+    acts: [...new Set([...handshakeActs, proveAddress, checkAddress, ...parts.flatMap(({ acts = [] }) => acts)])],
     ciphers: sessionCiphers,
     hostedOperations: hostedOperationsOf(operationsWith(parts)),
   });

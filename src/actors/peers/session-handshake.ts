@@ -25,6 +25,7 @@ import {
   type HandshakeRefused,
 } from '../../protocols/peers/sessions/messages.ts';
 import { claimAgreement, claimSecret, offerAgreement } from '../../protocols/security.ts';
+import { searchFor, takeNextRoute } from './discovery-search.ts';
 import { contactNamed } from './session-contacts.ts';
 import { blameAddress, isListed, isTrusted, refusalOfCaller } from './session-guard.ts';
 import {
@@ -88,10 +89,13 @@ function begin(step: Step, link: string, id: string, side: Session['side'], peer
 export function dial(step: Step, peer: PeerName): void {
   const contact = contactNamed(step, peer);
   step.setOutbox(peer, { retryAt: null });
-  if (contact === undefined || contact.address === null) {
-    return dialFailed(step, peer, contact === undefined ? 'unknownPeer' : 'noAddress');
-  }
-  const [{ key }, link] = [contact, linkTo(contact.address, contact.metIn)];
+  if (contact === undefined) return dialFailed(step, peer, 'unknownPeer');
+
+  const search = searchFor(step, peer);
+  const { address, metIn } = search === undefined ? contact : takeNextRoute(step, peer, search);
+  if (address === null) return dialFailed(step, peer, 'noAddress');
+
+  const [{ key }, link] = [contact, linkTo(address, metIn)];
   if (isListed(step, 'bans', key)) return dialFailed(step, peer, 'keyBanned');
   const { self, incarnation, options } = step.profile;
   let dialled = step.profile.dialled + 1;

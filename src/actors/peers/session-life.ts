@@ -7,6 +7,7 @@ import { fingerprintOf } from '../../protocols/peers/handshake/identity.ts';
 import { addressOf, callerRoute, type Contact, type PeerName } from '../../protocols/peers/sessions/contacts.ts';
 import { closeCodes } from '../../protocols/peers/sessions/messages.ts';
 import { firstOfLargestGroup, nextTokenAt } from '../../protocols/peers/sessions/rules.ts';
+import { continueSearch, endSearch, finishSearch } from './discovery-search.ts';
 import {
   contactNamed,
   contactRecord,
@@ -75,15 +76,22 @@ export function releaseLink(step: Step, link: string, code: number, reason: stri
   step.send(link, { kind: 'LinkClosed', code, reason });
 }
 
-/** Repeats a failed dial later, or gives up what waits for it. */
-export function dialFailed(step: Step, peer: PeerName, reason: string): void {
+/** Repeats a failed dial later, searches for another address, or gives up what waits for it. */
+export function dialFailed(step: Step, peer: PeerName, failure: string): void {
   const outbox = step.outbox(peer);
   if (outbox === undefined || isDialling(step, peer)) return;
-  const delay = step.limits === null || lasting.has(reason) ? undefined : retryDelaysUs[outbox.failures];
+
+  const isRepeated = step.limits !== null && !lasting.has(failure) && !outbox.search;
+  const delay = isRepeated ? retryDelaysUs[outbox.failures] : undefined;
   if (delay !== undefined) {
     step.setOutbox(peer, { failures: outbox.failures + 1, retryAt: step.now + delay });
     return step.wakeAt(step.now + delay);
   }
+  if (continueSearch(step, peer, failure)) return;
+
+  // What happened at an address from a seed says nothing about the contact.
+  const reason = outbox.search?.reason === 'noAddress' ? 'notFound' : (outbox.search?.reason ?? failure);
+  endSearch(step, peer);
   for (const id of outbox.operations) step.finish(id, { reason });
   if (step.current(peer) !== undefined) {
     step.setOutbox(peer, { operations: [], failures: 0, retryAt: null });
@@ -195,9 +203,12 @@ export const identityResult = (peer: PeerName, key: string): ValueMap => ({
   fingerprint: fingerprintOf(fromHex(key)),
 });
 
-function answerDials(step: Step, { peer, key }: Session, status: string): void {
+function answerDials(step: Step, session: Session, status: string): void {
+  const { peer, key } = session;
   const outbox = step.outbox(peer);
   if (outbox === undefined) return;
+
+  finishSearch(step, session);
   for (const id of outbox.operations) step.finish(id, { result: { ...identityResult(peer, key), status } });
   step.setOutbox(peer, status === 'connected' ? { operations: [], failures: 0, retryAt: null } : { operations: [] });
 }

@@ -23,6 +23,7 @@ import {
 } from '../../protocols/peers/sessions/contacts.ts';
 import { closeCodes } from '../../protocols/peers/sessions/messages.ts';
 import { described } from '../../protocols/quantities.ts';
+import { endSearch, maySearch } from './discovery-search.ts';
 import type { OperationDefinition } from './part.ts';
 import {
   contactNamed,
@@ -51,6 +52,7 @@ type Texts<Field extends string> = { readonly [Name in Field]?: string };
 const dialsMax = 4;
 
 function expel(step: Step, name: PeerName, reason: string): void {
+  endSearch(step, name);
   for (const session of step.context.sessions) {
     if (session.peer === name) abort(step, session, closeCodes.normal, reason);
   }
@@ -99,6 +101,7 @@ function apply(step: Step, id: string, change: Change): void {
   const operations = step.outbox(name)?.operations ?? [];
   if (operations.length >= dialsMax) return step.finish(id, { reason: 'tooManyHandshakes' });
   step.setOutbox(name, { operations: [...operations, id] });
+  endSearch(step, name);
   dial(step, name);
 }
 
@@ -185,8 +188,8 @@ function startExchange(step: Step, input: Texts<'peer' | 'key' | 'address'>, id:
   // In a scenario a node's name is its address.
   const ofScenario = step.profile.known.length > 0 && input.peer !== undefined ? { address: input.peer } : undefined;
   const route = chosenRoute(input.address, known) ?? ofScenario;
-  if (route === undefined) return step.finish(id, { reason: 'noAddress' });
-  addContact(step, id, 'dial', { name, key, ...route });
+  if (route === undefined && !maySearch(step)) return step.finish(id, { reason: 'noAddress' });
+  addContact(step, id, 'dial', { name, key, address: null, ...route });
 }
 
 /** The key that a text means: a name, a fingerprint with or without spaces, or the key itself. */
@@ -226,6 +229,7 @@ function disconnect(step: Step, { peer }: { readonly peer?: PeerName }, id: stri
   if (peer !== undefined && contactNamed(step, peer) === undefined) return step.finish(id, { reason: 'unknownPeer' });
   const isMeant = (one: { readonly peer: PeerName }): boolean => peer === undefined || one.peer === peer;
   const sessions = step.context.sessions.filter((one) => isMeant(one) && one.stage !== 'closing');
+  for (const outbox of step.context.outboxes.filter(isMeant)) endSearch(step, outbox.peer);
   for (const session of sessions) {
     close(step, session, peer === undefined ? closeCodes.shutdown : closeCodes.normal, 'disconnected');
   }

@@ -7,7 +7,7 @@ import type { ArmCommand, InputEvent, Message, Stamp } from '../../kernel/contra
 import type { NodeId } from '../../kernel/ids.ts';
 import { BaseStep } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { Contact, Encryption, PeerName } from '../../protocols/peers/sessions/contacts.ts';
+import type { Contact, Encryption, PeerName, Route } from '../../protocols/peers/sessions/contacts.ts';
 import type { SessionOptions } from '../../protocols/peers/sessions/options.ts';
 import type { Expiring } from '../../protocols/peers/sessions/rules.ts';
 import { isBeforeAlarm, timerId } from '../alarms.ts';
@@ -50,6 +50,27 @@ export interface Outbox {
   readonly operations: readonly string[];
   readonly failures: number;
   readonly retryAt: Micros | null;
+  readonly search?: Search | null;
+}
+
+/** A search for a contact at the seeds (discovery-search.ts). */
+export interface Search {
+  /** Why the contact's own address has failed. */
+  readonly reason: string;
+  /** When it stops waiting for answers. */
+  readonly until: Micros;
+  readonly found: readonly { readonly seed: string; readonly route: Route }[];
+  /** How many of the found routes have been dialled. */
+  readonly dialled: number;
+}
+
+/** What a seed knows of a peer. */
+export interface KeptAddress {
+  readonly key: string;
+  readonly address: string;
+  /** The network or node from which the proof came. */
+  readonly origin: string;
+  readonly provedAt: Micros;
 }
 
 export type TableName = 'addressRate' | 'identityRate' | 'offenceRate' | 'bans' | 'greetings' | 'trusted';
@@ -81,6 +102,8 @@ export interface Profile {
   readonly dialled: number;
   readonly answered: number;
   readonly probes: number;
+  /** At a seed, oldest first. They are never saved. */
+  readonly addresses?: readonly KeptAddress[];
 }
 
 export interface PeerContext {

@@ -1,7 +1,7 @@
 /**
  * The files that a peer adds to the folder of a live node. Both have mode 0600.
  *
- *     settings.json  the proxy, and where the peer listens, so that its invitations stay valid
+ *     settings.json  the proxy, the seeds, and where the peer listens, so that its invitations stay valid
  *     control.json   the port and token of the HTTP API, while the peer runs
  */
 import { lstatSync, rmSync } from 'node:fs';
@@ -10,10 +10,23 @@ import { dirname, join, resolve } from 'node:path';
 import { readSecret } from '../../live/service/secret-file.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { replaceThrough, syncFolder, writing } from '../../platform/whole-file.ts';
+import { parseSeed } from './discovery/seed-address.ts';
 import type { Json } from './routes.ts';
 
 export type Listen = { readonly host: string; readonly port: number };
-export type Settings = { readonly proxy: string | null; readonly listen: Listen };
+export type Settings = {
+  readonly proxy: string | null;
+  readonly listen: Listen;
+  readonly discovery?: DiscoverySettings | undefined;
+};
+export type DiscoverySettings = {
+  /** The seeds of `--discover`. */
+  readonly named: readonly string[];
+  /** By named seed, the further seeds that it has listed. */
+  readonly learned: Readonly<Record<string, readonly string[]>>;
+  /** Null unless this peer is a seed. */
+  readonly listen: Listen | null;
+};
 export type Control = { readonly port: number; readonly token: string };
 
 const version = 1;
@@ -34,8 +47,13 @@ export function peerFolder(
 /** Damaged settings are refused and never replaced by defaults, because the node would then dial without its proxy. */
 export function readSettings(folder: string): Settings | undefined {
   const isListen = ({ host, port }: Json): boolean => typeof host === 'string' && host !== '' && isPort(port);
-  const isValid = ({ proxy, listen }: Json): boolean =>
-    (proxy === null || typeof proxy === 'string') && isListen(Object(listen));
+  const areSeeds = (texts: unknown): boolean => Array.isArray(texts) && texts.every(parseSeed);
+  const isDiscovery = ({ named, learned, listen }: Json): boolean =>
+    [named, ...Object.values(Object(learned))].every(areSeeds) && (listen === null || isListen(Object(listen)));
+  const isValid = ({ proxy, listen, discovery }: Json): boolean =>
+    (proxy === null || typeof proxy === 'string') &&
+    isListen(Object(listen)) &&
+    (discovery === undefined || isDiscovery(Object(discovery)));
   return read<Settings>(settingsFile(folder), isValid, 'remove it, and start with --proxy if you use one');
 }
 

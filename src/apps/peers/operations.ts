@@ -56,6 +56,11 @@ export const operations: readonly OperationDefinition[] = [
       orrery: Schema.optionalKey(
         Schema.String.annotate({ description: 'The version of Orrery. Peers of 0.1.0 leave it out.' }),
       ),
+      seed: described(Schema.optionalKey(Schema.String), 'What others give to --discover, if this peer is a seed.'),
+      seeds: described(
+        Schema.optionalKey(Schema.Array(Schema.Struct({ seed: Schema.String, connected: Schema.Boolean }))),
+        'The other seeds. It is left out while discovery is off.',
+      ),
     }),
     readOnly: true,
   },

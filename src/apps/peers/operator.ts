@@ -10,6 +10,7 @@ import { version as orreryVersion } from '../../platform/version.ts';
 import { decodeStrictly } from '../../scenario/schema-problems.ts';
 import type { LooseSchema } from '../../scenario/words.ts';
 import type { Changes } from './changes.ts';
+import type { SeedLinks } from './discovery/seed-links.ts';
 import { invitationText, parseInvitation } from './invitation.ts';
 import { operations } from './operations.ts';
 import { OperationRefused } from './refused.ts';
@@ -21,6 +22,7 @@ import { shortName, type Chat, type Line, type NodeStatus, type PeerList } from 
 export interface OperatorParts {
   readonly supervisor: PeerSupervisor;
   readonly changes: Changes;
+  readonly seeds?: SeedLinks | undefined;
   /** The proxy does not pass through the actor, because its password would reach the journal. */
   readonly setProxy: (url: string | null) => Promise<void>;
 }
@@ -120,6 +122,7 @@ export class Operator {
       fingerprint,
       version,
       orrery: orreryVersion(),
+      ...this.#parts.seeds?.status,
     };
   }
 

@@ -26,6 +26,9 @@ const words: ReadonlyMap<string, string> = new Map(
     keyHasAnotherName: 'this key is being stored under another name: try again',
     tooManyContacts: 'the list of peers is full: remove one',
     noAddress: 'the address of this peer is unknown: use its invitation, or wait until it calls',
+    notFound:
+      'no seed knows an address at which this peer answers: it must run with --discover too, and ' +
+      '"orrery peer status" must show a connected seed at both ends',
     wrongKey: otherKey,
     notAuthentic: otherKey,
     badKey: 'this is not a usable public key: ask for a new invitation',

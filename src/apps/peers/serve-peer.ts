@@ -8,14 +8,24 @@ import { listenWords } from '../../platform/system-words.ts';
 import { serveApi, type ApiOptions } from './api-server.ts';
 import { Changes } from './changes.ts';
 import { pageAddress, type PeerClient } from './client.ts';
-import { readSettings, removeControl, settingsFile, writeControl, writeSettings, type Listen } from './folder.ts';
+import type { SeedLinks, SeedLinksOptions } from './discovery/seed-links.ts';
+import { chooseDiscovery, refuseHiddenSeed, type DiscoveryFlags } from './discovery/settings.ts';
+import {
+  readSettings,
+  removeControl,
+  settingsFile,
+  writeControl,
+  writeSettings,
+  type Listen,
+  type Settings,
+} from './folder.ts';
 import { operations } from './operations.ts';
 import { Operator } from './operator.ts';
 import { OperationRefused } from './refused.ts';
 import { PeerSupervisor } from './supervisor.ts';
 
-/** `listen` and `proxy` are stored, and hold for later starts. */
-export interface PeerOptions extends Pick<ApiOptions, 'pageFiles'> {
+/** `listen`, `proxy`, `discover` and `seed` are stored, and hold for later starts. */
+export interface PeerOptions extends Pick<ApiOptions, 'pageFiles'>, DiscoveryFlags {
   readonly folder: string;
   readonly listen?: Listen;
   readonly proxy?: string | null;
@@ -36,7 +46,8 @@ export interface ServedPeer extends PeerClient {
 const refuseListening =
   ({ host, port }: Listen, flag: string) =>
   (error: NodeJS.ErrnoException): never => {
-    const words = listenWords[error.code ?? ''];
+    // libp2p keeps only the message of the system's error.
+    const words = listenWords[error.code ?? /listen (E[A-Z]+)/u.exec(error.message)?.[1] ?? ''];
     if (words === undefined) throw error;
     throw new OperationRefused(
       'invalid',
@@ -69,6 +80,12 @@ export async function servePeer(options: PeerOptions): Promise<ServedPeer> {
   }
 }
 
+/** Only a peer with discovery loads libp2p. */
+async function loadSeedLinks(options: SeedLinksOptions): Promise<SeedLinks> {
+  const loaded = await import('./discovery/seed-links.ts');
+  return new loaded.SeedLinks(options);
+}
+
 async function open(
   options: PeerOptions,
   atClose: (closer: () => unknown) => void,
@@ -85,11 +102,21 @@ async function open(
   const { promise: failure, reject } = Promise.withResolvers<never>();
   failure.catch(() => {}); // The caller may begin to wait only later.
   const failed = (error: unknown): void => reject(refusalOf(error));
+
+  const discovery = chooseDiscovery(stored?.discovery, options);
+  refuseHiddenSeed(discovery, url);
+  let settings: Settings = { proxy: url, listen: wanted, discovery };
+  const save = (changed: Partial<Settings>): void => writeSettings(path, (settings = { ...settings, ...changed }));
+  const seeds =
+    discovery && (await loadSeedLinks({ settings: discovery, secret: folder.secret, announce, save, log, failed }));
+  atClose(() => seeds?.close());
+
   const supervisor = new PeerSupervisor({
     folder,
     listen: wanted,
     announce,
     proxy,
+    seeds,
     journalBytesMax,
     log,
     failed,
@@ -97,14 +124,18 @@ async function open(
   });
   atClose(() => supervisor.close());
   const listen = await supervisor.listening().catch(refuseListening(wanted, '--listen'));
-  writeSettings(path, { proxy: url, listen });
+  await seeds?.connect(proxy).catch(refuseListening(discovery?.listen ?? wanted, '--seed'));
+  save({ listen });
+
   const { call } = new Operator({
     supervisor,
     changes,
-    setProxy: (next) => {
+    seeds,
+    setProxy: async (next) => {
       const parsed = proxyOf(next, 'url');
-      writeSettings(path, { proxy: next, listen });
-      return supervisor.setProxy(parsed);
+      refuseHiddenSeed(discovery, next);
+      save({ proxy: next });
+      await Promise.all([supervisor.setProxy(parsed), seeds?.connect(parsed)]);
     },
   });
   await Promise.race([failure, call('node.status')]);

@@ -20,6 +20,7 @@ import { gunzipData } from '../../platform/gunzip.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { prepareSections, specificationsOf } from '../../scenario/prepare.ts';
+import type { SeedLinks } from './discovery/seed-links.ts';
 import type { Listen } from './folder.ts';
 import { reachableHost } from './invitation.ts';
 import { refusalFor } from './reasons.ts';
@@ -31,6 +32,8 @@ export interface SupervisorOptions {
   readonly listen: Listen;
   readonly proxy: Proxy | undefined;
   readonly announce: string | undefined;
+  /** Undefined while discovery is off. */
+  readonly seeds?: SeedLinks | undefined;
   /** 0 keeps no journal. */
   readonly journalBytesMax: number;
   readonly wrote: (entry: JournalEntry) => void;
@@ -182,12 +185,17 @@ export class PeerSupervisor {
     wire.setProxy(this.#proxy); // Before the actor's first step, and so before its first dial.
     this.#wire = wire;
     this.#listen = { ...this.#listen, port: Number(new URL(wire.addresses[0]!).port || 80) };
-    const sessions = { ...(config['sessions'] as ValueMap), ...(this.#advertises ? { advertise: this.address } : {}) };
+    const { seeds } = this.#options;
+    const sessions = {
+      ...(config['sessions'] as ValueMap),
+      ...(this.#advertises ? { advertise: this.address } : {}),
+      ...(seeds && { discovery: seeds.roleOptions }),
+    };
     try {
       const specification = { ...rest, role: wireRole(role), config: { ...config, sessions } };
       this.#current = await this.#startNode({ ...configured, specification }, async (ofNode) => {
         events = ofNode;
-        return wire;
+        return seeds?.beside(wire, ofNode) ?? wire;
       });
       return this.#current;
     } catch (error) {

@@ -12,6 +12,8 @@ export type NodeStatus = Readonly<{
   fingerprint: string;
   version: number;
   orrery?: string;
+  seed?: string;
+  seeds?: readonly Readonly<{ seed: string; connected: boolean }>[];
 }>;
 export type ProxyState = Readonly<{ url: string | null; lastFailure: string | null }>;
 

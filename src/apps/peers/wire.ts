@@ -2,6 +2,7 @@
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { WebSocketOptions } from '../../live/node/websocket/options.ts';
 import { WebSocketTransport } from '../../live/node/websocket/transport.ts';
+import { discoveryProtocol } from '../../protocols/peers/discovery/protocol.ts';
 import { jsonCipher } from './wire-cipher.ts';
 import { PeerFormat } from './wire-format.ts';
 
@@ -10,6 +11,7 @@ export type WireOptions = Omit<WebSocketOptions, 'format' | 'isLast'>;
 export function startWire(options: WireOptions): Promise<WebSocketTransport> {
   return WebSocketTransport.start({
     ...options,
+    protocols: options.protocols.filter(({ name }) => name !== discoveryProtocol.name),
     format: (own) => new PeerFormat(own),
     isLast: ({ kind }) => kind === 'LinkClosed',
   });

@@ -9,7 +9,7 @@ export const cases: SystemCases = {
     peerWork: 'rounds authorizing workers samples timeoutSeconds requestSeconds control',
     proxy: 'clients fallback',
     sessions: `handshake pattern pinned mode strangers contacts advertise limits identity outsiders dials answers
-      probeEvery`,
+      probeEvery discovery`,
   },
   storingScenarios: {
     'scenarios/chat-through-storms.yaml': [],

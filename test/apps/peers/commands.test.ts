@@ -51,6 +51,9 @@ it.each([
   ['peer start --announce wss://a.test/ws', 'expected HOST:PORT'],
   [`peer start --announce ${'a'.repeat(300)}:1`, 'expected HOST:PORT'],
   ['peer start --proxy socks5://ada:hunter2@proxy.test:1', 'holds credentials'],
+  ['peer start --discover 127.0.0.1:4200', 'takes HOST:PORT#KEY'],
+  ['peer start --seed 127.0.0.1:0', 'needs IPv4 and a fixed port'],
+  ['peer start --seed 127.0.0.1:4200 --proxy socks5://proxy.test:1', 'around its proxy'],
   ['peer training start --rate 0,5', 'expected a number'],
   ['peer chat sned', 'did you mean send?'],
 ])('refuses "%s"', async (words, message) => {

@@ -6,6 +6,7 @@ import { httpLimitsOption } from '../../../terminal/http-limits-option.ts';
 import { parsePort } from '../../../terminal/port-option.ts';
 import type { Surroundings } from '../../../terminal/surroundings.ts';
 import type { Verbs } from '../../../terminal/verbs.ts';
+import type { DiscoveryFlags } from '../discovery/settings.ts';
 import { areas, type Flag, type Verb } from './operation-table.ts';
 
 export interface PeerFlags {
@@ -13,7 +14,7 @@ export interface PeerFlags {
   readonly json?: boolean;
 }
 
-export interface StartFlags extends PeerFlags {
+export interface StartFlags extends PeerFlags, DiscoveryFlags {
   readonly listen?: { readonly host: string; readonly port: number };
   readonly announce?: string;
   readonly proxy?: string;
@@ -63,6 +64,14 @@ function withStartFlags(command: Command): Command {
       parseAnnounce,
     )
     .option('--proxy <url>', 'dial only through this SOCKS5 proxy from now on, or "off"')
+    .option(
+      '--discover <seed>',
+      'from now on, tell this seed your address and look up peers there, or "off"; may be repeated',
+      (text: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), text],
+    )
+    .option('--seed <host:port>', 'from now on, be a seed that listens there, or "off"', (text: string) =>
+      text === 'off' ? text : parseListen(text),
+    )
     .option('--journal', "record the actor's inputs for debugging; they show who talked to whom")
     .option('--control-port <n>', 'port of the page and the HTTP API on 127.0.0.1 (default: a free one)', parsePort)
     .addOption(httpLimitsOption());

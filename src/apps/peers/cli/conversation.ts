@@ -124,14 +124,18 @@ export class Conversation {
   }
 
   async #begin(targets: readonly string[]): Promise<void> {
-    const { invitation, fingerprint } = await this.#call<NodeStatus>('node.status');
+    const { invitation, fingerprint, seeds } = await this.#call<NodeStatus>('node.status');
     this.#notice(`Your fingerprint: ${fingerprint}`);
     const { chats } = await this.#call<History>('chat.history');
     this.#older = new Set(chats.map(({ chat }) => chat));
     if (targets.length === 0) {
       await this.#meetStrangers(await this.#call<PeerList>('peers.list'));
-      this.#acceptsNext = true;
-      this.#notice('Waiting. The first peer that calls is accepted. The other person runs:');
+      // With discovery, a caller may have the address from a seed, and not from the owner.
+      this.#acceptsNext = seeds === undefined;
+      const rule = this.#acceptsNext
+        ? 'The first peer that calls is accepted'
+        : 'Discovery is on, so a stranger needs your /accept';
+      this.#notice(`Waiting. ${rule}. The other person runs:`);
       this.#output.notice(`  orrery chat '${invitation}'`);
       for (const chat of chats.filter(isOpen)) {
         this.#notice(`A chat with ${membersOf(chat)} is still open: /resume ${chat.chat}`);

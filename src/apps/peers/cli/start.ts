@@ -12,6 +12,10 @@ import { dataWords, reporting } from './operate.ts';
 
 const journalBytesMax = 64 * 1_024 * 1_024;
 
+const discoveryWords =
+  'Discovery is on: seeds see whom you look for, and give your address to anyone who has your public key. ' +
+  '--discover off ends that.';
+
 export function startPeer({ data, journal, proxy, ...flags }: StartFlags, terminal: Terminal): Promise<ServedPeer> {
   if (proxy?.includes('@') === true) {
     const advice =
@@ -35,18 +39,22 @@ export function start(flags: StartFlags, terminal: Terminal): Promise<number> {
   return reporting(flags, terminal, async () => {
     const peer = await startPeer(flags, terminal);
     try {
-      const { invitation, fingerprint } = await peer.call<NodeStatus>('node.status');
+      const { invitation, fingerprint, seed, seeds } = await peer.call<NodeStatus>('node.status');
       const { url } = await peer.call<ProxyState>('proxy.get');
       terminal.words(`The peer in ${peerFolder(flags.data, terminal.environment)} is running; press Ctrl-C to stop.`);
       terminal.words(`Fingerprint: ${fingerprint}`);
       if (url !== null) terminal.words(`Proxy: ${url}`);
+      if (seeds !== undefined) terminal.words(discoveryWords);
+      if (seed !== undefined) terminal.words(`Others use this seed with: --discover '${seed}'`);
       // The token in the address must not reach a log file.
       terminal.words(
         `Page: ${terminal.screen === undefined ? `"orrery peer page${dataWords(flags)}" prints its address` : peer.page}`,
       );
       const api = new URL(peer.page).origin;
       terminal.result(
-        flags.json === true ? printableJson({ invitation, fingerprint, api }) : `invitation=${invitation}`,
+        flags.json === true
+          ? printableJson({ invitation, fingerprint, api, ...(seed && { seed }) })
+          : `invitation=${invitation}`,
       );
       await Promise.race([interruption(terminal.interrupted), peer.failure]);
     } finally {

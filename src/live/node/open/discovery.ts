@@ -104,7 +104,7 @@ export class Discovery {
     if (running !== undefined) return running;
     const alike = [...this.#searches.keys()].filter((other) => isStrangerId(other) === isStrangerId(id));
     if (alike.length >= searchesOfKindMax && id !== this.#parts.self) return Promise.resolve();
-    const search = this.#walk(id)
+    const search = this.#askHolders(id)
       .catch(() => {}) // The dial that needs the address reports that the node is unreachable.
       .finally(() => setTimeout(() => this.#searches.delete(id), this.#parts.limits.bootstrapRetryMs).unref());
     this.#searches.set(id, search);
@@ -112,18 +112,27 @@ export class Discovery {
   }
 
   /** A walk to the node's own id connects it to its holders, and each new connection is greeted. */
-  async #walk(id: NodeId): Promise<void> {
-    const { self, node, limits, over } = this.#parts;
+  async #askHolders(id: NodeId): Promise<void> {
+    const { self, node } = this.#parts;
     const peerId: PeerId = this.#members.get(id)?.peerId ?? node.peerId;
     const key = isStrangerId(id) ? encode(id) : peerId.toMultihash().bytes;
-    const signal = AbortSignal.any([over, AbortSignal.timeout(limits.dialTimeoutMs)]);
     const questions: Promise<unknown>[] = [];
-    for await (const event of node.services.kademlia!.getClosestPeers(key, { signal })) {
-      const [connection] = event.name === 'PEER_RESPONSE' && id !== self ? node.getConnections(event.from) : [];
+    await this.walk(key, (_, connection) => {
       // Another holder may answer where this one fails.
-      if (connection !== undefined) questions.push(Promise.allSettled([this.#ask(connection, id)]));
-    }
+      if (id !== self) questions.push(Promise.allSettled([this.#ask(connection, id)]));
+    });
     await Promise.all(questions);
+  }
+
+  /** Calls `reached` for each node of the roster that answers on Kademlia's way to a key. Rejects if time runs out. */
+  async walk(key: Uint8Array, reached: (holder: NodeId, connection: Connection) => void): Promise<void> {
+    const { node, roster, limits, over } = this.#parts;
+    const signal = AbortSignal.any([over, AbortSignal.timeout(limits.dialTimeoutMs)]);
+    for await (const event of node.services.kademlia!.getClosestPeers(key, { signal })) {
+      const [connection] = event.name === 'PEER_RESPONSE' ? node.getConnections(event.from) : [];
+      const holder = connection && roster.nodeOf(connection.remotePeer);
+      if (holder !== undefined) reached(holder, connection!);
+    }
   }
 
   /** The links to those nodes of the roster of which an address is known. */

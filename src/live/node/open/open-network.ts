@@ -21,8 +21,8 @@ const requestStreamsMax = 24;
 
 export class OpenNetwork {
   readonly strangers: Strangers;
+  readonly discovery: Discovery;
   readonly #parts: DiscoveryParts;
-  readonly #discovery: Discovery;
   /** The frames to strangers whose keys are being looked up. */
   readonly #waiting = new Map<NodeId, Frame[]>();
   readonly #memory: MemoryBudget;
@@ -34,7 +34,7 @@ export class OpenNetwork {
     this.#chosen = new Set(parts.bootstrap.map(socketOf));
     this.#memory = new MemoryBudget(parts.limits.bufferBytesOfStrangersMax, () => this.#holders());
     this.strangers = new Strangers(parts.open.roles, parts, this.#memory.grew);
-    this.#discovery = new Discovery(parts, this.strangers);
+    this.discovery = new Discovery(parts, this.strangers);
   }
 
   #holders(): Holder[] {
@@ -71,16 +71,16 @@ export class OpenNetwork {
         },
         { maxInboundStreams: requestStreamsMax, runOnLimitedConnection: true },
       );
-    await serve(streamNameIn(open, 'records'), (wanted) => this.#discovery.reply(wanted));
+    await serve(streamNameIn(open, 'records'), (wanted) => this.discovery.reply(wanted));
     await serve(streamNameOfQuestion(callQuestion), (call) => answerCall(call, open.operations, this.strangers.charge));
   }
 
   start(): void {
     const { self, limits, over } = this.#parts;
     if (isVisitor(self)) return;
-    const timer = setInterval(() => this.#discovery.tend(), limits.bootstrapRetryMs);
+    const timer = setInterval(() => this.discovery.tend(), limits.bootstrapRetryMs);
     over.addEventListener('abort', () => clearInterval(timer), { once: true });
-    this.#discovery.tend();
+    this.discovery.tend();
   }
 
   /** Resolves when a request of the peer may be answered. */
@@ -107,8 +107,8 @@ export class OpenNetwork {
     const isMember = roster.nodeOf(connection.remotePeer) !== undefined;
     while (connection.status === 'open') {
       try {
-        await this.#discovery.greet(connection);
-        if (isMember || this.#discovery.located().some(({ isUp }) => isUp)) return;
+        await this.discovery.greet(connection);
+        if (isMember || this.discovery.located().some(({ isUp }) => isUp)) return;
       } catch (error) {
         if (error instanceof OtherNetwork) return log(`${connection.remoteAddr} is no node of this open network`);
       }
@@ -123,18 +123,18 @@ export class OpenNetwork {
   async enter(addresses: readonly string[], signal: AbortSignal): Promise<void> {
     for (const address of addresses) this.#chosen.add(socketOf(address));
     const given = addresses.map(async (address) => this.#parts.node.dial(multiaddr(address), { signal }));
-    const remembered = this.#discovery.located().map(async (link) => {
+    const remembered = this.discovery.located().map(async (link) => {
       await link.connect();
       return link.connection ?? Promise.reject(new Error(`${link.nodeId} does not answer`));
     });
-    await Promise.any([...given, ...remembered].map(async (dialed) => this.#discovery.greet(await dialed)));
+    await Promise.any([...given, ...remembered].map(async (dialed) => this.discovery.greet(await dialed)));
   }
 
   /** The connected peers have no newer address of a node that is being dialed. */
   missed(peer: PeerId): void {
     const { roster } = this.#parts;
     const id = roster.nodeOf(peer) ?? roster.strangerOf(peer);
-    if (id !== undefined) void this.#discovery.search(id);
+    if (id !== undefined) void this.discovery.search(id);
   }
 
   /** Whether a stranger of this network can have the id. */
@@ -161,7 +161,7 @@ export class OpenNetwork {
     this.#waiting.set(to, frames);
     while (!this.strangers.links.has(to) && now() < untilMs && !over.aborted) {
       // The first holder that answers is enough, and a silent one delays the end of a search.
-      void this.#discovery.search(to);
+      void this.discovery.search(to);
       await sleep(limits.dialRetryMs / 5);
     }
     this.#waiting.delete(to);

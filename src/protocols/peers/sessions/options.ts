@@ -7,6 +7,7 @@ import { makeNodeId } from '../../../kernel/ids.ts';
 import { NodeIdSchema, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { onlyWith } from '../../idle-keys.ts';
 import { CountOrOff, described, DurationUs, Off, switchable, withDefault } from '../../quantities.ts';
+import { DiscoverySchema } from '../discovery/options.ts';
 import { AddressSchema, chatModes, contactsMax, handshakes, KeySchema, PeerNameSchema } from './contacts.ts';
 
 const count = (minimum: number, maximum: number): Schema.Codec<number> =>
@@ -30,7 +31,7 @@ const LimitsSchema = Schema.Struct({
   queue: described(withDefault(count(1, 10_000), 1_024), 'Messages that wait to be sent to one peer.'),
   remembered: described(
     withDefault(count(1, 10_000), 512),
-    'Entries in each table of buckets, bans and past handshakes.',
+    'Entries in each table of buckets, bans and past handshakes, and addresses at a seed.',
   ),
   messageRate: described(withDefault(RateSchema, { burst: 100, every: '20ms' }), 'Messages in one session.'),
   addressRate: described(withDefault(RateSchema, { burst: 16, every: '500ms' }), 'Handshakes from one address.'),
@@ -84,6 +85,10 @@ const OptionsSchema = Schema.Struct({
     'The allowlist.',
   ),
   advertise: described(Schema.optionalKey(AddressSchema), 'The address at which dialled peers may call back.'),
+  discovery: described(
+    Schema.optionalKey(DiscoverySchema),
+    'Seeds, at which peers look up a contact that does not answer.',
+  ),
   limits: described(
     withDefault(Schema.Union([switchable(LimitsSchema), Off]), {}),
     'Caps, rates and deadlines; `off` is for the model checker.',
@@ -113,6 +118,19 @@ const OptionsSchema = Schema.Struct({
 export type SessionLimits = typeof LimitsSchema.Type;
 export type SessionOptions = typeof OptionsSchema.Type;
 
+function checkDiscovery({ discovery, limits, handshake, pinned }: SessionOptions, peers: ReadonlySet<string>): void {
+  if (discovery === undefined) return;
+
+  const stray = discovery.seeds.find((seed) => !peers.has(seed));
+  if (stray !== undefined) throw new SectionRefused(`${stray} is no peer of this scenario`, ['discovery', 'seeds']);
+  if (limits === null) throw new SectionRefused('needs deadlines: remove `limits: off`', ['discovery']);
+  if (handshake !== 'hardened' || !pinned) {
+    throw new SectionRefused('would let a seed pose as any peer: keep `handshake: hardened` and `pinned`', [
+      'discovery',
+    ]);
+  }
+}
+
 function checkOptions(section: ValueMap, { counts }: PrepareInput): ValueMap {
   const { contacts, dials, outsiders } = section as SessionOptions;
   const peers = counts['peer'] ?? 0;
@@ -136,6 +154,7 @@ function checkOptions(section: ValueMap, { counts }: PrepareInput): ValueMap {
   if (blind !== undefined) {
     throw new SectionRefused(`${blind.from} cannot dial ${blind.to}: no peer knows an outsider's key`, ['dials']);
   }
+  checkDiscovery(section as SessionOptions, ids);
   return section;
 }
 

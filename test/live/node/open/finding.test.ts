@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { withRememberedAddresses } from '../../../../src/live/node/open/address-book.ts';
+import type { StartedTransport } from '../../../../src/live/node/transport/start-transport.ts';
 import { patiently } from '../../../support/patience.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { keyOf, opening, OpenNodes, senderSeen } from './open-nodes.ts';
@@ -60,4 +61,17 @@ it('takes the sound lines of a damaged address book', () => {
   writeFileSync(join(folder, 'addresses.txt'), lines.join('\r\n'));
   const peer = { id: 'peer-00', publicKey: new Uint8Array(32), addresses: [] };
   expect(withRememberedAddresses([peer], folder)).toEqual([{ ...peer, addresses: [address] }]);
+});
+
+it('names the holders of any key to a stranger that was given only one of them', async () => {
+  const nodes = await OpenNodes.of(2);
+  const first = await nodes.founder(0);
+  const second = await nodes.founder(1, first);
+  const { transport } = await nodes.stranger(keyOf(), first);
+  const holders = async (): Promise<Set<string>> => {
+    const reached = new Set<string>();
+    await (transport as StartedTransport).open!.discovery.walk(new Uint8Array(32), (holder) => reached.add(holder));
+    return reached;
+  };
+  await expect.poll(holders, patiently).toEqual(new Set([first.id, second.id]));
 });

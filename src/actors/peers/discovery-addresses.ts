@@ -1,0 +1,124 @@
+/** How a peer tells its seeds its address, and how a seed keeps addresses and names them. */
+import { assert } from '../../kernel/assert.ts';
+import type { Value } from '../../kernel/codec.ts';
+import { checkAddress, proveAddress, type AddressClaim } from '../../protocols/peers/discovery/acts.ts';
+import type { AddressChallenged, AddressProved, AddressWanted } from '../../protocols/peers/discovery/protocol.ts';
+import { addressOf, isPlainAddress } from '../../protocols/peers/sessions/contacts.ts';
+import { firstOfLargestGroup } from '../../protocols/peers/sessions/rules.ts';
+import { discoveryOf, isSeedLink, repeatQuestions, takeFound } from './discovery-search.ts';
+import { spend } from './session-guard.ts';
+import type { KeptAddress, Step } from './session-state.ts';
+
+/** Marks the timer and the vault's tickets of discovery. */
+export const discoveryName = 'sessions-discovery';
+
+const renewalUs = 60_000_000;
+
+/** An address outlasts one lost renewal. */
+const keptUs = 3 * renewalUs;
+
+/** What the vault was asked to do, and for whom. */
+export type DiscoveryTicket = { readonly act: 'prove' | 'check'; readonly link: string; readonly claim: AddressClaim };
+
+const ticketOf = (ticket: DiscoveryTicket): Value => [discoveryName, ticket];
+
+/** In a scenario a node's name is its address. A live peer behind a proxy may have none to tell. */
+function ownAddress(step: Step): string | undefined {
+  const { self, options } = step.profile;
+  return discoveryOf(step)!.kademlia === undefined ? self : options.advertise;
+}
+
+function offerAddress(step: Step, seed: string): void {
+  if (ownAddress(step) !== undefined) step.send(seed, { kind: 'AddressOffered', key: step.profile.key });
+}
+
+/** Offers this peer's address to its seeds, and drops the expired addresses of others. It repeats by a timer. */
+export function renewAddresses(step: Step): void {
+  const discovery = discoveryOf(step);
+  if (discovery === undefined) return;
+
+  for (const seed of discovery.seeds) offerAddress(step, seed);
+  step.set({ addresses: keptAddresses(step) });
+  step.wakeAt(step.now + renewalUs, discoveryName);
+}
+
+/** A seed that has just connected may have restarted, or missed a question. Other links are ignored. */
+export function greetSeed(step: Step, link: string): void {
+  if (!isSeedLink(step, link)) return;
+  offerAddress(step, link);
+  repeatQuestions(step, link);
+}
+
+function takeChallenge(step: Step, link: string, { challenge }: AddressChallenged): void {
+  const address = isSeedLink(step, link) ? ownAddress(step) : undefined;
+  if (address === undefined) return step.reject('notASeed', { link });
+
+  const claim = { key: step.profile.key, address, challenge };
+  step.vault(ticketOf({ act: 'prove', link, claim }), proveAddress.call(claim));
+}
+
+const keptAddresses = ({ profile: { addresses = [] }, now }: Step): readonly KeptAddress[] =>
+  addresses.filter(({ provedAt }) => now < provedAt + keptUs);
+
+function takeOffer(step: Step, link: string): void {
+  const { key: seedKey, incarnation } = step.profile;
+  step.send(link, { kind: 'AddressChallenged', challenge: { seedKey, incarnation, atUs: Math.floor(step.now) } });
+}
+
+function takeProof(step: Step, link: string, message: AddressProved): void {
+  const { key, address, challenge } = message;
+  const ageUs = step.now - challenge.atUs;
+  const isOwn = challenge.seedKey === step.profile.key && challenge.incarnation === step.profile.incarnation;
+  if (!isOwn || ageUs < 0 || ageUs > renewalUs) return step.reject('staleProof', { link });
+  if (!isPlainAddress(address)) return step.reject('badAddress', { link });
+  if (!spend(step, 'addressRate', `proofs of ${addressOf(link)}`)) return step.reject('addressRate', { link });
+
+  step.vault(ticketOf({ act: 'check', link, claim: { key, address, challenge } }), checkAddress.call(message));
+}
+
+/** Keys cost nothing, so a full table gives up an address of the origin that has most. */
+function keepAddress(step: Step, link: string, { key, address, challenge }: AddressClaim): void {
+  const kept = keptAddresses(step);
+  const before = kept.find((one) => one.key === key);
+  if (before !== undefined && challenge.atUs <= before.provedAt) return;
+
+  const entry: KeptAddress = { key, address, origin: addressOf(link), provedAt: challenge.atUs };
+  const all = [...kept.filter((one) => one !== before), entry];
+  const entriesMax = step.limits!.remembered;
+  const evicted = all.length > entriesMax ? firstOfLargestGroup(all, ({ origin }) => origin) : undefined;
+  const addresses = all.filter((one) => one !== evicted);
+  assert(addresses.length <= entriesMax, 'a seed keeps more addresses than its limit');
+
+  step.set({ addresses });
+  if (before?.address !== address) step.observe('peer-address-kept', { key, address });
+}
+
+function takeQuestion(step: Step, link: string, { key }: AddressWanted): void {
+  const kept = keptAddresses(step).find((one) => one.key === key);
+  if (kept !== undefined) step.send(link, { kind: 'AddressFound', key, address: kept.address });
+}
+
+/** The vault has made a proof, or has accepted one. */
+export function finishProof(step: Step, { act, link, claim }: DiscoveryTicket, result: Value): void {
+  if (act === 'check') keepAddress(step, link, claim);
+  else step.send(link, { kind: 'AddressProved', ...claim, proof: result });
+}
+
+type Handler = (step: Step, link: string, message: never) => void;
+
+function onlyAtSeed(handle: Handler): Handler {
+  return (step, link, message) => {
+    const isSeed = discoveryOf(step)?.kademlia?.isSeed ?? isSeedLink(step, step.profile.self);
+    if (isSeed) handle(step, link, message);
+    else step.reject('notASeed', { link });
+  };
+}
+
+/** The handlers of the discovery protocol, by kind. */
+export const discoveryHandlers: Readonly<Record<string, Handler>> = {
+  AddressOffered: onlyAtSeed(takeOffer),
+  AddressChallenged: takeChallenge,
+  AddressProved: onlyAtSeed(takeProof),
+  AddressWanted: onlyAtSeed(takeQuestion),
+  AddressFound: takeFound,
+};

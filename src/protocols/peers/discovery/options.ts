@@ -1,0 +1,31 @@
+/** What a scenario may set under `sessions.discovery`, and what a live peer sets in its place. */
+import * as Schema from 'effect/Schema';
+import type { AddressRange } from '../../../kernel/address-ranges.ts';
+import { NodeIdSchema } from '../../define.ts';
+import { described } from '../../quantities.ts';
+
+/** How many seeds a peer uses at most. */
+export const seedsMax = 32;
+
+/** The key `sessions.discovery`. */
+export const DiscoverySchema = Schema.Struct({
+  seeds: described(
+    Schema.Array(NodeIdSchema).check(Schema.isMinLength(1), Schema.isMaxLength(seedsMax)),
+    'The peers that keep the addresses of the others.',
+  ),
+});
+
+/**
+ * The link of a live peer to the seeds that Kademlia finds for the `key` of a message. Each of them answers on a link
+ * `seeds#ID`.
+ */
+export const kademliaLink = 'seeds';
+
+/** A live peer has `kademliaLink` as its only seed. */
+export type DiscoveryOptions = typeof DiscoverySchema.Type & {
+  readonly kademlia?: {
+    readonly isSeed: boolean;
+    /** Where the seeds are that the owner has named. */
+    readonly range: AddressRange;
+  };
+};
