@@ -66,6 +66,9 @@ export class Simulation {
     if (opened.kind === 'opened' && nodeAt(opened.root, ['properties']) !== undefined) {
       return { kind: 'refused', messages: ['it takes properties from files, which a browser does not have'] };
     }
+    if (opened.kind === 'opened' && nodeAt(opened.root, ['invite']) !== undefined) {
+      return { kind: 'refused', messages: ['it has invitations, whose registrar is not part of this page'] };
+    }
     const resolution = opened.kind === 'refused' ? opened : resolveScenario(opened.root, this.registry, {});
     if (resolution.kind === 'refused') return { kind: 'refused', messages: resolution.problems.map(problemText) };
     const { scenario } = resolution;

@@ -119,6 +119,7 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
   if (calls !== undefined) lines.push(callsLine(calls), ...operationLines(verdict));
   if (figures.length > 0) lines.push(figures.join(' · '));
   if (stopReason !== undefined) lines.push(stopReason);
+  lines.push(...(result.jobLines ?? []));
   lines.push(...artifactLines, ...(result.statisticsLines ?? []), ...reportLines, ...accelerationLines(verdict));
   if (!findings.some((finding) => finding.class === 'nondeterministic' || finding.class === 'interrupted')) {
     if (twice === true) {

@@ -7,7 +7,7 @@
 import type { Wrapping } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import { present } from '../kernel/assert.ts';
-import type { Value } from '../kernel/codec.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, StartInput } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { AdversaryActor, type AdversaryState } from './adversary.ts';
@@ -88,6 +88,15 @@ export function inVersion(node: NodeSpecification, version: Value | undefined): 
   if (version === undefined) return node;
   const found = node.versions?.find(({ role }) => role.versionFile === version);
   return present(found, `the version ${JSON.stringify(version)} of ${node.id}`);
+}
+
+/** A node with the assignment, and in the version, that a start names. */
+export function asStarted(
+  node: NodeSpecification,
+  start: { readonly [field: string]: Value | undefined },
+): NodeSpecification {
+  const { assignment, version } = start;
+  return inVersion(assignment === undefined ? node : node.assign!(assignment as ValueMap), version);
 }
 
 /** The field by which a start names the version of its role, unless that is the first one. */

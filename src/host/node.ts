@@ -75,6 +75,7 @@ export class HostedNode implements ChartPosition {
   readonly config: ValueMap;
   readonly wrapping: Wrapping | undefined;
   readonly publicKeyOf: NodeSpecification['publicKeyOf'];
+  readonly assignment: ValueMap | undefined;
   readonly timers = new TimerTable();
   readonly #actor: Actor;
   /** Undefined unless it is `plain`. */
@@ -105,6 +106,7 @@ export class HostedNode implements ChartPosition {
     this.config = specification.config;
     this.wrapping = specification.wrapping;
     this.publicKeyOf = specification.publicKeyOf;
+    this.assignment = specification.assignment;
     this.#actor = actorOf(this.role, this.wrapping);
     this.#steps = this.honest && !pure && ports.vault === undefined ? RoleSteps.of(this.role) : undefined;
     this.#ports = ports;
@@ -188,7 +190,8 @@ export class HostedNode implements ChartPosition {
     this.timers.clear();
     this.#destinations.begin(this.#incarnation);
     const { at, mono, dice } = stamp;
-    const event: InputEvent = { type: 'start', incarnation: this.#incarnation, ...versionField(this.role) };
+    const named = { ...versionField(this.role), ...(this.assignment && { assignment: this.assignment }) };
+    const event: InputEvent = { type: 'start', incarnation: this.#incarnation, ...named };
     const sequence = this.#ports.observer.input(this.id, { at, mono, dice, event }, undefined);
     const input = { self: this.id, incarnation: this.#incarnation, config: this.config, at, mono, dice };
     const result = this.#pure

@@ -43,9 +43,13 @@ const removalsRemembered = 16_384;
 export const acknowledgedRecordsComeBack: Property<DiskState> = property({
   name: 'acknowledged records come back unless a declared disk fault hit them',
   kind: 'always',
-  watches: ['world-save-acknowledged', 'world-restored'],
+  watches: ['world-save-acknowledged', 'world-restored', 'world-records-emptied'],
   start: () => ({ nodes: {} }),
   observe(state, observation) {
+    if (observation.kind === 'world-records-emptied') {
+      delete state.nodes[observation.node];
+      return irrelevant;
+    }
     const promises = (state.nodes[observation.node] ??= {});
     if (observation.kind === 'world-restored') return checkRestored(state, promises, observation);
     const { key, revision, removed } = observation.data;

@@ -8,6 +8,7 @@ type Revisions = { readonly [key: string]: number };
 /** The data of each kind, as far as every world that observes it gives them. */
 export type WorldData = {
   'world-adversary-started': { as: string };
+  'world-assigned': { assignment: ValueMap };
   'world-battery-emptied': {};
   'world-device-read': { batteryPercent: number | null; celsius: number | null; isThrottled: boolean };
   'world-device-used': {
@@ -30,6 +31,7 @@ export type WorldData = {
   'world-killed': { incarnation: number; how: string; lost?: readonly string[] };
   'world-left': { incarnation: number; how: string };
   'world-link-used': { to: NodeId; kind: string };
+  'world-network-checked': { lags: readonly string[]; isHealed: boolean };
   /** `call` is unique in the run. A private field of `input` is `{ private: HANDLE }`, as the actor sees it. */
   'world-operation-called': {
     call: string;
@@ -55,6 +57,7 @@ export type WorldData = {
   'world-proxy-failed': { reason: string };
   'world-radio-linked': { peer: NodeId };
   'world-radio-unlinked': { peer: NodeId; reason: string };
+  'world-records-emptied': {};
   'world-rejected': { reason: string };
   'world-restored': {
     incarnation: number;
@@ -73,6 +76,7 @@ export type WorldData = {
   'world-run-ended': { complete: boolean; finished?: boolean; unfinished?: readonly NodeId[] };
   /** Revisions grow with every save of a node. */
   'world-save-acknowledged': { key: string; revision: number; removed?: boolean };
+  'world-sent-to-removed': { to: NodeId; kind: string };
   /** `living` lists the honest nodes that are up. */
   'world-settled': { living: readonly NodeId[] };
   'world-thief-tried': { period: string; read: boolean };
@@ -82,6 +86,7 @@ export type WorldData = {
 
 export const worldKinds: Readonly<Record<string, string>> = {
   'world-adversary-started': 'an adversary started an incarnation: `as` says which',
+  'world-assigned': 'with `invite`, a node starts for one `assignment` of its steward, such as a training',
   'world-battery-emptied': 'the battery of a device is empty, and its node stops',
   'world-device-read': 'the reading of a device has changed: `batteryPercent`, `celsius`, `isThrottled`',
   'world-device-used':
@@ -100,6 +105,8 @@ export const worldKinds: Readonly<Record<string, string>> = {
     'an incarnation ended: `incarnation` counts it, `how` says whether by a kill or a loss of power; `lost` lists what that undid in the files of a program',
   'world-left': 'a node shut down gracefully',
   'world-link-used': 'in a run with `carry`, the first frame of this node came over a link `to` another: its `kind`',
+  'world-network-checked':
+    'with `invite`, all nodes agree with the registrar, or still have these `lags` three minutes after the last change; `isHealed` if no fault lasts',
   'world-operation-called': 'a `client` called the operation `name` of this node with an `input`: `call` is its id',
   'world-operation-ended':
     'a `call` ended: its `outcome` is answered, with a `result`, or declined or unknown, with a `reason`',
@@ -109,10 +116,12 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-proxy-failed': 'a dial failed at the proxy, for a `reason`',
   'world-radio-linked': 'the radio opened a link between this node and `peer`',
   'world-radio-unlinked': 'the radio link between this node and `peer` ended, for a `reason`',
+  'world-records-emptied': 'a node has deleted the records of an earlier assignment, and kept its vault',
   'world-rejected': 'a message was refused, and why',
   'world-restored': 'an incarnation started, with the records restored from its disk',
   'world-run-ended': 'the run is over: `complete` says whether it was cut short',
   'world-save-acknowledged': 'a record is on a disk',
+  'world-sent-to-removed': 'this node sent a frame of a `kind` `to` one that the registrar had removed',
   'world-settled': 'the system has had its time to settle, and the final calls to the `living` nodes begin',
   'world-thief-tried': 'a thief tried the secrets of this node on a message: its `period`, and whether it was `read`',
   'world-verified': 'the final calls have ended',

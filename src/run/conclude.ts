@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { toHex } from '../kernel/bytes.ts';
-import { shellWord } from '../kernel/plain-words.ts';
+import { counted, shellWord } from '../kernel/plain-words.ts';
 import { addVersion } from '../platform/model-version.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { version } from '../platform/version.ts';
@@ -13,10 +13,10 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { roleFilesOf } from '../scenario/role-files.ts';
 import { expectationResults } from './expectation-results.ts';
 import { RunFolder } from './folder.ts';
-import { runFiles, type Settled } from './folder/place.ts';
+import { modelsFolder, runFiles, type Settled } from './folder/place.ts';
 import { replaceVerdict } from './folder/replace-verdict.ts';
 import type { FinishedRun } from './judged-run.ts';
-import { withoutFinal } from './outcome.ts';
+import { withoutFinal, type Outcome } from './outcome.ts';
 import type { RunOptions, RunResult } from './result.ts';
 import { findingOfSecondRun } from './second-run.ts';
 import { reportOf, verdictFileOf, type Naming } from './verdict-of.ts';
@@ -53,12 +53,13 @@ export async function concludeRun(
   let verdict = verdictFileOf(scenario, execution, naming);
   const modelFile = execution.outcome.modelFile && addVersion(execution.outcome.modelFile);
   const artifact = artifactOf(scenario, execution, modelFile, verdict.virtualSeconds);
-  const { statistics } = execution.outcome;
+  const { statistics, jobs = [] } = execution.outcome;
   let reportLines: readonly string[] = [];
   if (folder !== undefined) {
     if (modelFile !== null) folder.writeModel(modelFile);
     if (artifact !== undefined) folder.writeArtifact(artifact.document);
     if (statistics !== undefined) folder.writeStatistics(statistics);
+    writeJobs(folder, scenario, jobs, verdict.virtualSeconds);
     folder.close(verdict, execution.hashes);
     reportLines = await reportWhatCanBe(options, folder.writtenPath, registry);
     const settled = folder.settle();
@@ -99,15 +100,42 @@ export async function concludeRun(
         ? execution.outcome.measures
         : withoutFinal(execution.outcome.measures, registry.measures),
     ...(reportLines.length > 0 && { reportLines }),
+    ...(jobs.length > 0 && { jobLines: jobs.map((job) => describeJob(job, folder !== undefined)) }),
     ...(artifact && { artifactLines: artifact.lines }),
     ...(statistics && { statisticsLines: statistics.lines }),
   };
 }
 
+type Job = NonNullable<Outcome['jobs']>[number];
+
+/** Writes the results of each job into a folder of its name. */
+function writeJobs(folder: RunFolder, scenario: ResolvedScenario, jobs: readonly Job[], virtualSeconds: number): void {
+  for (const { name, outcome } of jobs) {
+    if (outcome === undefined) continue;
+
+    const model = outcome.modelFile && addVersion(outcome.modelFile);
+    if (model !== null) folder.writeInput(`${modelsFolder}/${name}/${runFiles.model}`, model);
+
+    const artifact = artifactOf({ ...scenario, name }, { outcome }, model, virtualSeconds);
+    const documents = { [runFiles.artifact]: artifact?.document, [runFiles.statistics]: outcome.statistics?.document };
+    for (const [file, document] of Object.entries(documents)) {
+      if (document === undefined) continue;
+      folder.writeInput(`${modelsFolder}/${name}/${file}`, Buffer.from(`${JSON.stringify(document, null, 2)}\n`));
+    }
+  }
+}
+
+function describeJob({ name, words, outcome }: Job, isStored: boolean): string {
+  if (outcome === undefined) return words;
+
+  const hasFiles = isStored && (outcome.modelFile !== null || outcome.statistics !== undefined);
+  return `${words}; ${counted(outcome.rounds ?? 0, 'round')}${hasFiles ? `, in ${modelsFolder}/${name}` : ''}`;
+}
+
 /** A simulated run reads no clock, so that its folder repeats. */
 function artifactOf(
   { name, seed, world }: ResolvedScenario,
-  { outcome }: FinishedRun,
+  { outcome }: Pick<FinishedRun, 'outcome'>,
   modelFile: Uint8Array | null,
   virtualSeconds: number,
 ): RunArtifact | undefined {

@@ -134,7 +134,7 @@ export async function carriageFor(scenario: ResolvedScenario, registry: Registry
 export function worldOptionsOf(
   scenario: ResolvedScenario,
   { tasks }: Registry,
-  { specifications, pinned }: Prepared,
+  { specifications, pinned, invited }: Prepared,
   { primitives = primitivesPure, pure, wire }: Pick<ExecutePorts, 'primitives' | 'pure' | 'wire'>,
 ): Omit<SimWorldOptions, 'runner' | 'blobs' | 'signer' | 'watcher'> {
   const { seed, warm, salt, faults, reseed, buggify, virtualTimeMaxUs, eventsMax, stalledAfterUs } = scenario;
@@ -155,7 +155,8 @@ export function worldOptionsOf(
     retriesDials: (scenario.draws ?? 1) >= 3,
     ownRoles: new Set(Object.keys(scenario.roles)),
     nodes: specifications,
-    machines: scenario.machines,
+    machines: (invited?.placing ?? scenario).machines,
+    invited,
     tasks,
     primitives: scenario.cryptography === 'real' || hasAttacker(faults) ? primitives : undefined,
     pinned,

@@ -6,7 +6,7 @@
  * follow from them. A step that a fault cut short (the node was stopped by a fault that its own observation triggered)
  * has fewer commands in the trace; those it has must still be the first ones.
  */
-import { inVersion } from '../host/actor.ts';
+import { asStarted } from '../host/actor.ts';
 import { Fold } from '../host/fold.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import type { StepCommand } from '../host/stepper/stepper.ts';
@@ -78,7 +78,7 @@ function stepThrough(node: FoldedNode, record: TraceRecord, input: Input): strin
   }
   if (input.event.type === 'start') {
     node.timers.clear();
-    node.fold = foldOf(inVersion(node.specification, input.event['version']));
+    node.fold = foldOf(asStarted(node.specification, input.event));
   }
   node.expected = node.fold.take(input).filter(isTraced).toReversed();
   return undefined;

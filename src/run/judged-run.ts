@@ -33,7 +33,7 @@ import { CallOutcomeCounter } from './call-outcomes.ts';
 import { CallTally, type CallCounts } from './call-tally.ts';
 import type { RunEvidence } from './evidence.ts';
 import { TriggerFields } from './fault-remarks.ts';
-import { OutcomeWatch, type Outcome } from './outcome.ts';
+import { JobOutcomeWatch, OutcomeWatch, type Outcome } from './outcome.ts';
 import type { RunRecorder } from './recorder.ts';
 import type { RunProgress } from './result.ts';
 
@@ -111,7 +111,7 @@ export class JudgedRun {
   readonly #writer: TraceWriter;
   readonly #evaluation: Evaluation;
   readonly #causes = new CauseRing();
-  readonly #outcome: OutcomeWatch;
+  readonly #outcome: OutcomeWatch | JobOutcomeWatch;
   readonly #checkpoints: CheckpointWatch | undefined;
   readonly #kinds: RecordedKinds;
   readonly #calls: CallTally | undefined;
@@ -139,7 +139,8 @@ export class JudgedRun {
     });
     recorder?.openTrace(this.#writer);
     this.#evaluation = new Evaluation(evaluationOptions(scenario, registry));
-    this.#outcome = new OutcomeWatch(scenario, registry, prepared.sections);
+    const outcome = new OutcomeWatch(scenario, registry, prepared.sections);
+    this.#outcome = prepared.watchJobs ? new JobOutcomeWatch(outcome, prepared.watchJobs(), registry, blobs) : outcome;
     if (blobs !== undefined && recorder?.writeCheckpoint !== undefined) {
       this.#checkpoints = this.#outcome.watchCheckpoints(blobs);
     }

@@ -16,6 +16,7 @@ import type {
 } from '../protocols/define.ts';
 import { namedValuesIn } from '../protocols/named-measures.ts';
 import type { RunStatistics, StatisticsDefinition } from '../protocols/statistics.ts';
+import type { JobWatch } from '../scenario/invitations/stewardship.ts';
 import { vocabularyOf, type Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
@@ -37,6 +38,8 @@ export interface Outcome {
   readonly warnings?: readonly string[];
   /** Makes the artifact of the final model; missing where the scenario asks for none. */
   readonly artifact?: (run: Omit<RunWithModel, 'round' | 'mostOfOneNode'>) => RunArtifact;
+  /** In a network that runs one job after another: each of them, with its outcome if it has begun. */
+  readonly jobs?: readonly { readonly name: string; readonly words: string; readonly outcome?: Outcome }[];
 }
 
 export const withoutFinal = (values: Outcome['measures'], measures: Registry['measures']): Outcome['measures'] =>
@@ -177,7 +180,7 @@ export class OutcomeWatch {
     }
   }
 
-  end(blobs: BlobStore): Outcome {
+  end(blobs: Pick<BlobStore, 'named'>): Outcome {
     this.#score();
     const bytes = this.#model === null ? undefined : blobs.named(this.#model);
     const write = this.#statistics === undefined ? this.#protocol?.outcome?.modelFile : undefined;
@@ -194,5 +197,69 @@ export class OutcomeWatch {
       modelHash: this.#model,
       modelFile: bytes === undefined || write === undefined ? null : write(this.#section, bytes),
     };
+  }
+}
+
+/** Tracks each job of a run by itself. The run's own rounds and model are those of the job that began last. */
+export class JobOutcomeWatch implements Pick<OutcomeWatch, keyof OutcomeWatch> {
+  readonly #jobs: JobWatch;
+  readonly #registry: Registry;
+  readonly #blobs: BlobStore | undefined;
+  /** Gets what belongs to no job. */
+  readonly #others: OutcomeWatch;
+  /** By id. The world forgets the model of an ended job, so its bytes are kept here. */
+  readonly #begun = new Map<string, { readonly watch: OutcomeWatch; model?: Uint8Array | undefined }>();
+  #latest: OutcomeWatch;
+
+  constructor(others: OutcomeWatch, jobs: JobWatch, registry: Registry, blobs: BlobStore | undefined) {
+    this.#jobs = jobs;
+    this.#registry = registry;
+    this.#blobs = blobs;
+    this.#others = this.#latest = others;
+  }
+
+  observe(observation: Observation): void {
+    const job = this.#jobs.observe(observation);
+    if (job === undefined) return this.#others.observe(observation);
+
+    if (!this.#begun.has(job.id)) {
+      this.#latest = new OutcomeWatch(job.scenario, this.#registry, job.sections);
+      this.#begun.set(job.id, { watch: this.#latest });
+    }
+    const begun = this.#begun.get(job.id)!;
+    const before = begun.watch.model;
+    begun.watch.observe(observation);
+    if (begun.watch.model !== before) begun.model = undefined;
+    if (begun.watch.model !== null) begun.model ??= this.#blobs?.named(begun.watch.model);
+  }
+
+  get model(): string | null {
+    return this.#latest.model;
+  }
+
+  get stopped(): Fact | undefined {
+    return this.#latest.stopped;
+  }
+
+  get isStopRequested(): boolean {
+    return this.#latest.isStopRequested;
+  }
+
+  /** A checkpoint of rounds has neither the roster nor the queue, so such a run has none. */
+  watchCheckpoints(): undefined {}
+
+  progress(): ReturnType<OutcomeWatch['progress']> {
+    return this.#latest.progress();
+  }
+
+  end(blobs: BlobStore): Outcome {
+    const others = this.#others.end(blobs);
+    const outcomes = new Map([...this.#begun].map(([id, { watch, model }]) => [id, watch.end({ named: () => model })]));
+    const latest = [...outcomes.values()].at(-1) ?? others;
+    const jobs = this.#jobs
+      .list()
+      .map(({ id, ...job }) => (outcomes.has(id) ? { ...job, outcome: outcomes.get(id)! } : job));
+    const warnings = [...new Set([...outcomes.values()].flatMap((outcome) => outcome.warnings ?? []))];
+    return { ...latest, measures: { ...others.measures, ...latest.measures }, warnings, jobs };
   }
 }

@@ -125,6 +125,8 @@ export interface RunResult {
   readonly calls?: CallCounts;
   /** What the artifact of the model states, a line each. */
   readonly artifactLines?: readonly string[];
+  /** How each job of a network with invitations has ended. */
+  readonly jobLines?: readonly string[];
   /** The statistics that the run has computed in place of a model, as text. */
   readonly statisticsLines?: readonly string[];
   /** The tables of the report that belong into the summary. */

@@ -40,6 +40,8 @@ import { resolveTrigger } from './triggers.ts';
 import type { ScenarioWords } from './words.ts';
 
 const firstCallUs = microsPerSecond;
+/** An owner repeats the call of a steward for so long. */
+const stewardTimeoutDefaultUs = 300_000_000;
 const workloadDefaults = {
   clients: 4,
   everyUs: 50_000,
@@ -139,8 +141,15 @@ class CallReader {
     return Object.fromEntries(this.#versionsOf(role).flatMap((operations) => Object.entries(operations)));
   }
 
+  /** Undefined unless the scenario has stewards with this operation. */
+  #ofStewards(name: string): OperationDefinitions[] | undefined {
+    const { operations = {} } = this.#context.vocabulary.stewardship ?? {};
+    return Object.hasOwn(operations, name) ? [operations] : undefined;
+  }
+
   /** The nodes that have one of these operations or, if there are none, any operation. */
   #nodesWith(names: readonly string[], path: KeyPath): readonly NodeId[] {
+    if (names.some((name) => this.#ofStewards(name))) return [...this.#context.nodes.values()].flat();
     const having = (isWanted: (name: string, role: string) => boolean): NodeId[] =>
       [...this.#context.nodes].flatMap(([role, nodes]) =>
         Object.keys(this.#operationsOf(role)).some((name) => isWanted(name, role)) ? nodes : [],
@@ -236,7 +245,10 @@ class CallReader {
   }
 
   #line(id: string, words: CallWords, previous: WrittenCall | undefined, path: KeyPath): WrittenCall {
-    const { name, node, input = {}, timeout = writtenTimeoutDefaultUs } = words;
+    const { name, node, input = {} } = words;
+    const isOfSteward = this.#ofStewards(name) !== undefined;
+    const { timeout = isOfSteward ? stewardTimeoutDefaultUs : writtenTimeoutDefaultUs } = words;
+    if (isOfSteward && node === undefined) this.#report(path, `every node has ${name}: name one under "node"`);
     const trigger = this.#trigger(words, previous, [...path, 'at']);
     const who: Selection =
       node === undefined
@@ -270,9 +282,15 @@ class CallReader {
   }
 
   #checkCall({ name, expect }: WrittenCall, given: Value, role: string, path: KeyPath): void {
-    const versions = this.#versionsOf(role).filter((operations) => Object.hasOwn(operations, name));
+    const versions =
+      this.#ofStewards(name) ?? this.#versionsOf(role).filter((operations) => Object.hasOwn(operations, name));
     if (versions.length === 0) {
-      return this.#reportUnknown('operation', name, Object.keys(this.#operationsOf(role)), [...path, 'name']);
+      const { stewardship } = this.#context.vocabulary;
+      if (stewardship === undefined && /^(?:roster|training)\./u.test(name)) {
+        return this.#report([...path, 'name'], `${name} needs a network with invitations: add "invite: ROLE"`);
+      }
+      const known = Object.keys({ ...this.#operationsOf(role), ...stewardship?.operations });
+      return this.#reportUnknown('operation', name, known, [...path, 'name']);
     }
     const judged = versions.map((operations) => judgeInput(operations, name, given));
     if (judged.every((input) => 'declined' in input)) {

@@ -2,7 +2,7 @@
  * What a scenario's run is judged by: built-in invariants, those of its protocols and roles, and the scenario's own
  * expectations.
  */
-import { lateNodes } from '../faults/members.ts';
+import { lateInviteesOf, lateNodes } from '../faults/members.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
 import { nothingAroundCarrier } from '../judge/around-carrier.ts';
@@ -28,7 +28,8 @@ export function evaluationOptions(scenario: ResolvedScenario, registry: Registry
   const own = ownPropertiesOf(vocabulary);
   const guarded = (property: Property): Property => {
     const bound = property.overStates?.among(honestNodesOf(scenario)) ?? property;
-    return own.has(property) ? ownProperty(bound) : bound;
+    const checked = own.has(property) ? ownProperty(bound) : bound;
+    return (scenario.invite && vocabulary.stewardship?.work?.judgeEachJob(checked, vocabulary)) ?? checked;
   };
   const unspoken = [...vocabulary.protocols.values()].filter(({ isUsed }) => isUsed?.(scenario.sections) === false);
   const unused = new Set(unspoken.flatMap((protocol) => protocol.invariants));
@@ -65,9 +66,10 @@ export function programInvariantsOf({ nodes }: ResolvedScenario, { roles }: Regi
 }
 
 /** The nodes that no adversary wraps. */
-export function honestNodesOf({ nodes, wrap, faults }: ResolvedScenario): JudgedNode[] {
+export function honestNodesOf(scenario: ResolvedScenario): JudgedNode[] {
+  const { nodes, wrap, faults } = scenario;
   const wrapped = new Set(wrap.flatMap((one) => one.nodes));
-  const late = new Set(lateNodes(faults));
+  const late = new Set([...lateNodes(faults), ...lateInviteesOf(scenario)]);
   return Object.entries(nodes).flatMap(([role, indices]) =>
     indices
       .map((index) => makeNodeId(role, index))

@@ -19,7 +19,7 @@ import { builtInName } from './beside-own.ts';
 import { isPublishedFile, isShipped } from './data/data-sources.ts';
 import { folderWords, otherKind } from './file-kinds.ts';
 import { nearestWord } from './nearest-word.ts';
-import { isUnloaded, loadSystems, roleNamesIn } from './needed-systems.ts';
+import { isUnloaded, loadStewards, loadSystems, roleNamesIn } from './needed-systems.ts';
 import { unknownKindsOf, type KindsKnown } from './observation-kinds.ts';
 import { withChange, type Change } from './overrides.ts';
 import type { KeyPath, Problem } from './problems.ts';
@@ -134,14 +134,15 @@ async function loadAmong(
   const { file } = request;
   const joined = registryOf(systems, roles, written.root);
   if (joined.kind === 'refused') return joined;
+  const invited = await loadStewards(joined.registry, written.root, request);
   const ofProperties = needsPropertyCode(joined.registry, written.root) ? await propertyCode() : undefined;
-  const extended = (await ofProperties?.loadPropertyFiles(joined.registry, written.root, request)) ?? joined;
-  if (extended.kind === 'refused') return extended;
+  const extended = (await ofProperties?.loadPropertyFiles(invited.registry, written.root, request)) ?? invited;
+  if ('problems' in extended) return extended;
   const available = extended.registry;
   const { keys, problems } = switchedIn(written.root, available, isStored ? {} : (request.variables ?? {}));
   if (problems.length > 0) return { kind: 'refused', problems };
   const opened = withChanges(
-    written,
+    invited.opened,
     keys.map(({ path, variable }) => ({
       path: path.split('.'),
       value: { kind: 'scalar', at: { file: variable }, value: true },

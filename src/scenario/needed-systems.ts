@@ -1,6 +1,8 @@
 /** Loads the roles and adversaries of the systems that a scenario needs. The other systems stay outlines. */
 import type { SystemDefinition } from '../actors/system.ts';
-import { nodeAt, type SourceNode } from './source.ts';
+import type { openInvited } from './invitations/stewards.ts';
+import { youngerKey } from './registry.ts';
+import { nodeAt, plainValue, type SourceNode } from './source.ts';
 
 /** An outline in the place of its system. It has no roles, adversaries or view. */
 export interface UnloadedSystem extends SystemDefinition {
@@ -27,4 +29,15 @@ export function roleNamesIn(root: SourceNode): string[] {
     const listed = nodeAt(root, [key]);
     return listed?.kind === 'map' ? [...listed.entries.keys()] : [];
   });
+}
+
+/** Adds what the key `invite` needs, if an opened file has it. */
+export async function loadStewards(
+  ...[registry, root, request]: Parameters<typeof openInvited>
+): ReturnType<typeof openInvited> {
+  const invite = nodeAt(root, [youngerKey('invite', registry)]);
+  if (invite === undefined || [plainValue(invite)].flat().length === 0) {
+    return { registry, opened: { kind: 'opened', root } };
+  }
+  return (await import('./invitations/stewards.ts')).openInvited(registry, root, request);
 }

@@ -19,6 +19,8 @@ import { addLate } from '../kernel/late-fields.ts';
 import type { OwnModule } from '../kernel/modules.ts';
 import { SectionRefused, withoutModules } from '../protocols/define.ts';
 import { fitTimeouts, type CarrierNote } from './carrier-timeouts.ts';
+import type { SimWorldOptions } from '../simulator/world-options.ts';
+import type { JobWatch } from './invitations/stewardship.ts';
 import { amongRoles, type Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { versionsOf } from './role-versions.ts';
@@ -49,6 +51,9 @@ export interface Prepared {
   readonly data: ValueMap;
   /** Values whose blobs must stay, also when no actor names them any more. */
   readonly pinned: readonly Value[];
+  readonly invited?: SimWorldOptions['invited'];
+  /** Set if the network runs one job after another. */
+  readonly watchJobs?: () => JobWatch;
 }
 
 /** Prepares every section and node. Throws `SectionRefused`, with a path of the scenario, for what cannot be served. */
@@ -66,7 +71,10 @@ export function prepare(
   for (const [name, bytes] of supplies.files) data[name] = digestOfFile(bytes, supplies.sha256);
   const attached = blobsAttachedTo(supplies.files);
   for (const [ref, bytes] of attached) blobs.putHashed(ref, bytes);
-  return { specifications, sections, data, pinned: [...Object.values(sections), ...attached.map(([ref]) => ref)] };
+  const pinned = [...Object.values(sections), ...attached.map(([ref]) => ref)];
+  const prepared = { specifications, sections, data, pinned };
+  if (scenario.invite === undefined) return prepared;
+  return registry.stewardship?.cast?.({ scenario, registry, supplies, prepared }) ?? prepared;
 }
 
 /** Every run of a hunt or study is given the same bytes, which may be hundreds of megabytes. */

@@ -20,6 +20,7 @@ import type { Property } from '../kernel/properties.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Measure, MessageDefinition, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
 import { besideOwn, builtInName } from './beside-own.ts';
+import type { Stewardship } from './invitations/stewardship.ts';
 import { ownAdversary, ownMeasure, ownSection, ownTask } from './own-parts.ts';
 import { withVersions } from './role-versions.ts';
 
@@ -63,6 +64,8 @@ export interface Registry {
   /** Observation kinds, each with what it says. */
   readonly records: ReadonlyMap<string, string>;
   readonly tasks: ReadonlyMap<string, TaskDefinition>;
+  /** Only for a scenario with `invite`. */
+  readonly stewardship?: Stewardship;
   /** Names of the roles that a scenario supplies. */
   readonly own: ReadonlySet<string>;
   /**
@@ -344,7 +347,7 @@ export function amongRoles(role: RoleDefinition, present: ReadonlySet<string>): 
 
 /** The part of a registry that some roles bring: a scenario's vocabulary. */
 export function vocabularyOf(registry: Registry, roleNames: Iterable<string>): Registry {
-  const wanted = new Set(roleNames);
+  const wanted = new Set([...roleNames, ...(registry.stewardship?.roles ?? [])]);
   const key = [...wanted].sort().join(' ');
   let known = vocabularies.get(registry);
   if (known === undefined) vocabularies.set(registry, (known = new Map()));
@@ -364,7 +367,7 @@ const vocabulariesMax = 64;
 
 /** A registry with other roles in place of its own, each as built in or as a scenario's as it was. */
 export function withRoles(
-  { systems, roles, versions, own, modules, propertyFiles = [] }: Registry,
+  { systems, roles, versions, own, modules, stewardship, propertyFiles = [] }: Registry,
   change: (roles: readonly RoleDefinition[]) => readonly RoleDefinition[],
 ): Registry {
   const changed = change([...roles.values(), ...(versions?.values() ?? [])]);
@@ -372,7 +375,7 @@ export function withRoles(
   const builtIn = first.filter(({ name }) => !own.has(name));
   const supplied = first.filter(({ name }) => own.has(name));
   const registry = withVersions(registryOf(systems, builtIn, supplied), changed.filter(isVersion));
-  return withPropertyFiles({ ...registry, modules }, propertyFiles);
+  return withPropertyFiles({ ...registry, modules, ...(stewardship && { stewardship }) }, propertyFiles);
 }
 
 /** A registry with the properties of these files too. */

@@ -223,6 +223,9 @@ class Resolver {
 
   #conclude(unplaced: ResolvedScenario): Resolution {
     const scenario = this.#problems.length > 0 ? unplaced : withPlacedSections(unplaced, this.#registry, this.#report);
+    if (this.#problems.length === 0 && scenario.invite) {
+      this.#registry.stewardship?.check(scenario, this.#registry, this.#report);
+    }
     if (this.#problems.length > 0) return { kind: 'refused', problems: inOrderOfPlace(this.#problems) };
     return { kind: 'resolved', scenario, root: this.#root, ...(this.#notes.length > 0 && { notes: this.#notes }) };
   }

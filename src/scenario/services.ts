@@ -9,6 +9,7 @@ import type { TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { Placement } from '../kernel/tasks.ts';
+import type { QueuedWork } from './invitations/stewardship.ts';
 import type { Registry } from './registry.ts';
 
 export interface SystemServices {
@@ -16,6 +17,8 @@ export interface SystemServices {
   /** Recognises a name in a section's `files` that stands for something other than one file. */
   readonly dataSource?: (name: string) => FolderSource | ModelSource | undefined;
   readonly backend?: Backend;
+  /** Loads the queue in which a scenario with `invite` runs the system's work. */
+  readonly queue?: () => Promise<QueuedWork>;
   /** `changed` is called when a device was taken, or has failed. */
   readonly accelerator?: (changed?: (placement: Placement) => void) => Promise<Accelerator>;
 }

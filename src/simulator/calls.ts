@@ -14,6 +14,7 @@ import type { Intake } from './intake.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import type { Recorder } from './recorder.ts';
 import type { SimNode } from './sim-node.ts';
+import type { Supervisor } from './supervisor/supervisor.ts';
 import type { SimEvent, Timeline } from './timeline.ts';
 
 export interface CallParts {
@@ -23,6 +24,7 @@ export interface CallParts {
   readonly recorder: Recorder;
   readonly intake: Intake;
   readonly lifecycle: Pick<Lifecycle, 'isAbsent'>;
+  readonly supervisor?: Supervisor | undefined;
   readonly world: { triggerFaults(kind: string, data: ValueMap, node: NodeId): void };
 }
 
@@ -49,7 +51,12 @@ export class SimCalls implements CallWorld {
     this.#parts = parts;
     this.#options = options;
     this.#awaitsNodes = [...parts.nodes.values()].some(({ hosted }) => isAwaited(hosted, true));
-    this.driver = new CallDriver(this, { ...options, nodes: [...parts.nodes.keys()] });
+    const nodes = [...parts.nodes.keys()].filter((id) => parts.supervisor?.isSteward(id) !== true);
+    this.driver = new CallDriver(this, { ...options, nodes });
+  }
+
+  get owners(): CallWorld['owners'] {
+    return this.#parts.supervisor?.owners;
   }
 
   get now(): Micros {
@@ -76,7 +83,7 @@ export class SimCalls implements CallWorld {
   }
 
   isAbsent(node: NodeId): boolean {
-    return this.#parts.lifecycle.isAbsent(node);
+    return this.#parts.lifecycle.isAbsent(node) || this.#parts.supervisor?.isOutside(node) === true;
   }
 
   isHonest(node: NodeId): boolean {
@@ -122,6 +129,7 @@ export class SimCalls implements CallWorld {
   endsBefore(at: Micros): boolean {
     const { timeline } = this.#parts;
     if (isChange(timeline.peek()!)) this.#changeAt = Math.max(this.#changeAt, at);
+    if (this.#parts.supervisor?.isBusy === true) return false;
     if (this.#awaitsNodes || this.driver.isBusy || Math.min(at, this.#options.virtualTimeMaxUs) <= this.#endAt()) {
       return false;
     }

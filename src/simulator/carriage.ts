@@ -26,6 +26,7 @@ import type { Intake } from './intake.ts';
 import { frameBranches } from './network-parts.ts';
 import type { Recorder } from './recorder.ts';
 import type { SimNode } from './sim-node.ts';
+import type { Supervisor } from './supervisor/supervisor.ts';
 import type { CarriageTurn, Timeline } from './timeline.ts';
 
 export interface CarriageParts {
@@ -37,6 +38,7 @@ export interface CarriageParts {
   readonly faults: FaultEngine;
   readonly blobs: BlobStore;
   readonly signer: SignerPort;
+  readonly supervisor?: Supervisor | undefined;
   readonly mtuBytes: number;
 }
 
@@ -71,7 +73,7 @@ export class SimCarriage {
 
   constructor(parts: CarriageParts, options: SimCarriageOptions) {
     this.#parts = parts;
-    this.#ways = new Ways(options);
+    this.#ways = new Ways(parts.supervisor?.network.placing ?? options);
     this.#boarding = new Boarding(parts, {
       board: (frame) => this.#board(frame),
       disconnect: (frame) => this.#break(frame),
@@ -150,6 +152,13 @@ export class SimCarriage {
     else this.#push(dock, this.#parts.timeline.now + dock.roundTripUs, { what: 'breaking', node, peer });
   }
 
+  /** A node ends its carried link with a peer, if it has one. */
+  disconnect(node: NodeId, peer: NodeId): void {
+    if (this.#ways.between(node, peer).kind !== 'carried') return;
+    const dock = this.#dockOf(node, peer);
+    if (dock.carriage.hasLink(node, peer)) this.#push(dock, this.#parts.timeline.now, { what: 'breaking', node, peer });
+  }
+
   #disconnect(dock: Dock, node: NodeId, peer: NodeId): void {
     if (dock.carriage.hasLink(node, peer)) return this.#change(dock, (one, now) => one.disconnect(node, peer, now));
     this.#giveUp(node, peer);
@@ -185,6 +194,7 @@ export class SimCarriage {
     // It has been taken for lost.
     if (frame === undefined) return;
     frames.delete(label.serial);
+    if (this.#parts.supervisor?.letIn(frame) === false) return;
     const areSound = blobs.every(({ ref, content }) => this.#parts.blobs.putNamed(ref, content));
     if (areSound) return this.#parts.intake.deliver(readAgain({ ...frame, bytes: label.bytes }));
     this.#parts.recorder.fate(frame, 'missingBlob');

@@ -100,7 +100,7 @@ export class Dialing {
       if (!this.#isLeaving(connection, node)) ends.push(world.reachable(node));
     }
     if (ends.includes('dark')) return 'unreachable';
-    if (ends.includes('closed')) return 'refused';
+    if (ends.includes('closed') || world.supervisor?.mayLink(connection.a, connection.b) === false) return 'refused';
     const isSlow = this.#handshake(connection).spanUs > this.#parts.environment.dialTimeoutUs;
     return isSlow || ends.includes('paused') ? 'timeout' : '';
   }

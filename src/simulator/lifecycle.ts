@@ -75,10 +75,10 @@ export class Lifecycle {
         if (get(id).up) return 'up';
         return get(id).status === 'left' && !this.#restarting.has(id) ? 'over' : 'down';
       },
-      startAfter: (id, delayUs) => this.#restartAfter(get(id), delayUs),
+      startAfter: (id, delayUs) => this.restartAfter(get(id), delayUs),
       kill: (id, restartAfterUs) => {
         this.#end(get(id), 'closed', 'kill');
-        this.#restartAfter(get(id), restartAfterUs);
+        this.restartAfter(get(id), restartAfterUs);
         this.#restartMates(id, restartAfterUs);
       },
       stop: (id) => this.#beginLeaving(get(id)),
@@ -355,7 +355,7 @@ export class Lifecycle {
     if (wasUp) this.#end(node, status, how);
     else if (this.#cancelsStart(node)) node.status = status;
     else return false;
-    if (restartAfterUs !== undefined) this.#restartAfter(node, restartAfterUs);
+    if (restartAfterUs !== undefined) this.restartAfter(node, restartAfterUs);
     return wasUp;
   }
 
@@ -395,7 +395,7 @@ export class Lifecycle {
         const node = get(id);
         if (node.status === 'left' || node.status === 'waiting' || this.isAbsent(id)) return false;
         if (node.up) this.#end(node, 'closed', 'kill');
-        this.#restartAfter(node, 1);
+        this.restartAfter(node, 1);
         return true;
       },
       pauseNode: (id, fault) => {
@@ -459,11 +459,11 @@ export class Lifecycle {
     disk.fromBackup = fromBackup([...lost, ...(disk.fromBackup?.lost ?? [])], stored, restore);
     disk.replace(stored.records);
     secrets?.vault.load(Object.entries(stored.vault).map(([handle, value]) => ({ handle, value, keep: 'disk' })));
-    this.#restartAfter(node, restore.down ?? 1);
+    this.restartAfter(node, restore.down ?? 1);
     this.#restartMates(node.id, restore.down ?? 1);
   }
 
-  #restartAfter(node: SimNode, delayUs: Micros): void {
+  protected restartAfter(node: SimNode, delayUs: Micros): void {
     if (this.isAbsent(node.id)) return;
     const { timeline, chance } = this.#parts;
     const incarnation = node.hosted.incarnation + 1;

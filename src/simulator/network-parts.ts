@@ -22,6 +22,7 @@ import type { Proxying } from './proxying.ts';
 import type { Radio } from './radio.ts';
 import type { Recorder } from './recorder.ts';
 import type { SimNode } from './sim-node.ts';
+import type { Supervisor } from './supervisor/supervisor.ts';
 import type { SimEvent, Timeline } from './timeline.ts';
 
 /** How a node looks to a handshake: `closed` refuses, `paused` keeps silent, `dark` is not there. */
@@ -40,6 +41,7 @@ export interface AroundNetwork {
   readonly devices: Devices | undefined;
   readonly floods?: Floods | undefined;
   readonly carriage?: SimCarriage | undefined;
+  readonly supervisor?: Supervisor | undefined;
   readonly ways?: Ways | undefined;
 }
 
@@ -54,6 +56,7 @@ export class NetworkWorld {
   readonly devices: Devices | undefined;
   readonly floods: Floods | undefined;
   readonly carriage: SimCarriage | undefined;
+  readonly supervisor: Supervisor | undefined;
   /** Undefined where no nodes share a machine. */
   readonly ways: Ways | undefined;
 
@@ -64,6 +67,7 @@ export class NetworkWorld {
     this.devices = parts.devices;
     this.floods = parts.floods;
     this.carriage = parts.carriage;
+    this.supervisor = parts.supervisor;
     this.ways = parts.ways;
   }
 
@@ -147,7 +151,7 @@ export class NetworkWorld {
   }
 
   deliver(frame: Frame): void {
-    this.#parts.intake.deliver(frame);
+    if (this.supervisor?.letIn(frame) !== false) this.#parts.intake.deliver(frame);
   }
 
   tellOfLoss(frame: Frame): boolean {

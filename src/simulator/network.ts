@@ -28,7 +28,7 @@ import {
 import { Datagrams, withoutConnection } from './datagrams.ts';
 import { Dialing } from './dialing.ts';
 import { Links } from './links.ts';
-import { refuse, type NetworkParts, type NetworkWorld } from './network-parts.ts';
+import { pairKey, refuse, type NetworkParts, type NetworkWorld } from './network-parts.ts';
 import { Streams } from './streams.ts';
 import type { Taps } from './taps.ts';
 import type { FrameEvent, SimEvent, ViewDownEvent } from './timeline.ts';
@@ -101,7 +101,7 @@ export class Network implements TransportPort {
   send(frame: Frame): void {
     const { world } = this.#parts;
     if (world.floods !== undefined && !world.isLocal(frame)) world.floods.sent(frame);
-    if (frame.receiver! < 0) this.refuse(frame, 'unknownPeer');
+    if (frame.receiver! < 0 || world.supervisor?.letOut(frame) === false) this.refuse(frame, 'unknownPeer');
     else if (!takeRecorded(this.#parts, frame)) this.#carry(frame);
     this.#taps.overhear(frame);
   }
@@ -202,6 +202,17 @@ export class Network implements TransportPort {
   connect({ a, b, attempt, last }: Extract<SimEvent, { kind: 'connect' }>): void {
     this.#dialing.connect(this.#parts.connections.between(a, b), attempt, last);
     if (this.#parts.world.proxying?.serves(a, b) === true) this.cutsChanged(); // The dial may have changed the route.
+  }
+
+  /** A node ends its link with a peer that it does not admit. Nothing that is in flight arrives. */
+  disconnect(node: NodeId, peer: NodeId): void {
+    const { world, connections, chance } = this.#parts;
+    const connection = connections.between(node, peer);
+    world.carriage?.disconnect(node, peer);
+    if (!connection.alive) return;
+
+    this.#breaks.break(connection, node, 'refused', pairKey(chance, connection, `refused ${connection.number}`));
+    for (const direction of [connection.forth, connection.back]) direction.cut = direction.delivered;
   }
 
   /** Lets dials go on that met a pause, a partition or a node without power. */

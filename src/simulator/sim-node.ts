@@ -10,7 +10,7 @@ import { usesVault } from '../crypto/vault.ts';
 import type { NodeClock } from '../faults/clocks.ts';
 import type { ComputeFault, DiskFault } from '../faults/faults.ts';
 import { unionOfDiskFaults } from '../faults/kinds/disk.ts';
-import { inVersion, versionField } from '../host/actor.ts';
+import { asStarted, versionField } from '../host/actor.ts';
 import { messageEvent, proofOf, Vocabulary, type Frame } from '../host/frames.ts';
 import { HostedNode, type NodeSpecification } from '../host/node.ts';
 import { OccurrenceCounter } from '../host/occurrences.ts';
@@ -85,9 +85,9 @@ const answerBranch = 6;
 
 const observationHash = new ShortHash();
 
-/** A node has a vault in all versions of its role if one needs it, so that its secrets outlast upgrades. */
+/** A node has a vault in all versions of its role if one needs it, so that its secrets outlast upgrades and assignments. */
 export const hasVault = (node: NodeSpecification): boolean =>
-  usesVault(node) || node.versions?.some(usesVault) === true;
+  usesVault(node) || node.versions?.some(usesVault) === true || (node.assign && node.role.acts) !== undefined;
 
 export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   readonly id: NodeId;
@@ -104,6 +104,8 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   /** Whether it can `receive`. */
   readonly isPlain: boolean;
   readonly specification: NodeSpecification;
+  /** What its supervisor has assigned to its next incarnations. */
+  assignment: ValueMap | undefined;
   isLeaving = false;
   status: NodeStatus = 'waiting';
   /** A paused process keeps its memory and handles nothing. */
@@ -151,8 +153,8 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   /** Gives a node that is down a version of its role, for its next incarnations. */
   install(version: string | undefined): void {
     const { role, incarnation, timers } = this.hosted;
-    if (version === role.versionFile) return;
-    this.hosted = this.#host(inVersion(this.specification, version));
+    if (version === role.versionFile && this.assignment === this.hosted.assignment) return;
+    this.hosted = this.#host(asStarted(this.specification, { version, assignment: this.assignment }));
     this.hosted.livedBefore(incarnation + 1);
     this.hosted.timers.load(timers.save()); // The generations of timers count on, as after any restart.
   }
@@ -442,6 +444,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
       disk: this.disk.save(),
       status: this.status,
       ...versionField(this.hosted.role),
+      ...(this.assignment && { assignment: this.assignment }),
       ...(this.isLeaving && { isLeaving: true }),
       pausedBy: [...this.pausedBy],
       uses: this.uses.save(),
@@ -464,6 +467,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
       uses: Value;
       status: NodeStatus;
       version?: string;
+      assignment?: ValueMap;
       isLeaving?: true;
       pausedBy: [string, true][];
       slowedBy: [string, number][];
@@ -476,6 +480,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
       secrets?: Value;
       latest?: { key: DrawKey; step: number };
     };
+    this.assignment = state.assignment;
     this.install(state.version);
     this.isLeaving = state.isLeaving === true;
     this.secrets?.load(state.secrets!);

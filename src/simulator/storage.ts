@@ -292,6 +292,15 @@ export class Disk {
     }
   }
 
+  /** Deletes all records of a node that is down. Its vault stays. */
+  empty(isUnused: boolean): void {
+    for (const key of this.#records.keys()) if (key !== this.#vaultKey) this.#tear(key);
+    for (const keys of [this.#damaged, this.#lost]) {
+      for (const key of keys) if (key !== this.#vaultKey) keys.delete(key);
+    }
+    this.isUnused = isUnused;
+  }
+
   /** Changes records at once, and leaves no tombstones. */
   protected put(changes: readonly RecordChange[]): void {
     for (const change of changes) {

@@ -2,7 +2,7 @@
 import type { Frame } from '../host/frames.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
-import type { InputEvent } from '../kernel/contract.ts';
+import type { ComputeCommand, InputEvent } from '../kernel/contract.ts';
 import { drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { EventQueue, type Queued } from '../kernel/queue.ts';
@@ -215,6 +215,12 @@ export type SimEvent =
   /** A call of an operation begins, or its time is over (faults/calls). */
   | { readonly kind: 'call'; readonly moment: string }
   | { readonly kind: 'carriage'; readonly carrier: NodeId; readonly incarnation: number; readonly turn: CarriageTurn }
+  | {
+      readonly kind: 'supervisor';
+      readonly node: NodeId;
+      readonly incarnation: number;
+      readonly order?: ComputeCommand;
+    }
   | { readonly kind: 'radio' }
   | { readonly kind: 'devices' }
   | { readonly kind: 'floods' }

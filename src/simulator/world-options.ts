@@ -7,7 +7,7 @@ import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
-import type { Machine } from '../kernel/machines.ts';
+import type { Machine, Placing } from '../kernel/machines.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { CallParts, SimCalls } from './calls.ts';
@@ -15,6 +15,8 @@ import type { CarriageParts, SimCarriage } from './carriage.ts';
 import type { Watcher } from './recorder.ts';
 import type { Recording } from './recording.ts';
 import type { SteeredParts } from './steering.ts';
+import type { SupervisorParts } from './supervisor/invited-network.ts';
+import type { Supervisor } from './supervisor/supervisor.ts';
 
 /** The form in which a receiver gets a message. The choice does not affect results. */
 export type WireForm = 'objects' | 'bytes';
@@ -48,6 +50,10 @@ export interface SimWorldOptions {
   readonly calls?: ((parts: CallParts) => SimCalls) | undefined;
   /** Makes the carriages, in a run with `carry`. */
   readonly carriage?: ((parts: CarriageParts) => SimCarriage) | undefined;
+  /** In a run with `invite`: the machines and passengers with their stewards, and what makes the supervisor. */
+  readonly invited?:
+    | { readonly placing: Placing; readonly supervise: (parts: SupervisorParts) => Supervisor }
+    | undefined;
   /** Is given the parts through which a search changes the faults of a running world. */
   readonly steer?: ((parts: SteeredParts) => void) | undefined;
   readonly reseed: readonly Reseed[];

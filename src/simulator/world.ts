@@ -32,7 +32,7 @@ import { Devices } from './devices.ts';
 import { faultWorldOf } from './fault-world.ts';
 import { Floods } from './floods.ts';
 import { Intake } from './intake.ts';
-import { Lifecycle } from './lifecycle.ts';
+import { Lifecycle, type LifecycleParts } from './lifecycle.ts';
 import { NetworkWorld } from './network-parts.ts';
 import { Network } from './network.ts';
 import { Playback, type Recreation } from './playback.ts';
@@ -43,6 +43,7 @@ import { Recorder, type Counters } from './recorder.ts';
 import { hasVault, SimNode, type NodeSurroundings } from './sim-node.ts';
 import { Standstill } from './standstill.ts';
 import { diskFor } from './storage.ts';
+import type { Supervisor } from './supervisor/supervisor.ts';
 import { Taps } from './taps.ts';
 import { Timeline, type SimEvent } from './timeline.ts';
 import { SimTimers } from './timers.ts';
@@ -69,6 +70,8 @@ export class SimWorld {
   readonly #faults: FaultEngine;
   readonly #timers: SimTimers;
   readonly #lifecycle: Lifecycle;
+  /** The same as `#lifecycle`, in a run with `invite`. */
+  readonly #supervisor: Supervisor | undefined;
   readonly #intake: Intake;
   readonly #attackers: Attackers | undefined;
   readonly #proxying: Proxying | undefined;
@@ -116,13 +119,17 @@ export class SimWorld {
       new Devices(groups, ids, { timeline, chance, byIndex, recorder, intake, powerOff, ways, radioReading }));
     // Faults, lifecycle and network depend on each other, so the two parts built last are looked up lazily.
     const early = { timeline, chance, nodes, compute, recorder, intake, timers, serviceUs, playback, devices, ways };
-    this.#lifecycle = new Lifecycle({
+    const ofLifecycle: LifecycleParts = {
       ...early,
       radioReading,
       faults: options.faults,
       network: { nodeStopped: (node, how) => this.#nodeStopped(node, how) },
       told: playback && { inform: (node, restored, key) => this.#told!.inform(node, restored, key) },
-    });
+    };
+    const { blobs, primitives = standInPrimitives } = options;
+    const later = () => ({ network: this.#network, faults: this.#faults, calls: this.#calls });
+    const supervisor = (this.#supervisor = options.invited?.supervise({ ...ofLifecycle, blobs, primitives, later }));
+    this.#lifecycle = supervisor ?? new Lifecycle(ofLifecycle);
     this.#faults = this.#makeFaults();
     this.#proxying = Proxying.of(specifications, { nodes, recorder, faults: this.#faults, ways });
     const [faults, lifecycle] = [this.#faults, this.#lifecycle];
@@ -131,7 +138,7 @@ export class SimWorld {
     this.#radio = Radio.of(options, specifications, aroundRadio);
     this.#floods = this.#makeFloods();
     const optional = { playback, proxying: this.#proxying, radio: this.#radio, devices, floods: this.#floods };
-    const shared = { timeline, nodes, recorder, intake, faults };
+    const shared = { timeline, nodes, recorder, intake, faults, supervisor };
     const carriage = (this.#carriage = options.carriage?.({
       ...options,
       ...options.environment.network,
@@ -143,12 +150,12 @@ export class SimWorld {
     this.#network = new Network(around, options.environment.network, chance, specifications.length, taps);
     this.#told = playback && new RecordedEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
     this.#standstill = this.#makeStandstill(specifications);
-    const forActs = { primitives: options.primitives ?? standInPrimitives, blobs: blobsForActs(options.blobs) };
+    const forActs = { primitives, blobs: blobsForActs(blobs) };
     const attacked = { ...forActs, timeline, chance, recorder, nodes, network: this.#network };
     this.#attackers = hasAttacker(options.faults) ? new Attackers(attacked) : undefined;
     this.#addNodes(specifications, forActs);
     this.#attackers?.add(options.faults);
-    this.#calls = options.calls?.({ timeline, chance, nodes, recorder, intake, lifecycle, world: this });
+    this.#calls = options.calls?.({ ...shared, chance, lifecycle, world: this });
     this.#concluding = [...this.#nodes.values()].filter(({ hosted }) => isAwaited(hosted, options.calls !== undefined));
     options.steer?.({ timeline, chance, faults, nodes: byIndex });
   }
@@ -210,7 +217,8 @@ export class SimWorld {
       standstill: this.#standstill,
       triggers: this,
       ownerOf:
-        (this.#options.calls ?? this.#carriage) && ((id) => ({ answered: (...end) => this.#answered(id, ...end) })),
+        (this.#options.calls ?? this.#carriage ?? this.#supervisor) &&
+        ((id) => ({ answered: (...end) => this.#answered(id, ...end) })),
     };
     for (const specification of specifications) {
       const first = this.#ways?.firstOf(specification.id) ?? specification.id;
@@ -252,6 +260,7 @@ export class SimWorld {
 
   /** An honest node has observed something. */
   recorded(kind: string, data: ValueMap, node: NodeId): void {
+    this.#supervisor?.recorded(kind, data, node);
     this.#calls?.driver.recorded(kind, data, node);
     this.triggerFaults(kind, data, node);
   }
@@ -263,11 +272,13 @@ export class SimWorld {
 
   #answered(...[node, call, outcome, shown]: Parameters<SimCalls['answered']>): void {
     this.#carriage?.answered(node, call, outcome);
+    this.#supervisor?.answered(node, call, outcome, shown);
     this.#calls?.answered(node, call, outcome, shown);
   }
 
   #nodeStopped(...[node, how]: Parameters<Network['nodeStopped']>): void {
     this.#network.nodeStopped(node, how);
+    this.#supervisor?.nodeStopped(node);
     this.#calls?.driver.nodeStopped(node);
   }
 
@@ -333,7 +344,7 @@ export class SimWorld {
       const reached = this.#concluding.length > 0 && !this.#concluding.some((node) => this.#lifecycle.isExpected(node));
       this.#conclusion = { changes, reached };
     }
-    return this.#conclusion.reached;
+    return this.#conclusion.reached && this.#supervisor?.isBusy !== true;
   }
 
   /** The job behind a due result that is not ready yet. */
@@ -384,6 +395,8 @@ export class SimWorld {
         return this.#calls!.driver.due(event.moment);
       case 'carriage':
         return this.#carriage!.due(event.carrier, event.incarnation, event.turn);
+      case 'supervisor':
+        return this.#supervisor!.due(event, key);
       case 'radio':
         return this.#radio!.step();
       case 'devices':
@@ -461,6 +474,7 @@ export class SimWorld {
     yield* this.#network.values();
     yield* this.#compute.values();
     yield* this.#carriage?.values() ?? [];
+    yield* this.#supervisor?.values() ?? [];
     if (this.#attackers !== undefined) yield this.#attackers.save();
   }
 

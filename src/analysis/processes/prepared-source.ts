@@ -11,7 +11,7 @@ import { isModulePath } from '../../kernel/modules.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { dataFileNames, readDataFiles } from '../../scenario/data/data-files.ts';
 import { runIdOf } from '../../scenario/identity.ts';
-import { loadSystems, roleNamesIn } from '../../scenario/needed-systems.ts';
+import { loadStewards, loadSystems, roleNamesIn } from '../../scenario/needed-systems.ts';
 import { digestOfFile } from '../../scenario/prepare.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { isProgramPath, programAt } from '../../scenario/program-roles.ts';
@@ -63,12 +63,8 @@ export class PreparedSource {
     await importKnownFiles([...properties, ...filesOf(names)]); // One of them may define what `upgrade` means.
     const versions = root === null || source.roleNames !== undefined ? [] : versionFilesIn(root);
     const files = filesOf([...names, ...versions.map(({ title }) => title)]);
-    const prepared = new PreparedSource(
-      source,
-      root,
-      await registryFor(source, root, await importKnownFiles([...properties, ...files])),
-      dataFolder,
-    );
+    const loaded = await registryFor(source, root, await importKnownFiles([...properties, ...files]));
+    const prepared = new PreparedSource(source, loaded.root, loaded.registry, dataFolder);
     for (const { name, path } of files) prepared.#digests.set(name, roleFileDigest(path));
     return prepared;
   }
@@ -97,6 +93,10 @@ export class PreparedSource {
   async importModules(scenario: ResolvedScenario): Promise<void> {
     const files = ownRolesOf(scenario, this.#file).filter(({ name }) => !this.#digests.has(name));
     await importKnownFiles(files, this.registry.modules);
+    if (scenario.invite !== undefined && this.#root === null) {
+      const { withStewards } = await import('../../scenario/invitations/stewards.ts');
+      this.registry = await withStewards(this.registry, scenario.nodes);
+    }
     this.registry = withImportedProperties(this.registry, scenario.properties ?? []);
     for (const { name, path } of files) this.#digests.set(name, roleFileDigest(path));
   }
@@ -129,19 +129,21 @@ async function registryFor(
   source: ScenarioSource,
   root: SourceNode | null,
   own: readonly RoleDefinition[],
-): Promise<Registry> {
-  const loadRegistry = async (roleNames?: readonly string[]): Promise<Registry> => {
-    const registry = createRegistry(await loadSystems(systemsOnDemand, roleNames), own);
-    if (root === null) return registry;
+): Promise<{ readonly registry: Registry; readonly root: SourceNode | null }> {
+  const loadRegistry = async (roleNames?: readonly string[]): ReturnType<typeof registryFor> => {
+    const plain = createRegistry(await loadSystems(systemsOnDemand, roleNames), own);
+    if (root === null) return { registry: plain, root };
+    const { registry, opened } = await loadStewards(plain, root, source);
+    if (opened.kind === 'refused') throw new Error(opened.problems.map(problemText).join('; '));
     const extended = await loadPropertyFiles(registry, root, source);
     if (extended.kind === 'refused') throw new Error(extended.problems.map(problemText).join('; '));
-    return extended.registry;
+    return { registry: extended.registry, root: opened.root };
   };
 
   if (root !== null) {
-    const registry = await loadRegistry(roleNamesIn(root));
+    const loaded = await loadRegistry(roleNamesIn(root));
     // This fails for a text that names an adversary or a role of a system that it has no nodes of.
-    if (resolverOfSeeds(root, registry)(1).kind === 'resolved') return registry;
+    if (resolverOfSeeds(loaded.root!, loaded.registry)(1).kind === 'resolved') return loaded;
   }
   return loadRegistry();
 }

@@ -5,7 +5,7 @@
  * runs. States are immutable values and are cached without copying: one every `stepsBetweenKept` steps, and the last of
  * each query.
  */
-import { actorOf, chartsOf, inVersion, type Actor, type ActorState, type ActorStep } from '../../host/actor.ts';
+import { actorOf, chartsOf, asStarted, type Actor, type ActorState, type ActorStep } from '../../host/actor.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import { firstDifferingPath } from '../../judge/first-difference.ts';
@@ -138,7 +138,7 @@ export class NodeStates {
     const { at, mono, dice, event } = input;
     const before = event.type === 'start' ? undefined : present(state, `the start of ${node}`);
     const first = present(this.#cast.get(node), `the node ${node} of the scenario`);
-    const maker = before === undefined ? inVersion(first, event['version']) : (this.#makers.get(before) ?? first);
+    const maker = before === undefined ? asStarted(first, event) : (this.#makers.get(before) ?? first);
     const { config, role, wrapping } = maker;
     let actor = this.#actors.get(maker);
     if (actor === undefined) this.#actors.set(maker, (actor = actorOf(role, wrapping)));

@@ -33,6 +33,7 @@ function isDeliveredResult(names: readonly string[]): boolean {
 export const services: LiveServices = {
   publishedFiles: knownDataFiles.map(publishedFileOf),
   dataSource: (name) => folderSourceOf(name) ?? policySourceOf(name),
+  queue: async () => (await import('./simulated-queue/queued-work.ts')).queuedWork,
   backend: {
     wideKernels: denseKernels,
     async start(compiled) {

@@ -1,5 +1,5 @@
 /** What the driver of calls is given. */
-import type { RoleDefinition } from '../../actors/define.ts';
+import type { OperationDefinitions, RoleDefinition } from '../../actors/define.ts';
 import type { Operation } from '../../host/operations.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
@@ -25,6 +25,8 @@ export interface CallWorld {
   roleOf(node: NodeId): RoleDefinition;
   /** Gives a valid input to a node that is up. The world calls `answered`, at once or later. */
   deliver(node: NodeId, operation: Operation): void;
+  /** With `invite`, these take the operations of stewards, also for a node that is down, and end them. */
+  readonly owners?: (Pick<CallWorld, 'deliver'> & { readonly operations: OperationDefinitions }) | undefined;
   /** Records an observation, and gives it to the triggers of faults. `node` is empty for one of the whole run. */
   observe(node: NodeId, kind: string, data: ValueMap): void;
   /** Is told of each call with its private fields, which no observation has. */

@@ -191,7 +191,13 @@ export class CallDriver {
   }
 
   #definitionOf({ node, name }: OpenCall): HostedOperation | undefined {
-    return operationOf(this.#world.roleOf(node), name);
+    return this.#ownersFor(name)?.operations[name] ?? operationOf(this.#world.roleOf(node), name);
+  }
+
+  /** Undefined unless a steward has the operation. */
+  #ownersFor(name: string): CallWorld['owners'] {
+    const { owners } = this.#world;
+    return owners && Object.hasOwn(owners.operations, name) ? owners : undefined;
   }
 
   #call(call: NextCall): void {
@@ -201,16 +207,17 @@ export class CallDriver {
     const judged = definition === undefined ? 'unknownOperation' : admitted(definition, call.input);
     // A refused input is not observed: it may be too large for a trace, or hold a secret under a misspelt name.
     const [input, mistake] = typeof judged === 'string' ? [{}, judged] : [judged, undefined];
-    const refusal = this.#refusalBy(node) ?? mistake;
+    const owners = this.#ownersFor(name);
+    const refusal = (owners === undefined ? this.#refusalBy(node) : undefined) ?? mistake;
     const operation = { id, name, input, privateFields: definition?.privateFields ?? [] };
     world.made?.({ ...call, atUs: world.now, isValid: mistake === undefined });
-    if (mistake === undefined) this.#ending?.noteCall(call);
+    if (mistake === undefined && owners === undefined) this.#ending?.noteCall(call);
     this.#opened(id, { node, name });
     const shown = { call: id, client: clientOf(id), name, input: shownInput(operation) };
     this.#observe(node, calledKind, mistake === undefined ? shown : { ...shown, isMalformed: true });
     if (refusal !== undefined) return this.#end(id, { outcome: 'declined', reason: refusal });
     // The observation may have triggered a fault that stopped the node.
-    if (this.#open.has(id)) world.deliver(node, operation);
+    if (this.#open.has(id)) (owners ?? world).deliver(node, operation);
     if (this.#open.has(id)) world.schedule(world.now + timeoutUs, timeoutPrefix + id);
   }
 
@@ -242,7 +249,9 @@ export class CallDriver {
 
   nodeStopped(node: NodeId): void {
     for (const [id, call] of this.#open) {
-      if (call.node === node) this.#end(id, { outcome: 'unknown', reason: 'nodeStopped' });
+      if (call.node === node && this.#ownersFor(call.name) === undefined) {
+        this.#end(id, { outcome: 'unknown', reason: 'nodeStopped' });
+      }
     }
   }
 

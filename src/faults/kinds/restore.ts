@@ -47,4 +47,7 @@ export const restore = defineFault({
   },
   relieve: (effect, node, nodes, fault) => nodes.restoreNode?.(node, fault, effect.restore),
   endsLives: true,
+  drawn: [
+    { name: 'restore', number: 14, byNameOnly: true, begins: 'by time', draw: ({ who }) => ({ who, restore: {} }) },
+  ],
 });

@@ -13,6 +13,7 @@ export const rosterRecordFields = {
   },
   'roster-joined': { node: NodeIdSchema, as: NodeIdSchema, invitation: Schema.String, key: Schema.String },
   'roster-left': { node: NodeIdSchema },
+  'document-adopted': { node: NodeIdSchema, name: Schema.String, version: CountSchema, signature: Schema.String },
   'steward-logged': { level: Schema.Literals(['info', 'warn', 'error']), line: Schema.String },
 };
 

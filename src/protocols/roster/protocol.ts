@@ -1,5 +1,6 @@
 /** The protocol by which the nodes of a network with invitations agree on its members. */
 import { defineProtocol } from '../define.ts';
+import { rosterInvariants } from './invariants.ts';
 import { defineTopic } from './messages.ts';
 import { rosterRecordFields } from './observations.ts';
 
@@ -19,10 +20,11 @@ export const rosterProtocol = defineProtocol({
       'and `removed` nodes; `isSaved` is false if its disk failed',
     'roster-joined': 'a `node` redeemed an `invitation`, and is in the roster `as` this id, with its `key`',
     'roster-left': 'a `node` learned that it was removed',
+    'document-adopted': 'a `node` saved a `version` of another signed document, which has this `name` and `signature`',
     'steward-logged': "a `line` for the node's log, with its `level`",
   },
   recordFields: rosterRecordFields,
-  invariants: [],
+  invariants: rosterInvariants,
   phrases: [],
   measures: [],
 });

@@ -80,6 +80,9 @@ export const nodesFolder = 'nodes';
 /** The folder with the user's data files that a replay needs. */
 export const dataFolder = 'data';
 
+/** Has a folder with the results of each job, in a run with `invite`. */
+export const modelsFolder = 'trained-models';
+
 const ownNames = new Set<string>([
   ...Object.values(runFiles),
   checkpointFile,
@@ -89,6 +92,7 @@ const ownNames = new Set<string>([
   programsFolder,
   answersFolder,
   dataFolder,
+  modelsFolder,
   lockFileName,
   nextProgress,
   ...Object.values(traceFileNames).flatMap(({ records, segments }) => [records, segments]),

@@ -14,6 +14,7 @@ import { constants } from 'node:fs';
 import { open, readFile, type FileHandle } from 'node:fs/promises';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { equalBytes } from '../../kernel/bytes.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { checkpointFile } from '../../protocols/checkpoints.ts';
 import { decodeRecording, recordingName } from '../../simulator/recording.ts';
@@ -34,12 +35,22 @@ export type DataFiles =
     }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
 
+/** The sections of a scenario, and those of the scenarios that it submits if they name other files. */
+function sectionsWithFiles(scenario: ResolvedScenario, registry: Registry): [string, ValueMap][] {
+  const filesOf = (key: string, section: ValueMap): string => String(registry.sections.get(key)?.files?.(section));
+  const submitted = registry.stewardship?.work?.listSubmitted(scenario, registry) ?? [];
+  const others = submitted
+    .flatMap(({ sections }) => Object.entries(sections))
+    .filter(([key, section]) => filesOf(key, section) !== filesOf(key, scenario.sections[key]!));
+  return [...Object.entries(scenario.sections), ...others];
+}
+
 /** Names of the files that a scenario asks for. */
-export function dataFileNames({ sections, recording }: ResolvedScenario, registry: Registry): string[] {
-  const names = Object.entries(sections).flatMap(
+export function dataFileNames(scenario: ResolvedScenario, registry: Registry): string[] {
+  const names = sectionsWithFiles(scenario, registry).flatMap(
     ([key, section]) => registry.sections.get(key)?.files?.(section) ?? [],
   );
-  return recording === undefined ? names : [...names, recordingName];
+  return scenario.recording === undefined ? names : [...names, recordingName];
 }
 
 interface ReadOptions
@@ -63,7 +74,7 @@ export async function readDataFiles(
   const named = scenario.dataFolder === undefined ? undefined : resolve(own, scenario.dataFolder);
   const places = { named, folders, beside: own, mounted };
   const said: string[] = [];
-  for (const [key, section] of Object.entries(scenario.sections)) {
+  for (const [key, section] of sectionsWithFiles(scenario, registry)) {
     const definition = registry.sections.get(key);
     const ofNode = node === undefined ? undefined : definition?.filesOfNode?.(section, node, scenario.nodes);
     const names = ofNode ?? definition?.files?.(section) ?? [];

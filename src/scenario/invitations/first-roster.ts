@@ -6,24 +6,10 @@ import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Ways } from '../../kernel/machines.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { membersMax, roleOf, type RoleTerms } from '../../protocols/roster/signed-roster.ts';
+import type { FirstRoster, InvitedSite } from '../../simulator/supervisor/invited-network.ts';
 import { carriedTermsOf, findPlacingProblem } from '../invited-machines.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
-
-/** A machine that joins by one invitation. */
-export interface InvitedSite {
-  readonly node: NodeId;
-  readonly mates: readonly NodeId[];
-}
-
-/** Version 1 of a roster, without keys and addresses. It lacks the nodes that `operate` invites later. */
-export interface FirstRoster {
-  readonly registrar: NodeId;
-  /** The nodes that get their keys from the coordinator. */
-  readonly founders: readonly NodeId[];
-  readonly invited: readonly InvitedSite[];
-  readonly roles: Readonly<Record<string, RoleTerms>>;
-}
 
 /** Whether a role has operations that the network's token opens. */
 export const isOperated = ({ operations, hasOwnToken }: RoleDefinition): boolean =>

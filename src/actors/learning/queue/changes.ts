@@ -138,10 +138,12 @@ function listSaved(step: QueueStep, failure: string | null, list: SignedList): v
 
   const before = step.state.list.trainings;
   step.set({ list });
-  for (const { number, id, name, state, reason } of list.trainings) {
+  const { version, signature } = list;
+  step.observe('document-adopted', { node: step.state.config.node, name: 'list of trainings', version, signature });
+  for (const { number, id, name, state, reason, files } of list.trainings) {
     if (before[number - 1]?.state === state && before[number - 1]?.id === id) continue;
 
-    observeOwn(step, 'queue-changed', { number, id, state });
+    observeOwn(step, 'queue-changed', { number, id, name, state, reason, hasResults: files.length > 0 });
     const line = `training ${number} (${name}): ${state}`;
     if (step.isRegistrar) step.log(reason === null ? 'info' : 'warn', reason === null ? line : `${line}: ${reason}`);
   }

@@ -6,9 +6,16 @@ import { trainingStates } from '../training-operations.ts';
 const ofTraining = { node: NodeIdSchema, number: CountSchema, id: Schema.String };
 
 export const queueRecordFields = {
-  'queue-changed': { ...ofTraining, state: Schema.Literals(trainingStates) },
+  'queue-changed': {
+    ...ofTraining,
+    name: Schema.String,
+    state: Schema.Literals(trainingStates),
+    reason: Schema.NullOr(Schema.String),
+    hasResults: Schema.Boolean,
+  },
   'queue-playing': { ...ofTraining, hasNeverRun: Schema.Boolean },
   'queue-declined': { node: NodeIdSchema, number: CountSchema, reason: Schema.String },
+  'queue-account-read': { steps: CountSchema },
   'queue-delivered': ofTraining,
 };
 

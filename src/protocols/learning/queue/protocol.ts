@@ -1,6 +1,7 @@
 /** The protocol by which a network with invitations runs one training after another. */
 import { defineProtocol } from '../../define.ts';
 import { defineTopic } from '../../roster/messages.ts';
+import { queueInvariants } from './invariants.ts';
 import { queueRecordFields } from './observations.ts';
 
 export const queueProtocol = defineProtocol({
@@ -18,10 +19,11 @@ export const queueProtocol = defineProtocol({
     'queue-playing':
       'a `node` starts its actor for a training; `hasNeverRun` if it is certain that it never did before',
     'queue-declined': 'a `node` takes no part, or no further part, in a training, for a `reason`',
+    'queue-account-read': "in the simulator, after a charge: the noised `steps` of all trainings in a site's account",
     'queue-delivered': 'a `node` has the results of an ended training',
   },
   recordFields: queueRecordFields,
-  invariants: [],
+  invariants: queueInvariants,
   phrases: [],
   measures: [],
 });

@@ -1,0 +1,25 @@
+/** Joins the parts with which a simulated network runs one training after another. */
+import { playsInTrainings } from '../../../actors/learning/queue/step.ts';
+import type { SimulatedWork } from '../../../scenario/invitations/stewardship.ts';
+import { judgeEachTraining, TrainingWatch } from './each-training.ts';
+import { QueueSupervisor } from './queue-supervisor.ts';
+import { inlineSubmissions, listSubmitted } from './submissions.ts';
+import { Trainings, type Assignment } from './trainings.ts';
+
+export const simulatedWork: SimulatedWork = {
+  inline: inlineSubmissions,
+  listSubmitted,
+  judgeEachJob: judgeEachTraining,
+  prepare(run) {
+    const trainings = new Trainings(run);
+    const players = run.prepared.specifications.filter(({ id }) => playsInTrainings(id));
+    return {
+      specifications: players.map((node) => ({
+        ...node,
+        assign: (assignment) => trainings.specify(node.id, assignment as Assignment),
+      })),
+      superviseWork: (supervisor) => new QueueSupervisor(supervisor, trainings),
+      watchJobs: () => new TrainingWatch(trainings),
+    };
+  },
+};

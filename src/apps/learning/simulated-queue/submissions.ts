@@ -1,0 +1,129 @@
+/** Reads the scenarios that the calls of `training.submit` name. A submission gives its name and its sections. */
+import { dirname, resolve } from 'node:path';
+import { expectsAnswer } from '../../../faults/calls/plan.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { trainingRoles } from '../../../protocols/learning/queue/supervision.ts';
+import type { Inlined } from '../../../scenario/invitations/stewardship.ts';
+import { readText } from '../../../scenario/load.ts';
+import { withChange } from '../../../scenario/overrides.ts';
+import { withPlacedSections } from '../../../scenario/placed-sections.ts';
+import type { Problem, ReportProblem } from '../../../scenario/problems.ts';
+import { programKey } from '../../../scenario/programs.ts';
+import { vocabularyOf, youngerKey, type Registry } from '../../../scenario/registry.ts';
+import { openScenario, resolveScenario, type Resolution } from '../../../scenario/resolve.ts';
+import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+import { keysOf } from '../../../scenario/schema-problems.ts';
+import { nodeAt, placeOf, plainValue, type SourceNode } from '../../../scenario/source.ts';
+import { scenarioSchema } from '../../../scenario/words.ts';
+
+export const submitOperation = 'training.submit';
+
+export type SubmitInput = { readonly scenario?: string; readonly set?: readonly string[] };
+
+type Refusal = { readonly refusal: string };
+
+/** The network's bandwidth decides some defaults of a training. */
+function keysOfTraining(registry: Registry): string[] {
+  const sections = [...vocabularyOf(registry, trainingRoles).sections.values()];
+  return ['name', 'network', ...sections.flatMap(({ key, topLevel = {} }) => [key, ...Object.keys(topLevel)])];
+}
+
+function wordsWhere(root: SourceNode, isKept: (key: string) => boolean): ValueMap {
+  return Object.fromEntries(Object.entries(plainValue(root) as ValueMap).filter(([key]) => isKept(key)));
+}
+
+/** Replaces a path, or a missing `scenario`, by the text. A stored run then needs no other file. */
+export async function inlineSubmissions(written: SourceNode, file: string, registry: Registry): Promise<Inlined> {
+  const key = youngerKey('operate', registry);
+  const listed = nodeAt(written, [key]);
+  const lines = listed === undefined ? [] : plainValue(listed);
+  const ownText = JSON.stringify(wordsWhere(written, (name) => keysOfTraining(registry).includes(name)));
+
+  let root = written;
+  for (const [index, line] of (Array.isArray(lines) ? lines : []).entries()) {
+    const path: unknown = line?.input?.scenario;
+    const isPath = typeof path === 'string' && /^.*\.(?:ya?ml|json)$/u.test(path);
+    if (line?.name !== submitOperation || (path !== undefined && !isPath)) continue;
+
+    const place = placeOf(root, [key, index, 'input', 'scenario']);
+    const read = isPath ? await readText(resolve(dirname(file), path)) : { text: ownText };
+    if ('problems' in read) {
+      return { kind: 'refused', problems: [{ ...place, message: `${path} ${read.problems[0]!.message}` }] };
+    }
+
+    const value = { kind: 'scalar', at: place.at, value: read.text } as const;
+    const changed = withChange(root, { path: [key, String(index), 'input', 'scenario'], value });
+    if (changed.kind === 'refused') return { kind: 'refused', problems: [changed.problem] };
+    root = changed.root;
+  }
+  return { kind: 'opened', root };
+}
+
+const refusalOf = (problems: readonly Pick<Problem, 'path' | 'message'>[]): Refusal => ({
+  refusal: problems.map(({ path, message }) => (path === '' ? message : `${path}: ${message}`)).join('; '),
+});
+
+/** Every seed of a hunt submits the same texts. */
+const resolutions = new WeakMap<Registry, Map<string, Resolution>>();
+const resolutionsMax = 64;
+
+/** Resolves the keys of a training, and those that no scenario knows, which are mistakes. */
+function resolveWords({ scenario = '', set = [] }: SubmitInput, nodes: ValueMap, registry: Registry): Resolution {
+  const opened = openScenario(scenario, 'the scenario', set);
+  if (opened.kind === 'refused') return opened;
+
+  const ofTraining = keysOfTraining(registry);
+  const ignored = keysOf(scenarioSchema(registry).ast).filter((key) => !ofTraining.includes(key));
+  const idle = set.map((change) => change.split(/[.=]/u)[0]!).find((key) => [...ignored, 'network'].includes(key));
+  if (idle !== undefined) {
+    const message = 'belongs to the network, which no submission changes';
+    return { kind: 'refused', problems: [{ ...placeOf(opened.root, [idle]), message }] };
+  }
+
+  const words = { ...wordsWhere(opened.root, (key) => !ignored.includes(key)), nodes };
+  const own = openScenario(JSON.stringify(words), 'the scenario');
+  return own.kind === 'refused' ? own : resolveScenario(own.root, registry, { isUnjudged: true });
+}
+
+/** The network's scenario with the name and the sections of a submission. */
+export function resolveSubmission(
+  input: SubmitInput,
+  network: ResolvedScenario,
+  registry: Registry,
+): ResolvedScenario | Refusal {
+  const nodes = Object.fromEntries(Object.entries(network.nodes).filter(([role]) => trainingRoles.includes(role)));
+  const key = JSON.stringify([input.scenario, input.set, nodes]);
+  const known = resolutions.get(registry) ?? new Map<string, Resolution>();
+  const resolution = known.get(key) ?? resolveWords(input, nodes, registry);
+  if (known.size < resolutionsMax) resolutions.set(registry, known.set(key, resolution));
+  if (resolution.kind === 'refused') return refusalOf(resolution.problems);
+
+  const { name, sections, roles } = resolution.scenario;
+  const problems: Pick<Problem, 'path' | 'message'>[] = [];
+  const report: ReportProblem = (path, message) => void problems.push({ path: path.join('.'), message });
+  const unplaced = { ...network, name, sections: { ...network.sections, ...sections } };
+  const submitted = withPlacedSections(unplaced, registry, report);
+
+  const module = Object.keys(roles).find((path) => !(path in network.roles));
+  if (module !== undefined) report([], `simulated nodes have only the code of the first training, and not ${module}`);
+  if (!['', programKey(network, registry)].includes(programKey(submitted, registry))) {
+    report([], 'a run starts one trainer command, with the settings of the first training: run this one by itself');
+  }
+  return problems.length > 0 ? refusalOf(problems) : submitted;
+}
+
+/** The sound submissions of a scenario. Any other is reported, unless its call is to be declined. */
+export function listSubmitted(
+  network: ResolvedScenario,
+  registry: Registry,
+  report?: ReportProblem,
+): ResolvedScenario[] {
+  return (network.calls?.written ?? []).flatMap((call, index) => {
+    if (call.name !== submitOperation) return [];
+
+    const submitted = resolveSubmission(call.input, network, registry);
+    if (!('refusal' in submitted)) return [submitted];
+    if (expectsAnswer(call)) report?.([youngerKey('operate', registry), index, 'input'], submitted.refusal);
+    return [];
+  });
+}

@@ -1,0 +1,123 @@
+/**
+ * Prepares the trainings of a simulated run when their turn comes, because only then are their nodes known.
+ *
+ * All of it follows from an `Assignment`, which the start of a node records. So a replay needs no world.
+ */
+import { playsInTrainings } from '../../../actors/learning/queue/step.ts';
+import { trainingWork } from '../../../actors/learning/training-work.ts';
+import type { Fault } from '../../../faults/faults.ts';
+import type { NodeSpecification } from '../../../host/node.ts';
+import { assert } from '../../../kernel/assert.ts';
+import { BlobStore } from '../../../kernel/blobs.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { SectionRefused } from '../../../protocols/define.ts';
+import { isAggregator } from '../../../protocols/learning/queue/rules.ts';
+import type { PreparedRun } from '../../../scenario/invitations/stewardship.ts';
+import { membersOf, prepareSections, specificationsOf, type Prepared } from '../../../scenario/prepare.ts';
+import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+import { resolveSubmission, submitOperation, type SubmitInput } from './submissions.ts';
+
+/** Stands for the file of a scenario: the call that submitted it, or null for the deployed one, and its first nodes. */
+export type Submitted = { readonly call: string | null; readonly nodes: readonly NodeId[] };
+
+/** What a node is started with. */
+export type Assignment = Submitted & {
+  readonly id: string;
+  readonly number: number;
+  readonly decliners: readonly NodeId[];
+  readonly firstIncarnation?: number;
+  readonly isStopping?: true;
+};
+
+interface Training extends Pick<Prepared, 'sections' | 'specifications'> {
+  readonly scenario: ResolvedScenario;
+  /** Those that its sections name. The deployed training has its blobs in the world. */
+  readonly blobs?: BlobStore;
+}
+
+type Refusal = { readonly refusal: string };
+
+/** A search meets many sets of nodes. */
+const preparedMax = 16;
+
+export class Trainings {
+  readonly deployed: Submitted;
+  readonly #run: PreparedRun;
+  readonly #prepared = new Map<string, Training | Refusal>();
+
+  constructor(run: PreparedRun) {
+    this.#run = run;
+    this.deployed = { call: null, nodes: Object.values(membersOf(run.scenario).ids).flat().filter(playsInTrainings) };
+  }
+
+  /** The first line of `operate` that submits this. */
+  findCall({ scenario, set }: SubmitInput): string | undefined {
+    const isSame = (input: SubmitInput): boolean =>
+      input.scenario === scenario && JSON.stringify(input.set) === JSON.stringify(set);
+    return this.#run.scenario.calls?.written.find(({ name, input }) => name === submitOperation && isSame(input))?.id;
+  }
+
+  resolve(call: Submitted['call']): ResolvedScenario | Refusal {
+    const { scenario, registry } = this.#run;
+    const line = scenario.calls?.written.find(({ id }) => id === call);
+    return line === undefined ? scenario : resolveSubmission(line.input, scenario, registry);
+  }
+
+  prepare({ call, nodes }: Submitted): Training | Refusal {
+    if (call === null) return { ...this.#run.prepared, scenario: this.#run.scenario };
+
+    const key = [call, ...nodes].join();
+    const training = this.#prepared.get(key) ?? this.#prepareAnew(call, nodes);
+    if (this.#prepared.size >= preparedMax) this.#prepared.clear();
+    this.#prepared.set(key, training);
+    return training;
+  }
+
+  /** A training that a node has loaded. */
+  loaded(submitted: Submitted): Training {
+    const training = this.prepare(submitted);
+    assert(!('refusal' in training), 'a node plays only a training that it has loaded');
+    return training;
+  }
+
+  #prepareAnew(call: string, members: readonly NodeId[]): Training | Refusal {
+    const { registry, supplies, prepared } = this.#run;
+    const resolved = this.resolve(call);
+    if ('refusal' in resolved) return resolved;
+
+    // The other nodes count as newcomers, so that each keeps its data and may enter later.
+    const nodes = prepared.specifications
+      .map(({ id }) => id)
+      .filter((id) => playsInTrainings(id) && !members.includes(id));
+    const effect = { kind: 'join', who: { kind: 'nodes', nodes }, changesRoster: true } as const;
+    const joining: Fault = { id: 'newcomers', trigger: { kind: 'time', atUs: 0 }, effect, drawn: false };
+    const { calls: _, ...scenario } = { ...resolved, faults: [joining] };
+    try {
+      const blobs = new BlobStore(supplies.sha256);
+      const sections = prepareSections(scenario, registry, supplies, blobs);
+      return { scenario, sections, blobs, specifications: specificationsOf(scenario, registry, sections, supplies) };
+    } catch (error) {
+      if (!(error instanceof SectionRefused)) throw error;
+      return { refusal: `${error.path.join('.')}: ${error.message}` };
+    }
+  }
+
+  /** A node as a live one is configured for a training, in each version of its role. */
+  specify(node: NodeId, assignment: Assignment): NodeSpecification {
+    const { call: _, nodes, isStopping, ...run } = assignment;
+    const { section, stopping } = trainingWork.asker;
+    const assign = (specification: NodeSpecification): NodeSpecification => {
+      const { config, versions } = specification;
+      const trainingRun = { ...run, committee: nodes.filter(isAggregator) };
+      const stop = isStopping && { [section]: { ...(config[section] as ValueMap), ...stopping } };
+      return {
+        ...specification,
+        assignment,
+        config: { ...config, trainingRun, ...stop },
+        ...(versions && { versions: versions.map(assign) }),
+      };
+    };
+    return assign(this.loaded(assignment).specifications.find(({ id }) => id === node)!);
+  }
+}

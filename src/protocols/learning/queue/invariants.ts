@@ -1,0 +1,76 @@
+/** What a network promises across its trainings. roster/invariants.ts says when a steward has lost its records. */
+import type { NodeId } from '../../../kernel/ids.ts';
+import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
+import { hasLostRecords, type KeptFact } from '../../roster/invariants.ts';
+import { registrarSteward } from '../../roster/messages.ts';
+import { hasEnded } from '../training-operations.ts';
+import type { QueueData } from './observations.ts';
+
+const { property } = observing<QueueData>();
+
+type Plays = {
+  /** By steward and number: the training that it has played or seen end, as far as its records tell. */
+  remembered: Record<NodeId, Record<number, { id: string; hasEnded: boolean; fact: KeptFact }>>;
+  /** By steward and id, whatever it has lost since. */
+  played: Record<string, KeptFact>;
+  hasRegistrarLost: boolean;
+};
+
+/**
+ * A node plays one training under a number, never after its end, and begins it as new only once. A steward that has lost
+ * its records may enter a training again. It may take it for new only if the registrar has lost its records too.
+ */
+const runsOnce: Property<Plays> = property({
+  name: 'a training runs once',
+  kind: 'always',
+  watches: ['queue-changed', 'queue-playing', 'world-restored'],
+  start: () => ({ remembered: {}, played: {}, hasRegistrarLost: false }),
+  observe(state, observation) {
+    const steward = observation.node;
+    if (observation.kind === 'world-restored') {
+      if (!hasLostRecords(observation)) return irrelevant;
+      delete state.remembered[steward];
+      state.hasRegistrarLost ||= steward === registrarSteward;
+      return irrelevant;
+    }
+
+    const { node, number, id } = observation.data;
+    const remembered = (state.remembered[steward] ??= {});
+    if (observation.kind === 'queue-changed') {
+      const fact = factOf(observation, `${node} saw training ${number} end`);
+      if (hasEnded(observation.data)) remembered[number] = { id, hasEnded: true, fact };
+      return irrelevant;
+    }
+
+    const fact = factOf(observation, `${node} played training ${number}`);
+    const [known, first] = [remembered[number], state.played[`${steward} ${id}`]];
+    remembered[number] ??= { id, hasEnded: false, fact };
+    state.played[`${steward} ${id}`] ??= fact;
+    if (known?.hasEnded === true) return violated(`${node} played training ${number} after its end`, known.fact, fact);
+    if (known !== undefined && known.id !== id) {
+      return violated(`${node} played two trainings as ${number}`, known.fact, fact);
+    }
+
+    const isExcused = known === undefined && state.hasRegistrarLost;
+    if (first === undefined || !observation.data.hasNeverRun || isExcused) return satisfied;
+    return violated(`${node} began training ${number} as new for a second time`, first, fact);
+  },
+});
+
+/** Each charge adds to all earlier ones of a site, in whichever training. No fault excuses anything. */
+const spentOnce: Property<Record<NodeId, { steps: number; fact: KeptFact }>> = property({
+  name: 'no budget is spent twice',
+  kind: 'always',
+  watches: ['queue-account-read'],
+  start: () => ({}),
+  observe(accounts, observation) {
+    const { node, data } = observation;
+    const earlier = accounts[node];
+    const fact = factOf(observation, `a charge brought the account of ${node} to ${data.steps} steps`);
+    accounts[node] = { steps: data.steps, fact };
+    if (earlier === undefined) return irrelevant;
+    return data.steps > earlier.steps ? satisfied : violated(`${node} has forgotten a charge`, earlier.fact, fact);
+  },
+});
+
+export const queueInvariants: readonly Property[] = [runsOnce, spentOnce];

@@ -1,0 +1,78 @@
+/** Gives each node of a simulated network with invitations its steward, on its machine and over its carrier. */
+import { lateInviteesOf } from '../../faults/members.ts';
+import type { NodeSpecification } from '../../host/node.ts';
+import { assert } from '../../kernel/assert.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { Ways, type Placing } from '../../kernel/machines.ts';
+import { stewardOf } from '../../protocols/roster/messages.ts';
+import { upstreamOf } from '../../protocols/roster/placing.ts';
+import { roleOf } from '../../protocols/roster/signed-roster.ts';
+import type { StewardConfig } from '../../protocols/roster/supervision.ts';
+import type { InvitedNetwork } from '../../simulator/supervisor/invited-network.ts';
+import { Supervisor } from '../../simulator/supervisor/supervisor.ts';
+import { sharesProtocol } from '../carry.ts';
+import { specificationsOf, type Prepared } from '../prepare.ts';
+import { planOf } from './check.ts';
+import { sitesOf } from './first-roster.ts';
+import type { PreparedRun } from './stewardship.ts';
+
+/** The prepared run with its stewards and their supervisor. */
+export function castStewards(run: PreparedRun): Prepared {
+  const { scenario, registry, prepared } = run;
+  const plan = planOf(scenario, registry);
+  assert(!('refusal' in plan), 'a resolved scenario has a first roster');
+
+  const sites = [...plan.invited, ...sitesOf(lateInviteesOf(scenario), scenario)];
+  const ids = [...plan.founders, ...sites.flatMap(({ node, mates }) => [node, ...mates])];
+  const joins = scenario.calls?.written.filter(({ name }) => name === 'roster.join') ?? [];
+  const work = registry.stewardship!.work?.prepare(run);
+  const network: InvitedNetwork = {
+    ...plan,
+    sites,
+    placing: placeStewards(ids, plan.registrar, scenario),
+    joinsOnCall: joins.flatMap(({ who }) => (who.kind === 'nodes' ? who.nodes : [])),
+    relays: relaysOf(run),
+    operations: registry.stewardship!.operations,
+    superviseWork: work?.superviseWork,
+  };
+
+  const nodes = prepared.specifications.map((node) => work?.specifications.find(({ id }) => id === node.id) ?? node);
+  return {
+    ...prepared,
+    specifications: [...nodes, ...specifyStewards(ids, plan.registrar, run)],
+    invited: { placing: network.placing, supervise: (parts) => new Supervisor(parts, network) },
+    ...(work && { watchJobs: work.watchJobs }),
+  };
+}
+
+/** Stewards come last, because a machine draws its region and its clock by its first node. */
+function placeStewards(ids: readonly NodeId[], registrar: NodeId, placing: Placing): Placing {
+  const ways = new Ways(placing);
+  const withStewards = (nodes: readonly NodeId[]): NodeId[] => [
+    ...nodes,
+    ...nodes.map((id) => stewardOf(id, registrar)),
+  ];
+  return {
+    machines: ids.filter((id) => ways.firstOf(id) === id).map((id) => withStewards(ways.machineOf(id))),
+    carry: placing.carry?.map((rule) => ({ ...rule, nodes: withStewards(rule.nodes) })),
+  };
+}
+
+function relaysOf({ scenario, prepared: { specifications } }: PreparedRun): Set<NodeId> {
+  const carriers = specifications.filter(({ id }) => scenario.carry?.some((rule) => rule.carriers.includes(id)));
+  const isRelay = ({ role }: NodeSpecification): boolean =>
+    role.proxies !== undefined || carriers.some((carrier) => sharesProtocol(role, carrier.role));
+  return new Set(specifications.filter(isRelay).map(({ id }) => id));
+}
+
+function specifyStewards(ids: readonly NodeId[], registrar: NodeId, run: PreparedRun): NodeSpecification[] {
+  const { scenario, registry, prepared, supplies } = run;
+  const ways = new Ways(scenario);
+  return ids.map((node) => {
+    const id = stewardOf(node, registrar);
+    const only = { [roleOf({ id })]: [id] };
+    const [specification] = specificationsOf(scenario, registry, prepared.sections, { ...supplies, only });
+    const steward: StewardConfig = { node, registrar, upstream: upstreamOf(node, registrar, ways), build: null };
+    return { ...specification!, config: { ...specification!.config, steward } };
+  });
+}

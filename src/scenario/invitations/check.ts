@@ -1,0 +1,92 @@
+/** What a scenario with `invite` must fulfil, in a run and in a deployment. */
+import { radioUseOf } from '../../actors/define.ts';
+import { changesRoster, lateInviteesOf, rivalsOf } from '../../faults/members.ts';
+import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { roleOf } from '../../protocols/roster/signed-roster.ts';
+import type { FirstRoster } from '../../simulator/supervisor/invited-network.ts';
+import { castStandIns } from '../placed-sections.ts';
+import type { ReportProblem } from '../problems.ts';
+import { youngerKey, type Registry } from '../registry.ts';
+import type { ResolvedScenario } from '../resolved.ts';
+import { planFirstRoster, sitesOf } from './first-roster.ts';
+
+/** The first roster of a scenario, which may have stand-ins. */
+export function planOf(scenario: ResolvedScenario, registry: Registry): ReturnType<typeof planFirstRoster> {
+  const { nodes } = castStandIns(scenario.sections, scenario.nodes, registry, () => {}).deployed;
+  return planFirstRoster({ ...scenario, nodes }, registry, scenario.invite!);
+}
+
+/** Reports the mistakes of a scenario that is otherwise resolved. */
+export function checkInvitations(scenario: ResolvedScenario, registry: Registry, report: ReportProblem): void {
+  const { roles, work, cast } = registry.stewardship!;
+  const key = youngerKey('invite', registry);
+  if (cast !== undefined && (scenario.world !== 'sim' || scenario.recording !== undefined)) {
+    const remedy = 'use the world sim, or start real nodes with orrery deploy';
+    report([key], `a live run gives every node its key, and starts no registrar: ${remedy}`);
+  }
+  for (const [role, { length }] of Object.entries(scenario.nodes)) {
+    if (roles.includes(role)) report(['nodes', role], `is the name of a steward, which ${key} adds: rename the role`);
+    if (length > 0 && radioUseOf(registry.roles.get(role)!) !== undefined) {
+      report(['nodes', role], `needs a fixed roster, because a node with only a radio would not learn of its changes`);
+    }
+  }
+  const oracle = scenario.faults.findIndex(changesRoster);
+  if (oracle >= 0) {
+    const remedy = 'call roster.invite or roster.remove under operate';
+    report(['faults', oracle, 'roster'], `with ${key}, only the registrar changes the roster: ${remedy}`);
+  }
+
+  const plan = planOf(scenario, registry);
+  if ('refusal' in plan) return report([key], plan.refusal);
+
+  checkNewcomers(scenario, plan, report);
+  checkJoins(scenario, plan, (index, message) => report([youngerKey('operate', registry), index], message));
+  work?.listSubmitted(scenario, registry, report);
+}
+
+/** The registrar gives each invitation the next free ids. Those must be the machine that the scenario has for it. */
+function checkNewcomers(
+  scenario: ResolvedScenario,
+  { founders, invited, roles }: FirstRoster,
+  report: ReportProblem,
+): void {
+  const taken = [...founders, ...invited.flatMap(({ node, mates }) => [node, ...mates])];
+  const nextOf = (role: string): NodeId => {
+    const indices = taken.filter((id) => roleOf({ id }) === role).map((id) => parseNodeId(id)!.index);
+    return makeNodeId(role, Math.max(-1, ...indices) + 1);
+  };
+
+  const rivals = rivalsOf(scenario);
+  for (const { node, mates } of sitesOf(lateInviteesOf(scenario), scenario)) {
+    if (rivals.includes(node)) continue;
+
+    const role = roleOf({ id: node });
+    const { unnoticedBy, whyFixed, mates: rolesOfMates = [] } = roles[role]!;
+    const reason = whyFixed ?? (unnoticedBy[0] && `the role ${unnoticedBy[0]} does not handle rosterChanged`);
+    if (reason !== undefined) return report(['nodes', role], `roster.invite can add no ${role}: ${reason}`);
+
+    const given = [role, ...rolesOfMates].map(nextOf);
+    const [expected, found] = [given.join(' with '), [node, ...mates].join(' with ')];
+    if (expected !== found) {
+      const remedy = 'give newcomers the next ids, and a carrier if others of their role have one';
+      return report(['nodes', role], `roster.invite would admit ${expected}, and not ${found}: ${remedy}`);
+    }
+    taken.push(...given);
+  }
+}
+
+function checkJoins(
+  scenario: ResolvedScenario,
+  plan: FirstRoster,
+  report: (line: number, message: string) => void,
+): void {
+  const sites = [...plan.invited, ...sitesOf(lateInviteesOf(scenario), scenario)].map(({ node }) => node);
+  const invited = sites.filter((node) => !rivalsOf(scenario).includes(node));
+  for (const [index, { name, who, input }] of (scenario.calls?.written ?? []).entries()) {
+    if (name !== 'roster.join') continue;
+    if (who.kind !== 'nodes') return report(index, 'a site has no state before it joins: name it by its id');
+
+    const stranger = who.nodes.map((node) => String(input['invitation'] ?? node)).find((id) => !invited.includes(id));
+    if (stranger !== undefined) report(index, `${stranger} gets no invitation: expected one of ${invited.join(', ')}`);
+  }
+}

@@ -1,0 +1,74 @@
+/** What the simulator's supervisor is made from, and how a system adds its own orders to it. */
+import type { OperationDefinitions } from '../../actors/define.ts';
+import type { Primitives } from '../../crypto/primitives.ts';
+import type { FaultEngine } from '../../faults/fault-engine.ts';
+import type { BlobStore } from '../../kernel/blobs.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { ComputeCommand } from '../../kernel/contract.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Placing } from '../../kernel/machines.ts';
+import type { RoleTerms } from '../../protocols/roster/signed-roster.ts';
+import type { SimCalls } from '../calls.ts';
+import type { LifecycleParts } from '../lifecycle.ts';
+import type { Network } from '../network.ts';
+import type { Supervisor } from './supervisor.ts';
+
+/** A machine that joins by one invitation. */
+export interface InvitedSite {
+  readonly node: NodeId;
+  readonly mates: readonly NodeId[];
+}
+
+/** Version 1 of a roster, without keys and addresses. It lacks the nodes that `operate` invites later. */
+export interface FirstRoster {
+  readonly registrar: NodeId;
+  /** The nodes that get their keys from the coordinator. */
+  readonly founders: readonly NodeId[];
+  readonly invited: readonly InvitedSite[];
+  readonly roles: Readonly<Record<string, RoleTerms>>;
+}
+
+/** A scenario's network with `invite`. Its `placing` includes the stewards. */
+export interface InvitedNetwork extends FirstRoster {
+  readonly placing: Placing;
+  /** The machines of `invited`, and those that come later. */
+  readonly sites: readonly InvitedSite[];
+  /** The sites that wait for a call of `roster.join`. Any other joins as soon as it has an invitation. */
+  readonly joinsOnCall: readonly NodeId[];
+  /** Carriers, their relays and proxies. They run before their site has joined, and the roster stops none of their frames. */
+  readonly relays: ReadonlySet<NodeId>;
+  /** What a scenario may call at any node. */
+  readonly operations: OperationDefinitions;
+  readonly superviseWork?: ((supervisor: Supervisor) => SupervisedWork) | undefined;
+}
+
+export interface SupervisorParts extends LifecycleParts {
+  readonly blobs: BlobStore;
+  readonly primitives: Primitives;
+  /** The parts of the world that are built after the supervisor. */
+  later(): { readonly network: Network; readonly faults: FaultEngine; readonly calls: SimCalls | undefined };
+}
+
+/** The supervisor's side of a `StewardExtension`, such as the queue of trainings. Its ids are those of nodes. */
+export interface SupervisedWork {
+  /** Whether the registrar has work left. */
+  readonly isPending: boolean;
+  /** Whether only this part starts the node. */
+  controls(node: NodeId): boolean;
+  /** Whether an order takes time, so that later ones may overtake it. */
+  isSlow(task: string): boolean;
+  /** Whether an operation has the same effect if it is called twice. */
+  isRepeatable(operation: string): boolean;
+  /** Gives the result of an order, or undefined to answer it later. */
+  carryOut(node: NodeId, order: ComputeCommand): Value | undefined;
+  /** A node or its steward has observed something. */
+  observed(node: NodeId, kind: string, data: ValueMap): void;
+  /** The node's actor has reached its end. */
+  finished(node: NodeId): void;
+  backUp(node: NodeId, fault: string): void;
+  restore(node: NodeId, fault: string): void;
+  /** What a running member lacks, as the end of a sentence; undefined if nothing. */
+  describeLag(node: NodeId): string | undefined;
+  save(): Value;
+  load(saved: Value): void;
+}

@@ -1,0 +1,273 @@
+/**
+ * The owners of a simulated network with invitations: they deploy it, hand invitations over, and call its stewards.
+ *
+ * An owner waits for a machine that is down, and repeats a command that a fault has broken, until the call's time is
+ * over. Only a command that would take effect twice is left with an unknown outcome.
+ */
+import type { OperationDefinitions } from '../../actors/define.ts';
+import { secretBytes } from '../../crypto/identity.ts';
+import type { Operation, OperationOutcome } from '../../host/operations.ts';
+import { seededBytes } from '../../host/vault-ports.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { Ways } from '../../kernel/machines.ts';
+import { microsPerMs } from '../../kernel/time.ts';
+import { schemeOf } from '../../protocols/roster/acts.ts';
+import {
+  invitationSecondsDefault,
+  invitationText,
+  invitedEntries,
+  newInvitation,
+  publicKeyOf,
+  secretOfMate,
+} from '../../protocols/roster/invitation.ts';
+import { standingOf } from '../../protocols/roster/roster-changes.ts';
+import {
+  entryOf,
+  networkKeyOf,
+  roleOf,
+  signRoster,
+  type Entry,
+  type SignedRoster,
+} from '../../protocols/roster/signed-roster.ts';
+import { openOperation } from '../../protocols/roster/supervision.ts';
+import type { Supervisor } from './supervisor.ts';
+
+/** A command that an owner has yet to complete. */
+type Errand = {
+  readonly id: string;
+  /** False for a join that no line of the scenario has asked for. */
+  readonly isCall: boolean;
+  readonly node: NodeId;
+  readonly name: string;
+  readonly input: ValueMap;
+  readonly attempts: number;
+  readonly isUnderWay: boolean;
+};
+
+type State = {
+  /** The roster.json beside each node's configuration, from `deploy` or `join`. No fault harms it. */
+  readonly rosterFiles: Readonly<Record<NodeId, SignedRoster>>;
+  /** The texts of the newest invitations, by their nodes. */
+  readonly invitations: Readonly<Record<NodeId, string>>;
+  /** The nodes whose stewards take operations. */
+  readonly open: readonly NodeId[];
+  readonly errands: readonly Errand[];
+};
+
+const [join, invite] = ['roster.join', 'roster.invite'];
+
+/** These declines promise that nothing has changed, and may pass. */
+const passingDeclines = new Set(['nodeStopped', 'diskFailed', 'notStored', 'alreadyJoining']);
+
+const attemptOf = ({ id, attempts }: Errand): string => `${id}/${attempts}`;
+
+export class Owners {
+  readonly operations: OperationDefinitions;
+  readonly #supervisor: Supervisor;
+  #state: State = { rosterFiles: {}, invitations: {}, open: [], errands: [] };
+
+  constructor(supervisor: Supervisor) {
+    this.#supervisor = supervisor;
+    this.operations = supervisor.network.operations;
+  }
+
+  #set(changes: Partial<State>): void {
+    this.#state = { ...this.#state, ...changes };
+  }
+
+  #drawSecret(name: string): Uint8Array {
+    return seededBytes(this.#supervisor.parts.chance.standing(name), secretBytes);
+  }
+
+  #secretOf(id: NodeId): Uint8Array {
+    const site = this.#supervisor.network.sites.find(({ mates }) => mates.includes(id));
+    return site === undefined ? this.#drawSecret(`${id} key`) : secretOfMate(this.#secretOf(site.node), id);
+  }
+
+  publicKeyOf(id: NodeId): string {
+    return publicKeyOf(this.#secretOf(id), schemeOf(this.#supervisor.parts));
+  }
+
+  /** An address only tells stewards that a node can be dialled, which the machine of a passenger cannot. */
+  #addressesOf(id: NodeId): Pick<Entry, 'addresses'> {
+    const ways = new Ways(this.#supervisor.network.placing);
+    const isHidden = ways.machineOf(id).some((node) => ways.carrierOver(node) !== undefined);
+    return isHidden ? {} : { addresses: [`/dns/${id}/tcp/4001`] };
+  }
+
+  get #registrarsClockMs(): number {
+    const { network, parts } = this.#supervisor;
+    return Math.floor(this.#supervisor.stewardOf(network.registrar).clock.wall(parts.timeline.now) / microsPerMs);
+  }
+
+  /** What `orrery node roster` has last shown at the registrar. */
+  get roster(): SignedRoster {
+    const { registrar } = this.#supervisor.network;
+    return this.#supervisor.stateOf(registrar).roster ?? this.#state.rosterFiles[registrar]!;
+  }
+
+  #standingOf(id: NodeId): ReturnType<typeof standingOf> | undefined {
+    const entry = entryOf(this.roster, id);
+    return entry && standingOf(entry, this.#registrarsClockMs);
+  }
+
+  /** Does what `orrery deploy --invite` does. */
+  deploy(): void {
+    const { registrar, founders, invited, roles } = this.#supervisor.network;
+    const scheme = schemeOf(this.#supervisor.parts);
+    const members = founders.map((id): Entry => ({ id, publicKey: this.publicKeyOf(id), ...this.#addressesOf(id) }));
+    const terms = {
+      registrar: members.find(({ id }) => id === registrar)!,
+      expiresMs: this.#registrarsClockMs + invitationSecondsDefault * 1_000,
+    };
+    const invitations = invited.map((site) =>
+      newInvitation({ ...site, ...terms }, this.#drawSecret(`${site.node} invitation`)),
+    );
+
+    const nodes = [...members, ...invitations.flatMap((invitation) => invitedEntries(invitation, scheme))];
+    const roster = signRoster(scheme.signerOf(this.#secretOf(registrar)), { version: 1, registrar, roles, nodes });
+    this.#set({
+      rosterFiles: Object.fromEntries(founders.map((id) => [id, roster])),
+      invitations: Object.fromEntries(invitations.map((invitation) => [invitation.node, invitationText(invitation)])),
+    });
+  }
+
+  /** A site keeps the first roster that has its key. */
+  keepRoster(id: NodeId, roster: SignedRoster): void {
+    this.#set({ rosterFiles: { [id]: roster, ...this.#state.rosterFiles } });
+  }
+
+  /** Gives a steward that has just started its key and its roster. */
+  open(id: NodeId): void {
+    const input = {
+      secret: this.#secretOf(id),
+      networkKey: networkKeyOf(this.roster),
+      roster: this.#state.rosterFiles[id] ?? null,
+      isNew: this.#supervisor.stewardOf(id).hosted.incarnation === 0,
+    };
+    this.#supervisor.operate(id, { ...openOperation, id: openOperation.name, input });
+  }
+
+  /** Takes a call of the scenario. */
+  deliver(node: NodeId, { id, name, input }: Operation): void {
+    this.#add({ id, isCall: true, node, name, input });
+    this.advance();
+  }
+
+  #add(errand: Omit<Errand, 'attempts' | 'isUnderWay'>): void {
+    this.#set({ errands: [...this.#state.errands, { ...errand, attempts: 0, isUnderWay: false }] });
+  }
+
+  #replace(errand: Errand, ...next: Errand[]): void {
+    this.#set({ errands: this.#state.errands.flatMap((one) => (one === errand ? next : [one])) });
+  }
+
+  #end(errand: Errand, outcome: OperationOutcome, shown?: Value): void {
+    this.#replace(errand);
+    if (errand.isCall) this.#supervisor.parts.later().calls!.driver.answered(errand.id, outcome, shown);
+  }
+
+  #isJoining(id: NodeId): boolean {
+    return this.#state.errands.some(({ node, name }) => node === id && name === join);
+  }
+
+  /** Whether a site has an open invitation, and needs no call to redeem it. A restored registrar may have reopened it. */
+  wantsToJoin(id: NodeId): boolean {
+    const { invitations, rosterFiles } = this.#state;
+    const isWilling = id in rosterFiles || !this.#supervisor.network.joinsOnCall.includes(id);
+    const isRunning = this.#supervisor.stateOf(id).end !== 'removed';
+    return isWilling && isRunning && id in invitations && this.#standingOf(id) === 'invited';
+  }
+
+  /** Begins or repeats all that can be done now. */
+  advance(): void {
+    const { network, parts, ids } = this.#supervisor;
+    for (const { node, mates } of network.sites) {
+      if (this.wantsToJoin(node) && !this.#isJoining(node)) {
+        this.#add({ id: `join:${node}`, isCall: false, node, name: join, input: {} });
+      }
+      // The carrier has to run before its own steward can get a roster.
+      if (!this.#isJoining(node) && !(node in this.#state.rosterFiles)) continue;
+      for (const mate of mates) if (this.#state.open.includes(mate)) this.#supervisor.run(mate);
+    }
+
+    for (const errand of this.#state.errands.filter(({ isUnderWay }) => !isUnderWay)) {
+      const { id, isCall, node } = errand;
+      if (isCall && parts.later().calls!.driver.nodeOf(id) === undefined) this.#replace(errand);
+      else if (!ids.includes(node)) this.#end(errand, { declined: 'unknownOperation' });
+      else if (this.#supervisor.stateOf(node).end === 'removed') this.#end(errand, { declined: 'nodeDown' });
+      else if (this.#state.open.includes(node)) this.#attempt(errand);
+    }
+  }
+
+  #attempt(errand: Errand): void {
+    const { node, name } = errand;
+    const input = this.#inputOf(errand);
+    if (input === undefined) return;
+
+    const next = { ...errand, attempts: errand.attempts + 1, isUnderWay: true };
+    const privateFields = name === join ? ['invitation'] : [];
+    this.#replace(errand, next);
+    this.#supervisor.operate(node, { id: attemptOf(next), name, input, privateFields });
+  }
+
+  /** Undefined while a site waits for its invitation. */
+  #inputOf({ node, name, input, attempts }: Errand): ValueMap | undefined {
+    const { invitations } = this.#state;
+    if (name === join) {
+      const invitation = invitations[String(input['invitation'] ?? node)];
+      const { needsAddress } = this.#supervisor.network.roles[roleOf({ id: node })]!;
+      return invitation === undefined ? undefined : { invitation, ...(needsAddress && this.#addressesOf(node)) };
+    }
+    if (name !== invite || attempts === 0) return input;
+
+    // The broken attempt may have signed an invitation that nobody holds. That one is replaced.
+    const isLost = ({ id }: Entry): boolean => !(id in invitations) && this.#standingOf(id) === 'invited';
+    const lost = this.roster.nodes.find((entry) => roleOf(entry) === input['role'] && isLost(entry));
+    return lost === undefined ? input : { ...input, role: lost.id };
+  }
+
+  /** The steward of a node has ended an operation. */
+  answered(node: NodeId, attempt: string, outcome: OperationOutcome, shown?: Value): void {
+    if (attempt === openOperation.name) {
+      this.#set({ open: [...this.#state.open, node] });
+      return this.advance();
+    }
+
+    const errand = this.#state.errands.find((one) => one.isUnderWay && attemptOf(one) === attempt);
+    if (errand === undefined) return;
+    if ('declined' in outcome && this.#mayPass(errand, outcome.declined)) {
+      return this.#replace(errand, { ...errand, isUnderWay: false });
+    }
+
+    if ('result' in outcome && errand.name === invite) {
+      const { node: invited, invitation } = outcome.result as { node: NodeId; invitation: Uint8Array };
+      this.#set({ invitations: { ...this.#state.invitations, [invited]: new TextDecoder().decode(invitation) } });
+    }
+    const isExplained = 'declined' in outcome && outcome.message !== undefined;
+    this.#end(errand, isExplained ? { declined: `${outcome.declined}: ${outcome.message}` } : outcome, shown);
+  }
+
+  #mayPass({ name, node }: Errand, reason: string): boolean {
+    if (name === join && reason === 'notJoined') return this.#standingOf(node) !== 'removed';
+    return passingDeclines.has(reason);
+  }
+
+  stewardStopped(node: NodeId): void {
+    this.#set({ open: this.#state.open.filter((id) => id !== node) });
+    for (const errand of this.#state.errands.filter((one) => one.node === node && one.isUnderWay)) {
+      const isRepeatable = this.#supervisor.work?.isRepeatable(errand.name) ?? true;
+      if (isRepeatable) this.#replace(errand, { ...errand, isUnderWay: false });
+      else this.#end(errand, { declined: 'outcomeUnknown' });
+    }
+  }
+
+  save(): Value {
+    return this.#state;
+  }
+
+  load(saved: Value): void {
+    this.#state = saved as State;
+  }
+}
