@@ -11,7 +11,6 @@ import type { ValueMap } from '../kernel/codec.ts';
 import { seedKey, type DrawsVersion } from '../kernel/draws.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
-import { isModulePath } from '../kernel/modules.ts';
 import type { Micros } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
 import { expectedOfStatistics, resolveWrittenFaults } from './beside-statistics.ts';
@@ -30,13 +29,13 @@ import { withOverride, withSeed } from './overrides.ts';
 import { castStandIns, withPlacedSections } from './placed-sections.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
 import { checkPrograms } from './program-refusals.ts';
-import { fileOfRole, pathOfRole } from './program-roles.ts';
-import { withProgramTexts, type ProgramWords } from './program-words.ts';
+import { fileOfRole } from './program-roles.ts';
+import { withProgramTexts } from './program-words.ts';
 import { checkRadioUse, resolveRadio, type RadioWords } from './radio.ts';
 import { dataFolderKey, vocabularyOf, youngerKey, type Registry } from './registry.ts';
 import type { ResolveContext } from './resolve-context.ts';
 import type { ResolvedScenario, WarmStart } from './resolved.ts';
-import { versionFilesIn, withOptionsOfVersions, wrongWithVersion } from './role-versions.ts';
+import { codeFiles, versionFilesIn, withOptionsOfVersions, wrongWithVersion } from './role-versions.ts';
 import { decodeStrictly, keysOf } from './schema-problems.ts';
 import { expandShortForms } from './short-forms.ts';
 import { nodeAt, parseSource, placeOf, type SourceNode } from './source.ts';
@@ -485,35 +484,6 @@ class Resolver {
       }
     }
   }
-}
-
-/**
- * Role files, their other versions, and then the modules that sections name. A run's own file says under `roles` where
- * its copy of a module lies.
- */
-function codeFiles(
-  written: Readonly<Record<string, string | ProgramWords>>,
-  versions: readonly (readonly [title: string, path: string])[],
-  sections: ResolvedScenario['sections'],
-  known: Registry,
-  otherModules: readonly string[],
-): ResolvedScenario['roles'] {
-  const modules = Object.entries(sections).flatMap(
-    ([key, section]) => known.sections.get(key)?.modules?.(section) ?? [],
-  );
-  const listed = Object.fromEntries(Object.entries(written).map(([name, words]) => [name, pathOfRole(words)]));
-  const ofPrograms = Object.values(written).flatMap((words) =>
-    typeof words === 'string' ? [] : (words.properties ?? []),
-  );
-  const roles = Object.entries(listed).filter(([name]) => !isModulePath(name));
-  return Object.fromEntries([
-    ...roles,
-    ...versions,
-    ...[...modules, ...otherModules, ...ofPrograms]
-      .filter(isModulePath)
-      .sort()
-      .map((path) => [path, listed[path] ?? path] as const),
-  ]);
 }
 
 /** A number of nodes has the indices from 0; a list is in its order. */

@@ -17,6 +17,7 @@ import type { KeyPath } from './problems.ts';
 import { pathOfRole } from './program-roles.ts';
 import type { ProgramWords } from './program-words.ts';
 import type { Registry } from './registry.ts';
+import type { ResolvedScenario } from './resolved.ts';
 import { nodeAt, plainValue, type SourceEntry, type SourceNode } from './source.ts';
 
 export interface VersionFile {
@@ -187,4 +188,33 @@ export function wrongWithVersion(title: string, { roles, versions }: Registry): 
   if (version === undefined) return 'is not loaded: an upgrade needs role files, and a role of the scenario';
   if ((version.concludes === true) === (roles.get(version.name)?.concludes === true)) return undefined;
   return `differs in \`concludes\` from the first version of ${version.name}: give both the same`;
+}
+
+/**
+ * Role files, their other versions, and then the modules that sections name. A run's own file says under `roles` where
+ * its copy of a module lies.
+ */
+export function codeFiles(
+  written: Readonly<Record<string, string | ProgramWords>>,
+  versions: readonly (readonly [title: string, path: string])[],
+  sections: ResolvedScenario['sections'],
+  known: Registry,
+  otherModules: readonly string[],
+): ResolvedScenario['roles'] {
+  const modules = Object.entries(sections).flatMap(
+    ([key, section]) => known.sections.get(key)?.modules?.(section) ?? [],
+  );
+  const listed = Object.fromEntries(Object.entries(written).map(([name, words]) => [name, pathOfRole(words)]));
+  const ofPrograms = Object.values(written).flatMap((words) =>
+    typeof words === 'string' ? [] : (words.properties ?? []),
+  );
+  const roles = Object.entries(listed).filter(([name]) => !isModulePath(name));
+  return Object.fromEntries([
+    ...roles,
+    ...versions,
+    ...[...modules, ...otherModules, ...ofPrograms]
+      .filter(isModulePath)
+      .sort()
+      .map((path) => [path, listed[path] ?? path] as const),
+  ]);
 }

@@ -1,3 +1,4 @@
+import type { ComputeFault, DiskFault } from '../faults/faults.ts';
 /**
  * The whole world as a plain value, and back.
  *
@@ -8,9 +9,12 @@
 import { assert } from '../kernel/assert.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
+import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
-import type { SimNode } from './sim-node.ts';
+import type { NodeStatus, SimNode, StalledSave } from './sim-node.ts';
+import type { Pending } from './timeline.ts';
 
 /**
  * Something that is a plain value at any moment between two events. Neither the part that saved it nor one that loads
@@ -19,6 +23,28 @@ import type { SimNode } from './sim-node.ts';
 interface Saved {
   save(): Value;
   load(saved: Value): void;
+}
+
+/** What `SimNode.save` gives. */
+export interface SavedNode {
+  hosted: Value;
+  clock: Value;
+  disk: Value;
+  uses: Value;
+  status: NodeStatus;
+  version?: string;
+  assignment?: ValueMap;
+  isLeaving?: true;
+  pausedBy: [string, true][];
+  slowedBy: [string, number][];
+  diskFaults: [string, DiskFault][];
+  computeFaults: [string, ComputeFault][];
+  stalledSaves: StalledSave[];
+  busyUntil: Micros;
+  wakePending: boolean;
+  mailbox: Pending[];
+  secrets?: Value;
+  latest?: { key: DrawKey; step: number };
 }
 
 export interface WorldParts {

@@ -14,6 +14,7 @@ import type { Links } from './links.ts';
 import type { Recorder } from './recorder.ts';
 import type { SimNode } from './sim-node.ts';
 import type { Timeline } from './timeline.ts';
+import type { SimWorldOptions } from './world-options.ts';
 
 export interface FloodsParts {
   readonly timeline: Timeline;
@@ -71,6 +72,12 @@ export class Floods {
   /** Honest frames from or to a flooded node, by their numbers; the oldest comes first. */
   #awaited = new Map<number, Awaited>();
   #tallies = new Map<NodeId, Tally>();
+
+  /** Undefined for a run without a flood. */
+  static of({ faults, environment }: SimWorldOptions, parts: Omit<FloodsParts, 'isGuarded'>): Floods | undefined {
+    if (!faults.some(({ effect }) => effect.kind === 'flood')) return undefined;
+    return new Floods({ ...parts, isGuarded: environment.network.isGuarded !== false });
+  }
 
   constructor(parts: FloodsParts) {
     this.#parts = parts;

@@ -29,6 +29,7 @@ import { firingOf } from '../kernel/timer-names.ts';
 import type { SealedMessage } from '../kernel/vault.ts';
 import type { Chance } from './chance.ts';
 import { isChartIn, StateFeed } from './chart-states.ts';
+import type { SavedNode } from './checkpoint.ts';
 import type { RecordedNode, Recorder } from './recorder.ts';
 import { SimVault, type VaultSurroundings } from './sim-vault.ts';
 import type { Standstill } from './standstill.ts';
@@ -460,26 +461,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   }
 
   load(saved: Value): void {
-    const state = saved as unknown as {
-      hosted: Value;
-      clock: Value;
-      disk: Value;
-      uses: Value;
-      status: NodeStatus;
-      version?: string;
-      assignment?: ValueMap;
-      isLeaving?: true;
-      pausedBy: [string, true][];
-      slowedBy: [string, number][];
-      diskFaults: [string, DiskFault][];
-      computeFaults: [string, ComputeFault][];
-      stalledSaves: StalledSave[];
-      busyUntil: Micros;
-      wakePending: boolean;
-      mailbox: Pending[];
-      secrets?: Value;
-      latest?: { key: DrawKey; step: number };
-    };
+    const state = saved as unknown as SavedNode;
     this.assignment = state.assignment;
     this.install(state.version);
     this.isLeaving = state.isLeaving === true;

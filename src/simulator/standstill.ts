@@ -1,3 +1,4 @@
+import { isAwaited as isAwaitedNode } from '../faults/calls/plan.ts';
 /**
  * Detects a stalled run: nothing new has happened for a configured time.
  *
@@ -19,6 +20,7 @@ import { NameTable } from '../kernel/name-table.ts';
 import { hashOfText, ShortHash } from '../kernel/short-hash.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { SimEvent, Timeline } from './timeline.ts';
+import type { SimWorldOptions } from './world-options.ts';
 
 /** Checks per configured period; an event queued between two checks counts as queued at the later one. */
 const looksPerLimit = 16;
@@ -107,6 +109,14 @@ export class Standstill {
     this.#timeline = timeline;
     this.#limitUs = limitUs;
     this.#endUs = endUs;
+  }
+
+  /** Only a run that waits for nodes to finish can stall; a recording has its own end. */
+  static of(options: SimWorldOptions, timeline: Timeline, ownStates: OwnStates): Standstill | undefined {
+    const { stalledAfterUs = null, recording, virtualTimeMaxUs, nodes, calls } = options;
+    const awaitsNodes = nodes.some((node) => isAwaitedNode(node, calls !== undefined));
+    if (stalledAfterUs === null || recording !== undefined || !awaitsNodes) return undefined;
+    return new Standstill(timeline, stalledAfterUs, virtualTimeMaxUs, ownStates);
   }
 
   /** When something new happened last. */

@@ -136,20 +136,16 @@ export class SimWorld {
     const cutBy: FaultEngine['cutBy'] = (a, b) => faults.cutBy(a, b);
     const aroundRadio = { timeline, chance, byIndex, recorder, intake, devices, powerOff, cutBy, ways };
     this.#radio = Radio.of(options, specifications, aroundRadio);
-    this.#floods = this.#makeFloods();
+    this.#floods = Floods.of(options, { timeline, chance, nodes, recorder, intake, links: () => this.#network.links });
     const optional = { playback, proxying: this.#proxying, radio: this.#radio, devices, floods: this.#floods };
     const shared = { timeline, nodes, recorder, intake, faults, supervisor };
-    const carriage = (this.#carriage = options.carriage?.({
-      ...options,
-      ...options.environment.network,
-      ...shared,
-      chance,
-    }));
+    const ofCarriage = { ...options, ...options.environment.network, ...shared, chance };
+    const carriage = (this.#carriage = options.carriage?.(ofCarriage));
     const around = new NetworkWorld({ ...shared, ...optional, carriage, ways });
     const taps = new Taps(specifications, timeline);
     this.#network = new Network(around, options.environment.network, chance, specifications.length, taps);
     this.#told = playback && new RecordedEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
-    this.#standstill = this.#makeStandstill(specifications);
+    this.#standstill = Standstill.of(options, timeline, () => statesOfRoles(byIndex, options.ownRoles));
     const forActs = { primitives, blobs: blobsForActs(blobs) };
     const attacked = { ...forActs, timeline, chance, recorder, nodes, network: this.#network };
     this.#attackers = hasAttacker(options.faults) ? new Attackers(attacked) : undefined;
@@ -167,28 +163,6 @@ export class SimWorld {
       return { network: this.#network, proxying: this.#proxying, attackers: this.#attackers, floods: this.#floods };
     });
     return new FaultEngine(world, faults, seedKey(branch?.seed ?? seed, salt), this.#ways, healAtUs);
-  }
-
-  #makeFloods(): Floods | undefined {
-    const { faults, environment } = this.#options;
-    if (!faults.some(({ effect }) => effect.kind === 'flood')) return undefined;
-    return new Floods({
-      timeline: this.#timeline,
-      chance: this.#chance,
-      nodes: this.#nodes,
-      recorder: this.#recorder,
-      intake: this.#intake,
-      links: () => this.#network.links,
-      isGuarded: environment.network.isGuarded !== false,
-    });
-  }
-
-  /** Only a run that waits for nodes to finish can stall; a recording has its own end. */
-  #makeStandstill(specifications: readonly NodeSpecification[]): Standstill | undefined {
-    const { stalledAfterUs = null, recording, virtualTimeMaxUs, ownRoles: own } = this.#options;
-    const awaitsNodes = specifications.some((node) => isAwaited(node, this.#options.calls !== undefined));
-    if (stalledAfterUs === null || recording !== undefined || !awaitsNodes) return undefined;
-    return new Standstill(this.#timeline, stalledAfterUs, virtualTimeMaxUs, () => statesOfRoles(this.#byIndex, own));
   }
 
   #addNodes(

@@ -106,7 +106,14 @@ const remnantNames = [runFiles.journal, traceFileNames.trace.records];
  * Folders with these names count as ours only next to a resolved scenario or a lock file; their contents are not
  * checked.
  */
-const folderNames = new Set<string>([checkpointsFolder, answersFolder, rolesFolder, programsFolder, dataFolder]);
+const folderNames = new Set<string>([
+  checkpointsFolder,
+  answersFolder,
+  rolesFolder,
+  programsFolder,
+  dataFolder,
+  modelsFolder,
+]);
 
 /** Where a run is written, and which links will point to it. */
 export interface RunPaths {
