@@ -57,6 +57,8 @@ export function breakingScenarioFiles(...patterns: readonly string[]): readonly 
 function surrogateOf(file: string): readonly string[] {
   // Its faults are timed for the length of the real training.
   if (file.endsWith('peers-come-and-go.yaml')) return [];
+  // A surrogate has no rows that a private training could charge.
+  if (file.endsWith('invited-hospital.yaml')) return [];
   const section = /^(training|asynchronous|swarm):/mu.exec(textOf(file))?.[1];
   return section === undefined ? [] : [`${section}.model=bowl`];
 }
@@ -79,9 +81,10 @@ export async function verdictOf(
   const overrides = [...surrogate, ...set];
   const loaded = await loadScenario({ file: path, overrides, systems, seed });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
-  // Of all data files, a run needs only its language model or its requesters' tables here.
+  // Of all data files, a run needs only its language model, or the tables of its requesters or sites here.
   const { scenario, registry, place } = loaded;
-  const needsFiles = 'inference' in scenario.sections || 'requesters' in scenario.sections;
+  const needsFiles =
+    'inference' in scenario.sections || 'requesters' in scenario.sections || scenario.invite !== undefined;
   const read = needsFiles ? await readDataFiles(scenario, registry, place, undefined) : undefined;
   const files = read?.kind === 'read' ? read.files : new Map<string, Uint8Array>();
   const { verdict } = await simulateScenario(scenario, registry, {

@@ -12,7 +12,7 @@ import { statementBytes } from '../../crypto/statements.ts';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { RosterState } from '../../kernel/contract.ts';
-import { compareNodeIds, parseNodeId, type NodeId, type NodeKey } from '../../kernel/ids.ts';
+import { compareNodeIds, compareText, parseNodeId, type NodeId, type NodeKey } from '../../kernel/ids.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { formatMisfits } from '../json-form.ts';
 
@@ -149,13 +149,21 @@ export const isSignedFormat = (text: string): boolean =>
     text.trim(),
   )._tag === 'Some';
 
-/** One line for each node. */
-export function signedRosterText({ nodes, ...rest }: SignedRoster): string {
-  const head = Object.entries(rest).map(([key, value]) => `  "${key}": ${JSON.stringify(value)},\n`);
-  const lines = nodes.map(
-    ({ id, publicKey, addresses, invitation, beside, removed }) =>
-      `    ${JSON.stringify({ id, publicKey, addresses, invitation, beside, removed })}`,
+/** Orders the keys of an object in JSON. A record or a trace does not keep their order. */
+function withSortedKeys(_: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => compareText(a, b)));
+}
+
+/** One line for each node. Equal rosters give equal texts. */
+export function signedRosterText({ format, version, registrar, roles, signature, nodes }: SignedRoster): string {
+  const head = Object.entries({ format, version, registrar, roles, signature }).map(
+    ([key, value]) => `  "${key}": ${JSON.stringify(value, withSortedKeys)},\n`,
   );
+  const lines = nodes.map(({ id, publicKey, addresses, invitation: terms, beside, removed }) => {
+    const invitation = terms && { key: terms.key, expires: terms.expires };
+    return `    ${JSON.stringify({ id, publicKey, addresses, invitation, beside, removed })}`;
+  });
   return `{\n${head.join('')}  "nodes": [\n${lines.join(',\n')}\n  ]\n}\n`;
 }
 

@@ -73,6 +73,8 @@ function specifyStewards(ids: readonly NodeId[], registrar: NodeId, run: Prepare
     const only = { [roleOf({ id })]: [id] };
     const [specification] = specificationsOf(scenario, registry, prepared.sections, { ...supplies, only });
     const steward: StewardConfig = { node, registrar, upstream: upstreamOf(node, registrar, ways), build: null };
-    return { ...specification!, config: { ...specification!.config, steward } };
+    // A scenario's own steward may have a section of this name.
+    const { config } = specification!;
+    return { ...specification!, config: { ...config, steward: { ...(config['steward'] as object), ...steward } } };
   });
 }
