@@ -43,6 +43,14 @@ entries:
     retention: While the node runs.
     deletion: Remove them when the node is stopped.
   - kind: file
+    names: [owner.token, owner.token.*]
+    holds: At a site without a tokenFile, the token of its control server
+    personal: no
+    purpose: With it the owner revokes a consent while the node runs.
+    retention: As long as the node exists.
+    deletion: Remove the file. The next start makes a new one.
+    inNotices: false
+  - kind: file
     names: [addresses.txt, addresses.txt.unfinished]
     holds: In an open network, a cache of the addresses of the roster's nodes
     personal: no

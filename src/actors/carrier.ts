@@ -24,6 +24,8 @@ export interface CarrierDefinition {
    * nodes cannot be invited.
    */
   readonly entrance?: string;
+  /** The roles that never pass on the pieces of other machines. Any other may, so it outlasts its own passengers. */
+  readonly leaves?: readonly string[];
   /** Why it cannot carry in a scenario with so many nodes of each role, and what to do. */
   readonly whyUnfit?: (
     sections: Readonly<Record<string, ValueMap>>,

@@ -88,7 +88,7 @@ export interface RoleDefinition {
   readonly operations?: OperationDefinitions;
   /** Whether a built-in role takes inputs as large as a user's role does, from callers with the token. */
   readonly takesLarge?: boolean;
-  /** Whether `deploy` keeps the network's token from its nodes, whose owners make their own for its `operations`. */
+  /** Whether `deploy` keeps the network's token from its nodes, which make their own for its `operations`. */
   readonly hasOwnToken?: boolean;
   /** Those of `operations` that any visitor of an open network may call, without a token. */
   readonly publicOperations?: readonly string[];

@@ -210,6 +210,10 @@ export const phone = defineRole({
   acts: [...meshActs, ...inboxActs],
   operations: ownMessageOperations,
   confidential: true,
+  recovery: {
+    about: 'has its keys but no unread messages, and may show a message again that came after the backup',
+    omits: ['private/'],
+  },
   logged: ['phone-clock-differs'],
   carrier: meshCarrier,
   ticks: true,

@@ -23,6 +23,7 @@ const hopUs = 25_000;
 
 export const mixnetCarrier: CarrierDefinition = {
   name: 'mixnet',
+  leaves: ['mix-client'],
   figures(sections, { bandwidthBitsPerSecond }) {
     const options = sections['mixnet'] as MixnetOptions;
     const { size, sendEvery, delay, layers, patience, announceEvery } = options;

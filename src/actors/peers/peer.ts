@@ -10,6 +10,7 @@ import { toHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { HostEvent, Stamp, StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { RecoveryRule } from '../../kernel/recovery.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { checkAddress, proveAddress } from '../../protocols/peers/discovery/acts.ts';
 import { discoveryProtocol } from '../../protocols/peers/discovery/protocol.ts';
@@ -323,6 +324,12 @@ const operationsWith = (parts: readonly Part[]): readonly OperationDefinition[] 
   ...parts.flatMap((part) => part.operations ?? []),
 ];
 
+/** An old copy of a chat would use its keys again, and old permissions may have been withdrawn since. */
+const recovery: RecoveryRule = {
+  about: 'has its key and the contacts of the backup, but no chats, and has authorized no peer to give it work',
+  omits: ['chats/', 'chat/', 'chat-farewells/', 'private/', 'work/authorized/'],
+};
+
 /** The role with other parts than the built-in ones. */
 export function peerWith(parts: readonly Part[]): RoleDefinition {
   const names = [ownName, discoveryName, 'probe', ...parts.map(({ name }) => name)];
@@ -339,6 +346,7 @@ export function peerWith(parts: readonly Part[]): RoleDefinition {
     tasks: [...new Set(parts.flatMap(({ tasks = [] }) => tasks))],
     acts: [...new Set([...handshakeActs, proveAddress, checkAddress, ...parts.flatMap(({ acts = [] }) => acts)])],
     ciphers: sessionCiphers,
+    recovery,
     hostedOperations: hostedOperationsOf(operationsWith(parts)),
   });
 }

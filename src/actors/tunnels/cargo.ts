@@ -26,6 +26,7 @@ export const tunnelCarrier: CarrierDefinition = {
     patienceUs: Math.max(30 * microsPerSecond, 2 * longestOpeningUs(sections['tunnels'] as TunnelOptions)),
   }),
   entrance: 'tunnel-server',
+  leaves: ['tunnel-client'],
   whyUnfit: (sections, counts) => whyNoCarrier(sections['tunnels']!, counts),
   checkReach(sections, { nodesOf }) {
     const [options, gateways] = [sections['tunnels'] as TunnelOptions, nodesOf('gateway')];

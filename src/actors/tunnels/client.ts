@@ -1,4 +1,5 @@
 /** The role `tunnel-client`: the transport manager, as an actor. */
+import { asItWas } from '../../kernel/recovery.ts';
 import { isRecord } from '../../kernel/rich-values.ts';
 import { beginCarrying, scenarioKeys, tunnelActs } from '../../protocols/tunnels/tunnel/acts.ts';
 import { ownBatteryOf } from '../../protocols/tunnels/tunnel/options.ts';
@@ -69,6 +70,7 @@ export const tunnelClient: RoleDefinition = {
   ...clientRole,
   hostedOperations,
   carrier: tunnelCarrier,
+  recovery: asItWas,
   sensesDevice(config) {
     const battery = isRecord(config['tunnels']) ? config['tunnels']['battery'] : undefined;
     return battery === 'device' || (battery === undefined && isCarrying(config));

@@ -3,6 +3,7 @@
  * blindly.
  */
 import type { NodeId } from '../../kernel/ids.ts';
+import { asItWas } from '../../kernel/recovery.ts';
 import type { RoleDefinition } from '../define.ts';
 import { role } from '../handlers/role.ts';
 import { tunnelProtocol } from './protocol.ts';
@@ -36,6 +37,7 @@ export const gateway: RoleDefinition = role('gateway', {
   immutable: true,
   about: 'A route of tunnels in a scenario: it forwards bytes between clients and the first tunnel-server.',
   protocol: tunnelProtocol,
+  recovery: asItWas,
   knows: ['tunnel-server'],
   state: { pipes: [] as readonly Pipe[], opened: 0 },
   on: {

@@ -7,6 +7,7 @@
  */
 import type { Value } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { asItWas } from '../../kernel/recovery.ts';
 import type { Micros } from '../../kernel/time.ts';
 import {
   admitLink,
@@ -308,5 +309,6 @@ export const tunnelServer: RoleDefinition = {
   ...serverRole,
   hostedOperations,
   carrier: tunnelCarrier,
+  recovery: asItWas,
   followsOnlySignedRoster: true,
 };

@@ -6,8 +6,10 @@ import { randomBytes } from 'node:crypto';
 import type { RoleDefinition } from '../../actors/define.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { LiveNode } from '../../live/node/host/live-node.ts';
 import type { NodeFolder } from '../../live/node/storage/node-folder.ts';
 import { startIncarnation } from '../../live/service/incarnation.ts';
+import { Supervisor, type Report } from '../../live/service/supervisor/supervisor.ts';
 import { actorKeys, stateFolderOf, type TunnelConfiguration } from './configuration.ts';
 import { carrierLabel } from './disguise/labels.ts';
 import type { Shaping } from './disguise/shaping.ts';
@@ -76,36 +78,36 @@ export async function startEnd({ role, configuration, routes, observed, dial }: 
     Object.entries(configuration).filter(([key]) => actorKeys.includes(key)),
   ) as ValueMap;
   const config = { tunnels: { ...options, routes, policyOf: {}, owner: 'operations' } };
-  const { promise: failure, reject } = Promise.withResolvers<never>();
-  failure.catch(() => {}); // The caller may begin to wait only later.
-  let crash: Error | undefined;
   const transport = Promise.withResolvers<CarrierTransport>();
-  const node = await startIncarnation({
-    specification: { id: `${role.name}-00`, role, config, draws: 2 },
-    folder: folderInMemory(stateFolderOf(configuration.file)),
-    isDeployed: true,
-    startTransport: (events) => {
-      const queueBytesMax = queueBytesFor(configuration.buffer);
-      transport.resolve(new CarrierTransport({ protocol: role.protocols[0]!.name, events, queueBytesMax, dial }));
-      return transport.promise;
-    },
-    report: (report) => {
-      if (report.kind === 'observed') observed?.(report.record, report.data);
-    },
-    crashed: (message) => {
-      crash = new Error(`the tunnel crashed: ${message}`);
-      reject(crash);
-    },
-  });
+  const begin = (report: Report): Promise<LiveNode> =>
+    startIncarnation({
+      specification: { id: `${role.name}-00`, role, config, draws: 2 },
+      folder: folderInMemory(stateFolderOf(configuration.file)),
+      isDeployed: true,
+      startTransport: (events) => {
+        const queueBytesMax = queueBytesFor(configuration.buffer);
+        transport.resolve(new CarrierTransport({ protocol: role.protocols[0]!.name, events, queueBytesMax, dial }));
+        return transport.promise;
+      },
+      report: (news) => {
+        if (news.kind === 'observed') observed?.(news.record, news.data);
+        report(news);
+      },
+    });
+
+  const supervisor = new Supervisor({ begin: async (report) => ({ node: await begin(report) }) });
+  const { failure, stop } = await supervisor.launch((words) => new Error(`the tunnel crashed: ${words}`));
+  const { node } = supervisor.current ?? (await failure);
   return {
     failure,
     transport: await transport.promise,
     operate: async <Result extends Value>(name: string, input: ValueMap = {}) => {
       const outcome = await node.operate(name, input, privateFields);
       if ('result' in outcome) return outcome.result as Result;
-      throw crash ?? new Declined(outcome.declined);
+      if (node.hasEnded) await Promise.race([failure, stop()]);
+      throw new Declined(outcome.declined);
     },
     refused: () => Object.fromEntries(node.counters.rejected),
-    stop: () => node.stop(),
+    stop,
   };
 }

@@ -14,6 +14,7 @@ import type { NodeEnd } from './node-end.ts';
 import type { Environment, NodeFlags } from './node-layers.ts';
 import { logNotes, NodeLog } from './node-log.ts';
 import { NodeRefused } from './node-refused.ts';
+import { ensureOwnerToken } from './owner-token.ts';
 import { readToken } from './secret-file.ts';
 import { namedMemberOf, superviseMachine, type MachineOptions } from './supervisor/machine.ts';
 import type { MachineLoaded } from './supervisor/member.ts';
@@ -80,7 +81,8 @@ export async function prepareNode(
   const dataFolders = dataFoldersOf(environment);
   const loading = await loadFirst(configuration, request, { systems, dataFolders, variables: environment, givenRoles });
   if (loading.kind === 'refused') return loading;
-  const { id, log: form, logLevel: level, tokenFile } = configuration;
+  const { id, log: form, logLevel: level } = configuration;
+  const tokenFile = configuration.tokenFile ?? ensureOwnerToken(loading.machine, configuration);
   const token = tokenFile === undefined ? undefined : readToken(tokenFile);
   if (token?.kind === 'refused') return { kind: 'refused', problems: [token.problem] };
   const traces = readTraceSettings(environment);

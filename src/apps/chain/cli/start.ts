@@ -1,5 +1,6 @@
 /**
- * `orrery chain start`: runs the deployed nodes of this machine in the foreground, each as an `orrery node` process.
+ * `orrery chain start`: runs the deployed nodes of this host in the foreground, with one `orrery node` process for each
+ * machine of the scenario.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,6 +9,7 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { printableJson, shellWord } from '../../../kernel/plain-words.ts';
+import { movedPort } from '../../../live/service/machine/member-places.ts';
 import { nodeEnvironment } from '../../../live/service/node-environment.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
@@ -48,7 +50,8 @@ function nodesOf(call: Call, named: readonly string[]): { node: string; address:
   }
   const unknown = named.find((id) => !all.some(({ node }) => node === id));
   if (unknown !== undefined) throw new CommandRefused(`${folder} has no node ${unknown}`);
-  const chosen = all.filter(({ node }) => named.length === 0 || named.includes(node));
+  const wanted = all.filter(({ node }) => named.length === 0 || named.includes(node));
+  const chosen = all.filter(({ configuration }) => wanted.some((one) => one.configuration === configuration));
   const machines = [...new Set(chosen.map(({ configuration }) => dirname(dirname(configuration))))];
   if (machines.length > 1) {
     throw new CommandRefused(`${folder} has the nodes of several machines: name one, as in --net ${machines[0]}`);
@@ -61,40 +64,48 @@ async function inviteStrangers(call: Call, nodes: ReturnType<typeof nodesOf>): P
   const entrance = nodes.find(({ node }) => node.startsWith('validator-'));
   if (entrance === undefined || !existsSync(genesis)) return;
   const { network } = await readFile('checkpoint', genesis);
-  const [address] = textsAt(nodeWordsIn(entrance.configuration), 'announce');
+  const position = nodes.filter(({ configuration }) => configuration === entrance.configuration).indexOf(entrance);
+  const [address] = textsAt(nodeWordsIn(entrance.configuration), 'announce').map((one) => movedPort(one, position));
   if (network?.ledger['market'] === undefined || address === undefined) return;
   const who = address.startsWith('/ip4/127.') ? 'Others on this machine' : 'Others, with a copy of the genesis,';
   const words = `${who} join by: npx orrery market join ${shellWord(genesis)} ${address} --net FOLDER`;
   call.terminal.result(call.flags.json === true ? printableJson({ genesis, address }) : words);
 }
 
-/** A node that ends is not restarted, and the others go on. */
+type NodeExit = { readonly node: string; readonly exitCode: number | null; readonly signal: string | null };
+
+/** Runs the one process of the nodes that share a configuration. */
+async function runMachine({ flags, terminal }: StartCall, members: ReturnType<typeof nodesOf>): Promise<NodeExit[]> {
+  const logging = ['--log', flags.json === true ? 'json' : 'text', '--log-level', flags.logLevel!];
+  const parameters = [launcher, 'node', '--config', members[0]!.configuration, ...logging];
+  const env = { ...nodeEnvironment, ...terminal.environment };
+  const child = spawn(process.execPath, parameters, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+  const stop = (): void => void child.kill('SIGTERM');
+  terminal.interrupted.addEventListener('abort', stop, { once: true });
+  if (terminal.interrupted.aborted) stop();
+  createInterface({ input: child.stderr }).on('line', terminal.words);
+
+  const { pid } = child;
+  for (const { node, address } of members) {
+    const words = `${node} is process ${pid} at ${address}`;
+    terminal.result(flags.json === true ? printableJson({ node, pid, control: address }) : words);
+  }
+
+  const [exitCode, signal] = (await once(child, 'close')) as [number | null, string | null];
+  for (const { node } of members) {
+    if (!terminal.interrupted.aborted) terminal.words(`${node} has ended with ${signal ?? `exit code ${exitCode}`}`);
+  }
+  return members.map(({ node }) => ({ node, exitCode, signal }));
+}
+
+/** A process that ends is not restarted, and the others go on. */
 export async function start(call: StartCall, named: readonly string[]): Promise<Shown> {
-  const { flags, terminal } = call;
   deployIfNeeded(call);
   const nodes = nodesOf(call, named);
   await inviteStrangers(call, nodes);
-  const ends = await Promise.all(
-    nodes.map(async ({ node, address, configuration }) => {
-      const logging = ['--log', flags.json === true ? 'json' : 'text', '--log-level', flags.logLevel!];
-      const parameters = [launcher, 'node', '--config', configuration, ...logging];
-      const env = { ...nodeEnvironment, ...terminal.environment };
-      const child = spawn(process.execPath, parameters, { env, stdio: ['ignore', 'ignore', 'pipe'] });
-      const stop = (): void => void child.kill('SIGTERM');
-      terminal.interrupted.addEventListener('abort', stop, { once: true });
-      if (terminal.interrupted.aborted) stop();
-      createInterface({ input: child.stderr }).on('line', terminal.words);
-      const { pid } = child;
-      terminal.result(
-        flags.json === true
-          ? printableJson({ node, pid, control: address })
-          : `${node} is process ${pid} at ${address}`,
-      );
-      const [exitCode, signal] = (await once(child, 'close')) as [number | null, string | null];
-      if (!terminal.interrupted.aborted) terminal.words(`${node} has ended with ${signal ?? `exit code ${exitCode}`}`);
-      return { node, exitCode, signal };
-    }),
-  );
+
+  const machines = [...Map.groupBy(nodes, ({ configuration }) => configuration).values()];
+  const ends = (await Promise.all(machines.map((members) => runMachine(call, members)))).flat();
   const failed = ends.find(({ exitCode, signal }) => exitCode !== 0 && signal !== 'SIGTERM' && signal !== 'SIGINT');
   return {
     json: { ended: ends },

@@ -14,6 +14,9 @@ import type { RecordChange } from '../../../kernel/contract.ts';
 /** The folder in which a node that has joined again keeps the keys and files of its earlier ids. */
 export const earlierMembershipsName = 'earlier-memberships';
 
+/** The token of a site's control server, unless its configuration names another. */
+export const ownerTokenName = 'owner.token';
+
 /** What any node or peer stores in its folder, as patterns of a .gitignore. Systems add their own. */
 export const nodeFileNames: readonly string[] = [
   'identity.pem*',
@@ -24,6 +27,7 @@ export const nodeFileNames: readonly string[] = [
   'node.lock',
   'run.lock',
   'probe',
+  `${ownerTokenName}*`,
   'prepared.cbor*',
   'addresses.txt*',
   'settings.json*',

@@ -29,6 +29,13 @@ export function membersIn(folder: string): readonly NodeId[] {
   }
 }
 
+/** The folders of a machine's members, or of those with one of `roles`. None for a folder that is a node's own. */
+export function memberFoldersIn(folder: string, roles?: readonly string[]): string[] {
+  if (hasRunIn(folder)) return [];
+  const members = membersIn(folder).filter((id) => roles?.includes(parseNodeId(id)!.role) ?? true);
+  return members.map((id) => join(folder, id));
+}
+
 export const hasRunIn = (folder: string): boolean => existsSync(join(folder, 'records.sqlite'));
 
 /** The nodes of a machine take consecutive ports, in id order. Port 0 stays any free port. */

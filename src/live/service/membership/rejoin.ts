@@ -16,7 +16,7 @@ import { publishDraft, syncFolder } from '../../../platform/whole-file.ts';
 import { publicKeyOf, type Invitation } from '../../../protocols/roster/invitation.ts';
 import { networkKeyOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
 import { identityFileName, readKey } from '../../node/storage/identity.ts';
-import { earlierMembershipsName, restoreMarkName } from '../../node/storage/node-folder.ts';
+import { earlierMembershipsName, ownerTokenName, restoreMarkName } from '../../node/storage/node-folder.ts';
 import { peekVaultFile, settleVaultFile, writeVaultFile } from '../../node/storage/vault-file.ts';
 import type { NodeConfiguration } from '../node-configuration.ts';
 import { NodeRefused } from '../node-refused.ts';
@@ -63,6 +63,7 @@ export const namesByFate = {
     'node.lock',
     'run.lock',
     'probe',
+    ownerTokenName,
     restoreMarkName,
     earlierMembershipsName,
   ],

@@ -1,5 +1,6 @@
 /** Runs the nodes of a machine in this process, with one lock, one log and one control server. */
 import { mkdirSync } from 'node:fs';
+import { keepsMachine } from '../../../faults/calls/plan.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { installNodeTripwires } from '../../../platform/tripwires.ts';
@@ -72,11 +73,11 @@ function lockMachine({ machine: { folder, members }, log }: MachineOptions): (()
 }
 
 async function runMembers(options: MachineOptions, control: MachineControl, outer: AbortSignal): Promise<NodeEnd> {
-  const { members, carriers } = options.machine;
+  const { members } = options.machine;
   const over = new AbortController();
   const signal = AbortSignal.any([outer, over.signal]);
   const links = new MemberLinks();
-  const awaited = new Set(members.filter(({ configuration }) => carriers?.has(configuration.id) !== true));
+  const awaited = new Set(members.filter(({ loaded }) => keepsMachine(loaded.specification, loaded.network.scenario)));
   let end: NodeEnd = { how: 'stopped', words: '' };
   let haveAllFinished = true;
 

@@ -26,6 +26,13 @@ export interface SupervisorOptions<Incarnation> {
   readonly rested?: () => void;
 }
 
+/** An actor that runs until it is stopped. */
+export interface Launched {
+  /** Rejects if the actor crashes, or a later incarnation cannot begin. */
+  readonly failure: Promise<never>;
+  readonly stop: () => Promise<void>;
+}
+
 /** Runs one incarnation of an actor at a time. */
 export class Supervisor<Incarnation extends { readonly node: LiveNode }> {
   readonly #options: SupervisorOptions<Incarnation>;
@@ -70,6 +77,23 @@ export class Supervisor<Incarnation extends { readonly node: LiveNode }> {
     } finally {
       this.#enter('ended');
     }
+  }
+
+  /** Calls `run`, and resolves once the first incarnation has begun. Rejects as `begin` does. */
+  async launch(crashOf: (words: string) => Error): Promise<Launched> {
+    const stopping = new AbortController();
+    const { promise: failure, reject } = Promise.withResolvers<never>();
+    failure.catch(() => {}); // The caller may begin to wait only later.
+    const ended = this.run(stopping.signal).then(({ how, words }) => {
+      if (how === 'crashed') reject(crashOf(words));
+    }, reject);
+
+    if ((await this.running()) === undefined) await Promise.race([failure, ended]);
+    const stop = (): Promise<void> => {
+      stopping.abort();
+      return ended;
+    };
+    return { failure, stop };
   }
 
   /** Begins a new incarnation, after stopping the current one. */

@@ -16,7 +16,7 @@ import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { now } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
 import { loadTraining, rowFormIn } from './training-scenario.ts';
-import { requireNodeFolder, StoppedWorker, workerOf } from './worker-folder.ts';
+import { findWorkerFolder, StoppedWorker, workerOf } from './worker-folder.ts';
 
 export interface AccessFlags {
   readonly out?: string;
@@ -93,13 +93,13 @@ function writePrivately(file: string, text: string): void {
 export async function access(
   subject: string,
   name: string | undefined,
-  folder: string,
+  given: string,
   flags: AccessFlags,
   surroundings: Surroundings,
 ): Promise<number> {
   const { terminal } = surroundings;
   nameOf('The subject', subject);
-  requireNodeFolder(folder);
+  const folder = findWorkerFolder(given, flags.id);
   const [node, at] = [workerOf(folder, flags.id), now()];
   if (name === undefined && (parseNodeId(node)?.role !== 'owner' || flags.set.length > 0)) {
     throw new CommandRefused('name the scenario before the folder: only an owner of the market needs none');

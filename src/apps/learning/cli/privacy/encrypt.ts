@@ -3,16 +3,31 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { passphraseFor, variablesOf } from '../../../../live/node/storage/encryption.ts';
 import { rewriteVaultFile } from '../../../../live/node/storage/vault-file.ts';
+import { memberFoldersIn } from '../../../../live/service/machine/member-places.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import type { Terminal } from '../../../../terminal/terminal.ts';
 import { refusalOf, StoppedWorker } from './worker-folder.ts';
 
 export interface EncryptFlags {
   readonly remove?: boolean;
 }
 
-export function encrypt(folder: string, { remove = false }: EncryptFlags, { terminal }: Surroundings): number {
+/** The members of a machine share one process, and so one passphrase. */
+export function encrypt(given: string, { remove = false }: EncryptFlags, { terminal }: Surroundings): number {
+  const members = memberFoldersIn(given).filter((folder) => existsSync(join(folder, 'vault')));
+  // A member that has finished has released its own folder, while its machine may still run.
+  const machine = members.length > 0 ? new StoppedWorker(given) : undefined;
+  try {
+    for (const folder of members.length > 0 ? members : [given]) rewriteVault(folder, remove, terminal);
+  } finally {
+    machine?.close();
+  }
+  return exitCodes.pass;
+}
+
+function rewriteVault(folder: string, remove: boolean, terminal: Terminal): void {
   const [path, variables] = [join(folder, 'vault'), variablesOf('VAULT').join(' or ')];
   if (!existsSync(path)) {
     const advice = `name the folder that \`data\` gives. A node that starts with ${variables} encrypts its new vault`;
@@ -33,5 +48,4 @@ export function encrypt(folder: string, { remove = false }: EncryptFlags, { term
       ? `${path} is not encrypted. Start its node without ${variables}.`
       : `${path} is encrypted. Its node and every command that opens it need this passphrase in ${variables}.`,
   );
-  return exitCodes.pass;
 }

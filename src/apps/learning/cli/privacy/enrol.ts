@@ -36,7 +36,7 @@ import { checkedConsent, now, readBytes, readDocuments } from './document-files.
 import { inOneEncoding } from './enrolled-encoding.ts';
 import { numberOf } from './flag-values.ts';
 import { loadTraining, rowFormIn, type LoadedTraining } from './training-scenario.ts';
-import { blobOfRows, requireNodeFolder, StoppedWorker, workerOf } from './worker-folder.ts';
+import { blobOfRows, findWorkerFolder, StoppedWorker, workerOf } from './worker-folder.ts';
 
 export interface EnrolFlags {
   readonly consent: string;
@@ -257,12 +257,12 @@ function compactOrWarn(worker: StoppedWorker, warn: (line: string) => void): voi
 
 export async function enrol(
   name: string,
-  folder: string,
+  given: string,
   flags: EnrolFlags,
   surroundings: Surroundings,
 ): Promise<number> {
   const { terminal } = surroundings;
-  requireNodeFolder(folder, true);
+  const folder = findWorkerFolder(given, flags.id, true);
   const node = workerOf(folder, flags.id);
   const training = await loadTraining(name, flags.set, 'deployed', surroundings);
   const { file, scenario } = training;

@@ -6,6 +6,7 @@ import { limits } from '../../../../kernel/limits.ts';
 import { lockFolder } from '../../../../live/node/storage/open-node-folder.ts';
 import { SqliteRecords } from '../../../../live/node/storage/records.ts';
 import { NodeFolderRefused } from '../../../../live/node/storage/refused.ts';
+import { memberFoldersIn } from '../../../../live/service/machine/member-places.ts';
 import { modelFileMarks } from '../../../../ml/models/model-file.ts';
 import { parameterCount } from '../../../../ml/models/models.ts';
 import { addVersion } from '../../../../platform/model-version.ts';
@@ -48,11 +49,14 @@ function recordsIn(folder: string): AllRecords {
 
 export async function model(
   name: string,
-  folder: string,
+  given: string,
   flags: ModelFlags,
   surroundings: Surroundings,
 ): Promise<number> {
   const { file, scenario, options } = await loadTraining(name, flags.set, 'planned', surroundings);
+  const [folder = given, ...others] = memberFoldersIn(given, ['aggregator']);
+  if (others.length > 0) throw new CommandRefused(`${given} has several aggregators: name one, such as ${folder}`);
+
   let found: AllRecords;
   try {
     found = recordsIn(folder);

@@ -5,7 +5,9 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { ControlClient } from '../../../../live/client/control-client.ts';
 import { NodeApiError } from '../../../../live/client/errors.ts';
 import { membersPath } from '../../../../live/node/control/answers.ts';
+import { ownerTokenName } from '../../../../live/node/storage/node-folder.ts';
 import { readControlAddresses } from '../../../../live/service/control-addresses.ts';
+import { membersIn } from '../../../../live/service/machine/member-places.ts';
 import { readNodeConfiguration, type NodeConfiguration } from '../../../../live/service/node-configuration.ts';
 import { readToken } from '../../../../live/service/secret-file.ts';
 import { revocationOperations, type Revocation } from '../../../../protocols/personal-data/revocation.ts';
@@ -35,9 +37,10 @@ async function clientOf(
   flags: ControlFlags,
   terminal: Terminal,
 ): Promise<ControlClient<typeof revocationOperations>> {
-  const own = await configurationBeside(folder, terminal);
-  const ofMachine = own === undefined ? await configurationBeside(dirname(resolve(folder)), terminal) : undefined;
-  const node = own ?? ofMachine;
+  const parent = dirname(resolve(folder));
+  const isMember = membersIn(parent).includes(basename(resolve(folder))) && existsSync(join(parent, 'node.lock'));
+  const ofProcess = isMember ? parent : folder;
+  const node = await configurationBeside(ofProcess, terminal);
   const { host, port } = node?.control ?? {};
   const address = flags.control ?? (host && `${host.includes(':') ? `[${host}]` : host}:${port}`);
   if (address === undefined) {
@@ -45,11 +48,12 @@ async function clientOf(
   }
   const read = readControlAddresses(address);
   if (read.kind === 'refused') throw new CommandRefused(read.words);
-  const tokenFile = flags.tokenFile ?? node?.tokenFile;
+  const tokenFile = flags.tokenFile ?? node?.tokenFile ?? [join(ofProcess, ownerTokenName)].find(existsSync);
   const token = tokenFile === undefined ? undefined : readToken(tokenFile);
   if (token?.kind === 'refused') throw new CommandRefused(problemText(token.problem));
-  const path = ofMachine === undefined ? '' : membersPath + basename(resolve(folder));
-  return new ControlClient(read.nodes[0]!.address + path, { operations: revocationOperations, token: token?.text });
+  const url = read.nodes[0]!.address;
+  const path = isMember && !url.includes(membersPath) ? membersPath + basename(resolve(folder)) : '';
+  return new ControlClient(url + path, { operations: revocationOperations, token: token?.text });
 }
 
 /** Throws `CommandRefused`. */

@@ -20,7 +20,7 @@ import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { now } from './document-files.ts';
-import { peek, requireNodeFolder, workerOf } from './worker-folder.ts';
+import { peek, findWorkerFolder, workerOf } from './worker-folder.ts';
 
 export interface SpentFlags {
   readonly id?: string;
@@ -74,8 +74,8 @@ function ofSite({ limit, charges, hasUnnoised }: SiteAccount): Told | undefined 
   return { json: { unit: 'row', spent: epsilon, delta, limit, charges, hasUnnoised }, lines };
 }
 
-function ofWorker(folder: string, id: string | undefined): Told {
-  requireNodeFolder(folder);
+function ofWorker(given: string, id: string | undefined): Told {
+  const folder = findWorkerFolder(given, id);
   const worker = workerOf(folder, id);
   const persons = peek(folder, (vault) => accountsOf(vault, worker, now()));
   const faulty = persons.filter(({ budget }) => budget !== 'intact').length;

@@ -10,7 +10,14 @@ import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { now } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
 import { revokeAtRunning, type ControlFlags } from './running-node.ts';
-import { blobOfRows, requireNodeFolder, StoppedWorker, workerOf, WorkerRunning } from './worker-folder.ts';
+import {
+  blobOfRows,
+  findWorkerFolder,
+  StoppedWorker,
+  workerFoldersIn,
+  workerOf,
+  WorkerRunning,
+} from './worker-folder.ts';
 
 const listingWords = '`orrery privacy spent` lists the persons';
 const learnedWords = 'Models, checkpoints and updates keep what they learned from these rows.';
@@ -31,13 +38,13 @@ function revokeAtStopped(folder: string, subject: string, only: string | null): 
 
 export async function revoke(
   subject: string,
-  folder: string,
+  given: string,
   flags: ControlFlags & { readonly dataProduct?: string },
   { terminal }: Surroundings,
 ): Promise<number> {
   nameOf('The subject', subject);
   const only = flags.dataProduct === undefined ? null : nameOf('--data-product', flags.dataProduct);
-  requireNodeFolder(folder);
+  const folder = findWorkerFolder(given);
   const revocations =
     revokeAtStopped(folder, subject, only) ??
     (await revokeAtRunning(folder, { subject, ...(only !== null && { dataProduct: only }) }, flags, terminal));
@@ -56,8 +63,8 @@ export async function revoke(
 }
 
 /** Returns whether the folder knew the person. The key goes first, so that damaged records cannot keep it alive. */
-async function deleteIn(subject: string, folder: string, say: (line: string) => void): Promise<boolean> {
-  requireNodeFolder(folder);
+async function deleteIn(subject: string, given: string, say: (line: string) => void): Promise<boolean> {
+  const folder = findWorkerFolder(given);
   const worker = new StoppedWorker(folder);
   try {
     const { hadKey, isEnrolled } = worker.change((vault) => {
@@ -90,7 +97,7 @@ export async function deleteEverywhere(
   nameOf('The subject', subject);
   const failed: string[] = [];
   let isKnown = false;
-  for (const folder of folders) {
+  for (const folder of folders.flatMap(workerFoldersIn)) {
     try {
       isKnown = (await deleteIn(subject, folder, terminal.result)) || isKnown;
     } catch (error) {
@@ -113,8 +120,8 @@ export async function deleteEverywhere(
 }
 
 /** A new folder would do the same, but would also refund every budget. */
-export async function reset(folder: string, { terminal }: Surroundings): Promise<number> {
-  requireNodeFolder(folder);
+export async function reset(given: string, { terminal }: Surroundings): Promise<number> {
+  const folder = findWorkerFolder(given);
   const id = workerOf(folder, undefined);
   const worker = new StoppedWorker(folder);
   try {

@@ -29,6 +29,7 @@ import {
   writeVaultFile,
 } from '../../../../live/node/storage/vault-file.ts';
 import { configuredIdOf } from '../../../../live/service/control-addresses.ts';
+import { memberFoldersIn } from '../../../../live/service/machine/member-places.ts';
 import { primitivesNode } from '../../../../platform/primitives.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
@@ -50,10 +51,31 @@ type StoredRecord = { readonly revision?: number; readonly value?: Partial<BlobR
 const recordsName = 'records.sqlite';
 const tellingNames = new Set([identityFileName, recordsName, 'vault', 'node.lock']);
 
-/** Throws `CommandRefused` for a folder of something else. Only a worker that has not begun may have an empty one. */
-export function requireNodeFolder(folder: string, mayBeEmpty: boolean = false): void {
+const personalRoles = ['worker', 'owner'];
+
+/** The folders of a machine's workers, or else the folder itself. */
+export function workerFoldersIn(folder: string): string[] {
+  const members = memberFoldersIn(folder, personalRoles);
+  return members.length > 0 ? members : [folder];
+}
+
+/**
+ * The folder of the one worker that a user means by its own folder or its machine's. Only a worker that has not begun
+ * may have an empty one. Throws `CommandRefused`.
+ */
+export function findWorkerFolder(given: string, id?: string, mayBeEmpty: boolean = false): string {
+  const folders = workerFoldersIn(given);
+  const folder = folders.length === 1 ? folders[0] : folders.find((one) => basename(one) === id);
+  if (folder === undefined) throw new CommandRefused(`${given} has several workers: name ${folders.join(' or ')}`);
+  if (folder !== given && id !== undefined && basename(folder) !== id) {
+    throw new CommandRefused(`the worker in ${given} is ${basename(folder)}: correct --id`);
+  }
+  if (memberFoldersIn(folder).length > 0) {
+    throw new CommandRefused(`${given} is the folder of a machine without a worker: name that of a worker`);
+  }
+
   const names = orRefuse('read', folder, () => readdirSync(folder));
-  if (names.some((name) => tellingNames.has(name)) || (mayBeEmpty && names.length === 0)) return;
+  if (names.some((name) => tellingNames.has(name)) || (mayBeEmpty && names.length === 0)) return folder;
   throw new CommandRefused(
     `${folder} is not the folder of a worker: name the one that \`data\` gives in its configuration, or a copy`,
   );
@@ -90,7 +112,7 @@ export function workerOf(folder: string, given: string | undefined): NodeId {
     throw new CommandRefused(`${folder} is the folder of ${known}: correct --id`);
   }
   const id = given ?? known ?? basename(resolve(folder));
-  if (['worker', 'owner'].includes(parseNodeId(id)?.role ?? '')) return id;
+  if (personalRoles.includes(parseNodeId(id)?.role ?? '')) return id;
   if (known !== undefined) {
     throw new CommandRefused(`${folder} is the folder of ${known}, and only workers hold personal data`);
   }

@@ -1,6 +1,7 @@
 /** `orrery node training approve` and `decline`: a site's owner answers for the training that its node waits with. */
 import { hostname } from 'node:os';
 import { printable, printableLines, shellWord } from '../../../../kernel/plain-words.ts';
+import { memberFoldersIn } from '../../../../live/service/machine/member-places.ts';
 import { readNodeConfiguration } from '../../../../live/service/node-configuration.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { yamlText } from '../../../../scenario/yaml-text.ts';
@@ -25,7 +26,8 @@ export async function answerTraining(
     hostname: hostname(),
   });
   if (read.kind === 'refused') throw refusalOfProblems(read.problems);
-  const { id, data } = read.configuration;
+  const { id, data: given } = read.configuration;
+  const data = memberFoldersIn(given).find((folder) => readRequest(folder) !== undefined) ?? given;
   const request = readRequest(data);
   if (request === undefined) {
     throw new CommandRefused(
