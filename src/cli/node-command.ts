@@ -1,12 +1,14 @@
-/** Declares the verb `node` and its flags; verbs/node has the implementation, which is imported when it is needed. */
+/** Declares the verb `node` and its subcommands about the roster. Their implementations are imported on demand. */
 import type { Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
-import { addNodeOptions } from '../terminal/node-options.ts';
+import { addNodeOptions, asksRegistrar } from '../terminal/node-options.ts';
 import type { NodeVerbFlags, Surroundings } from '../terminal/surroundings.ts';
-import { addRosterCommands } from './roster-commands.ts';
+import type { Terminal } from '../terminal/terminal.ts';
+
+type End = (exitCode: number) => void;
 
 /** Declares `orrery node`. */
-export function addNode(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
+export function addNode(program: Command, surroundings: Surroundings, end: End): void {
   const verb = program
     .command('node')
     .description('run one node of a live network until it finishes or is interrupted');
@@ -25,5 +27,79 @@ export function addNode(program: Command, surroundings: Surroundings, end: (exit
       const { node } = await import('./verbs/node.ts');
       end(await node(flags, surroundings));
     });
-  addRosterCommands(verb, surroundings, end);
+  addJoin(verb, surroundings.terminal, end);
+  addRequests(verb, surroundings.terminal, end);
+}
+
+function addJoin(node: Command, terminal: Terminal, end: End): void {
+  node
+    .command('join')
+    .description('make a key, redeem an invitation, and write node.yaml with any flags of orrery node')
+    .argument('<invitation>', 'the file from the coordinator')
+    .option('--config <file>', 'the configuration file to write (default: node.yaml)')
+    .option('--leave', "give up this folder's membership, for another network or after the loss of its key")
+    .addHelpText(
+      'after',
+      examples(
+        ['join a network from this folder', 'orrery node join worker-03.invitation'],
+        [
+          'join as a node that others dial',
+          'orrery node join aggregator-03.invitation --listen /ip4/192.0.2.7/tcp/4001',
+        ],
+      ),
+    )
+    .action(async (file: string, _flags: object, command: Command) => {
+      const { joinNetwork } = await import('./verbs/node-join.ts');
+      end(await joinNetwork(file, command.optsWithGlobals(), terminal));
+    });
+}
+
+function addRequests(node: Command, terminal: Terminal, end: End): void {
+  asksRegistrar(node.command('invite'))
+    .description('write an invitation with which one more node joins the running network')
+    .argument('<role>', 'a role, or an invited node whose invitation is to be replaced')
+    .option('--out <file>', 'the file to write (default: NODE.invitation)')
+    .option('--valid <duration>', 'the time until it expires, at most 2160h', '168h')
+    .addHelpText(
+      'after',
+      examples(
+        ['invite a further site', 'orrery node invite worker --config deployment'],
+        ['replace an expired invitation', 'orrery node invite worker-01 --valid 24h --config deployment'],
+      ),
+    )
+    .action(async (role: string, _flags: object, command: Command) => {
+      const { invite } = await import('./verbs/node-roster.ts');
+      end(await invite(role, command.optsWithGlobals(), terminal));
+    });
+  asksRegistrar(node.command('remove'))
+    .description('remove a node from the running network for good, or withdraw its invitation')
+    .argument('<id>', 'the node, such as worker-03')
+    .addHelpText(
+      'after',
+      examples(
+        ['remove a site', 'orrery node remove worker-03 --config deployment'],
+        [
+          'ask the registrar at its address',
+          'orrery node remove worker-03 --control 127.0.0.1:4010 --token-file control.token',
+        ],
+      ),
+    )
+    .action(async (id: string, _flags: object, command: Command) => {
+      const { remove } = await import('./verbs/node-roster.ts');
+      end(await remove(id, command.optsWithGlobals(), terminal));
+    });
+  asksRegistrar(node.command('roster'))
+    .description('list the members, invitations and removed nodes of the running network')
+    .option('--json', 'print JSON')
+    .addHelpText(
+      'after',
+      examples(
+        ['see who has joined', 'orrery node roster --config deployment'],
+        ['see which version another node has', 'orrery node roster --control 127.0.0.1:4002 --json'],
+      ),
+    )
+    .action(async (_flags: object, command: Command) => {
+      const { showRoster } = await import('./verbs/node-roster.ts');
+      end(await showRoster(command.optsWithGlobals(), terminal));
+    });
 }

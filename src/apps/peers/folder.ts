@@ -7,6 +7,7 @@
 import { lstatSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { memberFoldersIn } from '../../live/service/machine/member-places.ts';
 import { readSecret } from '../../live/service/secret-file.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { replaceThrough, syncFolder, writing } from '../../platform/whole-file.ts';
@@ -36,12 +37,17 @@ const controlFile = (folder: string): string => join(folder, 'control.json');
 const isPort = (port: unknown): port is number =>
   Number.isInteger(port) && (port as number) >= 0 && (port as number) <= 65_535;
 
+/** The folder of a machine stands for that of its peer. Throws `FolderRefused` if it has several. */
 export function peerFolder(
   given: string | undefined,
   environment: Readonly<Record<string, string | undefined>>,
 ): string {
   const { ORRERY_PEER: named, XDG_DATA_HOME: data } = environment;
-  return resolve(given || named || join(data || join(homedir(), '.local', 'share'), 'orrery', 'peer'));
+  const folder = resolve(given || named || join(data || join(homedir(), '.local', 'share'), 'orrery', 'peer'));
+
+  const [member = folder, ...others] = memberFoldersIn(folder, ['peer']);
+  if (others.length === 0) return member;
+  throw new FolderRefused(`${folder} has several peers: name the folder of one, such as ${member}`, folder);
 }
 
 /** Damaged settings are refused and never replaced by defaults, because the node would then dial without its proxy. */

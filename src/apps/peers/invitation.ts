@@ -1,5 +1,6 @@
 /** An invitation is the address of a peer with its public key: `ws://192.0.2.7:4100/ws#KEY`. It is no secret. */
 import { networkInterfaces } from 'node:os';
+import { parseNodeId } from '../../kernel/ids.ts';
 import { OperationRefused } from './refused.ts';
 
 export type Invitation = { readonly address: string; readonly key: string };
@@ -14,10 +15,12 @@ export function parseInvitation(text: string): Invitation {
     .split('#');
   const key = rest.join('#').toLowerCase();
   const url = URL.parse(address);
-  if (url === null || url.protocol !== 'ws:' || url.username + url.password !== '') {
+  const isSocket = url?.protocol === 'ws:' && url.username + url.password === '';
+  // The address of a deployed peer is the id of its node.
+  if (!isSocket && parseNodeId(address)?.role !== 'peer') {
     throw new OperationRefused('invalid', 'an invitation has the form ws://HOST:PORT/ws#KEY');
   }
-  if (/^[\da-f]{64}$/u.test(key)) return { address: url.href, key };
+  if (/^[\da-f]{64}$/u.test(key)) return { address: url?.href ?? address, key };
   throw new OperationRefused('invalid', 'an invitation ends with # and a key of 64 hexadecimal digits: copy all of it');
 }
 

@@ -4,23 +4,33 @@ import type { OperationDefinition } from '../../actors/peers/part.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { truncated } from '../../kernel/plain-words.ts';
-import { urlOf } from '../../live/node/websocket/dial.ts';
+import type { ProxyStatus } from '../../live/node/proxy/proxy-dialer.ts';
 import { addVersion } from '../../platform/model-version.ts';
 import { version as orreryVersion } from '../../platform/version.ts';
 import { decodeStrictly } from '../../scenario/schema-problems.ts';
 import type { LooseSchema } from '../../scenario/words.ts';
+import type { ActorCalls } from './actor-calls.ts';
 import type { Changes } from './changes.ts';
 import type { SeedLinks } from './discovery/seed-links.ts';
 import { invitationText, parseInvitation } from './invitation.ts';
 import { operations } from './operations.ts';
 import { OperationRefused } from './refused.ts';
 import type { Call, Json } from './routes.ts';
-import type { PeerSupervisor } from './supervisor.ts';
 import { Transcript } from './transcript.ts';
 import { shortName, type Chat, type Line, type NodeStatus, type PeerList } from './views.ts';
 
+/** A running peer: that of `orrery peer start`, or a node of a deployment. */
+export interface OperatedPeer {
+  readonly calls: ActorCalls;
+  /** Where others dial it. */
+  readonly address: string;
+  readonly proxy: ProxyStatus;
+  /** Throws `OperationRefused` for a form of address that it cannot dial. */
+  checkAddress(address: string): void;
+}
+
 export interface OperatorParts {
-  readonly supervisor: PeerSupervisor;
+  readonly peer: OperatedPeer;
   readonly changes: Changes;
   readonly seeds?: SeedLinks | undefined;
   /** The proxy does not pass through the actor, because its password would reach the journal. */
@@ -65,17 +75,15 @@ export class Operator {
   };
 
   async #run(name: string, input: ValueMap, signal: AbortSignal | undefined): Promise<object> {
-    if (typeof input['address'] === 'string' && urlOf(input['address']) === undefined) {
-      throw new OperationRefused('invalid', 'address: write ws://HOST:PORT/ws or HOST:PORT');
-    }
+    if (typeof input['address'] === 'string') this.#parts.peer.checkAddress(input['address']);
     switch (name) {
       case 'node.status':
         return this.#status(await this.#parts.changes.after(input['after'] as number | undefined, signal));
       case 'proxy.set':
         await this.#parts.setProxy(input['url'] as string | null);
-        return this.#parts.supervisor.proxy;
+        return this.#parts.peer.proxy;
       case 'proxy.get':
-        return this.#parts.supervisor.proxy;
+        return this.#parts.peer.proxy;
       case 'model.get': {
         const model = await this.#ask<{ safetensors: Uint8Array }>(name, input, signal);
         return { ...model, safetensors: addVersion(model.safetensors) };
@@ -103,7 +111,7 @@ export class Operator {
     const timer = setTimeout(() => late.abort(), operationMs).unref();
     const ended = signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]);
     try {
-      return (await this.#parts.supervisor.operate(
+      return (await this.#parts.peer.calls.operate(
         name,
         input,
         definitionOf(name).privateFields ?? [],
@@ -117,7 +125,7 @@ export class Operator {
   async #status(version: number): Promise<NodeStatus> {
     const { key, fingerprint } = (this.#identity ??= await this.#ask<PeerList>('peers.list', {}));
     return {
-      invitation: invitationText({ address: this.#parts.supervisor.address, key }),
+      invitation: invitationText({ address: this.#parts.peer.address, key }),
       key,
       fingerprint,
       version,
@@ -129,7 +137,7 @@ export class Operator {
   /** The role never sees the connections and frames that were refused before it. */
   async #list(signal: AbortSignal | undefined): Promise<PeerList> {
     const list = await this.#ask<PeerList>('peers.list', {}, signal);
-    return { ...list, refused: { ...list.refused, ...this.#parts.supervisor.refused } };
+    return { ...list, refused: { ...list.refused, ...this.#parts.peer.calls.refused } };
   }
 
   /** Terminal and page shorten the name of a peer that goes by its fingerprint, and people type what they see. */
@@ -164,7 +172,9 @@ export class Operator {
     if ('key' in input || 'address' in input) {
       throw new OperationRefused('invalid', 'give either an invitation, or an address and a key');
     }
-    return { ...input, ...parseInvitation(invitation as string) };
+    const parsed = parseInvitation(invitation as string);
+    this.#parts.peer.checkAddress(parsed.address);
+    return { ...input, ...parsed };
   }
 
   async #send(input: { chat: string; text: string }): Promise<object> {

@@ -19,10 +19,10 @@ import {
   type Listen,
   type Settings,
 } from './folder.ts';
+import { LonePeer } from './lone-peer.ts';
 import { operations } from './operations.ts';
 import { Operator } from './operator.ts';
 import { OperationRefused } from './refused.ts';
-import { PeerSupervisor } from './supervisor.ts';
 
 /** `listen`, `proxy`, `discover` and `seed` are stored, and hold for later starts. */
 export interface PeerOptions extends Pick<ApiOptions, 'pageFiles'>, DiscoveryFlags {
@@ -111,7 +111,7 @@ async function open(
     discovery && (await loadSeedLinks({ settings: discovery, secret: folder.secret, announce, save, log, failed }));
   atClose(() => seeds?.close());
 
-  const supervisor = new PeerSupervisor({
+  const peer = new LonePeer({
     folder,
     listen: wanted,
     announce,
@@ -122,20 +122,20 @@ async function open(
     failed,
     wrote: (entry) => changes.wrote(entry),
   });
-  atClose(() => supervisor.close());
-  const listen = await supervisor.listening().catch(refuseListening(wanted, '--listen'));
+  atClose(() => peer.close());
+  const listen = await peer.start().catch(refuseListening(wanted, '--listen'));
   await seeds?.connect(proxy).catch(refuseListening(discovery?.listen ?? wanted, '--seed'));
   save({ listen });
 
   const { call } = new Operator({
-    supervisor,
+    peer,
     changes,
     seeds,
     setProxy: async (next) => {
       const parsed = proxyOf(next, 'url');
       refuseHiddenSeed(discovery, next);
       save({ proxy: next });
-      await Promise.all([supervisor.setProxy(parsed), seeds?.connect(parsed)]);
+      await Promise.all([peer.setProxy(parsed), seeds?.connect(parsed)]);
     },
   });
   await Promise.race([failure, call('node.status')]);

@@ -31,8 +31,6 @@ export interface IncarnationOptions
   /** In place of `roster`, where that changes. */
   readonly keyOf?: KeyOf | undefined;
   readonly fence?: Fence | undefined;
-  /** Called if the actor throws, which ends the incarnation. */
-  readonly crashed?: (message: string) => void;
 }
 
 export const newLiveBlobStore = (): BlobStore => new BlobStore(sha256Node, limits.liveBlobBytesBeforeCollection);
@@ -45,7 +43,6 @@ export async function startIncarnation({
   roster = [],
   keyOf,
   fence,
-  crashed,
   ...options
 }: IncarnationOptions): Promise<LiveNode> {
   const signer = signerOf(options.specification.id, options.folder.secret, keyOf ?? keysIn(roster));
@@ -57,16 +54,13 @@ export async function startIncarnation({
     now: wallClock(),
     code: '',
     standing: unconducted,
+    report: () => {},
     ...options,
     blobs: options.blobs ?? newLiveBlobStore(),
     environment: options.environment ?? resolveEnvironment({}, () => {}),
     signer: fence?.signer(signer) ?? signer,
     sha256: sha256Node,
     dice: diceOfSystem,
-    report: (report) => {
-      options.report?.(report);
-      if (report.kind === 'ended' && report.how === 'crashed') crashed?.(report.words);
-    },
   });
   try {
     await node.start();

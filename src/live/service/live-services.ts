@@ -69,6 +69,7 @@ export interface PlayExtension {
   readonly loaded: LoadedNode;
   /** Is called while the node's folder is still locked. */
   readonly incarnationEnded: () => void;
+  readonly close?: () => Promise<void>;
 }
 
 export interface TransportRequest {

@@ -3,6 +3,8 @@ import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
+import { systems } from '../../../src/actors/systems.ts';
+import { keepsMachine } from '../../../src/faults/calls/plan.ts';
 import { NodeRefused } from '../../../src/live/service/node-refused.ts';
 import { runNode, type NodeEnd } from '../../../src/live/service/run-node.ts';
 import { version } from '../../../src/platform/version.ts';
@@ -128,11 +130,11 @@ test('a node that finishes leaves the others running, and one that crashes ends 
   expect(await ended).toEqual({ how: 'crashed', words: expect.stringMatching(/^right-00: /u) });
 });
 
-function deployedWithCouriers(): Promise<Project> {
+function deployedWithCouriers(couriers = 2): Promise<Project> {
   const courier = join(import.meta.dirname, '../../support/carriage/courier.ts');
   return deployed({
     roles: { left: roles, right: roles, courier },
-    nodes: { left: 1, right: 1, courier: 2 },
+    nodes: { left: 1, right: 1, courier: couriers },
     machines: [
       ['courier-00', 'left-00'],
       ['courier-01', 'right-00'],
@@ -161,6 +163,26 @@ test('a machine ends when all but its carriers have finished', async () => {
   const { post, ended } = await started(await deployedWithCouriers(), 'courier-00');
   await post('/v1/operations/quit');
   expect(await ended).toEqual({ how: 'finished', words: '' });
+});
+
+test('a carrier that may relay between two other machines outlasts its passenger', async () => {
+  const { post, get, lines } = await started(await deployedWithCouriers(3), 'courier-00');
+  await post('/v1/operations/quit');
+
+  await expect.poll(() => lines.join('\n'), patiently).toContain('has finished, and its machine goes on');
+  expect(await jsonOf(get('/v1/status'))).toMatchObject({ members: [{ phase: 'living' }, { phase: 'ended' }] });
+});
+
+test('each built-in carrier keeps its machine if, and only if, it relays', () => {
+  const carriers = systems.flatMap((system) => system.roles).filter(({ carrier }) => carrier !== undefined);
+  const keeps = carriers.map((role) => {
+    const ids = ['00', '01', '02'].map((index) => `${role.name}-${index}`);
+    const carry = [{ nodes: [], over: role.carrier!.name, carriers: ids }];
+    return [role.name, keepsMachine({ id: ids[0]!, role }, { carry })];
+  });
+
+  const relays = { phone: true, 'tunnel-server': true, 'tunnel-client': false, 'mix-client': false };
+  expect(Object.fromEntries(keeps)).toEqual(relays);
 });
 
 test('no node keeps a journal beside a confidential one', async () => {

@@ -46,6 +46,7 @@ interface PlayParts {
 /** Call `open`, run its `supervisor`, and call `close`. */
 export class Play {
   readonly supervisor: Supervisor<RosterNode>;
+  readonly configuration: NodeConfiguration;
   readonly folder: string;
   readonly log: NodeLog;
   readonly work: WorkDefinition;
@@ -68,6 +69,7 @@ export class Play {
   constructor(parts: PlayParts) {
     const { configuration, loaded, work, log, embedding } = parts;
     this.#parts = parts;
+    this.configuration = configuration;
     this.folder = configuration.data;
     this.log = log;
     this.work = work;
@@ -223,7 +225,8 @@ export class Play {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.compute.close(), this.#exporter?.close()]);
+    const opened = [this.compute, this.#exporter, ...this.#extensions];
+    await Promise.all(opened.map(async (part) => part?.close?.()));
   }
 }
 

@@ -1,33 +1,34 @@
-/**
- * Runs the role `peer` on a live node. When the journal of one incarnation is full, the next incarnation begins, on the
- * same port.
- */
+/** How an incarnation of `orrery peer start` begins: without a roster, on WebSockets, and always on the same port. */
 import { peers } from '../../actors/peers/system.ts';
 import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
 import { assert } from '../../kernel/assert.ts';
-import { isBlobRef, type BlobStore } from '../../kernel/blobs.ts';
-import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { BlobStore } from '../../kernel/blobs.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
 import type { JournalEntry } from '../../live/node/host/journal-entry.ts';
 import type { LiveNode, LiveNodeOptions } from '../../live/node/host/live-node.ts';
 import { isOnion, type Proxy } from '../../live/node/proxy/proxy.ts';
 import { withoutJournal, type NodeFolder } from '../../live/node/storage/node-folder.ts';
 import type { TransportEvents } from '../../live/node/transport/transport.ts';
+import { urlOf } from '../../live/node/websocket/dial.ts';
 import type { WebSocketTransport } from '../../live/node/websocket/transport.ts';
 import { newLiveBlobStore, startIncarnation } from '../../live/service/incarnation.ts';
 import { JournalLimit } from '../../live/service/journal-limit.ts';
+import { Supervisor, type Launched, type Report } from '../../live/service/supervisor/supervisor.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { prepareSections, specificationsOf } from '../../scenario/prepare.ts';
+import { ActorCalls, type PeerIncarnation } from './actor-calls.ts';
 import type { SeedLinks } from './discovery/seed-links.ts';
 import type { Listen } from './folder.ts';
 import { reachableHost } from './invitation.ts';
+import type { OperatedPeer } from './operator.ts';
 import { refusalFor } from './reasons.ts';
 import { OperationRefused } from './refused.ts';
 import { startWire, wireRole } from './wire.ts';
 
-export interface SupervisorOptions {
+export interface LonePeerOptions {
   readonly folder: NodeFolder;
   readonly listen: Listen;
   readonly proxy: Proxy | undefined;
@@ -41,9 +42,6 @@ export interface SupervisorOptions {
   /** The actor crashed, or a later incarnation could not begin. */
   readonly failed: (error: unknown) => void;
 }
-
-const mapFields = (fields: ValueMap, map: (value: Value) => Value): ValueMap =>
-  Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, map(value)]));
 
 const forwarded = (target: () => TransportEvents | undefined): TransportEvents => ({
   arrived: async (...event) => target()?.arrived(...event),
@@ -77,42 +75,44 @@ async function configure(folder: NodeFolder, blobs: BlobStore, hasProxy: boolean
   return { specification: specification!, tasks: registry.tasks, environment: scenario.weather };
 }
 
-export class PeerSupervisor {
-  readonly #options: SupervisorOptions;
+/** Call `start` first, and `close` even if that fails. */
+export class LonePeer implements OperatedPeer {
+  readonly #options: LonePeerOptions;
   readonly #pool = computeThreads(1, [], false, ['peer']);
   readonly #blobs = newLiveBlobStore();
-  readonly #pinned: Value[] = [];
-  readonly #pendingOperations = new Set<Promise<unknown>>();
+  readonly #supervisor = new Supervisor({ begin: (report) => this.#begin(report) });
+  readonly calls = new ActorCalls(this.#supervisor);
   readonly #journalLimit: JournalLimit;
   #listen: Listen;
   #proxy: Proxy | undefined;
   #wire: WebSocketTransport | undefined;
-  #node: Promise<LiveNode>;
-  #current: LiveNode | undefined;
-  #isClosed = false;
+  #launched: Launched | undefined;
 
-  constructor(options: SupervisorOptions) {
+  constructor(options: LonePeerOptions) {
     this.#options = options;
     this.#listen = options.listen;
     this.#proxy = options.proxy;
     this.#journalLimit = new JournalLimit(options.folder.path, options.journalBytesMax, Math.random(), () =>
-      this.#restart(),
+      this.calls.restartWhenAnswered(),
     );
-    this.#node = this.#start();
   }
 
-  /** Where the node listens, once it does. Rejects if it cannot start. */
-  listening(): Promise<Listen> {
-    return this.#node.then(() => this.#listen);
+  /** Gives the address at which the node listens. Rejects if it cannot start. */
+  async start(): Promise<Listen> {
+    this.#launched = await this.#supervisor.launch(
+      (words) => new OperationRefused('broken', `the peer crashed: ${words}`),
+    );
+    this.#launched.failure.catch(this.#options.failed);
+    return this.#listen;
   }
 
   get proxy(): WebSocketTransport['proxy'] {
     return this.#wire!.proxy;
   }
 
-  /** What transport, host and role have refused in this incarnation, by reason. */
-  get refused(): Readonly<Record<string, number>> {
-    return Object.fromEntries(this.#current?.counters.rejected ?? []);
+  checkAddress(address: string): void {
+    if (urlOf(address) !== undefined) return;
+    throw new OperationRefused('invalid', 'address: write ws://HOST:PORT/ws or HOST:PORT');
   }
 
   /** Where others dial this node. Behind a proxy, the transport accepts only calls from this machine. */
@@ -135,40 +135,15 @@ export class PeerSupervisor {
     this.#wire?.setProxy(proxy);
     if (advertised === this.#advertises) return;
     // The old incarnation ends at once, so that it cannot send its address by the new route.
-    void this.#current?.stop();
-    this.#restart();
-    await this.#node;
-  }
-
-  /** Fields of bytes travel to and from the actor as blobs. */
-  async operate(
-    name: string,
-    input: ValueMap,
-    privateFields: readonly string[],
-    signal: AbortSignal,
-  ): Promise<ValueMap> {
-    const blobs = this.#blobs;
-    const stored = (value: Value): Value => (value instanceof Uint8Array ? blobs.put(value) : value);
-    const asked = this.#node.then((node) => node.operate(name, mapFields(input, stored), privateFields, signal));
-    this.#pendingOperations.add(asked);
-    const outcome = await asked.finally(() => this.#pendingOperations.delete(asked));
-    if ('result' in outcome) {
-      return mapFields(outcome.result as ValueMap, (value) => (isBlobRef(value) ? blobs.get(value) : value));
-    }
-    throw refusalFor(outcome.declined);
-  }
-
-  /** Keeps the blobs of an answer from being collected at the end of its step, before `operate` has read them. */
-  #pinAnswer(entry: JournalEntry): void {
-    if (entry.entry !== 'command' || (entry.command as ValueMap)['type'] !== 'answer') return;
-    if (this.#pinned.push(entry.command) === 1) setImmediate(() => this.#pinned.splice(0));
+    this.#supervisor.restart();
+    if ((await this.#supervisor.running()) === undefined) throw refusalFor('nodeStopped');
   }
 
   /**
    * The transport starts first, because the role's configuration names its port. No event can come before the node has
    * started.
    */
-  async #start(): Promise<LiveNode> {
+  async #begin(report: Report): Promise<PeerIncarnation> {
     const hasProxy = this.#proxy !== undefined;
     const {
       specification: { role, config, ...rest },
@@ -193,11 +168,11 @@ export class PeerSupervisor {
     };
     try {
       const specification = { ...rest, role: wireRole(role), config: { ...config, sessions } };
-      this.#current = await this.#startNode({ ...configured, specification }, async (ofNode) => {
+      const node = await this.#startNode({ ...configured, specification }, report, async (ofNode) => {
         events = ofNode;
         return seeds?.beside(wire, ofNode) ?? wire;
       });
-      return this.#current;
+      return { node, blobs: this.#blobs };
     } catch (error) {
       await wire.abort();
       throw error;
@@ -205,43 +180,37 @@ export class PeerSupervisor {
   }
 
   /** A peer has no roster whose signatures it could check. Sessions authenticate its messages. */
-  #startNode(configured: Configured, startTransport: LiveNodeOptions['startTransport']): Promise<LiveNode> {
-    const { folder, journalBytesMax, wrote, failed } = this.#options;
+  #startNode(
+    configured: Configured,
+    report: Report,
+    startTransport: LiveNodeOptions['startTransport'],
+  ): Promise<LiveNode> {
+    const { folder, journalBytesMax, wrote } = this.#options;
     const blobs = this.#blobs;
     return startIncarnation({
       ...configured,
       blobs,
       folder: journalBytesMax > 0 ? folder : withoutJournal(folder),
-      pinned: this.#pinned,
       runner: cachedRunners(this.#pool)(blobs),
       code: codeId(),
       watcher: {
         wrote: (entry) => {
           if (journalBytesMax > 0 || entry.entry === 'life') this.#journalLimit.wrote(entry);
-          this.#pinAnswer(entry);
+          this.calls.wrote(entry);
           wrote(entry);
         },
         settled: this.#journalLimit.settled,
       },
-      crashed: (message) => failed(new OperationRefused('broken', `the peer crashed: ${message}`)),
+      report,
       startTransport,
     });
   }
 
-  /** Operations under way end in the old incarnation, and later ones wait for the new one. */
-  #restart(): void {
-    if (this.#isClosed) return;
-    this.#node = Promise.all([this.#node, Promise.allSettled(this.#pendingOperations)])
-      .then(([node]) => node.stop())
-      .then(() => this.#start());
-    this.#node.catch(this.#options.failed);
-  }
-
   async close(): Promise<void> {
-    this.#isClosed = true;
-    const leave = (node: LiveNode): Promise<void> =>
-      node.operate('peers.disconnect', {}, [], AbortSignal.timeout(5_000)).then(() => node.stop());
-    await this.#node.then(leave, () => {}); // An incarnation that could not begin has reported its error.
+    if (this.#launched !== undefined) {
+      await this.#supervisor.operate('peers.disconnect', {}, [], AbortSignal.timeout(5_000));
+      await this.#launched.stop();
+    }
     await this.#pool.close();
   }
 }
