@@ -49,6 +49,15 @@ boundaries:
             - hears the roster's nodes after strangers have used up their work
             - answers Kademlia's FIND_NODE, and no request about values
           test/live/node/open/memory.test.ts: ['evicts only the stranger that holds too much in %s']
+      - id: link-peer-discovery
+        category: spoofing
+        threat: A stranger or a seed gives a false address for the key of a peer.
+        control: A seed keeps an address only with a proof of the key. A contact changes only after the handshake has proved its key there.
+        remaining: Seeds can hide a peer, and see who looks for whom. Anyone with a peer's public key can learn its address.
+        tests:
+          test/actors/peers/discovery.test.ts:
+            - keeps only what the holder of a key has proved, for three minutes
+            - takes one plain address from each seed, and a false one changes no contact
       - id: link-open-address
         category: spoofing
         threat: A stranger announces an address of a node's machine or private network, so that the node connects to it.

@@ -74,6 +74,16 @@ export const writeControl = (folder: string, control: Control): void => write(co
 export const removeControl = (folder: string): void =>
   orRefuse('write to', folder, () => rmSync(controlFile(folder), { force: true }));
 
+/** Gives a function that saves some settings together with the others. A change that cannot be written is forgotten. */
+export function createSettingsWriter(folder: string, first: Settings): (changed: Partial<Settings>) => void {
+  let settings = first;
+  return (changed) => {
+    const next = { ...settings, ...changed };
+    writeSettings(folder, next);
+    settings = next;
+  };
+}
+
 function read<Content>(file: string, isValid: (content: Json) => boolean, advice: string): Content | undefined {
   if (orRefuse('read', file, () => lstatSync(file, { throwIfNoEntry: false })) === undefined) return undefined;
   const secret = readSecret(file);

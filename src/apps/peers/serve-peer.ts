@@ -11,13 +11,12 @@ import { pageAddress, type PeerClient } from './client.ts';
 import type { SeedLinks, SeedLinksOptions } from './discovery/seed-links.ts';
 import { chooseDiscovery, refuseHiddenSeed, type DiscoveryFlags } from './discovery/settings.ts';
 import {
+  createSettingsWriter,
   readSettings,
   removeControl,
   settingsFile,
   writeControl,
-  writeSettings,
   type Listen,
-  type Settings,
 } from './folder.ts';
 import { LonePeer } from './lone-peer.ts';
 import { operations } from './operations.ts';
@@ -105,8 +104,7 @@ async function open(
 
   const discovery = chooseDiscovery(stored?.discovery, options);
   refuseHiddenSeed(discovery, url);
-  let settings: Settings = { proxy: url, listen: wanted, discovery };
-  const save = (changed: Partial<Settings>): void => writeSettings(path, (settings = { ...settings, ...changed }));
+  const save = createSettingsWriter(path, { proxy: url, listen: wanted, discovery });
   const seeds =
     discovery && (await loadSeedLinks({ settings: discovery, secret: folder.secret, announce, save, log, failed }));
   atClose(() => seeds?.close());
