@@ -13,7 +13,7 @@ carry:
   - { nodes: { id: worker-03 }, over: tunnels }
 tunnels:
   routes:
-    - { name: web, address: "wss://127.0.0.1:8443/feed" }
+    - { name: web, address: "websocket://127.0.0.1:8443/feed" }
 training:
   dataset: sites
   label: outcome

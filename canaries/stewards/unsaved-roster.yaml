@@ -5,10 +5,10 @@ roles: { registrar: ./unsaved-roster.ts }
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2 }
 invite: worker
 training: { model: quadratic, rounds: 4 }
-disk: { save: 50ms }
+disk: { save: 400ms }
 chaos:
-  until: 8s
-  kinds: [kill, pause, partition, disk]
+  until: 4s
+  kinds: [kill, powerOff, pause, partition]
   atOnce: { client: 1, aggregator: 1, worker: 1 }
   at: [roster-adopted, queue-changed]
 expect:

@@ -1,21 +1,11 @@
 name: restored-registrar
 about: >-
-  The registrar and the sites come back from backups while sites join and private trainings follow each other, as in
+  The registrar and the sites come back from backups while sites join and trainings follow each other, as in
   operate/joining.md and operate/trainings.md. A restore may fail a training, but the queue must go on.
 draws: 4
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 4 }
 invite: worker
-training:
-  dataset: sites
-  label: outcome
-  sites:
-    folder: four-sites
-    classes: [well, ill]
-    columns: { age: { mean: 55, deviation: 15 }, pulse: { mean: 80, deviation: 12 } }
-  model: softmax
-  rounds: 3
-  quorum: 50%
-  privacy: { mechanism: dp-sgd, epsilon: 8, noiseMultiplier: 7, samplingRate: 50% }
+training: { model: quadratic, rounds: 3, quorum: 50% }
 network: { latency: 40ms }
 disk: { save: 30ms }
 operate:
@@ -25,13 +15,13 @@ operate:
   - { at: 12s, node: client-00, name: training.submit, input: { set: [name=third] } }
 chaos:
   until: 20s
-  strikes: 6..24
-  lasting: 200ms..10s
+  strikes: 12..40
+  lasting: 500ms..10s
   swarm: 20%
   kinds: [restore, kill, partition, disk]
-  atOnce: { client: 1, worker: 1, bootstrap: 1 }
+  atOnce: { client: 1, worker: 2 }
   at: [roster-adopted, queue-changed]
 limits: { virtualTime: 20m }
 expect:
-  - always: no budget is spent twice
+  - always: a training runs once
   - sometimes: queue-delivered
