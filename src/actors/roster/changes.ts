@@ -27,6 +27,9 @@ export type RosterChange = {
   readonly decision: Decision;
 };
 
+/** After a save that has failed, a steward waits so long. */
+export const diskRetryUs = 2_000_000;
+
 /** Queues a proposal. Peers and owners have only a few requests open at a time, which bounds the queue. */
 export function propose(step: StewardStep, proposal: Proposal, callback: Callback): void {
   step.set({ rosterChanges: [...step.state.rosterChanges, { proposal, callback, phase: 'queued', decision: {} }] });
@@ -62,17 +65,31 @@ function save(step: StewardStep): void {
 function advance(step: StewardStep): void {
   const { rosterChanges, roster, networkKey } = step.state;
   const [change, ...later] = rosterChanges;
-  if (change?.phase === 'queued') {
+  if (change === undefined) {
+    saveAgain(step);
+  } else if (change.phase === 'queued') {
     update(step, { phase: 'deciding' });
     const input = { proposal: change.proposal, roster, networkKey, nowMs: step.wallMs };
     step.act(decideProposal.call(input), ['rosterDecided']);
-  } else if (change?.phase === 'decided') {
+  } else if (change.phase === 'decided') {
     save(step);
-  } else if (change?.phase === 'done') {
+  } else if (change.phase === 'done') {
     step.set({ rosterChanges: later });
     step.callBack(change.callback, change.decision);
     advance(step);
   }
+}
+
+function saveAgain(step: StewardStep): void {
+  const { roster, saveRosterAt } = step.state;
+  if (saveRosterAt === null || step.awaits('rosterSavedAgain') || !step.reaches(saveRosterAt)) return;
+  step.store(rosterRecord, roster!, ['rosterSavedAgain']);
+}
+
+/** Saves end in their order, so no newer roster has been adopted since. */
+function rosterSavedAgain(step: StewardStep, failure: string | null): void {
+  if (failure === null) adoptRoster(step, step.state.roster!, true);
+  else step.set({ saveRosterAt: step.mono + diskRetryUs });
 }
 
 function rosterDecided(step: StewardStep, decision: Decision): void {
@@ -106,7 +123,7 @@ function describeEntry(entry: Entry): string {
 /** Makes a roster the steward's own, and tells the supervisor. */
 export function adoptRoster(step: StewardStep, roster: SignedRoster, isSaved: boolean): void {
   const { node } = step.state.config;
-  step.set({ roster });
+  step.set({ roster, saveRosterAt: isSaved ? null : step.mono + diskRetryUs });
 
   const { version, removed } = rosterStateOf(roster);
   const keys = Object.fromEntries(roster.nodes.filter(isMember).map(({ id, publicKey }) => [id, publicKey!]));
@@ -128,6 +145,6 @@ export function leaveNetwork(step: StewardStep): void {
 
 export const changesPart: StewardPart = {
   restore: (step, records) => step.set({ roster: (records[rosterRecord] ?? null) as SignedRoster | null }),
-  callbacks: { rosterDecided, rosterSaved },
+  callbacks: { rosterDecided, rosterSaved, rosterSavedAgain },
   advance,
 };

@@ -52,6 +52,8 @@ export interface Steward {
   isNew: boolean;
   isRemoved: boolean;
   roster: SignedRoster | null;
+  /** When it tries again to save a roster that it has only in memory; null if the roster is on its disk. */
+  saveRosterAt: Micros | null;
   /** The first one is under way. */
   rosterChanges: readonly RosterChange[];
   contacts: readonly Contact[];

@@ -52,6 +52,7 @@ const firstStateOf = ({ config, incarnation }: StartInput): Steward => ({
   isNew: false,
   isRemoved: false,
   roster: null,
+  saveRosterAt: null,
   rosterChanges: [],
   contacts: [],
   joining: null,

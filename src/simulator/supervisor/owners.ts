@@ -8,6 +8,7 @@ import type { OperationDefinitions } from '../../actors/define.ts';
 import { secretBytes } from '../../crypto/identity.ts';
 import type { Operation, OperationOutcome } from '../../host/operations.ts';
 import { seededBytes } from '../../host/vault-ports.ts';
+import { fromHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { Ways } from '../../kernel/machines.ts';
@@ -18,6 +19,7 @@ import {
   invitationText,
   invitedEntries,
   newInvitation,
+  parseInvitation,
   publicKeyOf,
   secretOfMate,
 } from '../../protocols/roster/invitation.ts';
@@ -174,10 +176,19 @@ export class Owners {
 
   /** Whether a site has an open invitation, and needs no call to redeem it. A restored registrar may have reopened it. */
   wantsToJoin(id: NodeId): boolean {
-    const { invitations, rosterFiles } = this.#state;
+    const { rosterFiles } = this.#state;
     const isWilling = id in rosterFiles || !this.#supervisor.network.joinsOnCall.includes(id);
     const isRunning = this.#supervisor.stateOf(id).end !== 'removed';
-    return isWilling && isRunning && id in invitations && this.#standingOf(id) === 'invited';
+    return isWilling && isRunning && this.#standingOf(id) === 'invited' && this.#holdsInvitation(id);
+  }
+
+  /** Whether a site has the invitation that the registrar lists, and not one that was signed before or after it. */
+  #holdsInvitation(id: NodeId): boolean {
+    const invitation = parseInvitation(this.#state.invitations[id] ?? '');
+    if (typeof invitation === 'string') return false;
+
+    const key = publicKeyOf(fromHex(invitation.secret), schemeOf(this.#supervisor.parts));
+    return entryOf(this.roster, id)?.invitation?.key === key;
   }
 
   /** Begins or repeats all that can be done now. */
@@ -223,7 +234,7 @@ export class Owners {
     if (name !== invite || attempts === 0) return input;
 
     // The broken attempt may have signed an invitation that nobody holds. That one is replaced.
-    const isLost = ({ id }: Entry): boolean => !(id in invitations) && this.#standingOf(id) === 'invited';
+    const isLost = ({ id }: Entry): boolean => this.#standingOf(id) === 'invited' && !this.#holdsInvitation(id);
     const lost = this.roster.nodes.find((entry) => roleOf(entry) === input['role'] && isLost(entry));
     return lost === undefined ? input : { ...input, role: lost.id };
   }

@@ -83,6 +83,8 @@ function takeList(step: QueueStep, { peer, body, failure }: Reply, callback: Cal
     compareWith(step, peer);
     return step.callBack(callback, { reason: 'rosterBehind' });
   }
+  // It also reaches the disk first. Otherwise a restart would bring that site back beside the new list.
+  if (step.state.saveRosterAt !== null) return step.callBack(callback, { reason: 'rosterUnsaved' });
   proposeToList(step, { kind: 'offer', peer, offered: body }, callback);
 }
 

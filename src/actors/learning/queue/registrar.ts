@@ -7,6 +7,7 @@ import type { QueueOrders } from '../../../protocols/learning/queue/supervision.
 import type { Declined } from '../../../protocols/roster/acts.ts';
 import { listedIdsOf } from '../../../protocols/roster/signed-roster.ts';
 import type { ResultOf } from '../../../protocols/roster/supervision.ts';
+import { diskRetryUs } from '../../roster/changes.ts';
 import { declinesOf, silentAt } from './attendance.ts';
 import { proposeToList } from './changes.ts';
 import { playsInTrainings, type QueuePart, type QueueStep } from './step.ts';
@@ -15,8 +16,8 @@ import { declineTurn, updateTurn, withinTurn, type Turn } from './turn.ts';
 /** A training begins without a node that needs so long to load it. */
 const loadingUsMax = 600_000_000;
 
-/** After a decision that could not be saved, the registrar waits so long. */
-const diskRetryUs = 2_000_000;
+/** A restored registrar asks its peers so often for the files of an announced training: for about a minute. */
+const downloadsMax = 32;
 
 function advance(step: QueueStep): void {
   const { list, listChanges, turn, decideAt } = step.state;
@@ -31,7 +32,7 @@ function advance(step: QueueStep): void {
   if (training !== undefined && turn?.id === training.id) decide(step, training, turn);
 }
 
-function decide(step: QueueStep, training: TrainingEntry, { phase, refusal, end }: Turn): void {
+function decide(step: QueueStep, training: TrainingEntry, { phase, refusal, end, failedDownloads }: Turn): void {
   const { state } = training;
   // A training that has begun keeps its records, because its nodes may be mended.
   if (refusal !== null && !hasBegun(training)) return fail(step, refusal);
@@ -39,6 +40,8 @@ function decide(step: QueueStep, training: TrainingEntry, { phase, refusal, end 
   if (state === 'queued' && phase === 'entered') {
     updateTurn(step, { phase: 'loading' });
     step.order('queue/summarize', { training }, withinTurn(step, 'announce'));
+  } else if (state === 'preparing' && phase === 'entered' && failedDownloads >= downloadsMax) {
+    fail(step, 'the registrar has lost its files, and no peer has sent them: submit it again');
   } else if (state === 'preparing' && phase === 'loaded') {
     beginIfReady(step);
   } else if (state === 'stopping' && phase === 'playing') {
