@@ -3,7 +3,7 @@ import { tunnelInvariants, tunnelPhrases } from '../../protocols/tunnels/tunnel/
 import { routeMessages } from '../../protocols/tunnels/tunnel/messages.ts';
 import { tunnelMeasures, tunnelObservations } from '../../protocols/tunnels/tunnel/observations.ts';
 import { adviceOn, checkedOptions, idleTunnelKeys, tunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
-import { placedOptions } from '../../protocols/tunnels/tunnel/placing.ts';
+import { placedOptions, withRouteDefaults } from '../../protocols/tunnels/tunnel/placing.ts';
 import { castGateways } from '../../protocols/tunnels/tunnel/stand-ins.ts';
 import { protocol } from '../handlers/protocol.ts';
 
@@ -24,6 +24,7 @@ export const tunnelProtocol: typeof bare = {
   section: {
     ...bare.section!,
     about: 'The routes of tunnels, and how clients choose between them.',
+    withDefaults: withRouteDefaults,
     prepare: checkedOptions,
     place: placedOptions,
     castStandIns: castGateways,

@@ -21,7 +21,7 @@ import {
 } from '../../protocols/tunnels/tunnel/delivery.ts';
 import type { routeMessages } from '../../protocols/tunnels/tunnel/messages.ts';
 import type { tunnelObservations } from '../../protocols/tunnels/tunnel/observations.ts';
-import type { TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
+import { isRealRoute, type TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
 import type { Parcel, TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
 import { without, type RoleNode } from '../handlers/node.ts';
 import { changeCargo, newCargo, settleCargo, type CargoState, type PieceTicket } from './cargo.ts';
@@ -74,6 +74,12 @@ export type Ticket =
   | { readonly what: 'digests'; readonly session: string; readonly flow: number; readonly ended: boolean };
 
 const spentMax = 16;
+
+/**
+ * Over sockets each frame of HTX costs a cipher, and each return of credit a write. A carrier never pauses its stream,
+ * so wide windows hold no memory. The handshake announces all three, so the ends need not agree.
+ */
+const fewerFrames = { frameDataBytesMax: 65_000, connectionWindowBytes: 1 << 24, streamWindowBytes: 1 << 24 };
 
 type AnyEnd = RoleNode<{
   messages: typeof routeMessages;
@@ -162,7 +168,8 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
     // HTX returns credit when half a window is used, so these never hold back what may be under way.
     const flight = carriedFlightMax(this.options);
     const windows = { connectionWindowBytes: 3 * flight, streamWindowBytes: 3 * flight, sendBufferBytes: 2 * flight };
-    return { profile, settings: { ...settings, ...windows } };
+    const sparing = this.options.routes.some(isRealRoute) ? fewerFrames : {};
+    return { profile, settings: { ...settings, ...windows, ...sparing } };
   }
 
   /** Differs from those of other starts. It need not be secret, because a session belongs to its client's key. */

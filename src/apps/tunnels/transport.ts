@@ -124,7 +124,7 @@ export class CarrierTransport implements Transport {
     for (const bytes of link.early.splice(0)) this.#write(link, bytes);
     try {
       for await (const bytes of pipe as AsyncIterable<Uint8Array>) {
-        for (const chunks of chunksOf(new Uint8Array(bytes))) {
+        for (const chunks of chunksOf(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length))) {
           if (!signal.aborted) await this.#deliver(link, { kind: 'Bytes', chunks });
         }
       }
@@ -146,7 +146,9 @@ export class CarrierTransport implements Transport {
 
   #deliver({ peer, number, gone }: Link, message: Message): Promise<void> {
     const frame = { from: peer, incarnation: 0, protocol: this.#options.protocol, key: '', occurrence: 0, cause: 0 };
-    return this.#events.arrived({ ...frame, bytes: encode({ ...message, link: number }) }, gone.signal);
+    const decoded = { ...message, link: number };
+    const bytes = message.kind === 'Bytes' ? bytesOf(message['chunks'] as Uint8Array[]) : encode(decoded);
+    return this.#events.arrived({ ...frame, bytes, decoded }, gone.signal);
   }
 
   /** Ends a link, and tells the actor. */

@@ -115,6 +115,14 @@ function takeBytes(parts: Uint8Array[], bytesMax: number): Uint8Array {
   return taken;
 }
 
+/** The same without a copy, where the first part has more than enough. */
+function takeView(parts: Uint8Array[], bytesMax: number): Uint8Array {
+  const first = parts[0]!;
+  if (first.length <= bytesMax) return takeBytes(parts, bytesMax);
+  parts[0] = first.subarray(bytesMax);
+  return first.subarray(0, bytesMax);
+}
+
 /** The segments of one piece, of so many bytes at most. Channels take turns. */
 export function takeSegments(outgoing: Outgoing, bytesMax: number): Segment[] {
   const segments: Segment[] = [];
@@ -124,7 +132,7 @@ export function takeSegments(outgoing: Outgoing, bytesMax: number): Segment[] {
     const channel = outgoing.channels[index]!;
     const writing = nextWriting(channel);
     if (writing === undefined) continue;
-    const bytes = takeBytes(writing.parts, room - segmentOverheadBytes);
+    const bytes = takeView(writing.parts, room - segmentOverheadBytes);
     segments.push([2 * index + (writing === channel.fast ? 1 : 0), bytes]);
     room -= bytes.length + segmentOverheadBytes;
     if (writing.parts.length > 0) continue;

@@ -40,6 +40,7 @@ export const segmentOverheadBytes = 8;
 
 const version = 1;
 const domain = encode('orrery carried piece');
+const blankSignature = new Uint8Array(signatureBytes);
 
 /** The signature, two tokens, two numbers, `early`, and the heads of all fields. */
 const fixedOverheadBytes = signatureBytes + 2 * 9 + 2 * 5 + windowPiecesMax / 8 + 12;
@@ -50,7 +51,11 @@ export const pieceOverheadBytes = (from: NodeId, to: NodeId): number => fixedOve
 export function writePiece(piece: Piece, signer: SignerPort): Uint8Array {
   const { from, to, mine, yours, ending, expected, early, number, segments } = piece;
   const body = encode([version, from, to, mine, yours, ending, expected, early, number, segments]);
-  return concatBytes(body, signer.sign(from, concatBytes(domain, body)));
+  // The signed bytes and the piece overlap in one buffer, so the body is copied once.
+  const whole = concatBytes(domain, body, blankSignature);
+  const signedBytes = whole.length - signatureBytes;
+  whole.set(signer.sign(from, whole.subarray(0, signedBytes)), signedBytes);
+  return whole.subarray(domain.length);
 }
 
 const isCount = (value: Value | undefined): value is number => Number.isSafeInteger(value) && (value as number) >= 0;

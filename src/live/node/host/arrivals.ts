@@ -56,7 +56,7 @@ export class Arrivals {
     const { hosted } = this.#parts;
     if (arrived.from !== hosted.id) this.#parts.received?.(arrived.bytes.length);
     if (isTooLarge(arrived.bytes)) return this.#blame({ ...arrived, kind: '' }, 'tooLarge', gone);
-    const message = decodeMessage(arrived.bytes);
+    const message = arrived.decoded ?? decodeMessage(arrived.bytes);
     if (message === undefined) return this.#blame({ ...arrived, kind: '' }, 'malformed', gone);
     const frame = { ...arrived, to: hosted.id, message };
     this.#underWay.add(message);

@@ -12,6 +12,7 @@ import type { OperationOutcome } from '../../../host/operations.ts';
 import type { SignerPort } from '../../../host/ports.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { Message } from '../../../kernel/contract.ts';
 import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
 
 /** A node as others know it. */
@@ -27,6 +28,8 @@ export interface ArrivedFrame extends Pick<
 > {
   /** The number of the input that caused it, in the sender's journal. */
   readonly cause: number;
+  /** Set only by a transport that makes the message itself. Then `bytes` are only counted. */
+  readonly decoded?: Message;
 }
 
 export interface Transport {

@@ -13,6 +13,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { isPrivateRef, privateHandle, type Handle, type PrivateRef } from '../../../kernel/vault.ts';
 import { admitBy, admitTicket, type TicketRate } from '../htx/admission.ts';
+import { joined } from '../htx/byte-queue.ts';
 import { acceptHtx, dialHtx, driveHtx, type Outcome } from '../htx/in-vault.ts';
 import type { HtxSettings, ProfileName } from '../htx/profiles.ts';
 import { makeTicket, ticketBytes } from '../htx/tickets.ts';
@@ -177,7 +178,7 @@ export type Admission =
 function recordsIn(vault: ActContext, link: number, data: readonly Uint8Array[]): TunnelRecord[] | undefined {
   if (data.length === 0) return [];
   const { rest, count } = (vault.get(unreadHandle(link)) as Unread | undefined) ?? { rest: noBytes, count: 0 };
-  const read = readRecords(concatBytes(rest, ...data));
+  const read = readRecords(joined(rest.length === 0 ? data : [rest, ...data]));
   if (read === undefined) return undefined;
   vault.put(unreadHandle(link), { rest: read.rest, count: count + read.records.length }, 'memory');
   return read.records.map((record, index) => {
@@ -204,7 +205,7 @@ function exchangeOf(vault: ActContext, link: number, outcomes: readonly Outcome[
     events.find((event) => event.type === 'closed')?.reason ??
     outcomes.find(({ refusal }) => refusal !== null)?.refusal;
   return {
-    output: chunksOf(concatBytes(...outcomes.map(({ bytes }) => bytes))),
+    output: chunksOf(joined(outcomes.map(({ bytes }) => bytes))),
     peerKey: peerKey === undefined ? null : toHex(peerKey),
     records: [
       ...(records ?? []),

@@ -7,9 +7,9 @@
  * answer travels back the same way.
  */
 import * as Schema from 'effect/Schema';
-import { concatBytes } from '../../../kernel/bytes.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { CountSchema, listOf } from '../../define.ts';
+import { joined } from '../htx/byte-queue.ts';
 
 const chunkBytes = limits.inlineValueBytesMax;
 const chunksMax = 48;
@@ -26,14 +26,25 @@ export const routeMessages = {
   Close: { link: CountSchema },
 };
 
-/** The `chunks` of as many `Bytes` as these bytes need. */
+/** The `chunks` of as many `Bytes` as these bytes need. They share `bytes`, which must not change afterwards. */
 export function chunksOf(bytes: Uint8Array): Uint8Array[][] {
   const messages: Uint8Array[][] = [];
   for (let at = 0; at < bytes.length; at += chunkBytes) {
     if (at % (chunkBytes * chunksMax) === 0) messages.push([]);
-    messages.at(-1)!.push(bytes.slice(at, at + chunkBytes));
+    messages.at(-1)!.push(bytes.length <= chunkBytes ? bytes : bytes.subarray(at, at + chunkBytes));
   }
   return messages;
 }
 
-export const bytesOf = (chunks: readonly Uint8Array[]): Uint8Array => concatBytes(...chunks);
+/** The reverse of `chunksOf`. Chunks that still lie side by side are not copied. */
+export function bytesOf(chunks: readonly Uint8Array[]): Uint8Array {
+  if (chunks.length < 2) return joined(chunks);
+
+  const { buffer, byteOffset } = chunks[0]!;
+  let end = byteOffset;
+  for (const chunk of chunks) {
+    if (chunk.buffer !== buffer || chunk.byteOffset !== end) return joined(chunks);
+    end += chunk.length;
+  }
+  return new Uint8Array(buffer, byteOffset, end - byteOffset);
+}

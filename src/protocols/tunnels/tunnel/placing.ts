@@ -3,8 +3,9 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import { SectionRefused } from '../../define.ts';
 import type { CarrierPace, PlacedInput } from '../../placed-sections.ts';
+import type { DefaultsInput } from '../../section-defaults.ts';
 import { carriedFlightMax } from './delivery.ts';
-import { defaultRoute, type Route, type RouteTimes, type TunnelOptions } from './options.ts';
+import { defaultRoute, isRealRoute, type Route, type RouteTimes, type TunnelOptions } from './options.ts';
 
 const inWholeMs = (us: number): number => Math.ceil(us / 1_000) * 1_000;
 
@@ -46,4 +47,11 @@ export function placedOptions(section: ValueMap, input: PlacedInput): ValueMap {
     throw new SectionRefused(`${words}: remove this key, and the client reads that battery`, ['battery']);
   }
   return { ...section, routes: placedRoutes(options, input), ...(client !== undefined && { battery: 'device' }) };
+}
+
+/** Frequent probes only hasten the move to another route, so a lone real route is probed as seldom as a warm one. */
+export function withRouteDefaults(section: ValueMap, { isWritten }: DefaultsInput): ValueMap {
+  const { routes, probeSpareEvery } = section as TunnelOptions;
+  const isLone = routes.length === 1 && isRealRoute(routes[0]!);
+  return isLone && !isWritten(['tunnels', 'probeEvery']) ? { ...section, probeEvery: probeSpareEvery } : section;
 }

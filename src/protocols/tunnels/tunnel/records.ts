@@ -83,7 +83,8 @@ export function readRecords(
     if (!isRecord(value)) return undefined;
     if (value.type === 'data' && value.to === undefined && value.content.length > writeBytesMax) return undefined;
     // As a view, one unread byte would keep all of `bytes` in memory, and no limit would count them.
-    records.push(value.type === 'data' ? { ...value, content: value.content.slice() } : value);
+    const isSmallPart = value.type === 'data' && 2 * value.content.length < bytes.buffer.byteLength;
+    records.push(isSmallPart ? { ...value, content: value.content.slice() } : value);
     at += 2 + length;
   }
   return { records, rest: bytes.slice(at) };
