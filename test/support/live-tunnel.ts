@@ -10,12 +10,13 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parse, stringify } from 'yaml';
-import { formatAddress, parseAddress, type CarrierName } from '../../src/apps/tunnels/carriers/carrier.ts';
+import { formatAddress, parseAddress } from '../../src/apps/tunnels/carriers/carrier.ts';
 import { askStatus } from '../../src/apps/tunnels/cli/tunnel/status.ts';
 import type { ClientView } from '../../src/apps/tunnels/client.ts';
 import { endpointOf } from '../../src/apps/tunnels/configuration.ts';
 import { initTunnel } from '../../src/apps/tunnels/init.ts';
 import type { ServerView } from '../../src/apps/tunnels/server.ts';
+import type { CarrierName } from '../../src/protocols/tunnels/tunnel/addresses.ts';
 import { tcpRelay, udpRelay, type SilentRelay } from './silent-relay.ts';
 
 const launcher = fileURLToPath(new URL('../../bin/orrery.mjs', import.meta.url));

@@ -5,8 +5,8 @@
  */
 import { writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
-import { carrierNames, type CarrierName } from '../../src/apps/tunnels/carriers/carrier.ts';
 import { classify, describeRecognition } from '../../src/apps/tunnels/disguise/classify.ts';
+import { carrierNames, type CarrierName } from '../../src/protocols/tunnels/tunnel/addresses.ts';
 import { applications, type Application, type Surroundings } from '../../test/support/traffic/applications.ts';
 import { interleave, recordSession, withSurroundings } from '../../test/support/traffic/recording.ts';
 import {

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Certificate } from '../../src/apps/tunnels/carriers/carrier.ts';
 import { makeCertificate } from '../../src/apps/tunnels/carriers/certificate.ts';
-import { shapings } from '../../src/apps/tunnels/disguise/shaping.ts';
+import { shapings } from '../../src/protocols/tunnels/tunnel/addresses.ts';
 import { host } from '../../test/support/traffic/tap.ts';
 import {
   dialCarrier,

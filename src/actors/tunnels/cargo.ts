@@ -11,20 +11,34 @@ import { keepPiece } from '../../protocols/tunnels/tunnel/acts.ts';
 import { inboxPiecesMax, whyNoCarrier, whyNoRoute } from '../../protocols/tunnels/tunnel/carrying.ts';
 import { carriedPieceBytesMax } from '../../protocols/tunnels/tunnel/operations.ts';
 import { longestOpeningUs, type TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
+import { mimicFiguresOf, mimicPieceBytes, mimics } from '../../protocols/tunnels/tunnel/paces.ts';
 import { nodeLettersMax, type Parcel } from '../../protocols/tunnels/tunnel/records.ts';
-import { carryReceive, carrySend, type CarrierDefinition } from '../carrier.ts';
+import {
+  carryReceive,
+  carrySend,
+  type CarrierDefinition,
+  type CarrierFigures,
+  type CarrierNetwork,
+} from '../carrier.ts';
 import type { OperationEvent } from './operations.ts';
 import type { Step } from './step.ts';
 
+/** The slowest route decides, because a censor may leave only that one. */
+function figuresOf(options: TunnelOptions, { bandwidthBitsPerSecond }: CarrierNetwork): CarrierFigures {
+  const slow = options.routes.flatMap((route) => mimicFiguresOf(route) ?? []);
+  // It includes the move to another route, which loses nothing.
+  const roundTripUs = Math.max(microsPerSecond / 2, ...slow.map((route) => route.roundTripUs));
+  return {
+    pieceBytesMax: mimics(options) ? mimicPieceBytes : carriedPieceBytesMax,
+    bytesPerSecond: Math.min(bandwidthBitsPerSecond / 8, ...slow.map((route) => route.bytesPerSecond)),
+    roundTripUs,
+    patienceUs: Math.max(30 * microsPerSecond, 2 * longestOpeningUs(options), 4 * roundTripUs),
+  };
+}
+
 export const tunnelCarrier: CarrierDefinition = {
   name: 'tunnels',
-  figures: (sections, { bandwidthBitsPerSecond }) => ({
-    pieceBytesMax: carriedPieceBytesMax,
-    bytesPerSecond: bandwidthBitsPerSecond / 8,
-    // It includes the move to another route, which loses nothing.
-    roundTripUs: microsPerSecond / 2,
-    patienceUs: Math.max(30 * microsPerSecond, 2 * longestOpeningUs(sections['tunnels'] as TunnelOptions)),
-  }),
+  figures: (sections, network) => figuresOf(sections['tunnels'] as TunnelOptions, network),
   entrance: 'tunnel-server',
   leaves: ['tunnel-client'],
   whyUnfit: (sections, counts) => whyNoCarrier(sections['tunnels']!, counts),

@@ -1,9 +1,14 @@
 /**
  * The role `gateway`: a simulated route. It joins each link of a client to one of its own to the server, and forwards
- * blindly.
+ * blindly. As the stand-in of a shaped route, it keeps to that route's pace.
  */
 import type { NodeId } from '../../kernel/ids.ts';
 import { asItWas } from '../../kernel/recovery.ts';
+import { microsPerSecond, type Micros } from '../../kernel/time.ts';
+import { dropped, emptyQueue, front, pushed, type ByteQueue } from '../../protocols/tunnels/htx/byte-queue.ts';
+import { bytesOf, chunksOf } from '../../protocols/tunnels/tunnel/messages.ts';
+import type { TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
+import { pacesOf, type Pace } from '../../protocols/tunnels/tunnel/paces.ts';
 import type { RoleDefinition } from '../define.ts';
 import { role } from '../handlers/role.ts';
 import { tunnelProtocol } from './protocol.ts';
@@ -12,10 +17,17 @@ import { linkNumber } from './step.ts';
 /** Beyond it, the oldest link is closed: a silent client never says that it has left. */
 const pipesMax = 1_024;
 
-type End = { readonly peer: NodeId; readonly link: number };
+/** A link fails when more than this waits for one of its ends. An honest end has far less under way. */
+const waitingBytesMax = 4 * 1024 * 1024;
+
+/** `waiting` is what a shaped route has yet to send to this end. */
+type End = { readonly peer: NodeId; readonly link: number; readonly waiting?: ByteQueue };
 type Pipe = readonly [client: End, server: End];
 
 interface Forwarder {
+  readonly self: NodeId;
+  readonly options: TunnelOptions;
+  after(delayUs: Micros, timer: `emit/${string}`, end: End): void;
   readonly state: { readonly pipes: readonly Pipe[] };
   set(changes: { readonly pipes: readonly Pipe[] }): void;
   send(to: NodeId, kind: 'Opened' | 'Refused' | 'Close', data: { readonly link: number }): void;
@@ -33,6 +45,33 @@ function cut(node: Forwarder, kind: 'Refused' | 'Close', isGone: (end: End) => b
   node.set({ pipes: node.state.pipes.filter((pipe) => !ended.includes(pipe)) });
 }
 
+/** Undefined unless the gateway plays a shaped route. */
+function paceToward({ self, options, state }: Forwarder, end: End): Pace | undefined {
+  const route = options.routes.find(({ standIn }) => standIn === self);
+  const paces = route && pacesOf(route);
+  return paces?.[state.pipes.some(([client]) => client === end) ? 'server' : 'client'];
+}
+
+function setWaiting(node: Forwarder, to: End, waiting: ByteQueue): void {
+  const changed = (end: End): End => (end === to ? { ...to, waiting } : end);
+  node.set({ pipes: node.state.pipes.map(([client, server]) => [changed(client), changed(server)]) });
+}
+
+function planEmission(node: Forwarder, { peer, link }: End, { waitUs }: Pace): void {
+  node.after(waitUs, `emit/${peer} ${link}`, { peer, link });
+}
+
+function enqueue(node: Forwarder, to: End, bytes: Uint8Array, pace: Pace): void {
+  const { waiting = emptyQueue } = to;
+  if (waiting.length + bytes.length > waitingBytesMax) {
+    node.send(to.peer, 'Close', { link: to.link });
+    return cut(node, 'Close', (end) => end === to);
+  }
+
+  if (waiting.length === 0) planEmission(node, to, pace);
+  setWaiting(node, to, pushed(waiting, bytes));
+}
+
 export const gateway: RoleDefinition = role('gateway', {
   immutable: true,
   about: 'A route of tunnels in a scenario: it forwards bytes between clients and the first tunnel-server.',
@@ -40,6 +79,18 @@ export const gateway: RoleDefinition = role('gateway', {
   recovery: asItWas,
   knows: ['tunnel-server'],
   state: { pipes: [] as readonly Pipe[], opened: 0 },
+  timers: {
+    emit(node, { peer, link }: End) {
+      const to = node.state.pipes.flat().find((end) => end.peer === peer && end.link === link);
+      if (to?.waiting === undefined) return;
+
+      const pace = paceToward(node, to)!;
+      const bytes = front(to.waiting, Math.ceil((pace.bytesPerSecond * pace.waitUs) / microsPerSecond));
+      for (const chunks of chunksOf(bytes)) node.send(peer, 'Bytes', { link, chunks });
+      if (bytes.length < to.waiting.length) planEmission(node, to, pace);
+      setWaiting(node, to, dropped(to.waiting, bytes.length));
+    },
+  },
   on: {
     Open({ link, ticket }, node) {
       const [server] = node.known['tunnel-server'];
@@ -60,8 +111,10 @@ export const gateway: RoleDefinition = role('gateway', {
     },
     Bytes({ link, chunks }, node) {
       const to = otherEnd(node, node.from, link);
+      const pace = to && paceToward(node, to);
       if (to === undefined) node.send(node.from, 'Close', { link });
-      else node.send(to.peer, 'Bytes', { link: to.link, chunks });
+      else if (pace === undefined) node.send(to.peer, 'Bytes', { link: to.link, chunks });
+      else enqueue(node, to, bytesOf(chunks), pace);
     },
     Refused: ({ link }, node) => cut(node, 'Refused', (end) => end.peer === node.from && end.link === link),
     Close: ({ link }, node) => cut(node, 'Close', (end) => end.peer === node.from && end.link === link),

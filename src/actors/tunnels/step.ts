@@ -16,6 +16,7 @@ import {
 import {
   carriedFlightMax,
   duePieces,
+  flowWindow,
   outboxWeightMax,
   unreceiptedMax,
 } from '../../protocols/tunnels/tunnel/delivery.ts';
@@ -166,7 +167,7 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
     const settings = { rekeyBytes: keyUpdate.bytes, rekeyFrames: keyUpdate.frames, rekeyAfterUs: keyUpdate.every };
     if (!this.node.isCarrying) return { profile, settings };
     // HTX returns credit when half a window is used, so these never hold back what may be under way.
-    const flight = carriedFlightMax(this.options);
+    const flight = Math.max(flowWindow, carriedFlightMax(this.options));
     const windows = { connectionWindowBytes: 3 * flight, streamWindowBytes: 3 * flight, sendBufferBytes: 2 * flight };
     const sparing = this.options.routes.some(isRealRoute) ? fewerFrames : {};
     return { profile, settings: { ...settings, ...windows, ...sparing } };

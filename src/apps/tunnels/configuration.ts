@@ -6,20 +6,14 @@ import * as Schema from 'effect/Schema';
 import { isLoopback } from '../../live/node/control/loopback.ts';
 import { between, listOf } from '../../protocols/define.ts';
 import { DurationUs, withDefault } from '../../protocols/quantities.ts';
+import { looks, readAddress, findDialProblems, shapings } from '../../protocols/tunnels/tunnel/addresses.ts';
 import { DeclaredRoute, tunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
+import { mimics, mimicTimes } from '../../protocols/tunnels/tunnel/paces.ts';
 import { decodeSource } from '../../scenario/decode-source.ts';
 import { readText } from '../../scenario/load.ts';
 import { inOrderOfPlace, type KeyPath, type Problem, type ReportProblem } from '../../scenario/problems.ts';
 import { nodeAt, parseSource, placeOf, plainValue, type SourceNode } from '../../scenario/source.ts';
-import {
-  CarrierFailure,
-  checkDialOptions,
-  defaultCarrierLimits,
-  formatAddress,
-  looks,
-  parseAddress,
-} from './carriers/carrier.ts';
-import { shapings } from './disguise/shaping.ts';
+import { defaultCarrierLimits, formatAddress } from './carriers/carrier.ts';
 import { TunnelRefused, fileRefused } from './refused.ts';
 
 export const configurationVersion = 1;
@@ -118,17 +112,6 @@ const ServerFile = Schema.Struct({
   ),
 });
 
-/** A route that mimics pauses for seconds, which the usual defaults would take for a failure. */
-const mimicDefaults = {
-  probeEvery: 2_000_000,
-  probeSpareEvery: 10_000_000,
-  silenceFloor: 10_000_000,
-  giveUpAfter: 30_000_000,
-};
-
-export const mimics = ({ routes }: { readonly routes: readonly { readonly shaping: string }[] }): boolean =>
-  routes.some(({ shaping }) => shaping === 'mimic');
-
 type Located = {
   readonly file: string;
   /** The absolute folder of the file. Paths in the file are relative to it. */
@@ -186,7 +169,7 @@ export function parseTunnelConfiguration(text: string, file: string): TunnelConf
   const located: Located = { file, folder: dirname(resolve(file)), placeOf: (path) => placeOf(decoded.root, path) };
   const words = decoded.value as typeof ClientFile.Type | typeof ServerFile.Type;
   const unwritten = mimics(words)
-    ? Object.entries(mimicDefaults).filter(([key]) => nodeAt(decoded.root, [key]) === undefined)
+    ? Object.entries(mimicTimes).filter(([key]) => nodeAt(decoded.root, [key]) === undefined)
     : [];
   const configuration = { ...words, ...Object.fromEntries(unwritten), ...located };
   const problems: Problem[] = [];
@@ -231,17 +214,10 @@ function checkRoutes({ routes, end }: TunnelConfiguration, report: ReportProblem
     report(['routes'], 'needs at least one route, such as { name: web, address: "h2://127.0.0.1:8443/feed" }');
   }
   const addresses = routes.map((route, place) => {
-    try {
-      const address = parseAddress(route.address);
-      if ('looksLike' in route) checkDialOptions(address, route);
-      if (address.port === 0 && end === 'client') {
-        report(['routes', place, 'address'], 'port 0 cannot be dialled: name another');
-      }
-      return address.port === 0 ? undefined : formatAddress(address);
-    } catch (error) {
-      if (!(error instanceof CarrierFailure)) throw error;
-      return void report(['routes', place, 'address'], error.message.replace(/\.$/u, ''));
-    }
+    const read = readAddress(route.address);
+    if (read.kind === 'read') return read.address.port === 0 ? undefined : formatAddress(read.address);
+    if (end === 'server') report(['routes', place, 'address'], read.message);
+    return undefined;
   });
   reportDuplicates(
     'routes',
@@ -270,10 +246,7 @@ function checkClient(
       `leaves no place for the ticket${hasWebSocket ? ' of a WebSocket' : ''}: give cookie or query a weight`,
     );
   }
-  // impit keeps the order of HTTP/2's pseudo-headers once for a process, so a second browser would have the wrong one.
-  const browser = routes.find(({ looksLike }) => looksLike !== 'node')?.looksLike;
-  const other = routes.findIndex(({ looksLike }) => looksLike !== 'node' && looksLike !== browser);
-  if (other >= 0) report(['routes', other, 'looksLike'], `a client can look like only one browser: write ${browser}`);
+  for (const { index, key, message } of findDialProblems(routes)) report(['routes', index, key], message);
   if (policy === 'privacy-first' && routes.every(({ privacy }) => privacy < privacyFloor)) {
     report(
       ['policy'],

@@ -2,8 +2,9 @@
 import { randomInt } from 'node:crypto';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { observing } from '../../kernel/properties.ts';
+import type { CarrierName } from '../../protocols/tunnels/tunnel/addresses.ts';
 import type { TunnelData } from '../../protocols/tunnels/tunnel/observations.ts';
-import { CarrierFailure, parseAddress, ticketPlaces, type CarrierName, type TicketPlace } from './carriers/carrier.ts';
+import { CarrierFailure, parseAddress, ticketPlaces, type DialOptions, type TicketPlace } from './carriers/carrier.ts';
 import { dial } from './carriers/dial.ts';
 import type { ClientConfiguration } from './configuration.ts';
 import { shaperOf } from './disguise/shaping.ts';
@@ -12,7 +13,8 @@ import type { Dial } from './transport.ts';
 
 const { isKind } = observing<TunnelData>();
 
-export interface DialSettings extends Pick<ClientConfiguration, 'profile' | 'ticketPlaces'> {
+export interface DialSettings
+  extends Pick<ClientConfiguration, 'profile' | 'ticketPlaces'>, Pick<DialOptions, 'proxy'> {
   readonly routes: readonly Pick<ClientConfiguration['routes'][number], 'name' | 'address' | 'shaping' | 'looksLike'>[];
   /** The advice for a ticket that the server refuses. */
   readonly whenRefused: string;
@@ -52,7 +54,8 @@ export class Dialer {
     const ticketPlace = drawPlace(this.#configuration, carrier);
     try {
       const shaper = shaperOf(shaping, carrier, 'client', ticket);
-      const pipe = await dial(address, { ticket, ticketPlace, trust: this.#trust, looksLike, shaper, signal });
+      const { proxy } = this.#configuration;
+      const pipe = await dial(address, { ticket, ticketPlace, trust: this.#trust, looksLike, shaper, proxy, signal });
       this.#stages.set(name, 'admitted');
       return pipe;
     } catch (error) {

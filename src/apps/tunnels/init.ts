@@ -14,7 +14,9 @@ import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { primitivesNode } from '../../platform/primitives.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { publishDraft, replaceFile } from '../../platform/whole-file.ts';
-import { formatAddress, parseAddress, type CarrierName } from './carriers/carrier.ts';
+import type { CarrierName, Shaping } from '../../protocols/tunnels/tunnel/addresses.ts';
+import { mimics } from '../../protocols/tunnels/tunnel/paces.ts';
+import { formatAddress, parseAddress } from './carriers/carrier.ts';
 import { makeCertificate } from './carriers/certificate.ts';
 import {
   clientsMax,
@@ -22,10 +24,8 @@ import {
   configurationVersion,
   endpointText,
   loadEnd,
-  mimics,
   type Endpoint,
 } from './configuration.ts';
-import type { Shaping } from './disguise/shaping.ts';
 import { readChain, readKey } from './key-files.ts';
 import { fileRefused } from './refused.ts';
 

@@ -10,9 +10,9 @@ import type { LiveNode } from '../../live/node/host/live-node.ts';
 import type { NodeFolder } from '../../live/node/storage/node-folder.ts';
 import { startIncarnation } from '../../live/service/incarnation.ts';
 import { Supervisor, type Report } from '../../live/service/supervisor/supervisor.ts';
+import type { Shaping } from '../../protocols/tunnels/tunnel/addresses.ts';
 import { actorKeys, stateFolderOf, type TunnelConfiguration } from './configuration.ts';
 import { carrierLabel } from './disguise/labels.ts';
-import type { Shaping } from './disguise/shaping.ts';
 import { Declined, type Operate } from './forward.ts';
 import { CarrierTransport, queueBytesFor, type CarrierTransportOptions } from './transport.ts';
 

@@ -53,8 +53,51 @@ test.each([
   [[web, { name: 'relay' }], '"relay" has no gateway, because gateway-01 plays "web"'],
   [[{ ...web, standIn: 'worker-00' }], 'worker-00, which is no gateway'],
   [[{ name: 'relay', standIn: 'gateway-00' }], 'has no real address'],
+  [[{ name: 'relay', shaping: 'cover' }], 'give it one, or remove shaping'],
+  [[{ ...chat, looksLike: 'chrome' }], 'websocket cannot look like chrome'],
+  [
+    [
+      { ...web, looksLike: 'chrome' },
+      { name: 'feed', address: 'sse://a.example/', looksLike: 'firefox' },
+    ],
+    'only one browser',
+  ],
 ])('%j is refused alike in a run and a deployment', async (routes, words) => {
   for (const isDeployed of [false, true]) {
     await expect(load(tunnelledTraining(routes, 1), isDeployed)).rejects.toThrow(words);
   }
+});
+
+test('a run warns of an address that deploy refuses', async () => {
+  const { notes } = await load(tunnelledTraining([web, { ...chat, address: 'sse://a.example:8443/' }]));
+  expect(notes.join()).toContain('cannot be deployed: the route "web" has the port 8443 too');
+});
+
+test.each([
+  [{ routes: [web] }, 1_000_000],
+  [{ routes: [web], probeEvery: '250ms' }, 250_000],
+  [{ routes: [web, chat] }, 250_000],
+])('%j probes every %i µs', async (tunnels, probeEvery) => {
+  const { scenario } = await load({ ...tunnelledTraining([]), tunnels });
+  expect(scenario.sections['tunnels']).toMatchObject({ probeEvery });
+});
+
+test('shaping slows a route by its delay and its rate, and the default times keep its link open', async () => {
+  const secondsWith = async (shaping: string): Promise<number> => {
+    const run = await runScenario({
+      name: 'shaped',
+      draws: 3,
+      nodes: { 'tunnel-client': 1, 'tunnel-server': 1 },
+      tunnels: { routes: [{ ...chat, shaping }], workload: { flows: 1, messages: 1, bytes: 8_400, every: '50ms' } },
+      expect: [{ eventually: 'every tunnel delivers all its messages' }],
+    });
+    expect([run.findings, valuesOf(run, 'tunnel-link-silent', 'route')]).toEqual([[], []]);
+    return run.observations.findLast(({ kind }) => kind === 'tunnel-read')!.at / 1e6;
+  };
+
+  const [none, cover, mimic] = [await secondsWith('none'), await secondsWith('cover'), await secondsWith('mimic')];
+  expect(cover).toBeGreaterThan(none);
+  expect(cover).toBeLessThan(none + 0.1);
+  expect(mimic).toBeGreaterThan(8_400 / 420);
+  expect(mimic).toBeLessThan(30);
 });

@@ -8,6 +8,7 @@ import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
 import { openSocketsOf } from '../../../src/platform/open-sockets.ts';
 import { training, tunnelledTraining } from '../../support/carriage/tunnelled-training.ts';
 import { freePort } from '../../support/ports.ts';
+import { SocksServer } from '../../support/socks-server.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { NodeProcess } from '../node-process.ts';
 import { command, deployApart, type Project } from './compare.ts';
@@ -32,8 +33,8 @@ async function deployed(scenario: object) {
   writeFileSync(join(project.folder, 'package.json'), '{}');
   writeFileSync(join(project.folder, 'hidden.yaml'), JSON.stringify(scenario));
   const machines = await deployApart(project, 'hidden.yaml');
-  const start = (id: string): NodeProcess => {
-    const machine = new NodeProcess(machines.get(id)!, `${id}/node`, [], {}, release);
+  const startWith = (id: string, flags: readonly string[]): NodeProcess => {
+    const machine = new NodeProcess(machines.get(id)!, `${id}/node`, flags, {}, release);
     onTestFailed(() =>
       console.error(
         id,
@@ -56,7 +57,7 @@ async function deployed(scenario: object) {
       simulated: tensorsIn(project.folder, 'simulated'),
     };
   };
-  return { machines, start, controlPortOf, models };
+  return { machines, start: (id: string) => startWith(id, []), startWith, controlPortOf, models };
 }
 
 /** The sockets of a worker that has reached the aggregator, and waits for the other one, except that of its control server. */

@@ -5,9 +5,9 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
-import type { CarrierName } from '../../../src/apps/tunnels/carriers/carrier.ts';
 import type { SeenSession } from '../../../src/apps/tunnels/disguise/features.ts';
-import { shaperOf, shapings } from '../../../src/apps/tunnels/disguise/shaping.ts';
+import { shaperOf } from '../../../src/apps/tunnels/disguise/shaping.ts';
+import { shapings, type CarrierName } from '../../../src/protocols/tunnels/tunnel/addresses.ts';
 import type { ShapedCarrier } from './tunnel-use.ts';
 
 /** The kinds of ordinary traffic. The client is Chromium, except in `editor-node` and in the `look-ups` of c-ares. */

@@ -5,15 +5,11 @@
 import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  parseAddress,
-  type CarrierName,
-  type Certificate,
-  type Look,
-} from '../../../src/apps/tunnels/carriers/carrier.ts';
+import { parseAddress, type Certificate } from '../../../src/apps/tunnels/carriers/carrier.ts';
 import { dial } from '../../../src/apps/tunnels/carriers/dial.ts';
 import { listen } from '../../../src/apps/tunnels/carriers/listen.ts';
-import { shaperOf, type Shaping } from '../../../src/apps/tunnels/disguise/shaping.ts';
+import { shaperOf } from '../../../src/apps/tunnels/disguise/shaping.ts';
+import type { CarrierName, Look, Shaping } from '../../../src/protocols/tunnels/tunnel/addresses.ts';
 import { compressedTexts, pick, waitMs, type Application } from './applications.ts';
 import { randomBytes, randomInt } from './random.ts';
 import { host, type Served } from './tap.ts';

@@ -6,7 +6,8 @@ import { connect, type AddressInfo, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isMainThread } from 'node:worker_threads';
-import { authorityOf, CarrierFailure, type CarrierAddress } from './carrier.ts';
+import type { CarrierAddress } from '../../../protocols/tunnels/tunnel/addresses.ts';
+import { authorityOf, CarrierFailure, type DialOptions } from './carrier.ts';
 import type { HttpClient } from './http-clients.ts';
 
 /** The newest browsers that impit has; its plain `chrome` and `firefox` are older. */
@@ -50,6 +51,7 @@ export function trusting<Made>(trust: string | undefined, make: () => Made): Mad
  */
 async function startProxy(
   { host, port }: CarrierAddress,
+  onward: DialOptions['proxy'],
   failed: (error: Error) => void,
 ): Promise<{ url: string; close(): void }> {
   const sockets = new Set<Socket>();
@@ -57,24 +59,34 @@ async function startProxy(
     sockets.add(socket);
     return socket.once('close', () => sockets.delete(socket));
   };
+  const closed = new AbortController();
+  const reachServer = async (): Promise<Socket> => {
+    if (onward !== undefined) return keep(await onward.connect({ host, port }, closed.signal));
+    const socket = keep(connect({ host, port, noDelay: true }));
+    await once(socket, 'connect');
+    return socket;
+  };
+
   const proxy = createServer((_, response) => response.destroy())
     .on('connection', keep)
     .on('connect', (_, inner: Socket) => {
-      const outer = keep(connect({ host, port, noDelay: true }));
-      outer.once('connect', () => {
-        inner.write('HTTP/1.1 200 OK\r\n\r\n');
-        inner.pipe(outer).pipe(inner);
-      });
-      inner.on('error', () => outer.destroy());
-      outer.on('error', (error) => {
+      const fail = (error: Error): void => {
         failed(error);
         inner.destroy();
-      });
+      };
+      const relay = (outer: Socket): void => {
+        if (inner.destroyed) return void outer.destroy();
+        inner.on('error', () => outer.destroy()).write('HTTP/1.1 200 OK\r\n\r\n');
+        inner.pipe(outer.on('error', fail)).pipe(inner);
+      };
+      inner.on('error', () => {}); // `relay` finds it destroyed.
+      reachServer().then(relay, fail);
     });
   proxy.maxConnections = connectionsMax;
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
   proxy.on('error', failed);
   const close = (): void => {
+    closed.abort();
     proxy.close();
     for (const socket of sockets) socket.destroy();
   };
@@ -84,7 +96,7 @@ async function startProxy(
 export async function browserClient(
   address: CarrierAddress,
   look: keyof typeof browserVersions,
-  trust?: string,
+  { trust, proxy }: Pick<DialOptions, 'trust' | 'proxy'>,
 ): Promise<HttpClient> {
   const { Impit } = await import('impit').catch(() => {
     throw new CarrierFailure(
@@ -93,7 +105,7 @@ export async function browserClient(
     );
   });
   let failure: Error | undefined;
-  const { url: proxyUrl, close } = await startProxy(address, (error) => {
+  const { url: proxyUrl, close } = await startProxy(address, proxy, (error) => {
     failure = error;
   });
   try {

@@ -4,17 +4,20 @@
  */
 import type { Duplex } from 'node:stream';
 import type { Rate } from '../../../kernel/token-bucket.ts';
-
-export const carrierNames = ['http1', 'h2', 'websocket', 'sse', 'dns', 'h3'] as const;
-export type CarrierName = (typeof carrierNames)[number];
+import type { ProxyDialer } from '../../../live/node/proxy/proxy-dialer.ts';
+import { isOnion } from '../../../live/node/proxy/proxy.ts';
+import {
+  readAddress,
+  socketKindOf,
+  whyNoLook,
+  type CarrierAddress,
+  type Look,
+} from '../../../protocols/tunnels/tunnel/addresses.ts';
 
 export const ticketPlaces = ['cookie', 'query', 'body'] as const;
 /** `header` is the `BN-Ticket` of HTX 1.2, and takes only that profile's tickets. */
 export type TicketPlace = (typeof ticketPlaces)[number] | 'header';
 export const ticketBytesMax = 256;
-
-export const looks = ['node', 'chrome', 'firefox'] as const;
-export type Look = (typeof looks)[number];
 
 /** A certificate chain and its private key, in PEM. */
 export interface Certificate {
@@ -55,6 +58,8 @@ export interface DialOptions {
   readonly trust?: string | undefined;
   readonly looksLike?: Look | undefined;
   readonly shaper?: Shaper | undefined;
+  /** Opens every connection of the pipe, and resolves its host. */
+  readonly proxy?: Pick<ProxyDialer, 'connect'> | undefined;
   /** Aborts the dial. It has no effect on the pipe once that is open. */
   readonly signal?: AbortSignal | undefined;
   readonly limits?: Partial<CarrierLimits> | undefined;
@@ -152,39 +157,11 @@ export class CarrierFailure extends Error {
 
 export const portalAdvice = 'A captive portal may be in the way: sign in to the network with a browser.';
 
-export interface CarrierAddress {
-  readonly carrier: CarrierName;
-  /** Without the brackets of IPv6. */
-  readonly host: string;
-  readonly port: number;
-  /** With its first slash. That of `dns` names the zone. */
-  readonly path: string;
-}
-
-const zonePath = /^\/(?=.{1,100}$)[a-z\d-]{1,63}(?:\.[a-z\d-]{1,63})*$/u;
-
-/** Reads `h2://host:port/path` or `dns://resolver:port/zone`; throws a `CarrierFailure` that says what is wrong. */
+/** Throws a `CarrierFailure` that says what is wrong. */
 export function parseAddress(text: string): CarrierAddress {
-  const wrong = (advice: string): CarrierFailure =>
-    new CarrierFailure('bad-options', `"${text}" is not a carrier's address: ${advice}.`);
-  if (!URL.canParse(text)) throw wrong('write it like h2://example.org:443/feed');
-  const url = new URL(text);
-  const carrier = carrierNames.find((name) => `${name}:` === url.protocol);
-  if (carrier === undefined) throw wrong(`begin it with one of ${carrierNames.map((name) => `${name}://`).join(', ')}`);
-  if (url.hostname === '' || url.username + url.password + url.search + url.hash !== '') {
-    throw wrong('give only a host, a port and a path');
-  }
-  const path = carrier === 'dns' ? url.pathname.toLowerCase() : url.pathname || '/';
-  if (carrier === 'dns' && !zonePath.test(path)) {
-    throw wrong('end it with a zone of at most 100 characters, like /t.example.org');
-  }
-  const usualPort = carrier === 'dns' ? 53 : 443;
-  return {
-    carrier,
-    host: url.hostname.replace(/^\[|\]$/gu, ''),
-    port: url.port === '' ? usualPort : Number(url.port),
-    path,
-  };
+  const read = readAddress(text);
+  if (read.kind === 'refused') throw new CarrierFailure('bad-options', `${read.message}.`);
+  return read.address;
 }
 
 export const authorityOf = ({ host, port }: CarrierAddress): string =>
@@ -194,16 +171,18 @@ export const formatAddress = (address: CarrierAddress): string =>
   `${address.carrier}://${authorityOf(address)}${address.path}`;
 
 /** Throws if the carrier cannot do what the options ask for. */
-export function checkDialOptions({ carrier }: CarrierAddress, options: Partial<DialOptions>): void {
-  const { looksLike = 'node', ticketPlace, ticket } = options;
+export function checkDialOptions({ carrier, host }: CarrierAddress, options: Partial<DialOptions>): void {
+  const { looksLike = 'node', ticketPlace, ticket, proxy } = options;
   if (ticket !== undefined && (ticket.length === 0 || ticket.length > ticketBytesMax)) {
     throw new CarrierFailure('bad-options', `A ticket has 1 to ${ticketBytesMax} bytes, not ${ticket.length}.`);
   }
-  if (looksLike !== 'node' && !['http1', 'h2', 'sse'].includes(carrier)) {
-    throw new CarrierFailure(
-      'bad-options',
-      `The carrier ${carrier} cannot look like ${looksLike}. Use http1, h2 or sse for that.`,
-    );
+  const unlike = whyNoLook(carrier, looksLike);
+  if (unlike !== undefined) throw new CarrierFailure('bad-options', `${unlike}.`);
+  if (proxy !== undefined && socketKindOf(carrier) === 'UDP') {
+    throw new CarrierFailure('bad-options', `The carrier ${carrier} uses UDP, which the proxy does not carry.`);
+  }
+  if (proxy === undefined && isOnion(host)) {
+    throw new CarrierFailure('bad-options', "An onion address is reached only through Tor: set the node's proxy.");
   }
   if (ticketPlace === 'header' && ticket !== undefined && ticket.length !== 120) {
     throw new CarrierFailure(

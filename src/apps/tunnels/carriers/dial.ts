@@ -1,5 +1,6 @@
 /** Opens the client's end of any carrier. The native libraries are loaded when a carrier first needs them. */
 import type { Duplex } from 'node:stream';
+import type { CarrierAddress } from '../../../protocols/tunnels/tunnel/addresses.ts';
 import { browserClient } from './browser-client.ts';
 import {
   CarrierFailure,
@@ -7,7 +8,6 @@ import {
   defaultCarrierLimits,
   parseAddress,
   portalAdvice,
-  type CarrierAddress,
   type Dialing,
   type DialOptions,
 } from './carrier.ts';
@@ -19,7 +19,7 @@ import { dialWebSocket } from './websocket.ts';
 
 async function httpClientOf(address: CarrierAddress, dialing: Dialing): Promise<HttpClient> {
   const { looksLike = 'node' } = dialing;
-  if (looksLike !== 'node') return browserClient(address, looksLike, dialing.trust);
+  if (looksLike !== 'node') return browserClient(address, looksLike, dialing);
   if (address.carrier === 'h3') return http3Client(address, dialing);
   return address.carrier === 'h2' ? http2Client(address, dialing) : http1Client(address, dialing);
 }
@@ -33,7 +33,8 @@ async function open(address: CarrierAddress, dialing: Dialing): Promise<Duplex> 
 /** Names an error of Node, OpenSSL or impit. */
 function failureOf(address: string, error: unknown): CarrierFailure {
   if (error instanceof CarrierFailure) return error;
-  const { code = '', message = '' } = error as NodeJS.ErrnoException;
+  const { name, code = '', message = '' } = error as NodeJS.ErrnoException;
+  if (name === 'ProxyFailed') return new CarrierFailure('unreachable', `${address} cannot be reached: ${message}.`);
   if (/CERT|UNABLE_TO_VERIFY|InvalidCertificate/u.test(`${code} ${message}`)) {
     const advice =
       'A captive portal or a censor may be in the way; if the server has a new certificate, trust that one.';

@@ -5,7 +5,8 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { encode, RECURSION_DESIRED } from 'dns-packet';
 import { backOff } from '../../../kernel/time.ts';
-import { CarrierFailure, portalAdvice, type CarrierAddress, type Dialing } from './carrier.ts';
+import type { CarrierAddress } from '../../../protocols/tunnels/tunnel/addresses.ts';
+import { CarrierFailure, portalAdvice, type Dialing } from './carrier.ts';
 import {
   ednsRecord,
   nameOf,

@@ -5,7 +5,7 @@ import { createSocket, type RemoteInfo } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { AUTHORITATIVE_ANSWER, encode, RECURSION_DESIRED, TRUNCATED_RESPONSE } from 'dns-packet';
-import type { CarrierAddress } from './carrier.ts';
+import type { CarrierAddress } from '../../../protocols/tunnels/tunnel/addresses.ts';
 import {
   ednsRecord,
   encodeWithReply,

@@ -5,14 +5,8 @@ import { createRequire } from 'node:module';
 import { isIP } from 'node:net';
 import { rootCertificates } from 'node:tls';
 import type { QUICClient, QUICConnection, QUICServer, QUICSocket, QUICStream, TLSVerifyCallback } from '@matrixai/quic';
-import {
-  authorityOf,
-  CarrierFailure,
-  type CarrierAddress,
-  type CarrierLimits,
-  type Certificate,
-  type Dialing,
-} from './carrier.ts';
+import type { CarrierAddress } from '../../../protocols/tunnels/tunnel/addresses.ts';
+import { authorityOf, CarrierFailure, type CarrierLimits, type Certificate, type Dialing } from './carrier.ts';
 import type { Bound, Connection, Gate } from './gate.ts';
 import { controlPreface, dataFrame, errorCodes, FrameReader, headersFrame } from './h3-frames.ts';
 import type { HttpClient } from './http-clients.ts';

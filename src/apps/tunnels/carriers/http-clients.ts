@@ -1,9 +1,10 @@
-/** Node's clients of HTTP/1.1 and HTTP/2 behind one interface. They follow no redirect and use no proxy. */
+/** Node's clients of HTTP/1.1 and HTTP/2 behind one interface. They follow no redirect, and no proxy of the environment. */
 import { connect } from 'node:http2';
-import { Agent, request as requestOverHttp1 } from 'node:https';
+import { Agent, request as requestOverHttp1, type AgentOptions } from 'node:https';
 import { isIP } from 'node:net';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
-import { authorityOf, type CarrierAddress, type DialOptions } from './carrier.ts';
+import type { CarrierAddress } from '../../../protocols/tunnels/tunnel/addresses.ts';
+import { authorityOf, type Dialing, type DialOptions } from './carrier.ts';
 import type { HttpRequest } from './opening.ts';
 
 export interface HttpResponse {
@@ -20,7 +21,7 @@ export interface HttpClient {
 type TlsOptions = Pick<ConnectionOptions, 'rejectUnauthorized' | 'ca' | 'servername'>;
 
 /** Verification is asked for by name, so that NODE_TLS_REJECT_UNAUTHORIZED cannot switch it off. */
-export function tlsOptionsOf({ host }: CarrierAddress, { trust }: DialOptions): TlsOptions {
+function tlsOptionsOf({ host }: CarrierAddress, { trust }: DialOptions): TlsOptions {
   return {
     rejectUnauthorized: true,
     ...(trust === undefined ? {} : { ca: trust }),
@@ -28,13 +29,30 @@ export function tlsOptionsOf({ host }: CarrierAddress, { trust }: DialOptions): 
   };
 }
 
-export function http1Client(address: CarrierAddress, options: DialOptions): HttpClient {
-  const agent = new Agent({
-    ...tlsOptionsOf(address, options),
-    keepAlive: true,
-    noDelay: true,
-    ALPNProtocols: ['http/1.1'],
-  });
+/** An agent whose connections lead to the server, through the proxy if there is one. */
+export function agentOf(address: CarrierAddress, dialing: Dialing, own: AgentOptions = {}): Agent {
+  const { proxy, signal } = dialing;
+  const agent = new Agent({ ...tlsOptionsOf(address, dialing), ...own });
+  if (proxy === undefined) return agent;
+
+  agent.createConnection = (options, connected) => {
+    proxy
+      .connect(address, signal)
+      .then((socket) => connectTls({ ...(options as ConnectionOptions), socket }))
+      .then(
+        (socket) => connected!(null, socket),
+        (error: Error) => connected!(error, undefined as never),
+      );
+    return undefined;
+  };
+  return agent;
+}
+
+export function http1Client(address: CarrierAddress, dialing: Dialing): HttpClient {
+  // The agent knows no connection that the proxy is still opening.
+  const closed = new AbortController();
+  const options = { keepAlive: true, noDelay: true, ALPNProtocols: ['http/1.1'] };
+  const agent = agentOf(address, { ...dialing, signal: closed.signal }, options);
   return {
     request: ({ method, target, headers, body }) =>
       new Promise((resolve, reject) => {
@@ -46,13 +64,23 @@ export function http1Client(address: CarrierAddress, options: DialOptions): Http
           .on('close', () => reject(new Error('the connection closed without a response')))
           .end(body);
       }),
-    close: () => agent.destroy(),
+    close: () => {
+      closed.abort();
+      agent.destroy();
+    },
   };
 }
 
-export function http2Client(address: CarrierAddress, options: DialOptions): HttpClient {
+export async function http2Client(address: CarrierAddress, dialing: Dialing): Promise<HttpClient> {
   const { host, port } = address;
-  const socket = connectTls({ ...tlsOptionsOf(address, options), host, port, ALPNProtocols: ['h2', 'http/1.1'] });
+  const proxied = dialing.proxy && { socket: await dialing.proxy.connect(address, dialing.signal) };
+  const socket = connectTls({
+    ...tlsOptionsOf(address, dialing),
+    ...proxied,
+    host,
+    port,
+    ALPNProtocols: ['h2', 'http/1.1'],
+  });
   const session = connect(`https://${authorityOf(address)}`, {
     createConnection: () => socket,
     settings: { enablePush: false },

@@ -1,6 +1,7 @@
 /** The client of the carriers over HTTP; http-site.ts describes the exchange. */
 import { createParser } from 'eventsource-parser';
-import { CarrierFailure, type CarrierAddress, type Dialing } from './carrier.ts';
+import type { CarrierAddress } from '../../../protocols/tunnels/tunnel/addresses.ts';
+import { CarrierFailure, type Dialing } from './carrier.ts';
 import type { HttpClient } from './http-clients.ts';
 import { failureOfAnswer, greetingBytes, openingRequest, readGreeting, sessionCookie } from './opening.ts';
 import { messageBytesMax, Pipe } from './pipe.ts';

@@ -4,7 +4,8 @@
  * has room for the next.
  */
 import { parseTicketHeader } from '../../../protocols/tunnels/htx/ticket-text.ts';
-import { CarrierFailure, type CarrierAddress } from './carrier.ts';
+import type { CarrierAddress } from '../../../protocols/tunnels/tunnel/addresses.ts';
+import { CarrierFailure } from './carrier.ts';
 import type { Decoy } from './decoy.ts';
 import type { Connection, Entry, Gate } from './gate.ts';
 import { makeGreeting, sessionCookie, ticketCookie, ticketField, ticketHeaderName } from './opening.ts';

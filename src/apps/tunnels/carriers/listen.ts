@@ -1,10 +1,10 @@
 /** Opens the server of any carrier. */
+import type { CarrierAddress } from '../../../protocols/tunnels/tunnel/addresses.ts';
 import {
   CarrierFailure,
   defaultCarrierLimits,
   formatAddress,
   parseAddress,
-  type CarrierAddress,
   type Listener,
   type ListenOptions,
 } from './carrier.ts';

@@ -4,7 +4,8 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { ticketHeader } from '../../../protocols/tunnels/htx/ticket-text.ts';
-import { authorityOf, CarrierFailure, portalAdvice, type CarrierAddress, type DialOptions } from './carrier.ts';
+import type { CarrierAddress } from '../../../protocols/tunnels/tunnel/addresses.ts';
+import { authorityOf, CarrierFailure, portalAdvice, type DialOptions } from './carrier.ts';
 
 const proofBytes = 16;
 export const sessionBytes = 16;

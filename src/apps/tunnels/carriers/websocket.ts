@@ -4,9 +4,10 @@
 import { randomBytes } from 'node:crypto';
 import { ServerResponse, type ClientRequest, type IncomingMessage } from 'node:http';
 import { WebSocket, WebSocketServer } from 'ws';
-import { authorityOf, CarrierFailure, type CarrierAddress, type Dialing } from './carrier.ts';
+import type { CarrierAddress } from '../../../protocols/tunnels/tunnel/addresses.ts';
+import { authorityOf, CarrierFailure, type Dialing } from './carrier.ts';
 import type { Connection, Gate } from './gate.ts';
-import { tlsOptionsOf } from './http-clients.ts';
+import { agentOf } from './http-clients.ts';
 import { ticketOf, type HttpSite } from './http-site.ts';
 import { exchangeOf, headOf } from './node-exchange.ts';
 import { failureOfAnswer, openingRequest } from './opening.ts';
@@ -68,7 +69,7 @@ export function dialWebSocket(address: CarrierAddress, dialing: Dialing): Promis
   const url = `wss://${authorityOf(address)}${opening.target}`;
   const socket = new WebSocket(url, {
     ...socketOptions,
-    ...tlsOptionsOf(address, dialing),
+    agent: agentOf(address, dialing),
     headers: opening.headers,
     finishRequest,
   });

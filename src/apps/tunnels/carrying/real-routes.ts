@@ -2,9 +2,15 @@
 import { createECDH, createPrivateKey, hkdfSync, type X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { SectionRefused } from '../../../protocols/define.ts';
-import { isRealRoute, type TunnelOptions } from '../../../protocols/tunnels/tunnel/options.ts';
+import {
+  socketKindOf,
+  type Look,
+  type Shaping,
+  type CarrierAddress,
+} from '../../../protocols/tunnels/tunnel/addresses.ts';
+import { findRouteProblems, isRealRoute, type TunnelOptions } from '../../../protocols/tunnels/tunnel/options.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
-import { CarrierFailure, parseAddress, type CarrierAddress } from '../carriers/carrier.ts';
+import { parseAddress } from '../carriers/carrier.ts';
 
 /** Beside the scenario, on every machine. */
 export const certificateFile = 'tunnel.crt';
@@ -15,33 +21,23 @@ export const certificateKeyFile = 'tunnel-key.pem';
 export interface RealRoute extends CarrierAddress {
   readonly name: string;
   readonly address: string;
+  readonly shaping: Shaping;
+  readonly looksLike: Look;
   readonly protocol: 'TCP' | 'UDP';
 }
 
-/** Throws `SectionRefused` unless one server can listen on all of them. */
+/** Throws `SectionRefused` unless clients can dial all of them, and one server can listen on them. */
 export function realRoutesOf({ sections }: ResolvedScenario): RealRoute[] {
-  const real: RealRoute[] = [];
-  for (const [index, route] of (sections['tunnels'] as TunnelOptions).routes.entries()) {
-    if (!isRealRoute(route)) continue;
-    const path = ['tunnels', 'routes', String(index), 'address'];
-    const parsed = parsedAt(route.address, path);
-    const protocol = parsed.carrier === 'dns' || parsed.carrier === 'h3' ? 'UDP' : 'TCP';
-    if (parsed.port === 0) throw new SectionRefused('port 0 cannot be dialled: name another', path);
-    const earlier = real.find((other) => other.port === parsed.port && other.protocol === protocol);
-    if (earlier !== undefined) {
-      throw new SectionRefused(`the route "${earlier.name}" has the port ${parsed.port} too: name another`, path);
-    }
-    real.push({ ...parsed, name: route.name, address: route.address, protocol });
+  const { routes } = sections['tunnels'] as TunnelOptions;
+  const [problem] = findRouteProblems(routes);
+  if (problem !== undefined) {
+    throw new SectionRefused(problem.message, ['tunnels', 'routes', String(problem.index), problem.key]);
   }
-  return real;
-}
 
-function parsedAt(address: string, path: readonly string[]): CarrierAddress {
-  try {
-    return parseAddress(address);
-  } catch (error) {
-    throw error instanceof CarrierFailure ? new SectionRefused(error.message.replace(/\.$/u, ''), path) : error;
-  }
+  return routes.filter(isRealRoute).map(({ name, address, shaping = 'none', looksLike = 'node' }) => {
+    const parsed = parseAddress(address);
+    return { ...parsed, name, address, shaping, looksLike, protocol: socketKindOf(parsed.carrier) };
+  });
 }
 
 /** The hosts that the certificate must name; none if no route uses TLS. */

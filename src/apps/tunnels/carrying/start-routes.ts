@@ -5,17 +5,19 @@ import { join } from 'node:path';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { Ways } from '../../../kernel/machines.ts';
 import { isLoopback } from '../../../live/node/control/loopback.ts';
+import { isOnion } from '../../../live/node/proxy/proxy.ts';
 import type { Transport } from '../../../live/node/transport/transport.ts';
 import type { TransportRequest } from '../../../live/service/live-services.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
 import { readSecret } from '../../../live/service/secret-file.ts';
 import { SectionRefused } from '../../../protocols/define.ts';
-import type { TunnelOptions } from '../../../protocols/tunnels/tunnel/options.ts';
+import { longestOpeningUs, type TunnelOptions } from '../../../protocols/tunnels/tunnel/options.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { CarrierFailure, defaultCarrierLimits, formatAddress, type Certificate } from '../carriers/carrier.ts';
 import { listen } from '../carriers/listen.ts';
 import { usualTicketPlaces } from '../configuration.ts';
-import { Dialer } from '../dialer.ts';
+import { Dialer, type DialSettings } from '../dialer.ts';
+import { shaperOf } from '../disguise/shaping.ts';
 import { isKeyOf, readChain } from '../key-files.ts';
 import { TunnelRefused } from '../refused.ts';
 import { CarrierTransport, queueBytesFor, type Dial } from '../transport.ts';
@@ -48,23 +50,14 @@ export async function startRoutes(request: TransportRequest): Promise<Transport>
 async function start(request: TransportRequest): Promise<Transport> {
   const { network, specification, options, startLibp2p } = request;
   const isServer = specification.role.name === 'tunnel-server';
-  if (!isServer && options.proxy !== undefined) {
-    throw new NodeRefused(`${options.id} dials its real routes itself, and cannot use a proxy: leave out the proxy`);
-  }
   const routes = realRoutesOf(network.scenario);
-  const open = routes.find(({ host }) => !isLoopback(host));
-  if (open !== undefined && options.proxy !== undefined) {
-    const remedy = 'leave out the proxy, or that route';
-    throw new NodeRefused(
-      `${options.id} would accept connections around the proxy on the route ${open.name}: ${remedy}`,
-    );
-  }
+  if (options.proxy !== undefined) (isServer ? checkProxiedServer : checkProxiedClient)(request, routes);
   const chain = await chainOf(request, routes);
   const real = new CarrierTransport({
     protocol: specification.role.protocols[0]!.name,
     events: options.events,
     queueBytesMax: queueBytesFor(optionsOf(request).buffer),
-    dial: isServer ? undefined : dialOf(request, routes, chain?.pem),
+    dial: isServer ? undefined : await dialOf(request, routes, chain?.pem),
   });
   const gateways = directGatewaysOf(request);
   const transport = new RoutedTransport(real, new Set(gateways));
@@ -76,6 +69,27 @@ async function start(request: TransportRequest): Promise<Transport> {
     throw error;
   }
   return transport;
+}
+
+function checkProxiedServer({ options }: TransportRequest, routes: readonly RealRoute[]): void {
+  const open = routes.find((route) => !isLoopback(listeningHostOf(route)));
+  if (open === undefined) return;
+  const remedy = 'leave out the proxy, or that route';
+  throw new NodeRefused(`${options.id} would accept connections around the proxy on the route ${open.name}: ${remedy}`);
+}
+
+/** Routes over UDP stay closed behind a proxy, so there must be another. */
+function checkProxiedClient(request: TransportRequest, routes: readonly RealRoute[]): void {
+  if (routes.filter(({ protocol }) => protocol === 'UDP').length < optionsOf(request).routes.length) return;
+  const remedy = 'add a route over http1, h2, sse or websocket, or leave out the proxy';
+  throw new NodeRefused(`all routes of ${request.options.id} use UDP, which its proxy does not carry: ${remedy}`);
+}
+
+/** The host may be a public name, a resolver or a router's address, which this machine does not have. */
+function listeningHostOf({ host }: RealRoute): string {
+  if (isLoopback(host)) return host;
+  if (isOnion(host)) return '127.0.0.1';
+  return isIPv6(host) ? '::' : '0.0.0.0';
 }
 
 /** The gateways of routes that are neither on this machine nor carried. */
@@ -110,10 +124,29 @@ function certificateOf({ folder, options }: TransportRequest, { pem, first }: Ch
   throw new NodeRefused(`${options.id} does not have the key of ${certificateFile}: ${remedy}`);
 }
 
-function dialOf(request: TransportRequest, real: readonly RealRoute[], trust: string | undefined): Dial {
-  const routes = real.map(({ name, address }) => ({ name, address, shaping: 'none', looksLike: 'node' }) as const);
+/** Only a node with a proxy loads its library. */
+async function proxyOf(request: TransportRequest): Promise<DialSettings['proxy']> {
+  const { proxy, events } = request.options;
+  if (proxy === undefined) return undefined;
+
+  const { ProxyDialer } = await import('../../../live/node/proxy/proxy-dialer.ts');
+  const dialMs = Math.min(defaultCarrierLimits.openMs, longestOpeningUs(optionsOf(request)) / 1_000);
+  return new ProxyDialer(proxy, {
+    // A silent proxy must be noticed before the dial is given up.
+    timeoutMs: Math.ceil(0.9 * dialMs),
+    count: (reason) => events.turnedAway(reason, undefined),
+    log: () => {}, // The failure is logged with its route.
+  });
+}
+
+async function dialOf(
+  request: TransportRequest,
+  routes: readonly RealRoute[],
+  trust: string | undefined,
+): Promise<Dial> {
+  const proxy = await proxyOf(request);
   const whenRefused = "Compare the roster, the scenario and the clock with those of the server's machine.";
-  const settings = { routes, profile: optionsOf(request).profile, ticketPlaces: usualTicketPlaces, whenRefused };
+  const settings = { routes, profile: optionsOf(request).profile, ticketPlaces: usualTicketPlaces, whenRefused, proxy };
   const dialer = new Dialer(settings, trust, request.options.log ?? (() => {}));
   return async (address, ticket, signal) => {
     const route = routes.find((one) => one.address === address);
@@ -140,9 +173,13 @@ async function listenOn(
   };
   const refused = (reason: string): void => options.events.turnedAway(reason, undefined);
   for (const route of routes) {
-    // The host may be a public name, a resolver or a router's address, which this machine does not have.
-    const host = isLoopback(route.host) ? route.host : isIPv6(route.host) ? '::' : '0.0.0.0';
-    const address = formatAddress({ ...route, host });
-    transport.listeners.push(await listen(address, { certificate, admit: transport.admit, refused, limits }));
+    const listener = await listen(formatAddress({ ...route, host: listeningHostOf(route) }), {
+      certificate,
+      admit: transport.admit,
+      refused,
+      limits,
+      shaper: (ticket) => shaperOf(route.shaping, route.carrier, 'server', ticket),
+    });
+    transport.listeners.push(listener);
   }
 }

@@ -7,7 +7,8 @@
  * same steps from the ticket. Each sends its own by its own clock, but the server's answers wait for their requests.
  */
 import { createHash } from 'node:crypto';
-import type { CarrierName, Shaper } from '../carriers/carrier.ts';
+import type { CarrierName } from '../../../protocols/tunnels/tunnel/addresses.ts';
+import type { Shaper } from '../carriers/carrier.ts';
 import { recordHeaderBytes } from '../carriers/pipe.ts';
 import { recordedScripts } from './recorded-scripts.ts';
 

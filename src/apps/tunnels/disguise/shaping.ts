@@ -1,10 +1,8 @@
 /** Shapers, which decide the sizes and times of what a carrier sends. */
 import { randomInt } from 'node:crypto';
-import type { CarrierName, Shaper } from '../carriers/carrier.ts';
+import type { CarrierName, Shaping } from '../../../protocols/tunnels/tunnel/addresses.ts';
+import type { Shaper } from '../carriers/carrier.ts';
 import { mimicShaper, type Side } from './mimic.ts';
-
-export const shapings = ['none', 'cover', 'mimic'] as const;
-export type Shaping = (typeof shapings)[number];
 
 /** Least and greatest values. Those of idle time and dummies are Betanet 1.1's. */
 const cover = { idleMs: [200, 1_200], dummyBytes: [0, 3_072], paddingBytes: [0, 255], jitterMs: [0, 5] } as const;

@@ -1,10 +1,9 @@
 /** What a rule of `orrery lint-transport` is given, and what it finds. */
 import type { ProfileName } from '../../../protocols/tunnels/htx/profiles.ts';
+import type { CarrierAddress, Look, Shaping } from '../../../protocols/tunnels/tunnel/addresses.ts';
 import type { KeyPath } from '../../../scenario/problems.ts';
 import type { ClientHello } from '../capture/hello.ts';
-import type { CarrierAddress, Look } from '../carriers/carrier.ts';
 import type { TunnelConfiguration } from '../configuration.ts';
-import type { Shaping } from '../disguise/shaping.ts';
 import type { Traffic } from './traffic.ts';
 
 export interface LintedRoute {

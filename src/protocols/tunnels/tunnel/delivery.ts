@@ -6,6 +6,7 @@
  */
 import { writeBytesMax } from './operations.ts';
 import type { TunnelOptions } from './options.ts';
+import { mimicPieceBytes, mimics } from './paces.ts';
 import type { Piece } from './records.ts';
 
 /** What a piece counts in buffers and windows. The fixed part bounds the number of small pieces. */
@@ -17,10 +18,11 @@ export const flowWindow: number = 4 * weightOf(writeBytesMax);
 /** The weight that may be under way on a link. It bounds what a move has to repeat, and what HTX has to queue. */
 const flightMax = flowWindow;
 
-type Buffered = Pick<TunnelOptions, 'buffer'>;
+type Buffered = Pick<TunnelOptions, 'buffer' | 'routes'>;
 
-/** The same for a carrier, where it is all that bounds the rate. */
-export const carriedFlightMax = ({ buffer }: Buffered): number => Math.max(flightMax, Math.floor(buffer / 4));
+/** The same for a carrier, where it is all that bounds the rate. A probe waits behind it, so mimicry keeps it small. */
+export const carriedFlightMax = (options: Buffered): number =>
+  mimics(options) ? 4 * weightOf(mimicPieceBytes) : Math.max(flightMax, Math.floor(options.buffer / 4));
 
 /** A carrier acknowledges less weight than this only with other records. Its peer can still send a largest piece. */
 export const unreceiptedMax = (options: Buffered): number => Math.min(carriedFlightMax(options), options.buffer) / 2;
@@ -57,7 +59,7 @@ export function duePieces({ pieces }: Outbox, sent: number, weightMax = flightMa
   let flight = 0;
   for (const piece of pieces) {
     flight += weightOfPiece(piece);
-    if (flight > weightMax) break;
+    if (flight > weightMax && piece !== pieces[0]) break;
     if (piece.seq >= sent) due.push(piece);
   }
   return due;

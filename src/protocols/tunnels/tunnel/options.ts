@@ -6,6 +6,7 @@ import { idleIf, onlyOfNodes, onlyWith, type IdleKeys, type Settings } from '../
 import { described, DurationUs, Share, SizeBytes, withDefault } from '../../quantities.ts';
 import { admissionLimits } from '../htx/admission.ts';
 import { profileNames } from '../htx/profiles.ts';
+import { findDialProblems, looks, readAddress, shapings, socketKindOf, type RouteProblem } from './addresses.ts';
 import { writeBytesMax } from './operations.ts';
 
 export const policies = [
@@ -54,6 +55,14 @@ export type DeclaredRoute = typeof DeclaredRoute.Type;
 
 export const Route = Schema.Struct({
   ...DeclaredRoute.fields,
+  shaping: described(
+    Schema.optionalKey(Schema.Literals(shapings)),
+    'What decides the sizes and times of messages on a real route; none by default. A run has its delay and rate.',
+  ),
+  looksLike: described(
+    Schema.optionalKey(Schema.Literals(looks)),
+    'Whose TLS and HTTP a deployed client imitates on a real route; node by default. A run has no TLS.',
+  ),
   standIn: described(
     Schema.optionalKey(Name),
     'The gateway that plays a real route in a run, and is not deployed. By default one is added.',
@@ -116,7 +125,11 @@ export const tunnelOptions = {
     {},
     'How many tickets a server checks for one source. As a carrier, its burst is at least two for each client.',
   ),
-  probeEvery: option(Period, '250ms', 'The time between probes of the active route.'),
+  probeEvery: option(
+    Period,
+    '250ms',
+    'The time between probes of the active route. With only one route, a real one, the default is probeSpareEvery.',
+  ),
   probeSpareEvery: option(Period, '1s', 'The time between probes of the warm route.'),
   silenceFloor: option(Period, '200ms', 'The least time that a probe may take before its route counts as silent.'),
   giveUpAfter: option(Period, '3s', 'How long a link may take to open, or stay silent, before the client closes it.'),
@@ -180,8 +193,33 @@ export function checkedOptions(section: ValueMap, { counts }: Pick<PrepareInput,
   return section;
 }
 
+/** Why the real routes cannot be dialled, or one server cannot listen on all of them. */
+export function findRouteProblems(routes: readonly Route[]): RouteProblem[] {
+  const problems = findDialProblems(routes.map((route) => (isRealRoute(route) ? route : undefined)));
+
+  const routeOfSocket = new Map<string, string>();
+  for (const [index, { name, address = '' }] of routes.entries()) {
+    const read = readAddress(address);
+    if (read.kind === 'refused') continue;
+    const { carrier, port } = read.address;
+    const socket = `${socketKindOf(carrier)} ${port}`;
+    const earlier = routeOfSocket.get(socket);
+    routeOfSocket.set(socket, earlier ?? name);
+    if (earlier === undefined) continue;
+    problems.push({ index, key: 'address', message: `the route "${earlier}" has the port ${port} too: name another` });
+  }
+  return problems;
+}
+
 export function adviceOn(section: ValueMap): readonly string[] {
-  const { routes, policy, policyOf, privacyFloor } = section as TunnelOptions;
+  const options = section as TunnelOptions;
+  const undeployable = findRouteProblems(options.routes).map(
+    ({ message }) => `tunnels.routes cannot be deployed: ${message}`,
+  );
+  return [...adviceOnPrivacy(options), ...undeployable];
+}
+
+function adviceOnPrivacy({ routes, policy, policyOf, privacyFloor }: TunnelOptions): readonly string[] {
   const isStuck =
     [policy, ...Object.values(policyOf)].includes('privacy-first') &&
     !routes.some(({ privacy }) => privacy >= privacyFloor);

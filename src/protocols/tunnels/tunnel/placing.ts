@@ -1,4 +1,4 @@
-/** The defaults of tunnels that follow from `machines` and `carry`: the times of slow routes, and the battery. */
+/** The defaults of tunnels that follow from routes, `machines` and `carry`: the times of routes, and the battery. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import { SectionRefused } from '../../define.ts';
@@ -6,6 +6,7 @@ import type { CarrierPace, PlacedInput } from '../../placed-sections.ts';
 import type { DefaultsInput } from '../../section-defaults.ts';
 import { carriedFlightMax } from './delivery.ts';
 import { defaultRoute, isRealRoute, type Route, type RouteTimes, type TunnelOptions } from './options.ts';
+import { mimicFiguresOf, mimicTimes } from './paces.ts';
 
 const inWholeMs = (us: number): number => Math.ceil(us / 1_000) * 1_000;
 
@@ -49,9 +50,20 @@ export function placedOptions(section: ValueMap, input: PlacedInput): ValueMap {
   return { ...section, routes: placedRoutes(options, input), ...(client !== undefined && { battery: 'device' }) };
 }
 
-/** Frequent probes only hasten the move to another route, so a lone real route is probed as seldom as a warm one. */
+/** A route that mimics needs the times of a slow carrier. */
+function withMimicTimes(route: Route, options: TunnelOptions): Route {
+  const figures = mimicFiguresOf(route);
+  if (figures === undefined) return route;
+  return { ...timesOver({ ...figures, patienceUs: mimicTimes.giveUpAfter }, options), ...route };
+}
+
+/** Fills in the times that follow from real routes. */
 export function withRouteDefaults(section: ValueMap, { isWritten }: DefaultsInput): ValueMap {
-  const { routes, probeSpareEvery } = section as TunnelOptions;
-  const isLone = routes.length === 1 && isRealRoute(routes[0]!);
-  return isLone && !isWritten(['tunnels', 'probeEvery']) ? { ...section, probeEvery: probeSpareEvery } : section;
+  const options = section as TunnelOptions;
+  if (!options.routes.some(isRealRoute)) return section;
+
+  const routes = options.routes.map((route) => withMimicTimes(route, options));
+  // Frequent probes only hasten the move to another route.
+  const probesSeldom = routes.length === 1 && !isWritten(['tunnels', 'probeEvery']);
+  return { ...section, routes, ...(probesSeldom && { probeEvery: options.probeSpareEvery }) };
 }

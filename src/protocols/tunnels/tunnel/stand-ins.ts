@@ -2,13 +2,14 @@
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { SectionRefused } from '../../define.ts';
 import type { CastStandIns } from '../../placed-sections.ts';
-import { isRealRoute, type Route, type TunnelOptions } from './options.ts';
+import { findRouteProblems, isRealRoute, type Route, type TunnelOptions } from './options.ts';
 
 /** Gives each real route without a `standIn` a new gateway, numbered after those of the file. */
 export const castGateways: CastStandIns = (section, nodes) => {
   const { routes: written } = section as TunnelOptions;
+  checkKeys(written);
   const hasEnds = [nodes['tunnel-client'], nodes['tunnel-server']].some((indices = []) => indices.length > 0);
-  if (!hasEnds || !written.some((route) => isRealRoute(route) || route.standIn !== undefined)) return undefined;
+  if (!hasEnds || !written.some(isRealRoute)) return undefined;
 
   const indices = nodes['gateway'] ?? [];
   const gateways = indices.map((index) => makeNodeId('gateway', index));
@@ -31,13 +32,25 @@ export const castGateways: CastStandIns = (section, nodes) => {
   };
 };
 
+/** Refuses the keys of real routes where they could have no effect. */
+function checkKeys(routes: readonly Route[]): void {
+  for (const [index, route] of routes.entries()) {
+    const key = ['standIn', 'shaping', 'looksLike'].find((name) => name in route);
+    if (key === undefined || isRealRoute(route)) continue;
+    const message = `the route "${route.name}" has no real address: give it one, or remove ${key}`;
+    throw new SectionRefused(message, ['routes', String(index), key]);
+  }
+
+  const ofLook = findRouteProblems(routes).find(({ key }) => key === 'looksLike');
+  if (ofLook !== undefined) throw new SectionRefused(ofLook.message, ['routes', String(ofLook.index), ofLook.key]);
+}
+
 /** A deployment lacks the stand-ins, so no other route may depend on one. */
 function checkStandIns(routes: readonly Route[], gateways: readonly NodeId[]): void {
   for (const [index, route] of routes.entries()) {
     const refusal = (words: string): SectionRefused =>
       new SectionRefused(`the route "${route.name}" ${words}`, ['routes', String(index)]);
     const { standIn, address = gateways[index] } = route;
-    if (standIn !== undefined && !isRealRoute(route)) throw refusal('has no real address: remove its standIn');
     if (standIn !== undefined && !gateways.includes(standIn)) {
       throw refusal(`has the standIn ${standIn}, which is no gateway of this scenario: remove it, and one is added`);
     }

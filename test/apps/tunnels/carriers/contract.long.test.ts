@@ -1,5 +1,5 @@
 import { describe } from 'vitest';
-import { carrierNames } from '../../../../src/apps/tunnels/carriers/carrier.ts';
+import { carrierNames } from '../../../../src/protocols/tunnels/tunnel/addresses.ts';
 import { testContract, testSlowContract } from './contract.ts';
 
 describe.each(carrierNames)('%s', (carrier) => {

@@ -1,5 +1,5 @@
 import { describe } from 'vitest';
-import { carrierNames } from '../../../../src/apps/tunnels/carriers/carrier.ts';
+import { carrierNames } from '../../../../src/protocols/tunnels/tunnel/addresses.ts';
 import { testContract } from './contract.ts';
 
 // The long suite has h3, and the carriers that look like browsers.

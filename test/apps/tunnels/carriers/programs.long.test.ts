@@ -13,18 +13,14 @@ import { clientHelloOf } from '../../../../src/apps/tunnels/capture/handshake.ts
 import type { ClientHello } from '../../../../src/apps/tunnels/capture/hello.ts';
 import { knownClientOf } from '../../../../src/apps/tunnels/capture/known-clients.ts';
 import { trusting } from '../../../../src/apps/tunnels/carriers/browser-client.ts';
-import {
-  defaultCarrierLimits,
-  parseAddress,
-  type CarrierName,
-  type Look,
-} from '../../../../src/apps/tunnels/carriers/carrier.ts';
+import { defaultCarrierLimits, parseAddress } from '../../../../src/apps/tunnels/carriers/carrier.ts';
 import { makeCertificate } from '../../../../src/apps/tunnels/carriers/certificate.ts';
 import { dial } from '../../../../src/apps/tunnels/carriers/dial.ts';
 import { nameOf, replyOf } from '../../../../src/apps/tunnels/carriers/dns-messages.ts';
 import { http3Client } from '../../../../src/apps/tunnels/carriers/h3.ts';
 import { greetingBytes, readGreeting } from '../../../../src/apps/tunnels/carriers/opening.ts';
 import { messageBytesMax, recordHeaderBytes } from '../../../../src/apps/tunnels/carriers/pipe.ts';
+import type { CarrierName, Look } from '../../../../src/protocols/tunnels/tunnel/addresses.ts';
 import { chromiumPath, launchChromium, openPage } from '../../../report/chromium.ts';
 import { randomBytes } from '../../../support/random.ts';
 import { addressOf, carries, certificate, forgedTicket, read, serve, validTicket, zone } from './served.ts';

@@ -4,7 +4,6 @@ import type { Duplex } from 'node:stream';
 import { onTestFinished } from 'vitest';
 import {
   parseAddress,
-  type CarrierName,
   type Certificate,
   type DialOptions,
   type ListenOptions,
@@ -13,6 +12,7 @@ import {
 import { makeCertificate } from '../../../../src/apps/tunnels/carriers/certificate.ts';
 import { dial } from '../../../../src/apps/tunnels/carriers/dial.ts';
 import { listen } from '../../../../src/apps/tunnels/carriers/listen.ts';
+import type { CarrierName } from '../../../../src/protocols/tunnels/tunnel/addresses.ts';
 import { patienceMs } from '../../../support/patience.ts';
 import { randomBytes } from '../../../support/random.ts';
 

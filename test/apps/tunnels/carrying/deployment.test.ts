@@ -89,11 +89,11 @@ test('an end that is itself a passenger has no real route', async () => {
 });
 
 test.each([
-  ['tunnel-client-00', 'tunnel-client-00 dials its real routes itself'],
+  ['tunnel-client-00', 'all routes of tunnel-client-00 use UDP, which its proxy does not carry'],
   ['aggregator-00', 'tunnel-server-00 would accept connections around the proxy on the route r0'],
 ])('the machine of %s does not go around its proxy', async (first, words) => {
   const { deploy, path } = project();
-  await deploy([web]);
+  await deploy(['h3://a.example:8443/feed']);
   // Without the certificate, no route could open even if the proxy were overlooked.
   rmSync(path('127.0.0.1/tunnel.crt'));
   const settings = { proxy: 'socks5://127.0.0.1:1', control: 'off' };

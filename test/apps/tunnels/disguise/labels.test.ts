@@ -3,9 +3,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { carrierNames } from '../../../../src/apps/tunnels/carriers/carrier.ts';
 import { classify, describeRecognition, verdictOf } from '../../../../src/apps/tunnels/disguise/classify.ts';
-import { shapings } from '../../../../src/apps/tunnels/disguise/shaping.ts';
+import { carrierNames, shapings } from '../../../../src/protocols/tunnels/tunnel/addresses.ts';
 import { mimicDigest, mimicDigestFile, ordinaryFor, readRecording } from '../../../support/traffic/recordings.ts';
 
 const table = ['carrier   shaping against        sessions balanced accuracy (95 %)'];

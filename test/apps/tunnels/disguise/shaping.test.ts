@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
-import { carrierNames, type CarrierName, type Emission } from '../../../../src/apps/tunnels/carriers/carrier.ts';
+import type { Emission } from '../../../../src/apps/tunnels/carriers/carrier.ts';
 import { makeCertificate } from '../../../../src/apps/tunnels/carriers/certificate.ts';
 import { shaperOf } from '../../../../src/apps/tunnels/disguise/shaping.ts';
+import { carrierNames, type CarrierName } from '../../../../src/protocols/tunnels/tunnel/addresses.ts';
 import { dialCarrier, exchange, serveCarrier } from '../../../support/traffic/tunnel-use.ts';
 
 const ticketOf = (seed: number): Buffer => createHash('sha256').update(String(seed)).digest();

@@ -1,8 +1,8 @@
 import { printableJson } from '../../../../kernel/plain-words.ts';
 import { NodeFolderRefused } from '../../../../live/node/storage/refused.ts';
+import type { CarrierName } from '../../../../protocols/tunnels/tunnel/addresses.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
-import type { CarrierName } from '../../carriers/carrier.ts';
 import { TunnelRefused } from '../../refused.ts';
 import type { JsonFlags } from './commands.ts';
 
