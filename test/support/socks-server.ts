@@ -22,6 +22,8 @@ export class SocksServer {
   /** From `HOST:PORT` to a port of loopback. */
   readonly routes = new Map<string, number>();
   readonly requested: string[] = [];
+  /** The first bytes that each client sent to its target, and its connection. */
+  readonly relayed: { readonly first: Buffer; readonly socket: Socket }[] = [];
   behaviour: SocksBehaviour = 'serves';
   /** `USER:PASSWORD`, if one is required. */
   login: string | undefined;
@@ -72,6 +74,7 @@ export class SocksServer {
     if (this.behaviour === 'pretends') return socket.once('data', () => socket.end('not the peer\r\n\r\n'));
     const onward = this.#kept(connect(port, '127.0.0.1')).on('close', () => socket.end());
     return socket
+      .once('data', (first: Buffer) => this.relayed.push({ first, socket }))
       .on('close', () => onward.end())
       .pipe(onward)
       .pipe(socket);

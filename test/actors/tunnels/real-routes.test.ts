@@ -98,6 +98,17 @@ test('shaping slows a route by its delay and its rate, and the default times kee
   const [none, cover, mimic] = [await secondsWith('none'), await secondsWith('cover'), await secondsWith('mimic')];
   expect(cover).toBeGreaterThan(none);
   expect(cover).toBeLessThan(none + 0.1);
-  expect(mimic).toBeGreaterThan(8_400 / 420);
-  expect(mimic).toBeLessThan(30);
+  // The server writes when the client's message has come.
+  const transferSeconds = 8_400 / 420 + 8_400 / 470;
+  expect(mimic).toBeGreaterThan(transferSeconds);
+  expect(mimic).toBeLessThan(transferSeconds + 5);
+});
+
+test('with default time-outs, a training ends over a route that mimics when the fast one is closed', async () => {
+  const small = { model: 'quadratic', dimensions: 2_000, rounds: 3 };
+  const tunnels = { ...censored.tunnels, routes: [web, { ...chat, shaping: 'mimic' }] };
+  const plain = await runScenario({ ...training, training: small });
+  const run = await runScenario({ ...censored, training: small, tunnels });
+  expect(run.findings).toEqual([]);
+  expect(valuesOf(run, 'round-closed', 'weights')).toEqual(valuesOf(plain, 'round-closed', 'weights'));
 });

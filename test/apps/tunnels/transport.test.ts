@@ -2,7 +2,6 @@ import { Duplex } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { CarrierTransport } from '../../../src/apps/tunnels/transport.ts';
-import { decodeMessage } from '../../../src/host/frames.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
 
 /** A client's transport whose carrier never takes a byte. `handled` is the promise of each arrival. */
@@ -14,8 +13,8 @@ function stuckClient(handled: Promise<void> = Promise.resolve()) {
     queueBytesMax: 2_500,
     dial: async () => pipe,
     events: {
-      arrived: ({ bytes }) => {
-        const { kind, link } = decodeMessage(bytes)!;
+      arrived: ({ decoded }) => {
+        const { kind, link } = decoded!;
         heard.push(`${kind} ${String(link)}`);
         return handled;
       },

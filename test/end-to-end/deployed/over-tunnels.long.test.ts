@@ -3,6 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFailed, test } from 'vitest';
+import { clientHelloOf } from '../../../src/apps/tunnels/capture/handshake.ts';
+import { knownClientOf } from '../../../src/apps/tunnels/capture/known-clients.ts';
 import { makeCertificate } from '../../../src/apps/tunnels/carriers/certificate.ts';
 import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
 import { openSocketsOf } from '../../../src/platform/open-sockets.ts';
@@ -47,10 +49,10 @@ async function deployed(scenario: object) {
   const controlPortOf = (id: string): number =>
     Number(/^control: \S+:(\d+)/mu.exec(readFileSync(join(machines.get(id)!, id, 'node.yaml'), 'utf8'))![1]);
   /** The deployment's model, and that of a direct training in the simulator. */
-  const models = async (host: NodeProcess) => {
+  const models = async (host: NodeProcess, direct: object = training) => {
     await host.says(({ message }) => message === 'client-finished');
     expect(await host.signal('SIGTERM')).toBe(0);
-    writeFileSync(join(project.folder, 'direct.yaml'), JSON.stringify(training));
+    writeFileSync(join(project.folder, 'direct.yaml'), JSON.stringify(direct));
     await command(project, 'run', 'direct.yaml', '--out', 'simulated', '--quiet');
     return {
       live: tensorsIn(machines.get(server)!, server, 'data', server),
@@ -121,4 +123,25 @@ test('a machine without the certificate is told what to do', async () => {
   const worker = network.start(first);
   expect(await worker.exited).toBe(2);
   expect(JSON.stringify([worker.lines, worker.rest])).toContain('tunnel.crt is missing');
+});
+
+test('a worker behind a proxy looks like Chrome, and its route mimics page loads', async () => {
+  const [port, socks] = [await freePort(), await SocksServer.start()];
+  socks.routes.set(`127.0.0.1:${port}`, port);
+  const route = { name: 'web', address: `h2://127.0.0.1:${port}/feed`, looksLike: 'chrome', shaping: 'mimic' };
+  const small = { training: { ...training.training, dimensions: 10, rounds: 1 } };
+  // A deployment has no gateway for this fault of a run.
+  const faults = [{ id: 'censor', at: '1s', partition: [{ id: 'gateway-00' }, 'rest'] }];
+  const network = await deployed({ ...tunnelledTraining([route]), ...small, faults });
+  expect([...network.machines.keys()]).toEqual([server, first, second]);
+
+  const [host] = [server, second].map(network.start);
+  network.startWith(first, ['--proxy', socks.url]);
+  const { live, simulated } = await network.models(host!, { ...training, ...small });
+  expect(live).toEqual(simulated);
+
+  const [busiest] = socks.relayed.toSorted((a, b) => b.socket.bytesWritten - a.socket.bytesWritten);
+  expect(knownClientOf(clientHelloOf(busiest!.first)!)?.ja4).toBe('t13d1516h2_8daaf6152771_806a8c22fdea');
+  // Without shaping, about as much goes up as down.
+  expect(busiest!.socket.bytesWritten).toBeGreaterThan(3 * busiest!.socket.bytesRead);
 });
