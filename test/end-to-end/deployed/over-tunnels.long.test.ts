@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFailed, test } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { clientHelloOf } from '../../../src/apps/tunnels/capture/handshake.ts';
 import { knownClientOf } from '../../../src/apps/tunnels/capture/known-clients.ts';
 import { makeCertificate } from '../../../src/apps/tunnels/carriers/certificate.ts';
@@ -35,8 +36,8 @@ async function deployed(scenario: object) {
   writeFileSync(join(project.folder, 'package.json'), '{}');
   writeFileSync(join(project.folder, 'hidden.yaml'), JSON.stringify(scenario));
   const machines = await deployApart(project, 'hidden.yaml');
-  const startWith = (id: string, flags: readonly string[]): NodeProcess => {
-    const machine = new NodeProcess(machines.get(id)!, `${id}/node`, flags, {}, release);
+  const start = (id: string): NodeProcess => {
+    const machine = new NodeProcess(machines.get(id)!, `${id}/node`, [], {}, release);
     onTestFailed(() =>
       console.error(
         id,
@@ -59,7 +60,7 @@ async function deployed(scenario: object) {
       simulated: tensorsIn(project.folder, 'simulated'),
     };
   };
-  return { machines, start: (id: string) => startWith(id, []), startWith, controlPortOf, models };
+  return { machines, start, controlPortOf, models };
 }
 
 /** The sockets of a worker that has reached the aggregator, and waits for the other one, except that of its control server. */
@@ -135,8 +136,11 @@ test('a worker behind a proxy looks like Chrome, and its route mimics page loads
   const network = await deployed({ ...tunnelledTraining([route]), ...small, faults });
   expect([...network.machines.keys()]).toEqual([server, first, second]);
 
-  const [host] = [server, second].map(network.start);
-  network.startWith(first, ['--proxy', socks.url]);
+  const config = join(network.machines.get(first)!, first, 'node.yaml');
+  const { listen: _listen, announce: _announce, ...settings } = parse(readFileSync(config, 'utf8'));
+  writeFileSync(config, stringify({ ...settings, proxy: socks.url }));
+  const [host, worker] = [server, first, second].map(network.start);
+  await worker!.says(({ message }) => message === 'tunnel-link-ready');
   const { live, simulated } = await network.models(host!, { ...training, ...small });
   expect(live).toEqual(simulated);
 
