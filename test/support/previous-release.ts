@@ -1,5 +1,5 @@
 /**
- * The previous release, from this repository's history. Its dependencies have the same versions today, so it uses
+ * An earlier release, from this repository's history. Its dependencies have the same versions today, so it uses
  * today's.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -9,13 +9,13 @@ import type { TestContext } from 'vitest';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
-const commit = '99579456712e9c51d511080b474a3627087ec1d7';
+const firstCommit = '99579456712e9c51d511080b474a3627087ec1d7';
 
 /**
  * A folder with its `bin`, `src` and `scenarios`, which lasts for one test. Skips the test in a clone without that
  * commit.
  */
-export function previousRelease({ skip }: Pick<TestContext, 'skip'>): string {
+export function previousRelease({ skip }: Pick<TestContext, 'skip'>, commit: string = firstCommit): string {
   const git = { cwd: repositoryRoot };
   skip(
     spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], git).status !== 0,

@@ -14,6 +14,7 @@ import { abridged, printable } from '../../kernel/plain-words.ts';
 import { programFileName } from '../../kernel/programs.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { sha256Node } from '../../platform/sha256.ts';
+import { version } from '../../platform/version.ts';
 import { splitFolders } from '../../scenario/data/data-folders.ts';
 import { buildName, codeId } from '../../scenario/identity.ts';
 import { digestOfFile, prepareSections } from '../../scenario/prepare.ts';
@@ -26,7 +27,7 @@ export const summaryFile = 'summary.cbor';
 
 export type DataSummary = {
   readonly madeFor: string;
-  /** The build of Orrery, for messages. Earlier summaries lack it. */
+  /** The build of Orrery. Earlier summaries lack it. */
   readonly madeBy?: string;
   readonly sections: Readonly<Record<string, ValueMap>>;
   /** The few blobs that such nodes do read, such as a tokenizer or the first weights. */
@@ -96,8 +97,21 @@ export function readSummary(
   return `there is no ${summaryFile} beside the scenario`;
 }
 
-/** Every refusal begins with the path. */
-export function readSummaryAt(path: string, loaded: LoadedScenario, file: string): DataSummary | string {
+function isOfEarlierVersion({ madeBy = '' }: DataSummary): boolean {
+  const made = /^Orrery ([\d.]+) /u.exec(madeBy)?.[1];
+  return made !== undefined && made.localeCompare(version(), 'en', { numeric: true }) < 0;
+}
+
+/**
+ * Every refusal begins with the path. `isSigned` says that the registrar has signed this summary together with the
+ * scenario. It cannot be made again then, so one of an earlier version stays valid through an upgrade.
+ */
+export function readSummaryAt(
+  path: string,
+  loaded: LoadedScenario,
+  file: string,
+  isSigned: boolean = false,
+): DataSummary | string {
   if (statSync(path).size > fileBytesMax) return `${path} is larger than 2 GiB`;
   const bytes = bytesIfReadable(path);
   if (bytes === undefined) return `${path} cannot be read`;
@@ -105,6 +119,8 @@ export function readSummaryAt(path: string, loaded: LoadedScenario, file: string
   if (!equalBytes(sha256Node(content), bytes.subarray(0, digestBytes))) return `${path} is damaged`;
   const summary = decode(content) as DataSummary | undefined;
   if (summary?.madeFor === identityOf(loaded, file)) return summary;
+  if (isSigned && summary !== undefined && isOfEarlierVersion(summary)) return summary;
+
   const { madeBy = buildName() } = summary ?? {};
   if (madeBy === buildName()) return `${path} is of another scenario or other code`;
   return `${path} was made by ${printable(abridged(madeBy, 80))}, and this is ${buildName()}`;

@@ -1,0 +1,103 @@
+/** A federation of commit 25e50ced is upgraded to the package, one process at a time, in the middle of a training. */
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { NodeClient } from '../../../src/apps/launch/node-client.ts';
+import { patiently } from '../../support/patience.ts';
+import { freeRange } from '../../support/ports.ts';
+import { previousRelease } from '../../support/previous-release.ts';
+import { patients, tableSites } from '../../support/site-project.ts';
+import { NodeProcess } from '../node-process.ts';
+import { ended, startOrrery } from '../orrery-process.ts';
+import { installForFile, type User } from './user.ts';
+
+const createUser = installForFile();
+
+/** No round closes without both sites, so the model after any round is that of a run without faults. */
+const scenario = {
+  name: 'wards',
+  draws: 3,
+  nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 },
+  training: {
+    ...tableSites,
+    dataset: 'sites',
+    rounds: 100_000,
+    quorum: '100%',
+    roundTimeout: 'off',
+    joinTimeout: 'off',
+  },
+  expect: [{ eventually: 'training finished' }],
+};
+
+const [bootstrap, aggregator, registrar] = ['bootstrap', 'aggregator', 'client'].map(
+  (role) => `net/127.0.0.1/${role}-00`,
+);
+
+function weightsAt({ folder }: User, path: string): Buffer {
+  const file = readFileSync(join(folder, path, 'model.safetensors'));
+  return file.subarray(8 + file.readUInt32LE());
+}
+
+test('learning: a federation of 0.1.0 is upgraded node by node, and loses no round', async (context) => {
+  const user = createUser();
+  const { folder } = user;
+  const old = previousRelease(context, '25e50ced');
+  const runOld = async (line: string): Promise<void> => {
+    const { exitCode, stderr } = await ended(startOrrery(line.split(' '), { folder, release: old }));
+    expect(exitCode, stderr).toBe(0);
+  };
+  const nodes = new Map<string, NodeProcess>();
+  const start = async (place: string, release: string): Promise<void> => {
+    const node = new NodeProcess(folder, `${place}/node`, ['--log', 'json'], {}, release);
+    onTestFinished(async () => void (await node.signal('SIGKILL')));
+    nodes.set(place, node);
+    await node.says(({ message }) => message.startsWith('listening'));
+  };
+
+  user.write('wards.yaml', scenario);
+  await runOld(`deploy wards.yaml --target systemd --invite worker --out net --port ${await freeRange(12)}`);
+  for (const place of [bootstrap!, aggregator!, registrar!]) await start(place, old);
+  for (const [index, site] of ['north', 'south'].entries()) {
+    for (const path of [site, `sites/${site}`]) mkdirSync(join(folder, path), { recursive: true });
+    user.write(`sites/${site}/train.csv`, patients(80 + 40 * index));
+    user.write(`sites/${site}/test.csv`, patients(20).replaceAll('.25', '.5'));
+    await runOld(
+      `node join net/invitations/worker-0${index}.invitation --config ${site}/node.yaml --site sites/${site}`,
+    );
+    await start(site, old);
+  }
+
+  const address = /^control: (.+)$/mu.exec(user.read(`${registrar}/node.yaml`))![1];
+  const client = new NodeClient(`http://${address}`, { token: user.read('net/keys/control.token').trim() });
+  const first = async () => (await client.call('training.list', {})).trainings[0]!;
+  const trainOn = async (): Promise<void> => {
+    await expect.poll(async () => (await first()).round, patiently).toBeGreaterThan(0);
+    const { round } = await first();
+    await expect.poll(async () => (await first()).round, patiently).toBeGreaterThan(round! + 2);
+  };
+
+  // So each version follows a registrar of the other, and gets a new roster from it.
+  await trainOn();
+  for (const place of ['north', registrar!, aggregator!, 'south', bootstrap!]) {
+    await nodes.get(place)!.signal('SIGTERM');
+    await start(place, join(folder, 'node_modules/orrery'));
+    const verdict = await nodes
+      .get(place)!
+      .says(({ message }) => /^(?:takes part in|declines) training/u.test(message));
+    expect(verdict.message).toBe('takes part in training 1 (wards)');
+    await trainOn();
+
+    const { node: invited } = await client.call('roster.invite', { role: 'worker' });
+    for (const node of nodes.values()) await node.says(({ message }) => message.includes(`${invited} is invited`));
+  }
+
+  await user.run('node training stop --config net');
+  await user.run('node training submit wards.yaml --set name=next --set training.rounds=2 --wait --config net');
+  const { round, declined } = await first();
+  expect(declined).toEqual([]);
+  await user.run(`run wards.yaml --set training.rounds=${round} --no-report --out simulated`);
+  for (const data of ['north/worker-00', 'south/worker-01']) {
+    await expect.poll(() => existsSync(join(folder, data, 'models/next')), patiently).toBe(true);
+    expect(weightsAt(user, `${data}/models/wards`)).toEqual(weightsAt(user, 'simulated'));
+  }
+});
