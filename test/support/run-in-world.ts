@@ -6,6 +6,7 @@ import type { RunResult } from '../../src/run/result.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { temporaryFolder } from './temporary-folder.ts';
+import { readDataFiles } from '../../src/scenario/data/data-files.ts';
 
 export interface WorldRequest {
   readonly world: ResolvedScenario['world'];
@@ -24,9 +25,11 @@ export async function runInWorld(file: string, request: WorldRequest): Promise<R
   const reached = new AbortController();
   const loaded = await loadScenario({ file, overrides: set, systems: engine.systems, world });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
+  const data = await readDataFiles(loaded.scenario, loaded.registry, loaded.place, undefined);
+  if (data.kind === 'refused') throw new Error(data.problems.map(({ message }) => message).join('\n'));
   return engine.executeScenario(loaded.scenario, loaded.registry, {
     scenarioFile: file,
-    files: new Map(),
+    files: data.files,
     signal: reached.signal,
     onProgress: () => {},
     twice: false,

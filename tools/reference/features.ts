@@ -29,7 +29,7 @@ export const features = {
   system: [...offChain, ...onChain],
   machines: ['apart', 'some shared'],
   carrier: ['none', ...carriers],
-  joining: ['fixed roster', 'open network'],
+  joining: ['fixed roster', 'invitations', 'open network'],
   world: ['sim', 'memory', 'tcp', 'deployed'],
 } as const;
 

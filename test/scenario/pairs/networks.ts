@@ -7,6 +7,8 @@ export interface Network {
   /** The role whose nodes lie apart from the others: the passengers, and the invited nodes. */
   readonly sites: string;
   readonly words: Readonly<Record<string, unknown>>;
+  /** Values as `--set` takes them, with which a busy machine cannot change the result of a live run. */
+  readonly patience?: readonly string[];
   /** The result is the set of these fields in the observations of this kind. It is complete with `count` members. */
   readonly result: {
     readonly kind: string;
@@ -26,7 +28,8 @@ const rounds: Network = {
   nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3 },
   sites: 'worker',
   words: { training: learning },
-  result: resultOf(1, 'client-finished', 'rounds', 'weights'),
+  patience: ['training.quorum=100%', 'training.roundTimeout=5m', 'training.joinTimeout=5m', 'training.suspectAt=off'],
+result: resultOf(1, 'client-finished', 'rounds', 'weights'),
 };
 
 const inference: Network = {
@@ -35,36 +38,41 @@ const inference: Network = {
   words: {
     inference: { model: 'tiny', weightsOn: [0, 1], cacheTokens: 128, requests: [{ prompt: 'Mars is', tokensMax: 3 }] },
   },
-  result: resultOf(3, 'inference-token', 'index', 'token'),
+  patience: ['inference.patience=5m'],
+result: resultOf(3, 'inference-token', 'index', 'token'),
 };
 
 export const networks: Readonly<Record<SystemName, Network>> = {
   rounds,
-  'rounds with masks': { ...rounds, words: { training: { ...learning, secureAggregation: { protocol: 'secagg' } } } },
+  'rounds with masks': { ...rounds, words: { training: { ...learning, secureAggregation: { protocol: 'secagg' } } }, patience: [...rounds.patience!, 'training.secureAggregation.stepTimeout=5m'] },
   'rounds with a committee': { ...rounds, nodes: { ...rounds.nodes, aggregator: 3 } },
   asynchronous: {
     nodes: { 'parameter-server': 1, 'async-worker': 3 },
     sites: 'async-worker',
     words: { asynchronous: { ...learning, buffer: 3 } },
-    result: { ...resultOf(2, 'round-evaluated', 'round'), spoiledBy: 'parameter-server-waiting' },
+    patience: ['asynchronous.patience=5m'],
+result: { ...resultOf(2, 'round-evaluated', 'round'), spoiledBy: 'parameter-server-waiting' },
   },
   swarm: {
     nodes: { 'swarm-peer': 4 },
     sites: 'swarm-peer',
     words: { swarm: learning },
-    result: resultOf(4, 'swarm-finished', 'node', 'round', 'digest'),
+    patience: ['swarm.minGroup=4', 'swarm.slack=2m'],
+result: resultOf(4, 'swarm-finished', 'node', 'round', 'digest'),
   },
   'gossip averaging': {
     nodes: { 'gossip-learner': 3 },
     sites: 'gossip-learner',
     words: { 'gossip-averaging': learning },
-    result: { ...resultOf(6, 'round-finished', 'node', 'round'), spoiledBy: 'gossip-neighbour-late' },
+    patience: ['gossip-averaging.wait=2m'],
+result: { ...resultOf(6, 'round-finished', 'node', 'round'), spoiledBy: 'gossip-neighbour-late' },
   },
   "peers' training": {
     nodes: { peer: 3 },
     sites: 'peer',
     words: { peerWork: { rounds: 2, samples: 40 } },
-    result: resultOf(2, 'peer-round-closed', 'round', 'updates', 'missing'),
+    patience: ['peerWork.timeoutSeconds=300', 'peerWork.requestSeconds=300'],
+result: resultOf(2, 'peer-round-closed', 'round', 'updates', 'missing'),
   },
   chat: {
     nodes: { peer: 3 },
@@ -88,7 +96,8 @@ export const networks: Readonly<Record<SystemName, Network>> = {
     nodes: { validator: 1, sponsor: 1, contributor: 2 },
     sites: 'contributor',
     words: { chainTraining: learning },
-    result: resultOf(2, 'job-round-closed', 'round', 'model'),
+    patience: ['chainTraining.roundTimeout=5m'],
+result: resultOf(2, 'job-round-closed', 'round', 'model'),
   },
   'jobs of the market': {
     nodes: { validator: 1, requester: 1, provider: 1, auditor: 2 },

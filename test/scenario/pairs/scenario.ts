@@ -55,6 +55,7 @@ export function scenarioFor(
     ...(shared.length > 0 && { machines: shared }),
     ...(carrier !== 'none' && { carry: [{ nodes: network.sites, over: carrier }] }),
     ...(joining === 'open network' && { ledger: { ...(network.words['ledger'] as Words), open: true } }),
+    ...(joining === 'invitations' && { invite: [network.sites] }),
     limits: { virtualTime: '9m' },
     expect: [{ sometimes: network.result.kind }],
   };
