@@ -94,7 +94,14 @@ function candidatesToSign(scenario: ResolvedScenario, registry: Registry): NodeI
   if (askers.length > 0) return askers;
 
   const entrances = dutiesOf(registry).flatMap(({ entrance }) => entrance ?? []);
-  return [...idsOf(scenario, entrances), ...idsOf(scenario)];
+  const candidates = [...idsOf(scenario, entrances), ...idsOf(scenario)];
+  if (scenario.carry === undefined) return candidates;
+
+  // An invited passenger reaches only the machine of its carrier's entrance.
+  const ways = new Ways(scenario);
+  const isEntrance = (id: NodeId): boolean => registry.roles.get(roleOf({ id }))!.carrier?.entrance === roleOf({ id });
+  const beside = candidates.filter((id) => !isEntrance(id) && ways.machineOf(id).some(isEntrance));
+  return beside.length > 0 ? beside : candidates;
 }
 
 function termsOf(

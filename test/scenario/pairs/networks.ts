@@ -25,7 +25,8 @@ const resultOf = (count: number, kind: string, ...fields: string[]): Network['re
 const learning = { model: 'quadratic', dimensions: 600, rounds: 2 };
 
 const rounds: Network = {
-  nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3 },
+  // The client signs the roster, so it comes first, on the machine of a tunnel-server.
+  nodes: { client: 1, bootstrap: 1, aggregator: 1, worker: 3 },
   sites: 'worker',
   words: { training: learning },
   patience: ['training.quorum=100%', 'training.roundTimeout=5m', 'training.joinTimeout=5m', 'training.suspectAt=off'],
@@ -41,6 +42,9 @@ const inference: Network = {
   patience: ['inference.patience=5m'],
 result: resultOf(3, 'inference-token', 'index', 'token'),
 };
+
+/** An invited owner must have joined before it enrols. */
+const [enrol, offer] = offering();
 
 export const networks: Readonly<Record<SystemName, Network>> = {
   rounds,
@@ -116,7 +120,7 @@ result: resultOf(2, 'job-round-closed', 'round', 'model'),
       simplex: clinic.simplex,
       ledger: clinic.ledger,
       market: clinic.market,
-      operate: [...offering(), lease({}, { observe: 'product-offered' })],
+      operate: [{ ...enrol, at: '5s' }, offer, lease({}, { observe: 'product-offered' })],
     },
     result: resultOf(2, 'data-round-paid', 'round'),
   },
@@ -142,7 +146,7 @@ result: resultOf(2, 'job-round-closed', 'round', 'model'),
   mesh: {
     nodes: { phone: 3 },
     sites: 'phone',
-    words: { mesh: { neighbours: 'line', messages: 3, sendFrom: '3s', sendUntil: '4s' } },
-    result: resultOf(3, 'mesh-acknowledged', 'node'),
+    words: { mesh: { neighbours: 'line', posts: 1, sendFrom: '1s', sendUntil: '2s', syncEvery: '3s' } },
+    result: resultOf(2, 'mesh-delivered', 'node'),
   },
 };

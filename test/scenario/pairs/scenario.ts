@@ -18,11 +18,14 @@ export const plain = (system: Combination['system']): Combination => ({
 });
 
 /** The nodes of each machine. The sites come last. */
-function groupNodes({ nodes, sites }: Network, machines: Combination['machines']): NodeId[][] {
+function groupNodes({ nodes, sites }: Network, { machines, joining }: Pick<Combination, 'machines' | 'joining'>): NodeId[][] {
   const ofSites = idsOf(sites, nodes[sites]!);
   const others = Object.entries(nodes).flatMap(([role, count]) => (role === sites ? [] : idsOf(role, count)));
   const all = [...others, ...ofSites];
-  const shared = { apart: 1, 'some shared': Math.max(2, others.length) }[machines];
+
+  // An invited site has a machine of its own.
+  const sharingMin = joining === 'invitations' ? 1 : 2;
+  const shared = machines === 'apart' ? 1 : Math.max(sharingMin, others.length);
   return [all.slice(0, shared), ...all.slice(shared).map((node) => [node])];
 }
 
@@ -43,7 +46,7 @@ export function scenarioFor(
   { system, machines, carrier, joining }: Combination,
   network: Network = networks[system],
 ): Words {
-  const groups = groupNodes(network, machines);
+  const groups = groupNodes(network, { machines, joining });
   const added = carrierParts(carrier === system ? 'none' : carrier, groups.length);
   const shared = groups.map((group, index) => group.concat(added.ends[index] ?? [])).filter(({ length }) => length > 1);
   return {

@@ -6,7 +6,7 @@ import { onChain, type Combination } from '../../../tools/reference/features.ts'
 import { NodeProcess } from '../../end-to-end/node-process.ts';
 import type { Ended } from '../../end-to-end/orrery-process.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { freeRange } from '../../support/ports.ts';
+import { freePort, freeRange } from '../../support/ports.ts';
 import { endOf, runInWorld } from '../../support/run-in-world.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { networks } from './networks.ts';
@@ -40,15 +40,18 @@ export async function deploy(combination: Combination, folder: string, ...flags:
 
 /** Roles that keep confidences log their observations only at the level debug. */
 function startMachine(folder: string, ...flags: string[]): NodeProcess {
-  const machine = new NodeProcess(folder, 'node', ['--log-level', 'debug', ...flags]);
+  const machine = new NodeProcess(folder, 'node', ['--log', 'json', '--log-level', 'debug', ...flags]);
   onTestFailed(() => console.error(folder, machine.lines.filter(({ level }) => level !== 'debug').slice(-6), machine.rest));
   return machine;
 }
 
-async function joinSite(invitation: string, project: string): Promise<NodeProcess> {
+async function joinSite(invitation: string, project: string, { system, carrier }: Combination): Promise<NodeProcess> {
   const folder = join(project, basename(invitation, '.invitation'));
   mkdirSync(folder);
-  const joined = await orreryHere(['node', 'join', invitation], { folder });
+  // Only a network of submitted trainings sends its scenario.
+  const flags = system.startsWith('rounds') ? [] : ['--scenario', join(project, 'net/127.0.0.1/scenario.yaml')];
+  if (carrier === 'none') flags.push('--listen', `/ip4/127.0.0.1/tcp/${await freePort()}`);
+  const joined = await orreryHere(['node', 'join', invitation, ...flags], { folder });
   expect(joined.exitCode, joined.stderr).toBe(0);
   return startMachine(folder, '--control', 'off');
 }
@@ -59,7 +62,7 @@ async function runDeployed(combination: Combination, folder: string, result: Res
 
   const machines = globSync(join(folder, 'net/127.0.0.1/*/node.yaml')).map((file) => startMachine(dirname(file)));
   await Promise.all(machines.map((machine) => machine.says(({ message }) => / begins$/u.test(message))));
-  for (const file of globSync(join(folder, 'net/invitations/*.invitation'))) machines.push(await joinSite(file, folder));
+  for (const file of globSync(join(folder, 'net/invitations/*.invitation'))) machines.push(await joinSite(file, folder, combination));
 
   const complete = Promise.any(machines.map((one) => one.says((line) => result.add({ ...line, kind: line.message }))));
   const ended = Promise.all(machines.map(async ({ exited }) => expect(await exited).toBe(0)));

@@ -23,6 +23,7 @@ import {
 import { InnerLink, type InnerLinkParts } from './inner-link.ts';
 import type { LiveMachine } from './machine.ts';
 import type { Member } from './member.ts';
+import { radioUseOf } from '../../../actors/define.ts';
 
 type Shared =
   | 'id'
@@ -110,6 +111,11 @@ class MemberTransport implements Transport, Member {
   }
 
   begin(): void {
+    // A radio finds its neighbours by beacons, which reach no local or carried one. Those links are always up.
+    const { role, config } = this.host.specification;
+    const neighbours = radioUseOf(role)?.neighboursOf(config, this.id) ?? [];
+    for (const peer of neighbours.filter((one) => !this.#isDirect(one))) this.#events.linkUp(peer);
+
     this.#options.machine.join(this);
     this.#direct?.begin?.();
   }
