@@ -291,6 +291,14 @@ export interface SectionDefinition {
   readonly switches?: Readonly<Record<string, readonly string[]>>;
   /** Why a valid section is unsafe outside of a test. `orrery node` and `orrery deploy` then refuse it. */
   readonly undeployable?: (section: ValueMap, counts: PrepareInput['counts']) => string | undefined;
+  /** Why deployed nodes will not do what they do in a run. `carriers` are the names under `carry`. */
+  readonly deploymentWarning?: (section: ValueMap, carriers: readonly string[]) => string | undefined;
+  /** Why one of these nodes cannot make its key only when it redeems an invitation. */
+  readonly whyNotInvited?: (
+    section: ValueMap,
+    counts: PrepareInput['counts'],
+    nodes: readonly NodeId[],
+  ) => string | undefined;
   /** Set where the section opens a deployed network to nodes outside its roster. */
   readonly opening?: (section: ValueMap) => NetworkOpening | undefined;
   /** Keys that live nodes do not apply, each with the words that follow "because" in the warning. */

@@ -123,8 +123,14 @@ function partnersOf(name: string, { roles }: Registry): string[] {
   return [...roles.values()].filter((other) => role !== undefined && mayTalk(role, other)).map((other) => other.name);
 }
 
-/** The most nodes of the roles `to` that a node of the role `from` reaches over a carrier. */
-function countPeers(from: string, to: readonly string[], over: string, ways: Ways, scenario: ResolvedScenario): number {
+/** How many nodes of the roles `to` the first and a few other nodes of the role `from` reach over a carrier. */
+function countPeers(
+  from: string,
+  to: readonly string[],
+  over: string,
+  ways: Ways,
+  scenario: ResolvedScenario,
+): number[] {
   const isCarried = (sender: NodeId, receiver: NodeId): boolean => {
     const way = ways.between(sender, receiver);
     return way.kind === 'carried' && way.over === over;
@@ -136,7 +142,7 @@ function countPeers(from: string, to: readonly string[], over: string, ways: Way
   const senders = [all[0], all.at(-1), all.find((node) => ways.carrierOver(node) === over)].filter(
     (node) => node !== undefined,
   );
-  return Math.max(0, ...senders.map((sender) => receivers.filter((node) => isCarried(sender, node)).length));
+  return senders.map((sender) => receivers.filter((node) => isCarried(sender, node)).length);
 }
 
 function listWaits(
@@ -149,13 +155,16 @@ function listWaits(
   return Object.keys(sections).flatMap((section) =>
     (registry.sections.get(section)?.timeouts ?? []).flatMap((timeout): Wait[] => {
       const { key, preparedKey = key, defaultSeconds, unlessStated } = timeout;
+      const [path, preparedPath] = [`${section}.${key}`, `${section}.${preparedKey}`];
       if (unlessStated !== undefined && keepTimeouts.includes(`${section}.${unlessStated}`)) return [];
 
       const { from, to = partnersOf(from, registry) } = timeout;
-      const peers = countPeers(from, to, over, ways, scenario);
+      const [ofFirst = 0, ...ofOthers] = countPeers(from, to, over, ways, scenario);
+      // Only the first node decides a refusal, so that every scenario of an earlier release still runs.
+      const mayRefuse = timeout.ifTooShort === 'refusal' && keepTimeouts.includes(path);
+      const peers = mayRefuse ? ofFirst : Math.max(ofFirst, ...ofOthers);
       if (peers === 0 || timeout.isUsed?.(sections[section]!) === false) return [];
 
-      const [path, preparedPath] = [`${section}.${key}`, `${section}.${preparedKey}`];
       const value = (valueAt(sections, preparedPath) ?? defaultSeconds ?? Infinity) as number;
       const valueUs = defaultSeconds === undefined ? value : value * microsPerSecond;
       const transfer = timeout.transfer?.({ sections, counts: countsOf(scenario), peers });

@@ -1,6 +1,8 @@
 /** Changes of a roster, submitted trainings and strangers all come over connections, which passengers and phones lack. */
 import { radioUseOf } from '../actors/define.ts';
+import type { NodeId } from '../kernel/ids.ts';
 import type { NetworkOpening } from '../protocols/define.ts';
+import { countsOf } from './carry.ts';
 import type { Loaded } from './load.ts';
 import type { Problem } from './problems.ts';
 
@@ -26,4 +28,14 @@ export function fixedRosterProblems(loaded: LoadedScenario, isRosterSigned: bool
   return Object.entries(scenario.nodes)
     .filter(([role, { length }]) => length > 0 && radioUseOf(registry.roles.get(role)!) !== undefined)
     .map(([role]) => ({ ...place(['nodes', role]), message: needs('a node with only a radio') }));
+}
+
+/** What the sections have against invitations for these nodes, a sentence each. */
+export function listObjectionsToInviting(
+  { scenario, registry }: Omit<LoadedScenario, 'place'>,
+  nodes: readonly NodeId[],
+): string[] {
+  return Object.entries(scenario.sections).flatMap(
+    ([key, section]) => registry.sections.get(key)?.whyNotInvited?.(section, countsOf(scenario), nodes) ?? [],
+  );
 }

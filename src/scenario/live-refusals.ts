@@ -5,6 +5,8 @@ import type { AdversaryDefinition } from '../actors/adversaries/define.ts';
 import { radioUseOf, type RoleDefinition } from '../actors/define.ts';
 import { faultWords } from '../faults/naming.ts';
 import { faultKindOf } from '../faults/registry.ts';
+import type { NodeId } from '../kernel/ids.ts';
+import { listObjectionsToInviting } from './joining-refusals.ts';
 import type { Loaded } from './load.ts';
 import type { Problem } from './problems.ts';
 import { hasFixedLinks } from './radio.ts';
@@ -57,4 +59,17 @@ export function deploymentProblems({ scenario, registry, place }: Extract<Loaded
   const refusals = liveRefusals({ ...scenario, world: 'tcp', faults: [] }, registry.adversaries, registry.roles);
   const at = { file: place([]).at.file };
   return [...refusals.map((message) => ({ at, path: '', message })), ...unsafe];
+}
+
+/** What will not work in a deployment that earlier releases wrote all the same, and that is therefore not refused. */
+export function deploymentWarnings(loaded: Extract<Loaded, { kind: 'loaded' }>, invited: readonly NodeId[]): Problem[] {
+  const { scenario, registry, place } = loaded;
+  const carriers = scenario.carry?.map(({ over }) => over) ?? [];
+  const ofSections = Object.entries(scenario.sections).flatMap(([key, section]) => {
+    const message = registry.sections.get(key)?.deploymentWarning?.(section, carriers);
+    return message === undefined ? [] : [{ ...place([key]), message }];
+  });
+
+  const ofInvitations = listObjectionsToInviting(loaded, invited).map((message) => ({ ...place(['nodes']), message }));
+  return [...ofSections, ...ofInvitations];
 }

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { engine } from '../../src/cli/built-in-engine.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
 import type { RunResult } from '../../src/run/result.ts';
+import { readDataFiles } from '../../src/scenario/data/data-files.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { temporaryFolder } from './temporary-folder.ts';
-import { readDataFiles } from '../../src/scenario/data/data-files.ts';
 
 export interface WorldRequest {
   readonly world: ResolvedScenario['world'];

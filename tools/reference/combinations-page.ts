@@ -23,7 +23,13 @@ function optionsTable(): string {
 const refusalRows = refusals.map(({ one, other, reason, remedy }) => [one.label, other.label, reason, remedy]);
 
 const featureRows = featureNames.map((name) => [name, features[name].join(', ')]);
-const pairRefusalRows = pairRefusals.map(({ label, reason, remedy, run }) => [...label, reason, remedy, run]);
+const pairRefusalRows = pairRefusals.map(({ label, reason, remedy, run = '', deploy = '' }) => [
+  ...label,
+  reason,
+  remedy,
+  run,
+  deploy,
+]);
 
 function timeoutsTable(): string {
   const rows = [...createRegistry(systems).sections].flatMap(([section, { timeouts = [] }]) => {
@@ -75,9 +81,11 @@ Only \`training\` takes [\`dataset: sites\`](../learning/data.md#data-that-stay-
 
 ${table(['feature', 'values'], featureRows)}
 
-Without faults, any two of these give the result of the plain run, unless \`orrery deploy\` refuses the pair.
+Without faults, any two of these give the result of the plain run, unless the next table has the pair.
+\`npm test -- --all test/scenario/pairs\` tries them all. The result of a training is its model, bit for bit. Where the model depends on
+timing or on secret draws (asynchronous, gossip averaging, peers' training, data leases), it is that all rounds end in time.
 
-${table(['feature', 'with', 'the message says', 'instead', '`orrery run`'], pairRefusalRows)}
+${table(['feature', 'with', 'the message says', 'instead', '`run`', '`deploy`'], pairRefusalRows)}
 
 ## Time-outs that follow from a carrier
 

@@ -46,9 +46,13 @@ export interface PairRefusal {
   /** Words of the message. */
   readonly reason: string;
   readonly remedy: string;
-  /** What `run` does with a file that `deploy` refuses. Files that an earlier release ran are never refused. */
-  readonly run: 'refuses' | 'warns';
+  /** What each verb does, where the pair concerns it. A verb refuses nothing that it took in an earlier release. */
+  readonly run?: 'refuses' | 'warns';
+  readonly deploy?: 'refuses' | 'warns';
 }
+
+const clientOf = { tunnels: 'tunnel-client', mixnet: 'mix-client', mesh: 'phone' };
+const byBoth = { run: 'refuses', deploy: 'refuses' } as const;
 
 export const pairRefusals: readonly PairRefusal[] = [
   {
@@ -56,14 +60,14 @@ export const pairRefusals: readonly PairRefusal[] = [
     label: ['a system without the chain', '`ledger.open`'],
     reason: 'no node of this scenario has a role that reads this section',
     remedy: 'list the nodes, or invite them',
-    run: 'refuses',
+    ...byBoth,
   },
   ...carriers.map((name): PairRefusal => ({
     of: { system: [name], carrier: [name] },
     label: [`a node of ${name}`, `\`over: ${name}\``],
-    reason: 'so it cannot carry them',
+    reason: `${name} needs the messages of ${clientOf[name]} to work`,
     remedy: 'take another carrier',
-    run: 'refuses',
+    ...byBoth,
   })),
   {
     of: { carrier: carriers, joining: ['open network'] },
@@ -71,6 +75,63 @@ export const pairRefusals: readonly PairRefusal[] = [
     reason: 'a carrier knows only the nodes of the scenario',
     remedy: 'list the nodes',
     run: 'warns',
+    deploy: 'refuses',
+  },
+  {
+    of: { carrier: ['mixnet', 'mesh'], joining: ['invitations'] },
+    label: ['`over: mixnet` or `mesh`', '`invite`'],
+    reason: 'carries only for the nodes that it started with',
+    remedy: 'carry over tunnels',
+    ...byBoth,
+  },
+  {
+    of: { system: ['mesh'], joining: ['invitations'] },
+    label: ['phones', '`invite`'],
+    reason: 'a node with only a radio would not learn of its changes',
+    remedy: 'list the nodes',
+    ...byBoth,
+  },
+  {
+    of: { system: ['swarm', 'gossip averaging', 'rumours', ...ofPeers], joining: ['invitations'] },
+    label: ['a system of one role', '`invite`'],
+    reason: 'a node of your own must sign the roster',
+    remedy: 'deploy one node first, and then all with `--invite`',
+    ...byBoth,
+  },
+  {
+    of: { system: onChain, joining: ['invitations'] },
+    label: ['a node with tokens in the genesis', '`invite`'],
+    reason: 'an invited node makes its key when it joins',
+    remedy: '`ledger.open`',
+    ...byBoth,
+  },
+  {
+    of: { joining: ['invitations'], world: ['memory', 'tcp'] },
+    label: ['`invite`', 'the worlds `memory` and `tcp`'],
+    reason: 'a live run gives every node its key, and starts no registrar',
+    remedy: 'simulate it, or deploy it',
+    run: 'refuses',
+  },
+  {
+    of: { system: ofPeers, world: ['deployed'] },
+    label: ['the workloads of peers', 'a deployment'],
+    reason: 'these peers derive their keys from their ids',
+    remedy: '`identity: own`, and `orrery peer`',
+    deploy: 'refuses',
+  },
+  {
+    of: { system: ['tunnels'], world: ['deployed'] },
+    label: ['the workload of tunnels', 'a deployment'],
+    reason: 'the workload has only keys for tests',
+    remedy: '`carry`, or `orrery tunnel`',
+    deploy: 'warns',
+  },
+  {
+    of: { system: ['data leases'], world: ['deployed'] },
+    label: ['data leases under `operate`', 'a deployment'],
+    reason: 'only its own clients call a deployed node',
+    remedy: '`orrery market`',
+    deploy: 'warns',
   },
 ];
 

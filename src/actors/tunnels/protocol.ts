@@ -2,7 +2,13 @@
 import { tunnelInvariants, tunnelPhrases } from '../../protocols/tunnels/tunnel/invariants.ts';
 import { routeMessages } from '../../protocols/tunnels/tunnel/messages.ts';
 import { tunnelMeasures, tunnelObservations } from '../../protocols/tunnels/tunnel/observations.ts';
-import { adviceOn, checkedOptions, idleTunnelKeys, tunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
+import {
+  adviceOn,
+  checkedOptions,
+  idleTunnelKeys,
+  tunnelOptions,
+  warnOfWorkload,
+} from '../../protocols/tunnels/tunnel/options.ts';
 import { placedOptions, withRouteDefaults } from '../../protocols/tunnels/tunnel/placing.ts';
 import { castGateways } from '../../protocols/tunnels/tunnel/stand-ins.ts';
 import { protocol } from '../handlers/protocol.ts';
@@ -30,5 +36,6 @@ export const tunnelProtocol: typeof bare = {
     castStandIns: castGateways,
     idleKeys: idleTunnelKeys,
     advise: adviceOn,
+    deploymentWarning: warnOfWorkload,
   },
 };

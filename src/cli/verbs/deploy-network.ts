@@ -13,10 +13,11 @@ import { nodeIdsOf } from '../../live/service/roster.ts';
 import { unappliedKeyNotes } from '../../live/service/unapplied-keys.ts';
 import { dutiesOf, isOperated } from '../../scenario/invitations/first-roster.ts';
 import { fixedRosterProblems } from '../../scenario/joining-refusals.ts';
-import { deploymentProblems } from '../../scenario/live-refusals.ts';
+import { deploymentProblems, deploymentWarnings } from '../../scenario/live-refusals.ts';
 import { readText } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { warningText } from '../../scenario/warnings.ts';
 import { withDrawsNamed } from '../../scenario/write.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import {
@@ -60,7 +61,10 @@ export async function deployNetwork(
   const [unfixed] = fixedRosterProblems(loaded, signed !== undefined);
   if (unfixed !== undefined) throw new CommandRefused(problemText(unfixed));
   const nodes = signed?.ownNodes ?? scenario.nodes;
-  const dataWords = dataWordsOf(data, loaded, flags, new Set(nodeIdsOf(nodes)));
+  const own = new Set(nodeIdsOf(nodes));
+  const invited = nodeIdsOf(scenario.nodes).filter((id) => !own.has(id));
+  for (const warning of deploymentWarnings(loaded, invited)) surroundings.terminal.words(warningText(warning));
+  const dataWords = dataWordsOf(data, loaded, flags, own);
   const plan = {
     name: nameOf(scenario, flags),
     scenario: file!,

@@ -4,6 +4,7 @@ import { changesRoster, lateInviteesOf, rivalsOf } from '../../faults/members.ts
 import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { roleOf } from '../../protocols/roster/signed-roster.ts';
 import type { FirstRoster } from '../../simulator/supervisor/invited-network.ts';
+import { listObjectionsToInviting } from '../joining-refusals.ts';
 import { castStandIns } from '../placed-sections.ts';
 import type { ReportProblem } from '../problems.ts';
 import { youngerKey, type Registry } from '../registry.ts';
@@ -38,6 +39,9 @@ export function checkInvitations(scenario: ResolvedScenario, registry: Registry,
 
   const plan = planOf(scenario, registry);
   if ('refusal' in plan) return report([key], plan.refusal);
+
+  const invited = [...plan.invited.map(({ node }) => node), ...lateInviteesOf(scenario)];
+  for (const objection of listObjectionsToInviting({ scenario, registry }, invited)) report([key], objection);
 
   checkNewcomers(scenario, plan, report);
   checkJoins(scenario, plan, (index, message) => report([youngerKey('operate', registry), index], message));

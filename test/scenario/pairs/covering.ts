@@ -8,7 +8,7 @@ export const combinations = featureNames.reduce<object[]>(
   [{}],
 ) as Combination[];
 
-export function pairsIn(combination: Combination): string[] {
+function pairsIn(combination: Combination): string[] {
   const values = featureNames.map((name) => `${name} ${combination[name]}`);
   return values.flatMap((one, index) => values.slice(index + 1).map((other) => `${one} with ${other}`));
 }

@@ -30,7 +30,7 @@ const rounds: Network = {
   sites: 'worker',
   words: { training: learning },
   patience: ['training.quorum=100%', 'training.roundTimeout=5m', 'training.joinTimeout=5m', 'training.suspectAt=off'],
-result: resultOf(1, 'client-finished', 'rounds', 'weights'),
+  result: resultOf(1, 'client-finished', 'rounds', 'weights'),
 };
 
 const inference: Network = {
@@ -40,43 +40,44 @@ const inference: Network = {
     inference: { model: 'tiny', weightsOn: [0, 1], cacheTokens: 128, requests: [{ prompt: 'Mars is', tokensMax: 3 }] },
   },
   patience: ['inference.patience=5m'],
-result: resultOf(3, 'inference-token', 'index', 'token'),
+  result: resultOf(3, 'inference-token', 'index', 'token'),
 };
-
-/** An invited owner must have joined before it enrols. */
-const [enrol, offer] = offering();
 
 export const networks: Readonly<Record<SystemName, Network>> = {
   rounds,
-  'rounds with masks': { ...rounds, words: { training: { ...learning, secureAggregation: { protocol: 'secagg' } } }, patience: [...rounds.patience!, 'training.secureAggregation.stepTimeout=5m'] },
+  'rounds with masks': {
+    ...rounds,
+    words: { training: { ...learning, secureAggregation: { protocol: 'secagg' } } },
+    patience: [...rounds.patience!, 'training.secureAggregation.stepTimeout=5m'],
+  },
   'rounds with a committee': { ...rounds, nodes: { ...rounds.nodes, aggregator: 3 } },
   asynchronous: {
     nodes: { 'parameter-server': 1, 'async-worker': 3 },
     sites: 'async-worker',
     words: { asynchronous: { ...learning, buffer: 3 } },
     patience: ['asynchronous.patience=5m'],
-result: { ...resultOf(2, 'round-evaluated', 'round'), spoiledBy: 'parameter-server-waiting' },
+    result: { ...resultOf(2, 'round-evaluated', 'round'), spoiledBy: 'parameter-server-waiting' },
   },
   swarm: {
     nodes: { 'swarm-peer': 4 },
     sites: 'swarm-peer',
     words: { swarm: learning },
     patience: ['swarm.minGroup=4', 'swarm.slack=2m'],
-result: resultOf(4, 'swarm-finished', 'node', 'round', 'digest'),
+    result: resultOf(4, 'swarm-finished', 'node', 'round', 'digest'),
   },
   'gossip averaging': {
     nodes: { 'gossip-learner': 3 },
     sites: 'gossip-learner',
     words: { 'gossip-averaging': learning },
     patience: ['gossip-averaging.wait=2m'],
-result: { ...resultOf(6, 'round-finished', 'node', 'round'), spoiledBy: 'gossip-neighbour-late' },
+    result: { ...resultOf(6, 'round-finished', 'node', 'round'), spoiledBy: 'gossip-neighbour-late' },
   },
   "peers' training": {
     nodes: { peer: 3 },
     sites: 'peer',
     words: { peerWork: { rounds: 2, samples: 40 } },
     patience: ['peerWork.timeoutSeconds=300', 'peerWork.requestSeconds=300'],
-result: resultOf(2, 'peer-round-closed', 'round', 'updates', 'missing'),
+    result: resultOf(2, 'peer-round-closed', 'round', 'updates', 'missing'),
   },
   chat: {
     nodes: { peer: 3 },
@@ -101,7 +102,7 @@ result: resultOf(2, 'peer-round-closed', 'round', 'updates', 'missing'),
     sites: 'contributor',
     words: { chainTraining: learning },
     patience: ['chainTraining.roundTimeout=5m'],
-result: resultOf(2, 'job-round-closed', 'round', 'model'),
+    result: resultOf(2, 'job-round-closed', 'round', 'model'),
   },
   'jobs of the market': {
     nodes: { validator: 1, requester: 1, provider: 1, auditor: 2 },
@@ -120,7 +121,7 @@ result: resultOf(2, 'job-round-closed', 'round', 'model'),
       simplex: clinic.simplex,
       ledger: clinic.ledger,
       market: clinic.market,
-      operate: [{ ...enrol, at: '5s' }, offer, lease({}, { observe: 'product-offered' })],
+      operate: [...offering(), lease({}, { observe: 'product-offered' })],
     },
     result: resultOf(2, 'data-round-paid', 'round'),
   },

@@ -18,7 +18,10 @@ export const plain = (system: Combination['system']): Combination => ({
 });
 
 /** The nodes of each machine. The sites come last. */
-function groupNodes({ nodes, sites }: Network, { machines, joining }: Pick<Combination, 'machines' | 'joining'>): NodeId[][] {
+function groupNodes(
+  { nodes, sites }: Network,
+  { machines, joining }: Pick<Combination, 'machines' | 'joining'>,
+): NodeId[][] {
   const ofSites = idsOf(sites, nodes[sites]!);
   const others = Object.entries(nodes).flatMap(([role, count]) => (role === sites ? [] : idsOf(role, count)));
   const all = [...others, ...ofSites];

@@ -41,7 +41,9 @@ export async function deploy(combination: Combination, folder: string, ...flags:
 /** Roles that keep confidences log their observations only at the level debug. */
 function startMachine(folder: string, ...flags: string[]): NodeProcess {
   const machine = new NodeProcess(folder, 'node', ['--log', 'json', '--log-level', 'debug', ...flags]);
-  onTestFailed(() => console.error(folder, machine.lines.filter(({ level }) => level !== 'debug').slice(-6), machine.rest));
+  onTestFailed(() =>
+    console.error(folder, machine.lines.filter(({ level }) => level !== 'debug').slice(-6), machine.rest),
+  );
   return machine;
 }
 
@@ -61,8 +63,10 @@ async function runDeployed(combination: Combination, folder: string, result: Res
   expect(deployed.exitCode, deployed.stderr).toBe(0);
 
   const machines = globSync(join(folder, 'net/127.0.0.1/*/node.yaml')).map((file) => startMachine(dirname(file)));
-  await Promise.all(machines.map((machine) => machine.says(({ message }) => / begins$/u.test(message))));
-  for (const file of globSync(join(folder, 'net/invitations/*.invitation'))) machines.push(await joinSite(file, folder, combination));
+  await Promise.all(machines.map((machine) => machine.says(({ message }) => message.endsWith(' begins'))));
+  for (const file of globSync(join(folder, 'net/invitations/*.invitation'))) {
+    machines.push(await joinSite(file, folder, combination));
+  }
 
   const complete = Promise.any(machines.map((one) => one.says((line) => result.add({ ...line, kind: line.message }))));
   const ended = Promise.all(machines.map(async ({ exited }) => expect(await exited).toBe(0)));

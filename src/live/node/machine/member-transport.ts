@@ -4,6 +4,7 @@
  */
 import { once } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { radioUseOf } from '../../../actors/define.ts';
 import { parcelOf } from '../../../host/carriage/parcels.ts';
 import { hearsOfLinks } from '../../../host/carriage/passengers.ts';
 import type { Frame } from '../../../host/frames.ts';
@@ -23,7 +24,6 @@ import {
 import { InnerLink, type InnerLinkParts } from './inner-link.ts';
 import type { LiveMachine } from './machine.ts';
 import type { Member } from './member.ts';
-import { radioUseOf } from '../../../actors/define.ts';
 
 type Shared =
   | 'id'

@@ -155,6 +155,25 @@ function undeployable(section: ValueMap, counts: PrepareInput['counts']): string
   return `\`keys\` lacks the public keys of ${names}, and keys derived from names are not secret: run \`orrery chain init\``;
 }
 
+function whyNotInvited(
+  section: ValueMap,
+  counts: PrepareInput['counts'],
+  nodes: readonly string[],
+): string | undefined {
+  const options = withNodeAccounts(section, castOf(counts)) as unknown as LedgerOptions;
+  let names: readonly string[];
+  try {
+    names = namesIn(planOf(options, castOf(counts)));
+  } catch (error) {
+    if (error instanceof SectionRefused) return undefined; // `prepare` reports it.
+    throw error;
+  }
+
+  const node = nodes.find((one) => names.includes(one));
+  const remedy = 'list it in the roster, or give it no balance and no stake, and pay it after it has joined';
+  return node && `the genesis needs the key of ${node}, but an invited node makes its key when it joins: ${remedy}`;
+}
+
 export const ledgerSection: SectionDefinition = {
   key: 'ledger',
   about: 'The genesis of the chain: validators, accounts, council and parameters.',
@@ -165,6 +184,7 @@ export const ledgerSection: SectionDefinition = {
     ...turnAdvice(ledgerOptionsOf({ ledger: section })),
   ],
   undeployable,
+  whyNotInvited,
   opening: openingOfLedger,
 };
 
