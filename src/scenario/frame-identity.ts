@@ -26,7 +26,11 @@ export function checkFrameIdentity(
   }
   const { from, to, kind, keys } = read;
   const nodes = new Set(allNodes(context));
-  for (const node of new Set([from, to])) if (!nodes.has(node)) reportUnknown(context, path, 'node', node, nodes);
+  const isSteward = (node: string): boolean =>
+    context.vocabulary.stewardship?.roles.includes(parseNodeId(node)?.role ?? '') === true;
+  for (const node of new Set([from, to])) {
+    if (!nodes.has(node) && !isSteward(node)) reportUnknown(context, path, 'node', node, nodes);
+  }
   // The sender's own words first: another role may mean another message by the same one.
   const { roles, protocols: all } = context.vocabulary;
   const protocols = [...(roles.get(parseNodeId(from)?.role ?? '')?.protocols ?? []), ...all.values()];

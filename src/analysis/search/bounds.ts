@@ -7,7 +7,7 @@
 import { networkSpanUsMax } from '../../faults/bounds.ts';
 import type { ChaosField } from '../../faults/drawn-kind.ts';
 import { present } from '../../kernel/assert.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { microsPerMs, type Micros } from '../../kernel/time.ts';
 import { rememberedByText } from '../../protocols/remembered.ts';
 import { chaosFieldOf } from '../../scenario/chaos/draw.ts';
@@ -31,6 +31,8 @@ export class SearchRefused extends Error {
 export interface Bounds extends ChaosPlan {
   readonly field: Omit<ChaosField, 'draws'>;
   readonly nodesByRole: ReadonlyMap<string, readonly NodeId[]>;
+  /** With `invite`: by steward, the node beside it. A fault names that node, and strikes both. */
+  readonly stewards?: ReadonlyMap<NodeId, NodeId>;
   /** The least time for which a node is struck. */
   readonly strikeUsMin: Micros;
   /** The most strikes at nodes in one run. */
@@ -92,9 +94,17 @@ export function boundsOf(file: SourceNode, registry: Registry, assumed?: SourceV
       };
     },
   });
-  scenarioOf(resolution);
-  return present(bounds, 'the bounds of chaos');
+  const scenario = scenarioOf(resolution);
+  const plain = present(bounds, 'the bounds of chaos');
+  const stewards = scenario.invite && registry.stewardship?.listStewards(scenario, registry);
+  if (stewards === undefined) return plain;
+
+  const byRole = Map.groupBy(stewards.keys(), (id) => parseNodeId(id)!.role);
+  return { ...plain, stewards, nodesByRole: new Map([...plain.nodesByRole, ...byRole]) };
 }
+
+/** The node that a fault must name to strike this one. */
+export const victimOf = ({ stewards }: Bounds, node: NodeId): NodeId => stewards?.get(node) ?? node;
 
 function withSetting(root: SourceNode, setting: string): SourceNode {
   const changed = withOverride(root, setting);

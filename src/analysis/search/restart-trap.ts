@@ -5,6 +5,7 @@
 import type { DiskFault } from '../../faults/faults.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { stopsNodes } from '../../scenario/chaos/read.ts';
+import { victimOf } from './bounds.ts';
 import { hashOfName } from './choices.ts';
 import { drawSpanUs, permits, type MoverParts } from './moves.ts';
 import { healedAt } from './paths.ts';
@@ -28,7 +29,7 @@ export class RestartTrap {
     const { choices, bounds, kinds, schedule } = this.#parts;
     const isRestart =
       event.type === 'restored' &&
-      schedule.path.moves.some((move) => move.victim === node.id && healedAt(move) < schedule.soonUs);
+      schedule.path.moves.some((move) => move.victim === victimOf(bounds, node.id) && healedAt(move) < schedule.soonUs);
     if (isRestart && choices.chance(this.#chance)) {
       if (permits(bounds, 'disk') && choices.chance(tuning.fullDiskChance)) this.#strikeDisk(node.id, { full: true });
       else this.#spared.set(node.id, choices.pick(tuning.sparedSaves));

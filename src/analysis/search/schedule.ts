@@ -6,6 +6,7 @@ import type { LinkEffect } from '../../faults/kinds/link.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { StruckRole } from '../../scenario/chaos/read.ts';
+import type { NodeStatus } from '../../simulator/sim-node.ts';
 import {
   addBegunFault,
   addFault,
@@ -107,7 +108,7 @@ export class Schedule {
     // A crash may wait for the writes of the recovery from an earlier one.
     const mayOverlap = (move: Move): boolean =>
       waitsForWrite(effect) && !waitsForWrite(move.fault.effect) && beginOf(move) < atUs;
-    if (!this.#stage.nodes.get(victim)!.up) return false;
+    if (this.#statusOf(victim) !== 'up') return false;
     if (this.path.moves.some((move) => isAlike(move) && !mayOverlap(move))) return false;
     if (strikesMax < Infinity && this.#strikes() >= strikesMax) return false;
     const struck = roles.filter(({ nodes }) => machine.some((node) => nodes.includes(node)));
@@ -134,8 +135,14 @@ export class Schedule {
     return movesBefore({ path: this.path, atUs: Infinity }).filter(({ victim }) => victim !== undefined).length;
   }
 
+  /** A node that is idle between two trainings is up as long as its steward is. */
+  #statusOf(node: NodeId): NodeStatus {
+    const [steward = node] = this.#bounds.stewards?.entries().find(([, beside]) => beside === node) ?? [];
+    return this.#stage.nodes.get(steward)!.status;
+  }
+
   #isDownByScenario(node: NodeId): boolean {
-    const { status } = this.#stage.nodes.get(node)!;
+    const status = this.#statusOf(node);
     if (status !== 'dark' && status !== 'closed') return false;
     const machine = withMates([node], this.#bounds.field);
     return !this.path.moves.some(

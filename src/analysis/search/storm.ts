@@ -10,6 +10,7 @@ import { stopsNodes } from '../../scenario/chaos/read.ts';
 import type { ChaosKind } from '../../scenario/chaos/words.ts';
 import type { SimNode } from '../../simulator/sim-node.ts';
 import { ArrivalTrap } from './arrival-trap.ts';
+import { victimOf } from './bounds.ts';
 import { Choices, hashOfName, mix } from './choices.ts';
 import { Links, type Hindrance } from './links.ts';
 import { drawSpanUs, peersOf, type Mover, type MoverParts } from './moves.ts';
@@ -195,11 +196,11 @@ export class Storm implements Mover {
     const { struck } = bounds.field;
     const choices = new Choices(origin.salt, 1);
     const kind = choices.pick(kinds);
-    const victim =
-      choices.chance(actorChance) && struck.includes(actor.id) ? actor.id : this.#parts.choices.pick(struck);
+    const own = victimOf(bounds, actor.id);
+    const victim = choices.chance(actorChance) && struck.includes(own) ? own : this.#parts.choices.pick(struck);
     const forUs = stopsNodes(kind) && choices.chance(this.#quickChance) ? 0 : drawSpanUs(this.#parts, choices);
     this.#moves += 1;
-    if (victim === actor.id && stopsNodes(kind) && isSaving(this.#parts, actor) && choices.chance(0.5)) {
+    if (victim === own && stopsNodes(kind) && isSaving(this.#parts, actor) && choices.chance(0.5)) {
       return interruptSave(this.#parts, actor, kind, forUs, origin);
     }
     // At once, or after what the step has saved and sent may have got through.

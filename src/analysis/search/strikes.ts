@@ -8,7 +8,7 @@ import type { Micros } from '../../kernel/time.ts';
 import { stopsNodes } from '../../scenario/chaos/read.ts';
 import type { ChaosKind } from '../../scenario/chaos/words.ts';
 import type { SimNode } from '../../simulator/sim-node.ts';
-import type { Bounds } from './bounds.ts';
+import { victimOf, type Bounds } from './bounds.ts';
 import { Choices } from './choices.ts';
 import { only, permits, type MoverParts } from './moves.ts';
 import type { Origin } from './paths.ts';
@@ -43,8 +43,9 @@ const spanWithin = ({ strikeUsMin, lastingUs, untilUs }: Bounds, atUs: Micros, w
   Math.min(Math.max(wantedUs, strikeUsMin), lastingUs.max, untilUs - atUs);
 
 /** Returns whether the bounds had room for the strike. */
-export function strike(parts: MoverParts, { kind, victim, atUs, forUs }: Strike, origin: Origin): boolean {
+export function strike(parts: MoverParts, { kind, victim: node, atUs, forUs }: Strike, origin: Origin): boolean {
   const { bounds } = parts;
+  const victim = victimOf(bounds, node);
   const choices = new Choices(origin.salt, 2);
   const spanUs = spanWithin(bounds, atUs, forUs);
   if (spanUs < bounds.strikeUsMin || !bounds.field.struck.includes(victim)) return false;
@@ -79,7 +80,8 @@ function drawn({ field }: Bounds, victim: NodeId, kind: ChaosKind, choices: Choi
 export function interruptSave(parts: MoverParts, node: SimNode, kind: ChaosKind, forUs: Micros, origin: Origin): void {
   const { bounds, schedule, timeoutUs } = parts;
   const choices = new Choices(origin.salt, 3);
-  const stalls = permits(bounds, 'disk') && bounds.field.struck.includes(node.id) && choices.chance(0.6);
+  const victim = victimOf(bounds, node.id);
+  const stalls = permits(bounds, 'disk') && bounds.field.struck.includes(victim) && choices.chance(0.6);
   const waitUs = stalls
     ? choices.between(2 + timeoutUs / 10, 2 + timeoutUs * choices.pick(stallTimeouts))
     : choices.between(1, node.disk.busyUntil - schedule.soonUs);
@@ -87,23 +89,24 @@ export function interruptSave(parts: MoverParts, node: SimNode, kind: ChaosKind,
   if (stalls && atUs + bounds.strikeUsMin < bounds.untilUs) {
     const stallUs = Math.min(Math.max(waitUs + 1, bounds.strikeUsMin), bounds.lastingUs.max);
     schedule.strike(
-      node.id,
+      victim,
       schedule.soonUs + 1,
-      { kind: 'disk', who: only([node.id]), disk: { stall: true }, forUs: stallUs },
+      { kind: 'disk', who: only([victim]), disk: { stall: true }, forUs: stallUs },
       origin,
     );
   }
-  strike(parts, { kind, victim: node.id, atUs, forUs }, origin);
+  strike(parts, { kind, victim, atUs, forUs }, origin);
 }
 
 /** Gives the disk of a node a fault from now on, if the bounds allow it. A stall also holds the saves under way. */
 export function strikeDisk(
   { bounds, schedule }: MoverParts,
-  victim: NodeId,
+  node: NodeId,
   disk: DiskFault,
   wantedUs: Micros,
   origin: Origin,
 ): void {
+  const victim = victimOf(bounds, node);
   const atUs = schedule.soonUs + 1;
   const forUs = spanWithin(bounds, atUs, wantedUs);
   if (forUs < bounds.strikeUsMin || !bounds.field.struck.includes(victim)) return;

@@ -65,6 +65,7 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
   const placed = placedWithout(verified, removed);
   // A file of properties may name a role that has no nodes left.
   const mayBeRead = (name: string): boolean => scenario.properties !== undefined && readTitle(name) === undefined;
+  const isSteward = (name: string): boolean => registry.stewardship?.roles.includes(name) === true;
   const isIdle = (expectation: Expectation): boolean =>
     placed.carry === undefined && 'phrase' in expectation && expectation.phrase === aroundCarrierPhrase;
   return {
@@ -73,7 +74,7 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
     faults,
     wrap,
     roles: keysKept(called.roles, {
-      has: (name) => roles.has(readTitle(name)?.name ?? name) || !namesRole(name) || mayBeRead(name),
+      has: (name) => roles.has(readTitle(name)?.name ?? name) || !namesRole(name) || mayBeRead(name) || isSteward(name),
     }),
     sections: keysKept(scenario.sections, vocabulary.sections),
     expect: scenario.expect.filter((expectation) => isSpoken(expectation, vocabulary) && !isIdle(expectation)),

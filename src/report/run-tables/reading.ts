@@ -22,6 +22,34 @@ export const recordsReadMax = 1_000_000;
 export interface Pass {
   /** The time up to which the trace was read; undefined when all of it was. */
   readonly traceReadUntilUs: Micros | undefined;
+  /** The jobs of a network with invitations, in the order in which they began. */
+  readonly jobs: readonly JobRounds[];
+}
+
+/** `offset` is the number of rounds of all earlier jobs. */
+export type JobRounds = { readonly number: number; readonly begunAt: Micros; readonly offset: number; rounds: number };
+
+/** Each job counts its rounds from 1. The tables count on, so that one chart shows all jobs. */
+class RoundCounter {
+  readonly jobs = new Map<Value | undefined, JobRounds>();
+  readonly #jobOfNode = new Map<string, JobRounds>();
+
+  renumber(observation: SeenObservation): SeenObservation {
+    const { at, node, kind, data } = observation;
+    if (kind === 'world-assigned' && isMap(data['assignment'])) this.#assign(node, data['assignment'], at);
+
+    const [job, round] = [this.#jobOfNode.get(node), numberIn(data, 'round')];
+    if (job === undefined || round === undefined) return observation;
+
+    job.rounds = Math.max(job.rounds, round);
+    return { ...observation, data: { ...data, round: job.offset + round } };
+  }
+
+  #assign(node: string, { id, number }: ValueMap, begunAt: Micros): void {
+    const offset = Math.max(0, ...[...this.jobs.values()].map((job) => job.offset + job.rounds));
+    if (!this.jobs.has(id)) this.jobs.set(id, { number: Number(number), begunAt, offset, rounds: 0 });
+    this.#jobOfNode.set(node, this.jobs.get(id)!);
+  }
 }
 
 /** Passes a run to its readers. Throws `TraceRefused` for a damaged trace. */
@@ -29,16 +57,20 @@ export function readRun(
   { trace, observations }: { readonly trace: TraceReader; readonly observations: TraceReader },
   readers: readonly RunReader[],
 ): Pass {
-  for (const observation of observationsIn(observations)) {
+  const counter = new RoundCounter();
+  for (const stored of observationsIn(observations)) {
+    const observation = counter.renumber(stored);
     for (const reader of readers) reader.observation?.(observation);
   }
+  const jobs = [...counter.jobs.values()];
+
   let count = 0;
   for (const record of trace.records(true)) {
     count += 1;
-    if (count > recordsReadMax) return { traceReadUntilUs: record.at };
+    if (count > recordsReadMax) return { traceReadUntilUs: record.at, jobs };
     for (const reader of readers) reader.record?.(record);
   }
-  return { traceReadUntilUs: undefined };
+  return { traceReadUntilUs: undefined, jobs };
 }
 
 export function* observationsIn(chain: TraceReader): Generator<SeenObservation, void, undefined> {

@@ -15,7 +15,7 @@ import { nodeMetricsReaders, type NodeMetrics } from './node-metrics.ts';
 import { ObservationCounts } from './observation-counts.ts';
 import { ProgramLogs, type NodeLog } from './program-logs.ts';
 import { qualityCostOf } from './quality-cost.ts';
-import { isMap, readRun } from './reading.ts';
+import { isMap, readRun, type JobRounds } from './reading.ts';
 import type { StoredScenario } from './stored-scenario.ts';
 import { timelineTable } from './timeline.ts';
 import { Traffic } from './traffic.ts';
@@ -95,7 +95,7 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const systemReaders = reports.map(({ reader }) => reader);
   const logs = new ProgramLogs(nodes.length);
   const readers = [logs, ledger, faultTimes, lives, devices, ...systemReaders, measures, counts, ...nodeMetrics];
-  const { traceReadUntilUs } = readRun({ trace, observations }, readers);
+  const { traceReadUntilUs, jobs } = readRun({ trace, observations }, readers);
   const faults = faultTimes.inOrder((adversary) => registry.adversaries.get(adversary)?.isCurious === true);
   const spans = lives.spans(faults, faultTimes.lastingHits);
   const read = reports.map((report) => ({ ...report, tables: report.reader.tables() }));
@@ -127,7 +127,7 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
     ofSystems: read.flatMap(({ charts, tables }) =>
       charts.map((chart) => ({ chart, table: present(tables[chart.name], `the table of the chart ${chart.name}`) })),
     ),
-    listings: [...listings, ...(costListing === undefined ? [] : [costListing])].filter(
+    listings: [listJobs(jobs, registry), ...listings, ...(costListing === undefined ? [] : [costListing])].filter(
       ({ table }) => table.rows.length > 0,
     ),
     nodeMetrics: nodeMetrics.filter(({ fields }) => fields.length > 0),
@@ -144,6 +144,21 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
     logs: logs.logs(),
     faults,
     traceReadUntilUs,
+  };
+}
+
+function listJobs(jobs: readonly JobRounds[], { systems }: Registry): RunTables['listings'][number] {
+  const noun = systems.find(({ work }) => work !== undefined)?.work!.name ?? 'job';
+  const rows = jobs.map(({ number, begunAt, offset, rounds }) => [
+    number,
+    begunAt / microsPerSecond,
+    offset + 1,
+    rounds,
+  ]);
+  return {
+    title: `One ${noun} after another`,
+    lead: `Charts and tables count the rounds of all together. The settings above are those of ${noun} 1.`,
+    table: tableOf([noun, 'began_at_s', 'first_round', 'rounds'], rows.length > 1 ? rows : []),
   };
 }
 

@@ -4,6 +4,7 @@ import type { NodeSpecification } from '../../host/node.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { Ways, type Placing } from '../../kernel/machines.ts';
+import { SectionRefused } from '../../protocols/define.ts';
 import { stewardOf } from '../../protocols/roster/messages.ts';
 import { upstreamOf } from '../../protocols/roster/placing.ts';
 import { roleOf } from '../../protocols/roster/signed-roster.ts';
@@ -12,18 +13,22 @@ import type { InvitedNetwork } from '../../simulator/supervisor/invited-network.
 import { Supervisor } from '../../simulator/supervisor/supervisor.ts';
 import { sharesProtocol } from '../carry.ts';
 import { specificationsOf, type Prepared } from '../prepare.ts';
-import { planOf } from './check.ts';
+import { checkInvitations, listStewards, planOf } from './check.ts';
 import { sitesOf } from './first-roster.ts';
 import type { PreparedRun } from './stewardship.ts';
 
-/** The prepared run with its stewards and their supervisor. */
+/** The prepared run with its stewards and their supervisor. Throws `SectionRefused`. */
 export function castStewards(run: PreparedRun): Prepared {
   const { scenario, registry, prepared } = run;
+  // The shrinker makes scenarios that no file has resolved to.
+  checkInvitations(scenario, registry, (path, message) => {
+    throw new SectionRefused(message, path.map(String));
+  });
   const plan = planOf(scenario, registry);
-  assert(!('refusal' in plan), 'a resolved scenario has a first roster');
+  assert(!('refusal' in plan), 'a checked scenario has a first roster');
 
   const sites = [...plan.invited, ...sitesOf(lateInviteesOf(scenario), scenario)];
-  const ids = [...plan.founders, ...sites.flatMap(({ node, mates }) => [node, ...mates])];
+  const ids = [...listStewards(scenario, registry).values()];
   const joins = scenario.calls?.written.filter(({ name }) => name === 'roster.join') ?? [];
   const work = registry.stewardship!.work?.prepare(run);
   const network: InvitedNetwork = {

@@ -1,7 +1,8 @@
 /** What a scenario with `invite` must fulfil, in a run and in a deployment. */
 import { radioUseOf } from '../../actors/define.ts';
 import { changesRoster, lateInviteesOf, rivalsOf } from '../../faults/members.ts';
-import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { inIdOrder, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { stewardOf } from '../../protocols/roster/messages.ts';
 import { roleOf } from '../../protocols/roster/signed-roster.ts';
 import type { FirstRoster } from '../../simulator/supervisor/invited-network.ts';
 import { listObjectionsToInviting } from '../joining-refusals.ts';
@@ -16,6 +17,20 @@ export function planOf(scenario: ResolvedScenario, registry: Registry): ReturnTy
   const { nodes } = castStandIns(scenario.sections, scenario.nodes, registry, () => {}).deployed;
   return planFirstRoster({ ...scenario, nodes }, registry, scenario.invite!);
 }
+
+/** By the id of each steward, the node beside it. Stand-ins have none. */
+export function listStewards(scenario: ResolvedScenario, registry: Registry): Map<NodeId, NodeId> {
+  const plan = planOf(scenario, registry);
+  if ('refusal' in plan) return new Map();
+
+  const ids = [...listedIn(plan), ...lateInviteesOf(scenario)];
+  return new Map(inIdOrder(ids).map((id) => [stewardOf(id, plan.registrar), id]));
+}
+
+const listedIn = ({ founders, invited }: FirstRoster): NodeId[] => [
+  ...founders,
+  ...invited.flatMap(({ node, mates }) => [node, ...mates]),
+];
 
 /** Reports the mistakes of a scenario that is otherwise resolved. */
 export function checkInvitations(scenario: ResolvedScenario, registry: Registry, report: ReportProblem): void {
@@ -43,18 +58,17 @@ export function checkInvitations(scenario: ResolvedScenario, registry: Registry,
   const invited = [...plan.invited.map(({ node }) => node), ...lateInviteesOf(scenario)];
   for (const objection of listObjectionsToInviting({ scenario, registry }, invited)) report([key], objection);
 
+  const isAsker = registry.systems.some((system) => system.work?.asker.role === roleOf({ id: plan.registrar }));
+  if (work !== undefined && !isAsker) return report([key], `${plan.registrar} cannot ask for the network's work`);
+
   checkNewcomers(scenario, plan, report);
   checkJoins(scenario, plan, (index, message) => report([youngerKey('operate', registry), index], message));
   work?.listSubmitted(scenario, registry, report);
 }
 
 /** The registrar gives each invitation the next free ids. Those must be the machine that the scenario has for it. */
-function checkNewcomers(
-  scenario: ResolvedScenario,
-  { founders, invited, roles }: FirstRoster,
-  report: ReportProblem,
-): void {
-  const taken = [...founders, ...invited.flatMap(({ node, mates }) => [node, ...mates])];
+function checkNewcomers(scenario: ResolvedScenario, plan: FirstRoster, report: ReportProblem): void {
+  const taken = listedIn(plan);
   const nextOf = (role: string): NodeId => {
     const indices = taken.filter((id) => roleOf({ id }) === role).map((id) => parseNodeId(id)!.index);
     return makeNodeId(role, Math.max(-1, ...indices) + 1);
@@ -65,7 +79,7 @@ function checkNewcomers(
     if (rivals.includes(node)) continue;
 
     const role = roleOf({ id: node });
-    const { unnoticedBy, whyFixed, mates: rolesOfMates = [] } = roles[role]!;
+    const { unnoticedBy, whyFixed, mates: rolesOfMates = [] } = plan.roles[role]!;
     const reason = whyFixed ?? (unnoticedBy[0] && `the role ${unnoticedBy[0]} does not handle rosterChanged`);
     if (reason !== undefined) return report(['nodes', role], `roster.invite can add no ${role}: ${reason}`);
 

@@ -9,7 +9,7 @@ import { Id, roleOf } from '../../protocols/roster/signed-roster.ts';
 import { withRoles, type Registry } from '../registry.ts';
 import { nodeAt, plainValue, type SourceNode } from '../source.ts';
 import { systemServices } from '../system-services.ts';
-import { checkInvitations } from './check.ts';
+import { checkInvitations, listStewards } from './check.ts';
 import type { Inlined, QueuedWork } from './stewardship.ts';
 
 /** A scenario names an invitation by its node, and the world hands the secret over. */
@@ -58,6 +58,7 @@ export async function withStewards(
   const stewardship = {
     roles: [...new Set([...(registry.stewardship?.roles ?? []), ...stewards.map(({ name }) => name)])],
     operations: { ...operationsOfRoster, ...queue?.operations },
+    listStewards,
     check: checkInvitations,
     ...(!isDeployed && { cast: (await import('./cast.ts')).castStewards, work: await queue?.simulate() }),
   };

@@ -2,6 +2,7 @@
 import type { OperationDefinitions } from '../../actors/define.ts';
 import type { StewardExtension } from '../../actors/roster/steward.ts';
 import type { NodeSpecification } from '../../host/node.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation, Property } from '../../kernel/properties.ts';
 import type { InvitedNetwork } from '../../simulator/supervisor/invited-network.ts';
 import type { Prepared, Supplies } from '../prepare.ts';
@@ -17,6 +18,8 @@ export interface Stewardship {
   readonly operations: OperationDefinitions;
   /** Reports what neither a run nor a deployment could do. */
   check(scenario: ResolvedScenario, registry: Registry, report: ReportProblem): void;
+  /** By the id of each steward, the node beside it. */
+  listStewards(scenario: ResolvedScenario, registry: Registry): ReadonlyMap<NodeId, NodeId>;
   /** Adds the stewards and their supervisor to a run. A deployed node loads neither this nor `work`. */
   readonly cast?: (run: PreparedRun) => Prepared;
   readonly work?: SimulatedWork | undefined;

@@ -74,6 +74,9 @@ export async function openScenario(request: ScenarioRequest): Promise<OpenScenar
   const given = readBudgets(budgets);
   if (typeof given === 'string') return refused(printable(given));
   const unfit = unfitness(loaded);
+  if (scenario.invite !== undefined) {
+    return refused(printable(`${file} cannot be checked: the checker's nodes are fixed. Hunt it, or leave out invite`));
+  }
   if (unfit !== undefined) return refused(printable(`${file} cannot be checked: ${unfit}`));
   const data = await readDataFiles(scenario, registry, place, dataFoldersOf(variables));
   if (data.kind === 'refused') return refused(...data.problems.map(problemText));

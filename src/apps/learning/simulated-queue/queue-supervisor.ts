@@ -129,9 +129,9 @@ export class QueueSupervisor implements SupervisedWork {
     return { name, scenario, summary: null };
   }
 
+  /** It does not take the name of the scenario, on which no event of a run may depend. */
   #storeDeployed(): Submission {
-    const { deployed } = this.#trainings;
-    return this.#store(this.#trainings.loaded(deployed).scenario.name, deployed);
+    return this.#store('first', this.#trainings.deployed);
   }
 
   #submit(id: NodeId, input: Input<'queue/store'>): Result<'queue/store'> {
