@@ -158,7 +158,7 @@ function listJobs(jobs: readonly JobRounds[], { systems }: Registry): RunTables[
   return {
     title: `One ${noun} after another`,
     lead: `Charts and tables count the rounds of all together. The settings above are those of ${noun} 1.`,
-    table: tableOf([noun, 'began_at_s', 'first_round', 'rounds'], rows.length > 1 ? rows : []),
+    table: { columns: [noun, 'began_at_s', 'first_round', 'rounds'], rows: rows.length > 1 ? rows : [] },
   };
 }
 
