@@ -22,6 +22,8 @@ export interface CarrierDefinition {
   /**
    * The role that lets an invited machine reach the registrar, which shares its machine. Without one, the carrier's
    * nodes cannot be invited.
+   *
+   * @internal A site can start only a built-in carrier.
    */
   readonly entrance?: string;
   /** The roles that never pass on the pieces of other machines. Any other may, so it outlasts its own passengers. */

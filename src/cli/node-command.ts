@@ -59,6 +59,7 @@ function addRequests(node: Command, terminal: Terminal, end: End): void {
     .description('write an invitation with which one more node joins the running network')
     .argument('<role>', 'a role, or an invited node whose invitation is to be replaced')
     .option('--out <file>', 'the file to write (default: NODE.invitation)')
+    .option('--direct', 'give the site no carrier, in a network with carry')
     .option('--valid <duration>', 'the time until it expires, at most 2160h', '168h')
     .addHelpText(
       'after',

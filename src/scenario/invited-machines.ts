@@ -17,10 +17,29 @@ export type PlacingProblem = { readonly key: 'machines' | 'carry'; readonly mess
 
 const roleOf = (node: NodeId, { registry }: Network): RoleDefinition => registry.roles.get(parseNodeId(node)!.role)!;
 
-/** The carrier of a passenger, if the two have a machine to themselves. They join and are removed together. */
-export function mateOf(node: NodeId, ways: Ways): NodeId | undefined {
+/** The carrier of a passenger, if the two have a machine to themselves. */
+function mateOf(node: NodeId, ways: Ways): NodeId | undefined {
   const over = ways.carrierOver(node);
   return over !== undefined && ways.machineOf(node).length === 2 ? ways.carrierBeside(node, over) : undefined;
+}
+
+/** What the first roster says of the machine of a founder. Its nodes are removed together. */
+export function besideOf(node: NodeId, network: Network): { readonly beside?: NodeId } {
+  const machine = new Ways(network.scenario).machineOf(node);
+  const beside = machine.find((one) => roleOf(one, network).carrier === undefined) ?? machine[0]!;
+  return beside === node ? {} : { beside };
+}
+
+/** Whether a founder gets an address. A passenger gets none, and of the carriers only an entrance that gateways dial. */
+export function isDialled(node: NodeId, network: Network): boolean {
+  const { nodes, carry = [] } = network.scenario;
+  if (carry.some((rule) => rule.nodes.includes(node))) return false;
+  const rule = carry.find(({ carriers }) => carriers.includes(node));
+  if (rule === undefined) return true;
+
+  const { name, carrier } = roleOf(node, network);
+  const others = [...network.registry.roles.values()].filter((role) => !role.carrier && nodes[role.name]?.length);
+  return name === carrier!.entrance && others.some((role) => servesCarrier(role, rule, network));
 }
 
 /** The first reason why these nodes, without their mates, cannot be invited. */
@@ -80,7 +99,7 @@ export function carriedTermsOf(role: RoleDefinition, network: Network): Partial<
     .find(({ nodes }) => nodes.some((node) => roleOf(node, network) === role))
     ?.carriers.map((node) => roleOf(node, network))
     .find(({ name, carrier }) => name !== carrier!.entrance);
-  if (mate !== undefined) return { mates: [mate.name], needsAddress: false };
+  if (mate !== undefined) return { mates: [mate.name] };
 
   const passenger = carry.flatMap(({ nodes }) => nodes).find((node) => sharesProtocol(role, roleOf(node, network)));
   return passenger === undefined ? {} : { whyFixed: `it would have no carrier to reach ${passenger}` };

@@ -1,4 +1,4 @@
-/** Changes of a roster, submitted trainings and strangers all come over connections, which passengers and phones lack. */
+/** Strangers come over connections, which passengers lack. So do changes of a roster, which phones never hear of. */
 import { radioUseOf } from '../actors/define.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { NetworkOpening } from '../protocols/define.ts';
@@ -22,12 +22,11 @@ export function fixedRosterProblems(loaded: LoadedScenario, isRosterSigned: bool
     return [{ ...place(['carry']), message }];
   }
   if (!isRosterSigned) return [];
-  const needs = (who: string): string =>
-    `needs a fixed roster, because ${who} would not learn of its changes: deploy without invitations`;
-  if (scenario.carry !== undefined) return [{ ...place(['carry']), message: needs('passengers') }];
+  const message =
+    'needs a fixed roster, because a node with only a radio would not learn of its changes: deploy without invitations';
   return Object.entries(scenario.nodes)
     .filter(([role, { length }]) => length > 0 && radioUseOf(registry.roles.get(role)!) !== undefined)
-    .map(([role]) => ({ ...place(['nodes', role]), message: needs('a node with only a radio') }));
+    .map(([role]) => ({ ...place(['nodes', role]), message }));
 }
 
 /** What the sections have against invitations for these nodes, a sentence each. */

@@ -111,7 +111,9 @@ function ownKeyAnswered(step: StewardStep, reply: Reply): void {
   // The registrar gives no reason, because it tells the holder of such an invitation nothing.
   const { node } = invitation;
   const advice = `ask for a new one, and have ${node} removed if orrery node roster shows a key that is not yours`;
-  const spent = `the invitation of ${node} was already used, withdrawn or replaced, or has expired: ${advice}`;
+  const clock =
+    invitation.keys.mates === undefined ? '' : '. A tunnel also refuses a machine whose clock is an hour off';
+  const spent = `the invitation of ${node} was already used, withdrawn or replaced, or has expired: ${advice}${clock}`;
   fail(step, mayHaveArrived ? 'notJoined' : 'invitationSpent', describeExpiry(step) ?? spent);
 }
 
@@ -120,8 +122,9 @@ function retry(step: StewardStep): void {
   if (attempts < attemptsMax) return update(step, { dueAt: step.retryAt(attempts - 1) });
 
   const { node, registrar } = invitation;
-  const place = `the registrar ${registrar.id} at ${registrar.addresses.join(' and ')}`;
-  const advice = 'check that it runs and that its port is open, and repeat the command';
+  const isCarried = invitation.keys.mates !== undefined;
+  const place = `the registrar ${registrar.id}${isCarried ? '' : ` at ${registrar.addresses.join(' and ')}`}`;
+  const advice = `check that it runs and that ${isCarried ? 'a route' : 'its port'} is open, and repeat the command`;
   fail(step, 'notJoined', describeExpiry(step) ?? `${place} did not answer the invitation of ${node}: ${advice}`);
 }
 

@@ -6,7 +6,7 @@ import type { Decision } from '../../protocols/roster/acts.ts';
 import { invitationSecondsDefault } from '../../protocols/roster/invitation.ts';
 import { wholeRosterOf } from '../../protocols/roster/messages.ts';
 import type { rosterOperations } from '../../protocols/roster/operations.ts';
-import { Application, standingOf } from '../../protocols/roster/roster-changes.ts';
+import { Application, machineOf, standingOf } from '../../protocols/roster/roster-changes.ts';
 import { entryOf, roleOf } from '../../protocols/roster/signed-roster.ts';
 import { propose } from './changes.ts';
 import type { Asker, StewardPart, StewardStep } from './step.ts';
@@ -34,9 +34,9 @@ function list(step: StewardStep, _: Input<'roster.list'>, call: string): void {
 function invite(step: StewardStep, input: Input<'roster.invite'>, call: string): void {
   if (!step.isRegistrar) return referToRegistrar(step, call, 'the roster');
 
-  const { role, validSeconds = invitationSecondsDefault } = input;
+  const { role, direct: isDirect = false, validSeconds = invitationSecondsDefault } = input;
   const { route = null } = step.state.config;
-  propose(step, { kind: 'invite', call, role, validMs: validSeconds * 1_000, route }, ['answerInvite', call]);
+  propose(step, { kind: 'invite', call, role, isDirect, validMs: validSeconds * 1_000, route }, ['answerInvite', call]);
 }
 
 function answerInvite(step: StewardStep, { declined, invited }: Decision, call: string): void {
@@ -52,8 +52,11 @@ function remove(step: StewardStep, { node }: Input<'roster.remove'>, call: strin
 function answerRemove(step: StewardStep, { declined }: Decision, { call, node }: { call: string; node: NodeId }): void {
   if (declined !== undefined) return step.declineWith(call, declined);
 
-  const { version, roles } = step.state.roster!;
-  step.answer(call, { version, wasInCommittee: roles[roleOf({ id: node })]!.needsMajority });
+  const roster = step.state.roster!;
+  const machine = machineOf(roster, entryOf(roster, node)!);
+  const mates = machine.map(({ id }) => id).filter((id) => id !== node);
+  const wasInCommittee = machine.some((entry) => roster.roles[roleOf(entry)]!.needsMajority);
+  step.answer(call, { version: roster.version, wasInCommittee, ...(mates.length > 0 && { mates }) });
 }
 
 const isApplication = Schema.is(Application);

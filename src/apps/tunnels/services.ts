@@ -15,6 +15,10 @@ export const services: LiveServices = {
     if (!isDeployed || !isEnd || !carriesOverSockets(network.scenario)) return undefined;
     return import('./carrying/start-routes.ts').then(({ startRoutes }) => startRoutes(request));
   },
+  askOverCarrier(contact) {
+    if (!contact.mate.startsWith('tunnel-client-')) return undefined;
+    return import('./carrying/first-contact.ts').then(({ askThroughTunnel }) => askThroughTunnel(contact));
+  },
   deployed(request) {
     if (!carriesOverSockets(request.scenario)) return undefined;
     return import('./carrying/deployment.ts').then(({ deployRoutes }) => deployRoutes(request));

@@ -7,16 +7,20 @@
  */
 import { componentLettersMore } from '../../deploy/kubernetes-sets.ts';
 import { objectName } from '../../deploy/kubernetes-target.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import { usesLinks } from '../../live/service/member-links.ts';
 import { hostedOf } from '../../live/service/role-operations.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
 import { unappliedKeyNotes } from '../../live/service/unapplied-keys.ts';
+import { routeFileOf, routeText, type Route } from '../../protocols/roster/route.ts';
 import { dutiesOf, isOperated } from '../../scenario/invitations/first-roster.ts';
+import { isDialled } from '../../scenario/invited-machines.ts';
 import { fixedRosterProblems } from '../../scenario/joining-refusals.ts';
 import { deploymentProblems, deploymentWarnings } from '../../scenario/live-refusals.ts';
 import { readText } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { routeOf } from '../../scenario/route-scenario.ts';
 import { warningText } from '../../scenario/warnings.ts';
 import { withDrawsNamed } from '../../scenario/write.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
@@ -57,7 +61,7 @@ export async function deployNetwork(
   const data = await findData(loaded, file!, flags, surroundings.terminal);
   await checkCarriedTimeouts(loaded, data, surroundings.terminal);
   const duties = dutiesOf(registry);
-  const signed = signedDeployment({ scenario, registry, flags, pemOf: (node) => keys.pemOf(node) });
+  const signed = signedDeployment({ scenario, registry, flags, pemOf: (node) => keys.pemOf(node), route: () => route });
   const [unfixed] = fixedRosterProblems(loaded, signed !== undefined);
   if (unfixed !== undefined) throw new CommandRefused(problemText(unfixed));
   const nodes = signed?.ownNodes ?? scenario.nodes;
@@ -65,6 +69,7 @@ export async function deployNetwork(
   const invited = nodeIdsOf(scenario.nodes).filter((id) => !own.has(id));
   for (const warning of deploymentWarnings(loaded, invited)) surroundings.terminal.words(warningText(warning));
   const dataWords = dataWordsOf(data, loaded, flags, own);
+  const listens = (id: NodeId): boolean => (signed === undefined ? usesLinks(loaded, id) : isDialled(id, loaded));
   const plan = {
     name: nameOf(scenario, flags),
     scenario: file!,
@@ -72,7 +77,7 @@ export async function deployNetwork(
     memoryMib: mebibytesOf(flags.memory ?? '1Gi'),
     nodes,
     machines: scenario.machines,
-    ...(scenario.carry && { unlinked: new Set(nodeIdsOf(scenario.nodes).filter((id) => !usesLinks(loaded, id))) }),
+    ...(scenario.carry && { unlinked: new Set(nodeIdsOf(scenario.nodes).filter((id) => !listens(id))) }),
     duties,
     signed,
     operated: [...registry.roles.values()]
@@ -88,7 +93,10 @@ export async function deployNetwork(
   const target = networkTarget(plan, flags, { file: file!, loaded, data, paths: [] });
   const record = readRecord(flags.out);
   const keys: ChosenKeys = chooseKeys(flags.out, record, nodeIdsOf(plan.nodes), target.keyCopies);
-  const added = await addedBySystems(loaded, keys, flags.out);
+  const ofSystems = await addedBySystems(loaded, keys, flags.out);
+  const route: Route | undefined = signed && routeOf(loaded, ofSystems.files);
+  const routeFiles = route === undefined ? [] : [[routeFileOf('roster.json'), routeText(route)] as const];
+  const added = { ...ofSystems, files: new Map([...ofSystems.files, ...routeFiles]) };
   const files = withAddedFiles(new Map([...target.otherFiles, ...target.files(keys.publicKeys, added)]), added);
   const changed = changeFolder(flags.out, { ...record, keys: keys.history }, files, () => {
     keepSecretsOutOfGit(flags.out);

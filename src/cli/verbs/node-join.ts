@@ -34,6 +34,7 @@ import { gitIgnoreName, keepFileOutOfGit } from '../../platform/git-ignore.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { createFile, replaceFile } from '../../platform/whole-file.ts';
 import { parseInvitation, type Invitation } from '../../protocols/roster/invitation.ts';
+import { parseRoute, routeFileOf, routeText } from '../../protocols/roster/route.ts';
 import { networkKeyOf, signedRosterText, type SignedRoster } from '../../protocols/roster/signed-roster.ts';
 import { readText } from '../../scenario/load.ts';
 import type { Problem } from '../../scenario/problems.ts';
@@ -57,7 +58,7 @@ interface Joining {
   readonly configuration: NodeConfiguration;
   readonly terminal: Terminal;
   readonly mayLeave: boolean;
-  /** Writes node.yaml. */
+  /** Writes node.yaml, and the route if there is one. */
   readonly saveSettings: () => void;
 }
 
@@ -69,7 +70,12 @@ export async function joinNetwork(file: string, flags: JoinFlags, terminal: Term
 
   try {
     const { earlier, ...settings } = await planSettings(config, given, invitation);
-    const joining = { ...settings, invitation, terminal, mayLeave: leave };
+    const saveRoute = planRoute(invitation, settings.configuration, given);
+    const saveSettings = (): void => {
+      saveRoute();
+      settings.saveSettings();
+    };
+    const joining = { ...settings, saveSettings, invitation, terminal, mayLeave: leave };
     const secret = await (earlier === undefined ? joinFirst(joining) : joinAgain(joining, earlier));
     terminal.result(
       `${invitation.node} has joined with the public key ${toHex(ed25519Node.signerOf(secret).publicKey)}.`,
@@ -137,6 +143,20 @@ async function planSettings(config: string, given: NodeFlags, invitation: Invita
     if (text !== found) replaceFile(config, text, { flush: true });
   };
   return { configuration: await configurationOf(flags, config), saveSettings, earlier };
+}
+
+/** Returns the function that writes the invitation's route beside the roster. */
+function planRoute({ node, route }: Invitation, { roster }: NodeConfiguration, given: NodeFlags): () => void {
+  if (route === undefined) return () => {};
+  const idle = (['listen', 'announce', 'bootstrap', 'relay'] as const).find((name) => given[name] !== undefined);
+  if (idle !== undefined) throw new CommandRefused(`${node} talks only through its carrier: leave out --${idle}`);
+
+  const file = routeFileOf(roster);
+  const found = contentOf(file);
+  if (found !== undefined && 'problem' in parseRoute(String(found))) {
+    throw new CommandRefused(`${file} is no route, and stays as it is: move it away`);
+  }
+  return () => replaceFile(file, routeText(route), { flush: true });
 }
 
 const secondSiteAdvice = 'A second node, with other data, joins with --config FOLDER/node.yaml';
@@ -245,11 +265,13 @@ function refuseOtherRole(
 /** An invitation that was meant for a further node must not end the membership of this one. */
 async function refuseValidMembership(
   { invitation, configuration: { data }, mayLeave }: Joining,
-  { id, secret, changesNetwork }: EarlierMembership,
+  { id, mate, secret, changesNetwork }: EarlierMembership,
   applicant: Omit<Applicant, 'secret'>,
 ): Promise<void> {
-  const canAsk = secret !== undefined && !changesNetwork;
-  const standing = canAsk ? await askStanding(invitation, { ...applicant, secret }) : 'unknown';
+  // The registrar hears a key only on the way that it had. A carrier also needs the ids that it had.
+  const canAsk = secret !== undefined && !changesNetwork && (mate === undefined) === (invitation.mates === undefined);
+  const asEarlier = mate === undefined ? invitation : { ...invitation, node: id!, mates: [mate] };
+  const standing = canAsk ? await askStanding(asEarlier, { ...applicant, secret }) : 'unknown';
   const owner = `${data} is the folder of ${id ?? 'a node'}`;
   if (standing === 'member') {
     throw new CommandRefused(`${owner}, which is still a member: have it removed first. ${secondSiteAdvice}`);
@@ -315,7 +337,7 @@ function settingsOf(flags: NodeFlags, folder: string): Record<string, unknown> {
 const isWildcard = (address: string): boolean => /^\/ip[46]\/(?:0\.0\.0\.0|::)\/|\/tcp\/0$/u.test(address);
 
 /** What the site tells the registrar, and how it reaches it. */
-function applicantOf({ configuration, terminal }: Joining): Omit<Applicant, 'secret'> {
+function applicantOf({ invitation, configuration, terminal }: Joining): Omit<Applicant, 'secret'> {
   const { listen, announce, relay } = configuration;
   const problems: Problem[] = [];
   const { proxy, networkKey } = transportOptionsOf(configuration, problems);
@@ -324,11 +346,16 @@ function applicantOf({ configuration, terminal }: Joining): Omit<Applicant, 'sec
 
   // A node behind a proxy must not show where it listens.
   const dialable = proxy === undefined ? listen.filter((address) => !isWildcard(address)) : [];
+  const addresses = announce.length > 0 ? announce : dialable;
+  const warnings = new Set<string>();
   return {
     signal: terminal.interrupted,
-    warn: (line) => terminal.words(`warning: ${line}`),
+    warn(line) {
+      if (!warnings.has(line)) terminal.words(`warning: ${line}`);
+      warnings.add(line);
+    },
     hasScenario: configuration.scenario !== '',
-    addresses: announce.length > 0 ? announce : dialable,
+    addresses: invitation.mates === undefined ? addresses : [],
     usesRelay: relay === 'use',
     route: { ...(proxy && { proxy }), ...(networkKey && { networkKey }) },
   };

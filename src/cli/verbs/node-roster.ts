@@ -16,6 +16,7 @@ import type { Terminal } from '../../terminal/terminal.ts';
 
 interface InviteFlags extends RegistrarFlags {
   readonly out?: string;
+  readonly direct?: boolean;
   readonly valid: string;
 }
 
@@ -29,7 +30,7 @@ export async function invite(role: string, flags: InviteFlags, terminal: Termina
     throw new CommandRefused(`${named} exists already, and stays as it is: name a new file with --out`);
   }
   const { node, expires, invitation } = await withRegistrar(rosterOperations, flags, terminal.environment, (client) =>
-    client.call('roster.invite', { role, validSeconds }),
+    client.call('roster.invite', { role, validSeconds, ...(flags.direct === true && { direct: true }) }),
   );
   if (parseNodeId(node) === undefined) throw new CommandRefused('the answer of the registrar names no node');
   const file = named ?? invitationFileOf(node);
@@ -47,10 +48,14 @@ export async function invite(role: string, flags: InviteFlags, terminal: Termina
 }
 
 export async function remove(node: string, flags: RegistrarFlags, terminal: Terminal): Promise<number> {
-  const { version, wasInCommittee } = await withRegistrar(rosterOperations, flags, terminal.environment, (client) =>
-    client.call('roster.remove', { node }),
+  const { version, wasInCommittee, mates } = await withRegistrar(
+    rosterOperations,
+    flags,
+    terminal.environment,
+    (client) => client.call('roster.remove', { node }),
   );
   terminal.result(`${node} is removed in version ${version} of the roster.`);
+  if (mates !== undefined) terminal.result(printable(`So is the rest of its machine: ${mates.join(', ')}.`));
   if (wasInCommittee) {
     terminal.words('Without a successor, its committee may survive fewer losses: see orrery node invite.');
   }

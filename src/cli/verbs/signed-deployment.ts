@@ -12,12 +12,12 @@ import type { NetworkPlan } from '../../deploy/network-plan.ts';
 import { lateInviteesOf, newcomersOf } from '../../faults/members.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
+import { Ways } from '../../kernel/machines.ts';
 import { counted } from '../../kernel/plain-words.ts';
 import { addressAt } from '../../live/node/node-address.ts';
 import { seedOf } from '../../live/service/key-files.ts';
 import { parseRosterText } from '../../live/service/membership/roster-store.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
-import { machinesWords, systemAskedBy } from '../../live/service/work.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { createFile } from '../../platform/whole-file.ts';
@@ -29,17 +29,21 @@ import {
   newInvitation,
   parseInvitation,
   type Invitation,
+  type InvitationTerms,
 } from '../../protocols/roster/invitation.ts';
+import { withContacts, type Route } from '../../protocols/roster/route.ts';
 import {
   entryOf,
   foundersOf,
   isSignedFormat,
+  matesOf,
   signedRosterText,
   signRoster,
   type Entry,
   type SignedRoster,
 } from '../../protocols/roster/signed-roster.ts';
 import { planFirstRoster } from '../../scenario/invitations/first-roster.ts';
+import { besideOf, isDialled } from '../../scenario/invited-machines.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
@@ -51,6 +55,8 @@ interface Request extends Pick<ChosenKeys, 'pemOf'> {
   readonly scenario: ResolvedScenario;
   readonly registry: Registry;
   readonly flags: DeployFlags;
+  /** Known once the keys are. */
+  readonly route: () => Route | undefined;
 }
 
 export interface SignedDeployment extends NonNullable<NetworkPlan['signed']> {
@@ -120,6 +126,23 @@ function repeated({ scenario, flags }: Request, roster: SignedRoster): SignedDep
   if (added !== undefined) refuse(`has no ${added}`, 'keep the nodes of the scenario and use orrery node invite');
   const dropped = founders.find((id) => !ids.includes(id));
   if (dropped !== undefined) refuse(`has ${dropped}`, 'keep the nodes of the scenario and use orrery node remove');
+  const ways = new Ways(scenario);
+  const isCarried = (id: NodeId): boolean => {
+    const { invitation, addresses } = entryOf(roster, id)!;
+    return matesOf(roster, id).length > 0 && (invitation !== undefined || addresses === undefined);
+  };
+  const moved = ids
+    .filter(
+      (id) =>
+        entryOf(roster, id) !== undefined &&
+        entryOf(roster, id)!.beside === undefined &&
+        !lateInviteesOf(scenario).includes(id),
+    )
+    .find((id) => isCarried(id) !== (ways.carrierOver(id) !== undefined));
+  if (moved !== undefined) {
+    refuse(`has ${moved} ${isCarried(moved) ? 'with' : 'without'} a carrier`, 'keep machines and carry');
+  }
+
   return {
     registrar: roster.registrar,
     ownNodes: nodesWhere(scenario, (id) => founders.includes(id)),
@@ -129,7 +152,7 @@ function repeated({ scenario, flags }: Request, roster: SignedRoster): SignedDep
       for (const [id, key] of publicKeys) {
         const { publicKey, addresses = [] } = entryOf(roster, id)!;
         if (publicKey !== toHex(key)) refuse(`the folder keys lacks its key of ${id}`, 'restore that file');
-        const isMoved = !addresses.includes(addressAt(placeOf(id)));
+        const isMoved = addresses.length > 0 && !addresses.includes(addressAt(placeOf(id)));
         if (isMoved) refuse(`has ${id} at ${addresses[0]}`, 'give --host and --port as before');
       }
       return signedRosterText(roster);
@@ -144,14 +167,15 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
   const plan = planFirstRoster(scenario, request.registry, invitedRoles(request), keyed);
   if ('refusal' in plan) throw new CommandRefused(plan.refusal);
 
-  const { registrar, founders, roles } = plan;
-  const invited = plan.invited.map(({ node }) => node);
+  const { registrar, founders, invited, roles } = plan;
   const ownNodes = nodesWhere(scenario, (id) => founders.includes(id));
-  refuseMachines(request, registrar, invited);
   const folder = join(flags.out, 'invitations');
   const fileOf = (node: NodeId): string => join(folder, invitationFileOf(node));
   let invitations: readonly Invitation[] = [];
-  const nearOnly = flags.host.length === 0 ? ['Without --host, only sites on this machine can join.'] : [];
+  const nearOnly =
+    flags.host.length === 0 && (scenario.carry === undefined || invited.some(({ mates }) => mates.length === 0))
+      ? ['Without --host, only sites on this machine can join.']
+      : [];
   return {
     registrar,
     ownNodes,
@@ -164,10 +188,13 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
         const inner = innerPlaceOf && addressAt(innerPlaceOf(id));
         const earlier = listed.filter((entry) => entry.id === id).flatMap(({ addresses = [] }) => addresses);
         const edited = earlier.filter((address) => address !== inner);
-        return { id, publicKey: toHex(key), addresses: [...new Set([...edited, addressAt(placeOf(id))])] };
+        const addresses = [...new Set([...edited, addressAt(placeOf(id))])];
+        return { id, publicKey: toHex(key), ...(isDialled(id, request) && { addresses }), ...besideOf(id, request) };
       });
       const signing = members.find(({ id }) => id === registrar)!;
-      invitations = invited.map((node) => invitationAt(fileOf(node), node, signing));
+      const route = request.route();
+      const terms = { registrar: signing, ...(route && { route: withContacts(route, { nodes: members }) }) };
+      invitations = invited.map((site) => invitationAt(fileOf(site.node), { ...site, ...terms }));
       const nodes = [...members, ...invitations.flatMap((invitation) => invitedEntries(invitation, ed25519Node))];
       const signer = ed25519Node.signerOf(secretOf(registrar, pemOf(registrar)));
       const text = signedRosterText(signRoster(signer, { version: 1, registrar, roles, nodes }));
@@ -186,26 +213,14 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
   };
 }
 
-function refuseMachines(
-  { scenario: { machines }, registry }: Request,
-  registrar: NodeId,
-  invited: readonly NodeId[],
-): void {
-  if (machines === undefined) return;
-  if (systemAskedBy(registrar, registry) !== undefined) throw new CommandRefused(machinesWords);
-  const member = machines.flat().find((node) => invited.includes(node));
-  if (member === undefined) return;
-  throw new CommandRefused(`${member} shares a machine, and an invitation admits a single node: invite another role`);
-}
-
 /** A command that was killed before it wrote the roster may have left the invitation. */
-function invitationAt(file: string, node: NodeId, registrar: Entry): Invitation {
+function invitationAt(file: string, terms: Omit<InvitationTerms, 'expiresMs'>): Invitation {
   const expiresMs = Date.now() + invitationSecondsDefault * 1_000;
-  const fresh = newInvitation({ node, registrar, expiresMs }, crypto.getRandomValues(new Uint8Array(secretBytes)));
+  const fresh = newInvitation({ ...terms, expiresMs }, crypto.getRandomValues(new Uint8Array(secretBytes)));
   const content = contentOf(file);
   if (content === undefined) return fresh;
   const found = parseInvitation(String(content));
-  const purposeOf = (one: Invitation): string => JSON.stringify([one.node, one.registrar]);
+  const purposeOf = (one: Invitation): string => JSON.stringify([one.node, one.registrar, one.mates, one.route]);
   if (typeof found !== 'string' && purposeOf(found) === purposeOf(fresh)) return found;
   throw new CommandRefused(`${file} is no invitation to this network, and stays as it is: move it away`);
 }

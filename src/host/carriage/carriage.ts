@@ -34,6 +34,8 @@ import * as window from './window.ts';
 
 export interface CarriagePorts {
   readonly signer: SignerPort;
+  /** Checks the pieces for one node in place of `signer`, where the nodes of a machine admit different keys. */
+  readonly verifierOf?: (node: NodeId) => SignerPort | undefined;
   /** A whole number above 0 that this machine has never used, also in earlier incarnations. */
   readonly freshToken: () => number;
   /** The carrier node beside `peer`; undefined unless `node` is on this machine and this carrier joins the two. */
@@ -133,7 +135,8 @@ export class Carriage {
     if (piece === undefined) return this.#count(null, 'pieceMalformed');
     const { from, to } = piece;
     if (this.#ports.exitTo(to, from) === undefined) return this.#count(null, 'pieceStray');
-    if (!isSignedBy(from, content, this.#ports.signer)) return this.#count(to, 'pieceForged');
+    const verifier = this.#ports.verifierOf?.(to) ?? this.#ports.signer;
+    if (!isSignedBy(from, content, verifier)) return this.#count(to, 'pieceForged');
     if (!this.#ports.isAboard(to) && this.#pairs.get(to)?.get(from)?.link?.isClosing !== true) return;
     const pair = this.#pair(to, from);
     this.#hear(pair, piece, now);

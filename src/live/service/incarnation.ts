@@ -71,7 +71,8 @@ export async function startIncarnation({
   return node;
 }
 
-const noRunner: TaskRunner = {
+/** For a node that computes no tasks. */
+export const noRunner: TaskRunner = {
   begin: () => {
     throw new InvariantViolation('this node was started without a runner of tasks');
   },

@@ -2,7 +2,9 @@
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { BlobStore } from '../../kernel/blobs.ts';
+import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { Route } from '../../protocols/roster/route.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { SystemServices } from '../../scenario/services.ts';
 import { systemServices } from '../../scenario/system-services.ts';
@@ -12,10 +14,11 @@ import type { TransportOptions } from '../node/transport/options.ts';
 import type { Transport, TransportHost } from '../node/transport/transport.ts';
 import type { LiveNetwork } from './live-network.ts';
 import type { LoadedNode, LoadNodeOptions, NodeLoaded } from './load-node.ts';
+import type { AnswerOfPeer } from './membership/live-steward.ts';
 import type { Membership } from './membership/membership.ts';
 import type { NodeConfiguration, NodeConfigurationRequest } from './node-configuration.ts';
 import type { LoadedScenario } from './node-needs.ts';
-import type { MachineLoaded } from './supervisor/member.ts';
+import type { MemberLoaded } from './supervisor/member.ts';
 import type { Play } from './supervisor/play.ts';
 
 export interface LiveServices extends SystemServices {
@@ -26,12 +29,14 @@ export interface LiveServices extends SystemServices {
   readonly transport?: (request: TransportRequest) => Promise<Transport> | undefined;
   /** What `orrery deploy` adds for this scenario, if anything. Rejects with `SectionRefused`. */
   readonly deployed?: (request: DeploymentRequest) => Promise<SystemDeployment> | undefined;
-  /** Loads a machine under a signed roster, with stewards. Undefined if the network is not this system's. */
+  /** Undefined for the carrier of another system. Rejects with `NodeRefused`. */
+  readonly askOverCarrier?: (contact: FirstContact) => Promise<AnswerOfPeer> | undefined;
+  /** Loads a node whose steward decides what it plays. Undefined if the network or the node is not this system's. */
   readonly loadStewarded?: (
     configuration: NodeConfiguration,
     request: NodeConfigurationRequest,
-    options: LoadNodeOptions & { readonly membership: Membership },
-  ) => Promise<MachineLoaded | undefined>;
+    options: LoadNodeOptions & { readonly membership: Membership; readonly deployed: LoadedScenario | undefined },
+  ) => Promise<MemberLoaded | undefined>;
   /** Applies the keys of a deployed node's configuration that concern this system. */
   readonly completeNode?: (
     node: LoadedNode,
@@ -70,6 +75,18 @@ export interface PlayExtension {
   /** Is called while the node's folder is still locked. */
   readonly incarnationEnded: () => void;
   readonly close?: () => Promise<void>;
+}
+
+/** The roster's question of a site that `orrery node join` must carry to the registrar. */
+export interface FirstContact {
+  readonly route: Route;
+  /** The site's carrier. */
+  readonly mate: NodeId;
+  /** What libp2p would get. The only peer is the registrar. */
+  readonly options: TransportOptions;
+  readonly question: Value;
+  readonly signal: AbortSignal;
+  readonly warn: (line: string) => void;
 }
 
 export interface TransportRequest {

@@ -1,4 +1,5 @@
 /** Starts a node of a scenario's network: with its folder on disk, the keys of the roster, and libp2p. */
+import { isCarrying } from '../../actors/carrier.ts';
 import { usesVault } from '../../crypto/vault.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { TaskRunner } from '../../host/task-runner.ts';
@@ -55,7 +56,7 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
   const { folder: path, keeping, runnerFor, deviceLimits, transportOptions, links, ...incarnation } = options;
   const { specification, isDeployed = false } = incarnation;
   const { scenario, registry, peers, medium, now, code, sections, membership, fence } = network;
-  const ways = (scenario.machines ?? scenario.carry) && new Ways(scenario);
+  const ways = membership ? membership.ways : (scenario.machines ?? scenario.carry) && new Ways(scenario);
   const folder = openNodeFolder(path, keeping);
   let stopTelling: (() => void) | undefined;
   try {
@@ -80,7 +81,7 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
       code,
       isDeployed,
       roster: peers,
-      keyOf: membership?.keyOf,
+      keyOf: isCarrying(specification.config) ? membership?.keyAtCarrierOf : membership?.keyOf,
       fence,
       pinned: [...Object.values(sections), attached],
       tasks: registry.tasks,
@@ -111,7 +112,7 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
           startOwnTransport({ network, specification, folder: path, isDeployed, host, options: direct, startLibp2p });
         if (ways === undefined) return startDirect(all);
         const { startMember } = await import('./start-member.ts');
-        return startMember(network, all, { links, host, isDeployed, startDirect });
+        return startMember({ ...network, ...membership?.placed }, all, { links, host, isDeployed, startDirect });
       },
     });
     if (membership !== undefined && !node.hasEnded) stopTelling = tellOfRoster(node, membership);

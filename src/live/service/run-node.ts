@@ -9,15 +9,21 @@ import { liveServices } from './live-services.ts';
 import { loadNodeOf, loadOwnScenario, type LoadNodeOptions } from './load-node.ts';
 import { hasRunIn, sharedMachineOf } from './machine/member-places.ts';
 import { openMembership } from './membership/membership.ts';
-import { readNodeConfiguration, type NodeConfiguration, type NodeConfigurationRequest } from './node-configuration.ts';
+import { refusalAt } from './membership/roster-store.ts';
+import {
+  noScenario,
+  readNodeConfiguration,
+  type NodeConfiguration,
+  type NodeConfigurationRequest,
+} from './node-configuration.ts';
 import type { NodeEnd } from './node-end.ts';
 import type { Environment, NodeFlags } from './node-layers.ts';
 import { logNotes, NodeLog } from './node-log.ts';
-import { NodeRefused } from './node-refused.ts';
+import { NodeRefused, refusalOf } from './node-refused.ts';
 import { ensureOwnerToken } from './owner-token.ts';
 import { readToken } from './secret-file.ts';
 import { namedMemberOf, superviseMachine, type MachineOptions } from './supervisor/machine.ts';
-import type { MachineLoaded } from './supervisor/member.ts';
+import type { LoadMember, MachineLoaded } from './supervisor/member.ts';
 import { readTraceSettings } from './trace-settings.ts';
 
 export type { NodeEnd };
@@ -97,33 +103,58 @@ export async function prepareNode(
   return { kind: 'prepared', node: { configuration, machine, log, token: token?.text, traces: traces.settings } };
 }
 
-/** Under a signed roster, a system may load the machine with stewards. Any other plays its own scenario. */
+/** Loads the configured node, and all others of its machine. */
 async function loadFirst(
   configuration: NodeConfiguration,
   request: NodeConfigurationRequest,
   options: LoadNodeOptions,
 ): Promise<MachineLoaded> {
-  const opened = await openMembership(configuration);
-  const membership = opened.kind === 'read' ? opened.membership : undefined;
-  for (const { loadStewarded } of liveServices) {
-    const loading = membership && (await loadStewarded?.(configuration, request, { ...options, membership }));
-    if (loading !== undefined) return loading;
-  }
-  if (opened.kind === 'refused' && configuration.scenario === '') return opened;
-  const scenario = await loadOwnScenario(configuration, options);
-  if (scenario.kind === 'refused') return scenario;
   const { id, data } = configuration;
-  const machine = sharedMachineOf(scenario.scenario.machines, id);
-  if (machine !== undefined) {
-    const { loadMachine } = await import('./machine/load-machine.ts');
-    return loadMachine(scenario, configuration, machine, options);
-  }
-  if (hasRunIn(join(data, id))) {
-    const message = `is the folder of a machine, but the scenario gives ${id} none: set data to ${join(data, id)}`;
-    return { kind: 'refused', problems: [{ at: { file: data }, path: '', message }] };
+  const scenario = configuration.scenario === '' ? undefined : await loadOwnScenario(configuration, options);
+  if (scenario?.kind === 'refused') return scenario;
+
+  const loadMember = memberLoaderOf(request, options);
+  const opened = await openMembership(configuration, scenario);
+  if (opened.kind === 'refused') return opened;
+  const { membership } = opened;
+  if (membership?.invitedMate !== undefined) {
+    const { loadRoutedSite } = await import('./machine/load-routed-site.ts');
+    const site = { configuration, scenario, membership, mate: membership.invitedMate };
+    return loadRoutedSite(site, loadMember).catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
   }
 
-  const lone = await loadNodeOf(scenario, configuration, { ...options, membership });
-  if (lone.kind === 'refused') return lone;
-  return { kind: 'loaded', machine: { members: [{ configuration, loaded: lone.node }] } };
+  const machine = membership?.ways?.machineOf(id) ?? sharedMachineOf(scenario?.scenario.machines, id) ?? [id];
+  if (machine.length > 1) {
+    const { loadMachine } = await import('./machine/load-machine.ts');
+    return loadMachine(scenario!, configuration, machine, loadMember);
+  }
+  if (hasRunIn(join(data, id))) {
+    return refusalAt(
+      data,
+      `is the folder of a machine, but the scenario gives ${id} none: set data to ${join(data, id)}`,
+    );
+  }
+
+  const lone = await loadMember(configuration, scenario);
+  return lone.kind === 'refused' ? lone : { kind: 'loaded', machine: { members: [lone.member] } };
+}
+
+/** Under a signed roster, a system may decide what a member plays. Any other plays its own scenario. */
+function memberLoaderOf(request: NodeConfigurationRequest, options: LoadNodeOptions): LoadMember {
+  return async (configuration, deployed, placed = deployed) => {
+    const opened = await openMembership(configuration, placed);
+    if (opened.kind === 'refused') return opened;
+
+    const { membership } = opened;
+    if (deployed === undefined && membership?.isRegistrar !== false) return { kind: 'refused', problems: [noScenario] };
+    for (const { loadStewarded } of liveServices) {
+      const loading =
+        membership && (await loadStewarded?.(configuration, request, { ...options, membership, deployed }));
+      if (loading !== undefined) return loading;
+    }
+    if (deployed === undefined) return { kind: 'refused', problems: [noScenario] };
+
+    const loading = await loadNodeOf(deployed, configuration, { ...options, membership });
+    return loading.kind === 'refused' ? loading : { kind: 'loaded', member: { configuration, loaded: loading.node } };
+  };
 }

@@ -1,13 +1,15 @@
 /** Starts the transport of a node whose scenario has `machines` or `carry`. No other node loads this module. */
 import type { NodeId } from '../../kernel/ids.ts';
-import { Ways } from '../../kernel/machines.ts';
+import { Ways, type Placing } from '../../kernel/machines.ts';
 import { openSocketsOf } from '../../platform/open-sockets.ts';
+import { placingUnder } from '../../protocols/roster/placing.ts';
 import { figuresOf } from '../../scenario/carry.ts';
 import { LiveMachine } from '../node/machine/machine.ts';
 import { startMemberTransport } from '../node/machine/member-transport.ts';
 import type { TransportOptions } from '../node/transport/options.ts';
 import type { Transport, TransportHost } from '../node/transport/transport.ts';
 import type { LiveNetwork } from './live-network.ts';
+import { directOptionsOf } from './machine/direct-peers.ts';
 import { usesLinks, type MemberLinks } from './member-links.ts';
 import { NodeRefused } from './node-refused.ts';
 import { straySockets } from './stray-sockets.ts';
@@ -24,9 +26,12 @@ const drainMsMax = { inRun: 4_000, deployed: 20_000 };
 
 export function startMember(network: LiveNetwork, options: TransportOptions, parts: MemberParts): Promise<Transport> {
   const { links, host, isDeployed, startDirect } = parts;
-  const ways = new Ways(network.scenario);
-  // A transport turns away every key that it does not know, and dials no such node.
-  const peers = options.peers.filter(({ id }) => ways.carrierOver(id) === undefined);
+  const { scenario, membership } = network;
+  const placing = (): Placing => (membership === undefined ? scenario : placingUnder(membership.roster, scenario));
+  const machine = machineOf(network, new Ways(placing()), options.id, links);
+  const { ways } = machine;
+  const hasLinks =
+    ways.carrierOver(options.id) === undefined && (membership !== undefined || usesLinks(network, options.id));
   const observeSockets = (): void => {
     const hosted = [...(links?.machines.keys() ?? [])].flatMap((first) => ways.machineOf(first));
     for (const use of straySockets(network, hosted, openSocketsOf(process.pid))) host.observed('world-link-used', use);
@@ -36,11 +41,12 @@ export function startMember(network: LiveNetwork, options: TransportOptions, par
     ...options,
     ways,
     host,
-    machine: machineOf(network, ways, options.id, links),
+    machine,
+    followRoster: () => ways.extend(placing()),
     drainMsMax: isDeployed ? drainMsMax.deployed : drainMsMax.inRun,
     observesLinks: network.scenario.carry !== undefined,
     closing: isWatched ? observeSockets : undefined,
-    startDirect: usesLinks(network, options.id) ? (events) => startDirect({ ...options, peers, events }) : undefined,
+    startDirect: hasLinks ? (events) => startDirect({ ...directOptionsOf(network, options), events }) : undefined,
   });
 }
 

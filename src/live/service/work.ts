@@ -32,6 +32,3 @@ export function systemAskedBy(
 
 /** The id of such a network is the same in every training. */
 export const lastingNetworkId = (founders: readonly NodeKey[]): string => networkId({}, 0, founders);
-
-export const machinesWords =
-  'each submitted training brings its own scenario, which no machine outlasts: leave out machines, or --invite';

@@ -58,7 +58,12 @@ export const trainingOperations = {
     about: 'All trainings of the network, and the nodes of the next one.',
     changes: false,
     input: Schema.Struct({}),
-    result: Schema.Struct({ trainings: Schema.Array(Listed), nodes: Schema.Array(Schema.String) }),
+    result: Schema.Struct({
+      trainings: Schema.Array(Listed),
+      nodes: Schema.Array(Schema.String),
+      /** Where some of them are carried: the keys that replace those of a submitted scenario, as JSON. */
+      placing: Schema.optionalKey(Schema.String),
+    }),
   },
   'training.submit': {
     about: 'Adds a training to the queue of the registrar.',

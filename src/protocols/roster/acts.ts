@@ -2,7 +2,6 @@
 import { defineAct, type ActContext } from '../../crypto/acts.ts';
 import { secretBytes, type SignatureScheme, type Signer } from '../../crypto/identity.ts';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
-import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { privateHandle, type PrivateRef } from '../../kernel/vault.ts';
 import {
@@ -16,6 +15,7 @@ import {
 } from './invitation.ts';
 import { OperationDeclined } from './operation-declined.ts';
 import { idsToInvite, reconciled, redeemed, withEntries, without, type Application } from './roster-changes.ts';
+import type { Route } from './route.ts';
 import {
   applicationOf,
   entryOf,
@@ -91,7 +91,8 @@ export type Proposal =
       readonly call: string;
       readonly role: string;
       readonly validMs: number;
-      readonly route: Value;
+      readonly isDirect: boolean;
+      readonly route: Route | null;
     }
   | { readonly kind: 'redeem'; readonly key: string; readonly application: Application }
   | { readonly kind: 'remove'; readonly node: NodeId };
@@ -142,7 +143,7 @@ function decide(input: Deciding, vault: ActContext): Decision {
     return entries.length === 0 ? {} : { roster: withEntries(roster, entries, signer) };
   }
 
-  const [node, ...mates] = idsToInvite(roster, proposal.role);
+  const [node, ...mates] = idsToInvite(roster, proposal.role, proposal.isDirect);
   const registrar = entryOf(roster, roster.registrar)!;
   const terms = { node: node!, mates, route: proposal.route, registrar, expiresMs: nowMs + proposal.validMs };
   const invitation = newInvitation(terms, vault.random(secretBytes));

@@ -11,7 +11,7 @@ import { fromHex, toHex } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { isoTextOf } from '../../kernel/time.ts';
-import { AnyValueSchema } from '../define.ts';
+import { Route } from './route.ts';
 import { Addresses, decodeJson, Id, Key, Moment, type Entry } from './signed-roster.ts';
 
 export const invitationSecondsDefault = 7 * 24 * 3_600;
@@ -25,13 +25,14 @@ const Invitation = Schema.Struct({
   /** The other nodes of the site's machine. */
   mates: Schema.optionalKey(Schema.Array(Id)),
   /** What that machine needs to start, and to reach the registrar over a carrier. Only supervisors read it. */
-  route: Schema.optionalKey(AnyValueSchema),
+  route: Schema.optionalKey(Route),
 });
 export type Invitation = typeof Invitation.Type;
 
 export const invitationFileOf = (node: NodeId): string => `${node}.invitation`;
 
-export interface InvitationTerms extends Pick<Invitation, 'node' | 'mates' | 'route'> {
+export interface InvitationTerms extends Pick<Invitation, 'node' | 'mates'> {
+  readonly route?: Route | null;
   readonly registrar: Entry;
   readonly expiresMs: number;
 }
@@ -45,7 +46,7 @@ export function newInvitation(terms: InvitationTerms, secret: Uint8Array): Invit
     node,
     expires: isoTextOf(expiresMs),
     secret: toHex(secret),
-    registrar: { id, publicKey: publicKey!, addresses },
+    registrar: { id, publicKey: publicKey!, addresses: mates.length > 0 ? [] : addresses },
     ...(mates.length > 0 && { mates }),
     ...(mates.length > 0 && route !== null && { route }),
   };

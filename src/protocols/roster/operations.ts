@@ -30,6 +30,8 @@ export const rosterOperations = {
     changes: true,
     input: Schema.Struct({
       role: Name,
+      /** True gives the node no carrier, where others of its role have one. */
+      direct: Schema.optionalKey(Schema.Boolean),
       validSeconds: Schema.optionalKey(
         Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: invitationSecondsMax })),
       ),
@@ -40,7 +42,11 @@ export const rosterOperations = {
     about: 'Has the registrar remove a node for good, or withdraw its invitation.',
     changes: true,
     input: Schema.Struct({ node: Name }),
-    result: Schema.Struct({ version: Schema.Int, wasInCommittee: Schema.Boolean }),
+    result: Schema.Struct({
+      version: Schema.Int,
+      wasInCommittee: Schema.Boolean,
+      mates: Schema.optionalKey(Schema.Array(Schema.String)),
+    }),
   },
 } as const;
 

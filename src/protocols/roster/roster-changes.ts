@@ -54,7 +54,8 @@ export function withEntries(roster: SignedRoster, entries: readonly Entry[], sig
 }
 
 /** The ids for an invitation, its mates last: the next ones of a role, or those of an invitation to be replaced. */
-export function idsToInvite(roster: SignedRoster, roleOrId: string): NodeId[] {
+export function idsToInvite(roster: SignedRoster, roleOrId: string, isDirect: boolean = false): NodeId[] {
+  if (isDirect) refuseDirect(roster, roleOrId);
   const listed = entryOf(roster, roleOrId);
   if (listed !== undefined) {
     const isOpen = listed.publicKey === undefined && listed.removed === undefined;
@@ -77,7 +78,7 @@ export function idsToInvite(roster: SignedRoster, roleOrId: string): NodeId[] {
   const { mates = [], whyFixed } = roster.roles[roleOrId]!;
   if (whyFixed !== undefined) throw new OperationDeclined('fixedRole', `no further ${roleOrId} can join: ${whyFixed}`);
 
-  const roles = [roleOrId, ...mates];
+  const roles = [roleOrId, ...(isDirect ? [] : mates)];
   const [deaf] = roles.flatMap((role) => roster.roles[role]!.unnoticedBy);
   if (deaf !== undefined) {
     const reason = `the role ${deaf} knows only those of the scenario, and does not handle rosterChanged`;
@@ -97,8 +98,19 @@ export function idsToInvite(roster: SignedRoster, roleOrId: string): NodeId[] {
   return ids.slice(-roles.length);
 }
 
+function refuseDirect(roster: SignedRoster, roleOrId: string): void {
+  const refusal = (reason: string): Error =>
+    new OperationDeclined('needsCarrier', `${roleOrId} needs a carrier: ${reason}`);
+  if (matesOf(roster, roleOrId).length > 0) throw refusal('it was invited with one. Remove it, and invite its role');
+
+  const terms = roster.roles[roleOrId];
+  if (terms?.mates === undefined) return;
+  if (terms.needsAddress) throw refusal('it talks to the passengers of its role');
+  if (entryOf(roster, roster.registrar)!.addresses === undefined) throw refusal('the registrar has no address');
+}
+
 /** The entries that join and leave together with this one, beginning with that of the invited node. */
-function machineOf(roster: SignedRoster, { id, beside = id }: Entry): Entry[] {
+export function machineOf(roster: SignedRoster, { id, beside = id }: Entry): Entry[] {
   return [entryOf(roster, beside)!, ...matesOf(roster, beside)];
 }
 
@@ -138,7 +150,7 @@ export function redeemed(
   if (owner !== undefined) {
     throw refusal(`came with the key of ${owner.id}: join where that node's node.yaml and roster.json are`);
   }
-  if (roster.roles[roleOf(entry)]!.needsAddress && addresses.length === 0 && !usesRelay) {
+  if (roster.roles[roleOf(entry)]!.needsAddress && addresses.length === 0 && !usesRelay && mates.length === 0) {
     throw refusal('is for a node that others dial: add --listen /ip4/ADDRESS/tcp/PORT, and --announce behind NAT');
   }
   return [{ ...entry, publicKey, ...(addresses.length > 0 && { addresses }) }, ...mates];
@@ -161,8 +173,11 @@ export function without(roster: SignedRoster, id: NodeId, signer: Signer): Signe
   if (entry.removed !== undefined) return roster;
 
   const leaving = machineOf(roster, entry);
-  const [need] = leaving.filter(isMember).flatMap((member) => whyNeeded(roster, member) ?? []);
-  if (need !== undefined) throw new OperationDeclined('nodeNeeded', `${id} cannot be removed: ${need}`);
+  for (const member of [entry, ...leaving].filter(isMember)) {
+    const need = whyNeeded(roster, member);
+    const subject = member === entry ? id : `${id} shares a machine with ${member.id}, which`;
+    if (need !== undefined) throw new OperationDeclined('nodeNeeded', `${subject} cannot be removed: ${need}`);
+  }
   return withEntries(
     roster,
     leaving.map((one) => asRemoved(one, signer)),

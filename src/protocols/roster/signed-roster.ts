@@ -51,7 +51,7 @@ const Entry = Schema.Struct({
   addresses: Schema.optionalKey(Addresses),
   /** The public half of its invitation; absent for a node whose key `orrery deploy` made. */
   invitation: Schema.optionalKey(Schema.Struct({ key: Key, expires: Moment })),
-  /** Of a *mate*: the invited node whose machine it shares. The two join and are removed together. */
+  /** Of a *mate*: the node whose machine it shares. The two join and are removed together. */
   beside: Schema.optionalKey(Id),
   /** The registrar's signature of the removal, which tells the node without showing it the roster. */
   removed: Schema.optionalKey(Signature),

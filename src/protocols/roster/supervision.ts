@@ -1,3 +1,4 @@
+import type { NodeId } from '../../kernel/ids.ts';
 /**
  * The contract between a steward and the supervisor of its machine. The simulator and live nodes both implement it.
  *
@@ -5,8 +6,7 @@
  * The supervisor does what an actor cannot, such as starting a node or admitting a key. A steward gives it an *order*
  * by the command `compute`, and gets `computed` when the order is carried out.
  */
-import type { Value } from '../../kernel/codec.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import type { Route } from './route.ts';
 import type { SignedRoster } from './signed-roster.ts';
 
 /** A steward's configuration, under the key `steward`. */
@@ -19,7 +19,7 @@ export type StewardConfig = {
   /** The build of Orrery, where all nodes need the same. It is null in a network that sends its sites no scenario. */
   readonly build: string | null;
   /** The `route` of the invitations that it writes. */
-  readonly route?: Value;
+  readonly route?: Route;
 };
 
 /** The operation that the supervisor calls after each start of a steward, before any other. */

@@ -11,6 +11,7 @@ import { installPackage } from '../deployed/packed-package.ts';
 import { ended, type Ended } from '../orrery-process.ts';
 
 interface RunningCommand {
+  readonly pid: number;
   readonly input: Writable;
   readonly ended: Promise<Ended>;
   /** Waits until either output matches, and returns the first group. Fails if the command ends before. */
@@ -44,7 +45,7 @@ export class User {
       expect(output).toMatch(pattern);
       return pattern.exec(output)![1] ?? '';
     }
-    return { input: child.stdin, ended: end, waitFor };
+    return { pid: child.pid!, input: child.stdin, ended: end, waitFor };
   }
 
   /** Runs a command to its end, checks its exit code, and returns its standard output. */

@@ -68,6 +68,7 @@ export class LiveMembers {
       ...node.options,
       peers: [...this.#keys].map(([peer, publicKey]) => ({ id: peer, publicKey, addresses: [] })),
       events: { ...events, turnedAway },
+      secret: secretOf(id),
       ways: this.#ways,
       machine,
       host: this.#hostOf(node),
@@ -82,13 +83,8 @@ export class LiveMembers {
   }
 
   #hostOf(node: LiveNode): TransportHost {
-    const signer = ed25519Node.signerOf(secretOf(node.id));
     return {
       specification,
-      signer: {
-        sign: (_, bytes) => signer.sign(bytes),
-        verify: (from, bytes, signature) => ed25519Node.verify(signature, bytes, this.#keys.get(from)!),
-      },
       blobsOf: () => ({ blobsMax: 8, bytesMax: 10_000_000 }),
       observed: () => {},
       operate: async (name, { to, content }) => {

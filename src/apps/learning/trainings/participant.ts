@@ -1,9 +1,11 @@
 /** What a node needs to take part in one training after another, and the idle role that it plays in between. */
 import { dirname, resolve } from 'node:path';
 import { roleSetup, type RoleDefinition } from '../../../actors/define.ts';
+import { playsInTrainings } from '../../../actors/learning/queue/step.ts';
 import type { RoleDuties, WorkDefinition } from '../../../actors/system.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { loadNodeOf, loadOwnScenario, type LoadNodeOptions, type NodeLoaded } from '../../../live/service/load-node.ts';
+import { loadNodeOf, type LoadNodeOptions, type NodeLoaded } from '../../../live/service/load-node.ts';
+import { sharedMachineOf } from '../../../live/service/machine/member-places.ts';
 import type { Membership } from '../../../live/service/membership/membership.ts';
 import {
   readNodeConfiguration,
@@ -12,8 +14,8 @@ import {
 } from '../../../live/service/node-configuration.ts';
 import { configVariable } from '../../../live/service/node-keys.ts';
 import type { LoadedScenario } from '../../../live/service/node-needs.ts';
-import type { MachineLoaded, MemberHandle } from '../../../live/service/supervisor/member.ts';
-import { lastingNetworkId, machinesWords, systemAskedBy } from '../../../live/service/work.ts';
+import type { MemberHandle, MemberLoaded } from '../../../live/service/supervisor/member.ts';
+import { lastingNetworkId, systemAskedBy } from '../../../live/service/work.ts';
 import { deploymentProblems } from '../../../scenario/live-refusals.ts';
 import { loadScenario } from '../../../scenario/load.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
@@ -32,29 +34,24 @@ export interface Participant {
   readonly installation: () => Promise<Installation & { readonly configuration: NodeConfiguration }>;
 }
 
-/** Undefined for a network that runs no trainings. Its member begins as the idle node. */
+/** Undefined for a network that runs no trainings, and for a node that plays in none. The member begins as the idle node. */
 export async function loadParticipant(
   configuration: NodeConfiguration,
   request: NodeConfigurationRequest,
-  options: LoadNodeOptions & { readonly membership: Membership },
-): Promise<MachineLoaded | undefined> {
-  const { membership, systems, dataFolders } = options;
-  const hasScenario = configuration.scenario !== '' || membership.isRegistrar;
-  const deployed = hasScenario ? await loadOwnScenario(configuration, options) : undefined;
-  if (deployed?.kind === 'refused') return deployed;
+  options: LoadNodeOptions & { readonly membership: Membership; readonly deployed: LoadedScenario | undefined },
+): Promise<MemberLoaded | undefined> {
+  const { membership, deployed, systems, dataFolders } = options;
+  if (!playsInTrainings(configuration.id)) return undefined;
   const system = systemAskedBy(membership.registrar, deployed?.registry ?? { systems, own: new Set() });
   if (system?.work === undefined) return undefined;
   const problems = [...idleSettings(configuration), ...(deployed === undefined ? [] : deploymentProblems(deployed))];
-  if (deployed?.scenario.machines !== undefined) {
-    problems.push({ ...deployed.place(['machines']), message: machinesWords });
-  }
   if (problems.length > 0) return { kind: 'refused', problems };
   const idle = await loadIdleNode(configuration, membership);
   if (idle.kind === 'refused') return idle;
   const folder = resolve(dirname(request.file ?? request.environment[configVariable] ?? ''));
   const isSite = deployed === undefined || !isCoordinators(configuration.id, membership, system.duties);
   const installation: Participant['installation'] = async () => {
-    const current = await withCurrentSettings(configuration, request);
+    const current = await withCurrentSettings(configuration, request, isBesideWorker(configuration.id, deployed));
     const { id: node, trainer = [], site } = current;
     return { node, trainer, site, isSite, configuration: current, folder, deployed, systems };
   };
@@ -62,7 +59,7 @@ export async function loadParticipant(
   const loaded = { ...idle.node, notes: [], run: lastingNetworkId(membership.founders) };
   const openService = (handle: MemberHandle): Promise<QueueService> => QueueService.open(handle, participant);
   const member = { configuration: { ...configuration, start: 'now' as const }, loaded, work: system.work, openService };
-  return { kind: 'loaded', machine: { members: [member] } };
+  return { kind: 'loaded', member };
 }
 
 /** A worker may be a site even if it has a scenario and was in the first roster. */
@@ -83,16 +80,24 @@ function withoutOwnersSettings(configuration: NodeConfiguration): NodeConfigurat
   return rest;
 }
 
+const isWorker = (node: NodeId): boolean => parseNodeId(node)!.role === 'worker';
+
+/** The nodes of a machine share one configuration, whose data and limits are meant for its worker. */
+const isBesideWorker = (node: NodeId, deployed: LoadedScenario | undefined): boolean =>
+  !isWorker(node) && sharedMachineOf(deployed?.scenario.machines, node)?.some(isWorker) === true;
+
 async function withCurrentSettings(
   first: NodeConfiguration,
   request: NodeConfigurationRequest,
+  takesOnlyTrainer: boolean,
 ): Promise<NodeConfiguration> {
   const read = await readNodeConfiguration(request);
   if (read.kind === 'refused') {
     const output = read.problems.map(problemText);
     throw new TrainingRefused([{ at: { file: first.id }, path: '', message: 'its configuration is invalid', output }]);
   }
-  const { trainer, site, policy, masks, epsilonMax } = read.configuration;
+  const { trainer } = read.configuration;
+  const { site, policy, masks, epsilonMax } = takesOnlyTrainer ? withoutOwnersSettings(first) : read.configuration;
   return {
     ...withoutOwnersSettings(first),
     ...(trainer && { trainer }),

@@ -24,6 +24,7 @@ import {
 import { trainingOperations } from '../../../protocols/learning/training-operations.ts';
 import { roleOf } from '../../../protocols/roster/signed-roster.ts';
 import type { InputOf, ResultOf, RosterOrders } from '../../../protocols/roster/supervision.ts';
+import { placingWordsFor } from './network-placing.ts';
 import type { Participant } from './participant.ts';
 import { readDeclines, readList, saveDeclines, saveList } from './queue-records.ts';
 import { storeDeployed, storeSubmission } from './store-submission.ts';
@@ -119,7 +120,14 @@ export class QueueService implements StewardService {
     const self = this.#member.configuration.id;
     this.#steward = steward;
     this.#member.addOperations(
-      trainingRequests({ self, steward, membership, files: this.#files, list: () => this.#list }),
+      trainingRequests({
+        placingFor: (nodes) => placingWordsFor(nodes, this.#participant),
+        self,
+        steward,
+        membership,
+        files: this.#files,
+        list: () => this.#list,
+      }),
     );
 
     signal.addEventListener('abort', () => this.#stopped.resolve());

@@ -11,6 +11,7 @@ import { hasEnded } from '../../../protocols/learning/training-operations.ts';
 import type { InputOf, ResultOf } from '../../../protocols/roster/supervision.ts';
 import { readText } from '../../../scenario/load.ts';
 import { admitScenario } from './installed-code.ts';
+import { placingWordsFor } from './network-placing.ts';
 import type { Participant } from './participant.ts';
 import { forNodes, TrainingRefused, travellingText, wordsOf } from './submission.ts';
 import { describeFile, type TrainingFiles } from './training-files.ts';
@@ -64,7 +65,7 @@ export async function storeSubmission(
   try {
     const written = wordsOf(text, 'the scenario', set);
     // A summary fits only the words that it was made from.
-    const words = sha256 === undefined ? forNodes(written, nodes) : written;
+    const words = sha256 === undefined ? forNodes(written, nodes, placingWordsFor(nodes, participant)) : written;
     const { name } = (await admitScenario(words, sha256 !== undefined, await participant.installation())).scenario;
 
     const summary = sha256 === undefined ? undefined : await describeFile(files.uploadPath(sha256), summaryFile);

@@ -44,12 +44,27 @@ export function wordsOf(text: string, file: string, set: readonly string[] = [])
   return plainValue(opened.root) as ValueMap;
 }
 
-/** The scenario for the nodes that the network has now. Its aggregators are the first committee. */
-export function forNodes(words: ValueMap, ids: readonly NodeId[]): ValueMap {
+/** The value of a scenario's `nodes` for these nodes. */
+export function indicesByRole(ids: readonly NodeId[]): ValueMap {
   const parsed = ids.flatMap((id) => parseNodeId(id) ?? []);
   const byRole = [...Map.groupBy(parsed, ({ role }) => role)];
-  const nodes = Object.fromEntries(byRole.map(([role, all]) => [role, all.map(({ index }) => index)]));
-  return { ...without(words, runKeys), nodes };
+  return Object.fromEntries(byRole.map(([role, all]) => [role, all.map(({ index }) => index)]));
+}
+
+/** The keys that the deployment has decided for all trainings. */
+export const placingKeys: readonly string[] = ['machines', 'carry', 'tunnels'];
+
+/**
+ * The scenario for the nodes that the network has now. Its aggregators are the first committee. `placing` is that of a
+ * network with `carry` (network-placing.ts). Throws `TrainingRefused`.
+ */
+export function forNodes(words: ValueMap, ids: readonly NodeId[], placing?: ValueMap): ValueMap {
+  if (placing === undefined && words['carry'] !== undefined) {
+    const message = 'no node of this network has a carrier, and a training cannot add one: leave it out';
+    throw new TrainingRefused([{ at: { file: 'the scenario' }, path: 'carry', message }]);
+  }
+  const nodes = { ...indicesByRole(ids), ...(placing?.['nodes'] as ValueMap | undefined) };
+  return { ...without(words, [...runKeys, ...placingKeys]), ...placing, nodes };
 }
 
 /** The nodes with which a training begins. In a run, a fault or a call admits the others later. */

@@ -1,5 +1,6 @@
 /** The operations `training.*` of the control API. The steward answers all but the two that move the bytes of files. */
 import type { OperationOutcome } from '../../../host/operations.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { ServedOperations } from '../../../live/node/control/operation-requests.ts';
 import type { LiveSteward } from '../../../live/service/membership/live-steward.ts';
@@ -13,6 +14,7 @@ interface RequestParts {
   readonly self: NodeId;
   readonly steward: LiveSteward;
   readonly membership: Membership;
+  readonly placingFor: (nodes: readonly NodeId[]) => ValueMap | undefined;
   readonly files: TrainingFiles;
   readonly list: () => SignedList;
 }
@@ -26,10 +28,18 @@ export function trainingRequests(parts: RequestParts): ServedOperations {
     async operate(name, input, signal) {
       if (name === 'training.upload') return upload(input as Input<typeof name>, parts);
       if (name === 'training.read') return read(input as Input<typeof name>, parts);
+      if (name === 'training.list') return withPlacing(await parts.steward.operate(name, input, [], signal), parts);
       // Checking a scenario may take longer than an actor is given for an operation.
       return parts.steward.operate(name, input, [], name === 'training.submit' ? undefined : signal);
     },
   };
+}
+
+function withPlacing(outcome: OperationOutcome, { placingFor }: RequestParts): OperationOutcome {
+  if ('declined' in outcome) return outcome;
+  const listed = outcome.result as { readonly nodes: readonly NodeId[] };
+  const placing = placingFor(listed.nodes);
+  return { result: { ...listed, ...(placing && { placing: JSON.stringify(placing) }) } };
 }
 
 function upload(

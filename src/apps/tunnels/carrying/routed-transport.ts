@@ -1,6 +1,7 @@
 /** The transport of a deployed end: its real routes, and libp2p for those that lead through a gateway. */
 import type { Frame } from '../../../host/frames.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Transport } from '../../../live/node/transport/transport.ts';
 import type { Listener, ListenOptions } from '../carriers/carrier.ts';
@@ -54,6 +55,11 @@ export class RoutedTransport implements Transport {
 
   fetch(peer: NodeId, blobs: readonly BlobRef[]): Promise<void> {
     return this.#to(peer).fetch(peer, blobs);
+  }
+
+  async ask(...request: Parameters<NonNullable<Transport['ask']>>): Promise<Value> {
+    if (this.libp2p?.ask === undefined) throw new Error(`there is no connection to ${request[0]}`);
+    return this.libp2p.ask(...request);
   }
 
   async blame(peer: NodeId, reason: string, gone: AbortSignal): Promise<void> {

@@ -11,6 +11,7 @@ import type { TransportRequest } from '../../../live/service/live-services.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
 import { readSecret } from '../../../live/service/secret-file.ts';
 import { SectionRefused } from '../../../protocols/define.ts';
+import { membersMax } from '../../../protocols/roster/signed-roster.ts';
 import { longestOpeningUs, type TunnelOptions } from '../../../protocols/tunnels/tunnel/options.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { CarrierFailure, defaultCarrierLimits, formatAddress, type Certificate } from '../carriers/carrier.ts';
@@ -163,7 +164,8 @@ async function listenOn(
   transport: RoutedTransport,
 ): Promise<void> {
   // All clients may be in one network, and each may hold a link while it opens the next.
-  const links = 2 * (network.scenario.nodes['tunnel-client']?.length ?? 0);
+  const listed = network.scenario.nodes['tunnel-client']?.length ?? 0;
+  const links = network.membership === undefined ? 2 * listed : membersMax;
   const { sessionsMax, sessionsOfNetworkMax, connectionsMax, connectionsOfNetworkMax } = defaultCarrierLimits;
   const limits = {
     sessionsMax: sessionsMax + links,

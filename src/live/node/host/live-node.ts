@@ -295,7 +295,6 @@ export class LiveNode {
   #transportHost(): TransportHost {
     return {
       specification: this.#options.specification,
-      signer: this.#options.signer,
       blobsOf: (kind) => this.#hosted.blobsOf(kind),
       operate: (...operation) => this.operate(...operation),
       observed: (kind, data) => this.#journal.observed(kind, data),

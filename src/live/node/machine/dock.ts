@@ -14,7 +14,6 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Ways } from '../../../kernel/machines.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { collectAfterTransfer } from '../../../platform/memory.ts';
-import type { TransportHost } from '../transport/transport.ts';
 import type { Conveyor } from './inner-link.ts';
 import type { Member, Members } from './member.ts';
 
@@ -29,8 +28,8 @@ export class Dock implements Conveyor {
   readonly #id: NodeId;
   readonly #members: Members;
   readonly #carriage: Carriage;
-  /** The latest host of each member. A node that has left still signs its last pieces. */
-  readonly #hosts = new Map<NodeId, TransportHost>();
+  /** The latest incarnation of each member. A node that has left still signs its last pieces. */
+  readonly #latest = new Map<NodeId, Member>();
   readonly #timers = new Map<string, NodeJS.Timeout>();
   /** The members that have left gracefully, and have not come back. */
   readonly #departed = new Set<NodeId>();
@@ -48,16 +47,17 @@ export class Dock implements Conveyor {
     this.#carriage = new Carriage(figures, {
       freshToken,
       signer: {
-        sign: (node, bytes) => this.#hosts.get(node)!.signer.sign(node, bytes),
-        verify: (...claim) => this.#hosts.get(id)!.signer.verify(...claim),
+        sign: (node, bytes) => this.#latest.get(node)!.signer.sign(node, bytes),
+        verify: (...claim) => this.#latest.get(id)!.signer.verify(...claim),
       },
+      verifierOf: (node) => this.#latest.get(node)?.signer,
       exitTo: (node, peer) => {
         const way = ways.between(node, peer);
         return way.kind === 'carried' && way.entry === id ? way.exit : undefined;
       },
       isAboard: (node) => members.has(node),
-      hearsOfLinks: (node) => hearsOfLinks(this.#hosts.get(node)!.specification.role),
-      blobsOf: (node, kind) => this.#hosts.get(node)!.blobsOf(kind),
+      hearsOfLinks: (node) => hearsOfLinks(this.#latest.get(node)!.host.specification.role),
+      blobsOf: (node, kind) => this.#latest.get(node)!.host.blobsOf(kind),
     });
   }
 
@@ -84,7 +84,7 @@ export class Dock implements Conveyor {
   /** A node is among the members now. What its last incarnation could not send is lost. */
   joined(member: Member): void {
     if (this.#departed.delete(member.id) && !this.#carriage.isDrained(member.id)) this.#drop(member.id);
-    this.#hosts.set(member.id, member.host);
+    this.#latest.set(member.id, member);
     if (member.id !== this.#id) return;
     void this.#sendAll(member);
     void this.#receiveAll(member);

@@ -21,9 +21,13 @@ export type Greeter = Pick<TransportOptions, 'protocols' | 'settings' | 'wallClo
 
 export function greetingOf({ protocols, settings, wallClock }: Greeter): Parcel {
   const versions = protocols.map(({ name, version }) => [name, version]);
-  const bytes = encode([versions, settings?.own() ?? null, wallClock?.now() ?? null]);
+  return parcelOfBytes(greetingProtocol, encode([versions, settings?.own() ?? null, wallClock?.now() ?? null]));
+}
+
+/** A parcel that holds no frame. */
+export function parcelOfBytes(protocol: string, bytes: Uint8Array): Parcel {
   const unnamed = { incarnation: 0, key: '', occurrence: 0, cause: 0, serial: 0, signature: null };
-  return { label: { ...unnamed, protocol: greetingProtocol, bytes, isData: true }, isUrgent: false, blobs: [] };
+  return { label: { ...unnamed, protocol, bytes, isData: true }, isUrgent: false, blobs: [] };
 }
 
 const isVersion = (value: Value): value is [string, number] =>

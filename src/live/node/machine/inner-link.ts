@@ -1,14 +1,17 @@
 /**
  * A node's end of its local or carried links to one peer. It greets the peer, and hands to the node what arrives, one
- * at a time and in order: `linkUp`, frames, `linkDown`.
+ * at a time and in order: `linkUp`, frames, `linkDown`. A guest's link carries only questions.
  */
 import { sizeOf, type Parcel } from '../../../host/carriage/parcels.ts';
 import type { BlobRef, BlobStore } from '../../../kernel/blobs.ts';
+import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { TransportLimits } from '../transport/options.ts';
 import type { TransportEvents } from '../transport/transport.ts';
 import { behindOf, otherVersionWords } from '../transport/versions.ts';
+import { CarriedQuestions, isQuestionParcel } from './carried-questions.ts';
 import { greetingOf, greetingProtocol, readGreeting, type Greeter, type Greeting } from './greeting.ts';
+import type { PeerKey } from './peer-keys.ts';
 
 /** What moves parcels between the ends of links. */
 export interface Conveyor {
@@ -35,10 +38,18 @@ export interface InnerLinkParts extends Greeter {
   /** Pending while the node is paused. */
   readonly resumed: () => Promise<void> | undefined;
   readonly isGreylisted: (peer: NodeId) => boolean;
+  readonly keyOf: (peer: NodeId) => PeerKey | undefined;
+  readonly answer: (asker: PeerKey | undefined, name: string, question: Value) => Promise<Value>;
+  /** Is told of carried links to members, also if the node does not hear of links. */
+  readonly linked: (peer: NodeId) => void;
 }
 
 /** One link, from `linkUp` to `linkDown`. */
 interface Session {
+  /** The key that has opened a carried link. The link of a guest stays one when its node joins. */
+  readonly key: PeerKey | undefined;
+  /** What a guest has sent. */
+  guestBytes: number;
   /** Frames that came before the greeting; undefined once that has come. */
   early: Parcel[] | undefined;
   isAccepted: boolean;
@@ -55,7 +66,11 @@ const waitingBytesMax = 4 * 1_048_576;
 /** A peer whose frames are ignored is cut off after this time, in which it gets the greeting that tells it why. */
 const ignoredMs = 1_000;
 
+/** Room for an application, and for the receipts of a roster. */
+const guestBytesMax = 65_536;
+
 export class InnerLink {
+  readonly #questions: CarriedQuestions;
   readonly #peer: NodeId;
   readonly #parts: InnerLinkParts;
   readonly #conveyor: Conveyor;
@@ -73,10 +88,18 @@ export class InnerLink {
     this.#peer = peer;
     this.#parts = parts;
     this.#conveyor = conveyor;
+    this.#questions = new CarriedQuestions({
+      send: (parcel) => (parts.over.aborted ? 'closed' : conveyor.send(parts.id, peer, parcel)),
+      answer: (name, question) => parts.answer(this.#session?.key, name, question),
+    });
+  }
+
+  get #isOfGuest(): boolean {
+    return this.#session?.key?.isGuest === true;
   }
 
   get isUp(): boolean {
-    return this.#session !== undefined;
+    return this.#session !== undefined && !this.#isOfGuest;
   }
 
   get isFull(): boolean {
@@ -86,8 +109,34 @@ export class InnerLink {
 
   /** Returns why the parcel is refused, if it is. */
   send(parcel: Parcel): string | undefined {
+    this.#endVisit();
     if (this.#session?.foreign.has(parcel.label.protocol) === true) return void this.disconnect('version');
     return this.#greet() ?? this.#conveyor.send(this.#parts.id, this.#peer, parcel);
+  }
+
+  ask(name: string, question: Value, signal?: AbortSignal): Promise<Value> {
+    const { over } = this.#parts;
+    this.#endVisit();
+    return this.#questions.ask(name, question, AbortSignal.any(signal === undefined ? [over] : [over, signal]));
+  }
+
+  /** What is meant for a member needs a link that the member's key has opened. */
+  #endVisit(): void {
+    if (this.#isOfGuest) this.disconnect('replaced');
+  }
+
+  /** Counts a signed piece of the peer. False if it is a guest that has sent too much, whose link then ends. */
+  admitPiece(bytes: number): boolean {
+    if (!this.#isOfGuest) return true;
+    this.#session!.guestBytes += bytes;
+    if (this.#session!.guestBytes <= guestBytesMax) return true;
+    this.disconnect('reset');
+    return false;
+  }
+
+  /** The peer is no member any more. What waits for it is dropped, also behind a dial. */
+  cutOff(): void {
+    this.#conveyor.disconnect(this.#parts.id, this.#peer);
   }
 
   #greet(): string | undefined {
@@ -105,8 +154,12 @@ export class InnerLink {
   }
 
   opened(): void {
-    const { events, hearsOfLinks } = this.#parts;
-    this.#session = { early: [], isAccepted: false, foreign: new Set() };
+    const { events, hearsOfLinks, keyOf, linked } = this.#parts;
+    const key = this.#conveyor.isLocal ? undefined : keyOf(this.#peer);
+    this.#session = { key, guestBytes: 0, early: [], isAccepted: false, foreign: new Set() };
+    if (this.#isOfGuest) return;
+
+    if (key !== undefined) this.#next(() => linked(this.#peer));
     if (hearsOfLinks) this.#next(() => events.linkUp(this.#peer));
     this.#greet();
   }
@@ -114,17 +167,22 @@ export class InnerLink {
   /** The link has ended, or none could be made. */
   ended(reason: string): void {
     const { events, hearsOfLinks } = this.#parts;
+    const wasOfGuest = this.#isOfGuest;
     const told = this.#session?.ending ?? reason;
     clearTimeout(this.#session?.disconnectTimer);
     for (const parcel of this.#session?.early?.splice(0) ?? []) this.#count(parcel, -1);
     this.#session = undefined;
     this.#hasGreeted = false;
-    if (hearsOfLinks) this.#next(() => events.linkDown(this.#peer, told));
+    this.#questions.failAll(told);
+    if (hearsOfLinks && !wasOfGuest) this.#next(() => events.linkDown(this.#peer, told));
   }
 
   arrived(parcel: Parcel): void {
     const session = this.#session;
     if (session === undefined) return;
+    if (isQuestionParcel(parcel)) return this.#questions.receive(parcel) ? undefined : this.#refusePeer();
+    if (this.#isOfGuest) return;
+
     const { early } = session;
     if (parcel.label.protocol !== greetingProtocol) {
       this.#count(parcel, 1);

@@ -9,11 +9,13 @@ import type { Member, Members } from './member.ts';
 export class LiveMachine {
   readonly #members = new Map<NodeId, Member>();
   readonly local = new LocalLinks(this.#members);
+  readonly ways: Ways;
   /** By their carriers. */
   readonly docks: ReadonlyMap<NodeId, Dock>;
 
   /** `carriers` are those on this machine. */
   constructor(ways: Ways, carriers: ReadonlyMap<NodeId, CarrierFigures>) {
+    this.ways = ways;
     this.docks = new Map([...carriers].map(([id, figures]) => [id, new Dock(id, figures, ways, this.#members)]));
   }
 
@@ -25,6 +27,11 @@ export class LiveMachine {
     this.#members.set(member.id, member);
     for (const dock of this.docks.values()) dock.joined(member);
     this.local.joined(member.id);
+    for (const mate of this.#members.values()) {
+      if (mate === member) continue;
+      mate.mateJoined(member.id);
+      member.mateJoined(mate.id);
+    }
   }
 
   /** `closed` is a graceful end. Does nothing for a node that has left already. */

@@ -9,11 +9,14 @@ import { parcelOf } from '../../../host/carriage/parcels.ts';
 import { hearsOfLinks } from '../../../host/carriage/passengers.ts';
 import type { Frame } from '../../../host/frames.ts';
 import { Guard } from '../../../host/guard.ts';
+import type { SignerPort } from '../../../host/ports.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Ways } from '../../../kernel/machines.ts';
-import { defaultLimits, type TransportLimits, type TransportOptions } from '../transport/options.ts';
+import { ed25519Node } from '../../../platform/ed25519.ts';
+import { rosterQuestion } from '../transport/changing-roster.ts';
+import { defaultLimits, peersMaxOf, type TransportLimits, type TransportOptions } from '../transport/options.ts';
 import {
   hushable,
   type HushedEvents,
@@ -24,10 +27,13 @@ import {
 import { InnerLink, type InnerLinkParts } from './inner-link.ts';
 import type { LiveMachine } from './machine.ts';
 import type { Member } from './member.ts';
+import { indexPeerKeys, type PeerKey } from './peer-keys.ts';
 
 type Shared =
   | 'id'
+  | 'secret'
   | 'peers'
+  | 'changing'
   | 'protocols'
   | 'settings'
   | 'answers'
@@ -39,6 +45,8 @@ type Shared =
 
 export interface MemberOptions extends Pick<TransportOptions, Shared> {
   readonly ways: Ways;
+  /** Extends `ways` by the machines that have joined. */
+  readonly followRoster?: () => void;
   readonly machine: LiveMachine;
   readonly host: TransportHost;
   /** How long a carrier that shuts down may go on for the last frames of its passengers. */
@@ -74,13 +82,15 @@ const drainRoundTrips = 8;
 class MemberTransport implements Transport, Member {
   readonly id: NodeId;
   readonly host: TransportHost;
+  readonly signer: SignerPort;
   leaving: Promise<void> | undefined;
   readonly #options: MemberOptions;
   readonly #direct: Transport | undefined;
   readonly #events: HushedEvents;
   readonly #limits: TransportLimits;
   readonly #guard: Guard;
-  readonly #known: ReadonlySet<NodeId>;
+  #keyOf: InnerLinkParts['keyOf'];
+  readonly #stopFollowing: (() => void) | undefined;
   readonly #parts: InnerLinkParts;
   readonly #links = new Map<NodeId, InnerLink>();
   /** The peers to which it has sent a frame over a link. */
@@ -96,8 +106,12 @@ class MemberTransport implements Transport, Member {
     this.#direct = direct;
     this.#events = hushable(options.events);
     this.#limits = { ...defaultLimits, ...options.limits };
-    this.#known = new Set(options.peers.map(({ id }) => id));
-    this.#guard = new Guard(this.#limits, options.peers.length, () => performance.now());
+    options.followRoster?.();
+    this.#keyOf = indexPeerKeys(options);
+    this.#stopFollowing = options.changing?.onChange(() => this.#followRoster());
+    const signer = ed25519Node.signerOf(options.secret);
+    this.signer = { sign: (_, bytes) => signer.sign(bytes), verify: (...claim) => this.#admitPiece(...claim) };
+    this.#guard = new Guard(this.#limits, peersMaxOf(options), () => performance.now());
     this.#parts = {
       ...options,
       events: this.#events,
@@ -107,7 +121,31 @@ class MemberTransport implements Transport, Member {
       over: this.#life.signal,
       resumed: () => this.#pause?.promise,
       isGreylisted: (peer) => this.#guard.isGreylisted(peer),
+      keyOf: (peer) => this.#keyOf(peer),
+      answer: (...request) => this.#answer(...request),
+      linked: (peer) => options.changing?.linked(peer),
     };
+  }
+
+  #isMember(peer: NodeId): boolean {
+    return this.#keyOf(peer)?.isGuest === false;
+  }
+
+  #followRoster(): void {
+    const ofMembers = [...this.#links].filter(([peer]) => this.#isMember(peer));
+    this.#options.followRoster?.();
+    this.#keyOf = indexPeerKeys(this.#options);
+    for (const [peer, link] of ofMembers) if (!this.#isMember(peer)) link.cutOff();
+  }
+
+  #admitPiece(peer: NodeId, bytes: Uint8Array, signature: Uint8Array): boolean {
+    const key = this.#keyOf(peer);
+    if (key === undefined || !ed25519Node.verify(signature, bytes, key.publicKey)) return false;
+    return this.#links.get(peer)?.admitPiece(bytes.length) ?? true;
+  }
+
+  mateJoined(mate: NodeId): void {
+    this.#options.changing?.linked(mate);
   }
 
   begin(): void {
@@ -163,8 +201,8 @@ class MemberTransport implements Transport, Member {
 
   #sendOverLink(frame: Frame): string | undefined {
     const { to, kind } = frame;
-    if (this.#direct === undefined) return this.#known.has(to) ? 'unknownProtocol' : 'unknownPeer';
-    if (this.#options.observesLinks && this.#known.has(to) && !this.#linked.has(to)) {
+    if (this.#direct === undefined) return this.#isMember(to) ? 'unknownProtocol' : 'unknownPeer';
+    if (this.#options.observesLinks && this.#isMember(to) && !this.#linked.has(to)) {
       this.#linked.add(to);
       this.host.observed('world-link-used', { to, kind });
     }
@@ -175,7 +213,7 @@ class MemberTransport implements Transport, Member {
   #sendParcel(frame: Frame): string | undefined {
     const { ways, protocols, blobs } = this.#options;
     const { kind } = ways.between(this.id, frame.to);
-    if (kind !== 'local' && !this.#known.has(frame.to)) return 'unknownPeer';
+    if (kind !== 'local' && !this.#isMember(frame.to)) return 'unknownPeer';
     if (kind === 'none') return 'noCarrier';
     if (!protocols.some(({ name }) => name === frame.protocol)) return 'unknownProtocol';
     return this.linkTo(frame.to).send(parcelOf(frame, blobs, 0));
@@ -190,14 +228,25 @@ class MemberTransport implements Transport, Member {
   async ask(peer: NodeId, name: string, question: Value, signal?: AbortSignal): Promise<Value> {
     const member = this.#options.machine.members.get(peer);
     if (member !== undefined) return member.answer(this.id, name, question);
-    if (this.#direct?.ask === undefined || !this.#isDirect(peer)) throw new Error(`there is no connection to ${peer}`);
-    return this.#direct.ask(peer, name, question, signal);
+
+    const { kind } = this.#options.ways.between(this.id, peer);
+    if (kind === 'carried' && this.#isMember(peer)) return this.linkTo(peer).ask(name, question, signal);
+    if (kind === 'direct' && this.#direct?.ask !== undefined) return this.#direct.ask(peer, name, question, signal);
+    throw new Error(`there is no connection to ${peer}`);
   }
 
-  async answer(peer: NodeId, name: string, question: Value): Promise<Value> {
-    const replyTo = this.#options.answers?.[name];
-    if (replyTo === undefined) throw new Error(`${this.id} does not answer the question ${name}`);
-    return replyTo(peer, question);
+  answer(peer: NodeId, name: string, question: Value): Promise<Value> {
+    return this.#answer(this.#keyOf(peer), name, question);
+  }
+
+  async #answer(asker: PeerKey | undefined, name: string, question: Value): Promise<Value> {
+    const { answers = {}, changing } = this.#options;
+    await this.#pause?.promise;
+    if (asker !== undefined && changing !== undefined && name === rosterQuestion) {
+      return changing.answer(asker, question);
+    }
+    if (asker?.isGuest === false && Object.hasOwn(answers, name)) return answers[name]!(asker.id, question);
+    throw new Error(`${this.id} does not answer the question ${name}`);
   }
 
   /** A carried peer is not slowed down, because that would hold up all others. It is only greylisted. */
@@ -268,6 +317,7 @@ class MemberTransport implements Transport, Member {
   }
 
   #leave(reason: 'closed' | 'reset'): void {
+    this.#stopFollowing?.();
     this.#events.hush();
     this.#life.abort();
     this.#pause?.resolve();

@@ -28,6 +28,7 @@ export const nodeFileNames: readonly string[] = [
   'run.lock',
   'probe',
   `${ownerTokenName}*`,
+  'site-carrier',
   'prepared.cbor*',
   'addresses.txt*',
   'settings.json*',
@@ -122,3 +123,6 @@ export function withoutJournal(folder: NodeFolder): NodeFolder {
     close: () => folder.close(),
   };
 }
+
+/** Holds the folder of the carrier that came with a site's invitation. */
+export const carrierFolderName = 'site-carrier';

@@ -177,6 +177,8 @@ export class Directory {
 
   /** Answers a peer's request, and stores the record that it sent about itself. */
   async reply(question: Value | undefined, asker: PeerId): Promise<Value> {
+    // A gateway gives a link to the carrier of a guest, but no addresses.
+    if (this.#parts.roster.guestOf(asker) !== undefined) return [];
     const [told, wanted] = (Array.isArray(question) ? question : []) as readonly Value[];
     if (told instanceof Uint8Array) await this.learn(told, asker);
     const peers = Array.isArray(wanted) ? (wanted as readonly Value[]).slice(0, recordsPerAnswerMax) : [];

@@ -62,6 +62,10 @@ export class Link {
     this.#allowance = parts.guard.allowanceOf(peer.id);
   }
 
+  get peerId(): KnownPeer['peerId'] {
+    return this.#peer.peerId;
+  }
+
   get nodeId(): KnownPeer['id'] {
     return this.#peer.id;
   }

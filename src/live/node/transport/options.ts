@@ -80,7 +80,8 @@ export interface TransportOptions {
 }
 
 /** The number of peers for which a transport has room. */
-export const peersMaxOf = ({ peers, changing }: TransportOptions): number => changing?.peersMax ?? peers.length;
+export const peersMaxOf = ({ peers, changing }: Pick<TransportOptions, 'peers' | 'changing'>): number =>
+  changing?.peersMax ?? peers.length;
 
 export interface TransportLimits extends GuardLimits, OpenLimits {
   /** Maximum number of concurrent dials. */

@@ -83,7 +83,11 @@ class Libp2pTransport implements Transport {
     const { roster, guard, node } = this.#parts;
     const gone = new Map(this.#links);
     for (const peer of roster.peers()) {
-      if (gone.delete(peer.id)) continue;
+      const former = gone.get(peer.id);
+      gone.delete(peer.id);
+      if (former?.peerId.equals(peer.peerId) === true) continue;
+      // A gateway has known an invited carrier by the key of its invitation.
+      former?.disconnect('reset');
       this.#links.set(peer.id, new Link(peer, this.#parts));
       const host = peer.addresses.map(hostOf).find((one) => one !== undefined);
       if (host !== undefined) guard.locate(peer.id, host);

@@ -9,7 +9,6 @@
 import type { BlobBounds, Frame } from '../../../host/frames.ts';
 import type { NodeSpecification } from '../../../host/node.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
-import type { SignerPort } from '../../../host/ports.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Message } from '../../../kernel/contract.ts';
@@ -108,7 +107,6 @@ export interface TransportEvents {
 /** The node itself, for a transport that needs more than its frames. */
 export interface TransportHost {
   readonly specification: NodeSpecification;
-  readonly signer: SignerPort;
   blobsOf(kind: string): BlobBounds;
   operate(name: string, input: ValueMap, privateFields: readonly string[]): Promise<OperationOutcome>;
   /** Journals an observation of the world about the node. */

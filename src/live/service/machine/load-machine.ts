@@ -6,11 +6,11 @@ import type { Machine } from '../../../kernel/machines.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
 import { isTcpAddress } from '../../node/address-form.ts';
 import { readKey } from '../../node/storage/identity.ts';
-import { loadNodeOf, type LoadedNode, type LoadNodeOptions } from '../load-node.ts';
+import type { LoadedNode } from '../load-node.ts';
 import type { NodeConfiguration } from '../node-configuration.ts';
 import type { LoadedScenario } from '../node-needs.ts';
 import { refusalOf } from '../node-refused.ts';
-import type { LoadedMember, MachineLoaded } from '../supervisor/member.ts';
+import type { LoadedMember, LoadMember, MachineLoaded } from '../supervisor/member.ts';
 import { workOf } from '../work.ts';
 import { hasRunIn, machineFolderOf, mountedKeyOf, movedPort } from './member-places.ts';
 
@@ -21,7 +21,7 @@ export async function loadMachine(
   scenario: LoadedScenario,
   given: NodeConfiguration,
   machine: Machine,
-  options: LoadNodeOptions,
+  loadMember: LoadMember,
 ): Promise<MachineLoaded> {
   const folder = machineFolderOf(given, machine);
   const isConfidential = machine.some((id) => roleOf(scenario, id).confidential === true);
@@ -33,10 +33,13 @@ export async function loadMachine(
     // A carrier's journal would hold each piece twice.
     const journal = carriers.has(id) && shared.journal === 'write' ? 'off' : shared.journal;
     const configuration = configurationOf(id, scenario, { ...shared, journal }, machine);
-    // Each node keeps a signed roster in its own folder.
-    const loading = await loadNodeOf(scenario, configuration, { ...options, membership: undefined });
-    if (loading.kind === 'refused') problems.push(...loading.problems);
-    else members.push({ configuration, loaded: { ...loading.node, ...mountedSecret(folder, machine.indexOf(id)) } });
+    const loading = await loadMember(configuration, scenario);
+    if (loading.kind === 'refused') {
+      problems.push(...loading.problems);
+      continue;
+    }
+    const { member } = loading;
+    members.push({ ...member, loaded: { ...member.loaded, ...mountedSecret(folder, machine.indexOf(id)) } });
   }
   const distinct = new Map(problems.map((problem) => [problemText(problem), problem]));
   if (distinct.size > 0) return { kind: 'refused', problems: [...distinct.values()] };

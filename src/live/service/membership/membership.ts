@@ -2,10 +2,13 @@
 import { present, assert } from '../../../kernel/assert.ts';
 import { fromHex } from '../../../kernel/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { Ways } from '../../../kernel/machines.ts';
+import { placingUnder } from '../../../protocols/roster/placing.ts';
 import {
   entriesMax,
   entryOf,
   foundersOf,
+  matesOf,
   membersOf,
   networkKeyOf,
   type Entry,
@@ -15,6 +18,7 @@ import type { ChangingRoster } from '../../node/transport/changing-roster.ts';
 import type { Guest } from '../../node/transport/roster.ts';
 import type { Peer } from '../../node/transport/transport.ts';
 import type { NodeConfiguration } from '../node-configuration.ts';
+import type { LoadedScenario } from '../node-needs.ts';
 import { readStoredRoster, refusalAt, storeRoster, type Refusal, type StoredRoster } from './roster-store.ts';
 
 type Place = Pick<NodeConfiguration, 'id' | 'roster' | 'data'>;
@@ -26,30 +30,37 @@ export const removalWords = (id: NodeId): string =>
 /** `membership` is undefined if the roster is not signed. Nothing is written yet. */
 export async function openMembership(
   place: Place,
+  placed?: Membership['placed'],
 ): Promise<Refusal | { readonly kind: 'read'; readonly membership: Membership | undefined }> {
   const read = await readStoredRoster(place);
   if (read.kind === 'refused') return read;
   if (read.stored === undefined) return { kind: 'read', membership: undefined };
   const { newest } = read.stored;
   const entry = entryOf(newest, place.id);
-  if (entry?.removed !== undefined) return refusalAt(place.roster, removalWords(place.id));
+  if (entry?.removed !== undefined) return refusalAt(place.roster, removalWords(entry.beside ?? place.id));
   if (entry?.publicKey === undefined) {
     const causes = 'the roster is rolled back, or the node has yet to join. Run orrery node join with its invitation';
     return refusalAt(place.roster, `has no key of ${place.id} in version ${newest.version}: ${causes}`);
   }
-  return { kind: 'read', membership: new Membership(place, read.stored) };
+  return { kind: 'read', membership: new Membership(place, read.stored, placed) };
 }
 
 export class Membership {
   /** Set before the node's transport starts. */
   steward: Pick<ChangingRoster, 'answer' | 'linked'> | undefined;
+  /** Has the `machines` and `carry` of the network. No scenario that the node is sent can change them. */
+  readonly placed: Pick<LoadedScenario, 'scenario' | 'registry'> | undefined;
+  /** Those of `placed` and of the machines that have joined; undefined in a network without machines. */
+  readonly ways: Ways | undefined;
   readonly #place: Place;
   readonly #configuredVersion: number;
   readonly #listeners = new Set<() => void>();
   #roster: SignedRoster;
   #peers: readonly Peer[];
 
-  constructor(place: Place, { newest, configuredVersion }: StoredRoster) {
+  constructor(place: Place, { newest, configuredVersion }: StoredRoster, placed?: Membership['placed']) {
+    this.placed = placed;
+    this.ways = placed?.scenario.machines && new Ways(placingUnder(newest, placed.scenario));
     this.#place = place;
     this.#configuredVersion = configuredVersion;
     this.#roster = newest;
@@ -83,6 +94,21 @@ export class Membership {
     return foundersOf(this.roster);
   }
 
+  /** The carrier that came with the node's invitation. */
+  get invitedMate(): NodeId | undefined {
+    return matesOf(this.roster, this.#place.id).find(({ invitation }) => invitation !== undefined)?.id;
+  }
+
+  /** The mates of invited and of removed nodes. A carrier admits them, so that those can ask the registrar. */
+  get matesOfGuests(): Guest[] {
+    return this.roster.nodes.filter(({ beside }) => beside !== undefined).flatMap((entry) => guestsOf(entry, true));
+  }
+
+  /** `keyOf` for a node that is a carrier. */
+  readonly keyAtCarrierOf = (node: NodeId): Uint8Array | undefined =>
+    this.keyOf(node) ??
+    this.matesOfGuests.find(({ id, untilMs = Infinity }) => id === node && Date.now() < untilMs)?.publicKey;
+
   get forTransport(): ChangingRoster {
     return {
       ...present(this.steward, `the steward of ${this.#place.id}`),
@@ -114,13 +140,14 @@ export class Membership {
 
     this.#roster = roster;
     this.#peers = membersOf(roster);
+    this.ways?.extend(placingUnder(roster, this.placed!.scenario));
     for (const listener of this.#listeners) listener();
   }
 }
 
 /** A removed node may come to hear of its removal. An invitation admits its holder only while it can be redeemed. */
-function guestsOf({ id, publicKey, invitation, removed }: Entry, isRegistrar: boolean): Guest[] {
+function guestsOf({ id, publicKey, invitation, removed }: Entry, admitsInvited: boolean): Guest[] {
   if (publicKey !== undefined) return removed === undefined ? [] : [{ id, publicKey: fromHex(publicKey) }];
-  if (!isRegistrar || invitation === undefined || removed !== undefined) return [];
+  if (!admitsInvited || invitation === undefined || removed !== undefined) return [];
   return [{ id, publicKey: fromHex(invitation.key), untilMs: Date.parse(invitation.expires) }];
 }

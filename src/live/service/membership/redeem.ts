@@ -13,7 +13,7 @@ import { rosterRecord } from '../../../protocols/roster/supervision.ts';
 import { buildName } from '../../../scenario/identity.ts';
 import { rosterQuestion } from '../../node/transport/changing-roster.ts';
 import type { TransportOptions } from '../../node/transport/options.ts';
-import { startTransport } from '../../node/transport/start-transport.ts';
+import { liveServices, type FirstContact } from '../live-services.ts';
 import { NodeRefused } from '../node-refused.ts';
 import { LiveSteward, type AnswerOfPeer } from './live-steward.ts';
 
@@ -86,12 +86,12 @@ async function callFollower(
 async function askRegistrar(
   { key, body }: Question,
   invitation: Invitation,
-  { secret, route, signal }: Applicant,
+  { secret, route, signal, warn }: Applicant,
 ): Promise<AnswerOfPeer> {
   const { node, registrar } = invitation;
   let failure: Failure = 'unreachable';
   const linkUp = (): void => void (failure = 'broken');
-  const transport = await startTransport({
+  const options: TransportOptions = {
     ...route,
     id: node,
     secret: key === publicKeyOf(secret, ed25519Node) ? secret : fromHex(invitation.secret),
@@ -102,7 +102,11 @@ async function askRegistrar(
     blobs: new BlobStore(sha256Node),
     proved: () => void (failure = 'refused'),
     events: { arrived: async () => {}, linkUp, linkDown: ignore, refused: ignore, turnedAway: ignore },
-  });
+  };
+  if (invitation.mates !== undefined) return askOverCarrier(invitation, { options, question: body, signal, warn });
+
+  const { startTransport } = await import('../../node/transport/start-transport.ts');
+  const transport = await startTransport(options);
   try {
     return { body: await transport.ask(registrar.id, rosterQuestion, body, signal) };
   } catch {
@@ -110,4 +114,15 @@ async function askRegistrar(
   } finally {
     await transport.abort();
   }
+}
+
+function askOverCarrier(
+  { mates, route }: Invitation,
+  contact: Omit<FirstContact, 'mate' | 'route'>,
+): Promise<AnswerOfPeer> {
+  for (const service of liveServices) {
+    const answer = route && mates?.length === 1 && service.askOverCarrier?.({ ...contact, route, mate: mates[0]! });
+    if (answer) return answer;
+  }
+  throw new NodeRefused('the invitation has no route that this Orrery can use: ask the coordinator for it again');
 }

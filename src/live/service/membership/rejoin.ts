@@ -14,7 +14,7 @@ import { gitIgnoreName } from '../../../platform/git-ignore.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { publishDraft, syncFolder } from '../../../platform/whole-file.ts';
 import { publicKeyOf, type Invitation } from '../../../protocols/roster/invitation.ts';
-import { networkKeyOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
+import { matesOf, networkKeyOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
 import { identityFileName, readKey } from '../../node/storage/identity.ts';
 import { earlierMembershipsName, ownerTokenName, restoreMarkName } from '../../node/storage/node-folder.ts';
 import { peekVaultFile, settleVaultFile, writeVaultFile } from '../../node/storage/vault-file.ts';
@@ -27,6 +27,8 @@ import { parseRosterText, keptRosterName, versionsName } from './roster-store.ts
 export interface EarlierMembership {
   /** Undefined if neither a key nor a node.yaml shows it. */
   readonly id: NodeId | undefined;
+  /** The carrier that it had. */
+  readonly mate?: NodeId | undefined;
   readonly isRegistrar: boolean;
   /** Absent if the key is lost, or a killed join has set it aside already. */
   readonly secret?: Uint8Array;
@@ -47,6 +49,7 @@ export const namesByFate = {
     'records.sqlite',
     'journal',
     'prepared.cbor',
+    'site-carrier',
     'addresses.txt',
     'settings.json',
     'control.json',
@@ -131,7 +134,7 @@ export function findEarlierMembership(
     const id = idOfKey(secret, roster);
     const changesNetwork = isOfOtherNetwork(roster);
     if (id !== undefined && (id !== invitation.node || changesNetwork)) {
-      return { id, isRegistrar: id === roster.registrar, secret, changesNetwork };
+      return { id, mate: matesOf(roster, id)[0]?.id, isRegistrar: id === roster.registrar, secret, changesNetwork };
     }
   }
   return undefined;

@@ -3,8 +3,13 @@ import * as Schema from 'effect/Schema';
 import type { Value } from '../../../kernel/codec.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { rosterOperations } from '../../../protocols/roster/operations.ts';
+import { upstreamOf } from '../../../protocols/roster/placing.ts';
+import { withContacts } from '../../../protocols/roster/route.ts';
+import { entryOf } from '../../../protocols/roster/signed-roster.ts';
 import { rosterRecord, type RosterOrders } from '../../../protocols/roster/supervision.ts';
 import { buildName } from '../../../scenario/identity.ts';
+import { problemText } from '../../../scenario/problems.ts';
+import { readRoute } from '../../../scenario/route-scenario.ts';
 import { isTcpAddress } from '../../node/address-form.ts';
 import type { ServedOperations } from '../../node/control/operation-requests.ts';
 import { openNodeFolder } from '../../node/storage/open-node-folder.ts';
@@ -36,7 +41,8 @@ export async function superviseSteward(
   try {
     const opening = claimFolder(member);
     const service = await openService?.(member);
-    steward = startSteward(member, opening, service, (error) => failure.abort(error));
+    const config = await configure(member, service);
+    steward = startSteward(member, { config, opening }, service, (error) => failure.abort(error));
 
     const end = await (service?.run(steward, signal) ?? member.play(member.loaded, signal));
     failure.signal.throwIfAborted();
@@ -72,22 +78,33 @@ function claimFolder(member: MemberHandle): StewardParts['opening'] {
   return opening;
 }
 
+async function configure(member: MemberHandle, service: StewardService | undefined): Promise<StewardParts['config']> {
+  const { id: node, roster: rosterFile } = member.configuration;
+  const { registrar, roster, placed, ways } = membershipOf(member);
+  const upstream = ways === undefined ? registrar : upstreamOf(node, registrar, ways);
+  const config = { node, registrar, upstream, build: service === undefined ? null : buildName() };
+  if (node !== registrar || placed?.scenario.carry === undefined) return config;
+
+  const read = await readRoute(rosterFile);
+  if (read.kind === 'refused') throw new NodeRefused(read.problems.map(problemText).join('\n'));
+  return { ...config, route: withContacts(read.route, roster) };
+}
+
 function startSteward(
   member: MemberHandle,
-  opening: StewardParts['opening'],
+  { config, opening }: Pick<StewardParts, 'config' | 'opening'>,
   service: StewardService | undefined,
   failed: StewardParts['failed'],
 ): LiveSteward {
   const { id: node } = member.configuration;
   const membership = membershipOf(member);
-  const { registrar } = membership;
   const orders: OrderHandlers<RosterOrders> = {
     'roster/admit': ({ roster }) => membership.admit(roster),
-    'roster/leave': () => failed(new NodeRefused(removalWords(node))),
+    'roster/leave': () => failed(new NodeRefused(removalWords(entryOf(membership.roster, node)!.beside ?? node))),
   };
 
   const steward = new LiveSteward({
-    config: { node, registrar, upstream: registrar, build: service === undefined ? null : buildName() },
+    config,
     extension: service?.extension,
     opening,
     records: { [rosterRecord]: { value: null, save: membership.store }, ...service?.records },

@@ -11,6 +11,7 @@ import type { StewardService } from '../membership/supervise-steward.ts';
 import type { NodeConfiguration } from '../node-configuration.ts';
 import type { NodeEnd } from '../node-end.ts';
 import type { NodeLog } from '../node-log.ts';
+import type { LoadedScenario } from '../node-needs.ts';
 import type { Play } from './play.ts';
 
 /** One node of a machine, ready to run. */
@@ -37,6 +38,18 @@ export interface LoadedMachine {
 export type MachineLoaded =
   | { readonly kind: 'loaded'; readonly machine: LoadedMachine }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
+
+/** The same for one of its members. */
+export type MemberLoaded =
+  | { readonly kind: 'loaded'; readonly member: LoadedMember }
+  | Extract<MachineLoaded, { kind: 'refused' }>;
+
+/** A site may have no `scenario`. `placed` has the `machines` and `carry` of the network, by default `scenario`. */
+export type LoadMember = (
+  configuration: NodeConfiguration,
+  scenario: LoadedScenario | undefined,
+  placed?: LoadedScenario,
+) => Promise<MemberLoaded>;
 
 /** What a `StewardService` adds to one play. */
 export interface PlayOptions {

@@ -16,7 +16,14 @@ import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import { scenarioFile } from '../../../../terminal/scenario-names.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
 import { fetchTraining, waitForTraining, type TrainingsClient } from '../../trainings/client.ts';
-import { forNodes, makeSummary, TrainingRefused, travellingText, wordsOf } from '../../trainings/submission.ts';
+import {
+  forNodes,
+  makeSummary,
+  placingKeys,
+  TrainingRefused,
+  travellingText,
+  wordsOf,
+} from '../../trainings/submission.ts';
 
 export interface TrainingFlags {
   readonly set?: readonly string[];
@@ -36,8 +43,8 @@ export interface TrainingCommand {
 
 export async function submit(command: TrainingCommand): Promise<number> {
   const { client, argument, flags, terminal } = command;
-  const { nodes } = await client.call('training.list', {});
-  const { words, summary } = await prepare(await scenarioFile(argument!), nodes, command).catch((error: unknown) => {
+  const network = await client.call('training.list', {});
+  const { words, summary } = await prepare(await scenarioFile(argument!), network, command).catch((error: unknown) => {
     throw error instanceof TrainingRefused ? new CommandRefused(`nothing was submitted:\n${error.message}`) : error;
   });
   const options = { signal: terminal.interrupted };
@@ -48,7 +55,7 @@ export async function submit(command: TrainingCommand): Promise<number> {
 
 async function prepare(
   file: string,
-  nodes: readonly NodeId[],
+  { nodes, placing }: { readonly nodes: readonly NodeId[]; readonly placing?: string },
   { flags: { set = [] }, terminal }: TrainingCommand,
 ): Promise<{ readonly words: ValueMap; readonly summary: Uint8Array | undefined }> {
   const read = await readText(file);
@@ -56,7 +63,9 @@ async function prepare(
   // The file as it is written gives messages their lines.
   const written = await load(file, read.text, set);
   for (const note of [...written.notes, ...unappliedKeyNotes(written, 'deployment')]) terminal.words(note);
-  const words = forNodes(wordsOf(read.text, file, set), nodes);
+  const words = forNodes(wordsOf(read.text, file, set), nodes, placing === undefined ? undefined : JSON.parse(placing));
+  const replaced = placingKeys.filter((key) => key in written.words);
+  if (replaced.length > 0) terminal.words(`The deployment takes the place of the scenario's ${replaced.join(', ')}.`);
   const loaded = await load(file, JSON.stringify(words), []);
   if (printableJson(loaded.scenario.nodes) !== printableJson(written.scenario.nodes)) {
     const counts = Object.entries(loaded.scenario.nodes).map(([role, { length }]) => counted(length, role));

@@ -1,0 +1,24 @@
+/** A submitted training takes the `machines` and `carry` of its network, so that its time-outs follow from them. */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { placingUnder } from '../../../protocols/roster/placing.ts';
+import { routeOf } from '../../../scenario/route-scenario.ts';
+import type { Participant } from './participant.ts';
+import { indicesByRole } from './submission.ts';
+
+/** The words for a training of these nodes; undefined if none of them is carried. `nodes` has only the carrier's. */
+export function placingWordsFor(ids: readonly NodeId[], { deployed, membership }: Participant): ValueMap | undefined {
+  const route = deployed && routeOf(deployed, new Map());
+  if (route === undefined) return undefined;
+
+  const placing = placingUnder(membership.roster, route);
+  const { over, carriers } = placing.carry[0]!;
+  const passengers = placing.carry.flatMap(({ nodes }) => nodes).filter((node) => ids.includes(node));
+  if (passengers.length === 0) return undefined;
+
+  const machines = placing.machines
+    .map((machine) => machine.filter((node) => ids.includes(node) || carriers.includes(node)))
+    .filter(({ length }) => length > 1);
+  const nodes = { ...indicesByRole(machines.flat().filter((node) => carriers.includes(node))), ...route.nodes };
+  return { nodes, machines, carry: [{ nodes: { ids: passengers }, over }], [over]: route.section };
+}

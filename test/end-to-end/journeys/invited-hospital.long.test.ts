@@ -1,0 +1,88 @@
+/** The shipped scenario `invited-hospital`, hunted and then deployed from the package. */
+import { cpSync, existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { openSocketsOf } from '../../../src/platform/open-sockets.ts';
+import { patiently } from '../../support/patience.ts';
+import { freeRange } from '../../support/ports.ts';
+import { installForFile, type User } from './user.ts';
+
+const createUser = installForFile();
+const shipped = 'node_modules/orrery/scenarios';
+
+/** No round closes without a site, however slow the machine is. */
+const patient = ['quorum=100%', 'roundTimeout=off', 'joinTimeout=off', 'secureAggregation.stepTimeout=10m']
+  .map((change) => `--set training.${change}`)
+  .join(' ');
+
+async function joinHospital(name: string, invitation: string) {
+  const owner = createUser();
+  owner.write('patients.csv', owner.read(`${shipped}/data/hospitals/${name}/patients.csv`));
+  owner.write('my.invitation', invitation);
+  await owner.run('node join my.invitation --site patients.csv --masks required');
+  return { owner, node: owner.start('node --config node.yaml') };
+}
+
+const has = ({ folder }: User, file: string): boolean => existsSync(join(folder, file));
+
+/** The rounds of a training in which the late hospital has sent a masked update. */
+function roundsOf(owner: User, training: number): number[] {
+  const file = 'worker-03/releases.jsonl';
+  const releases = (has(owner, file) ? owner.read(file) : '')
+    .split('\n')
+    .slice(0, -1)
+    .map((line) => JSON.parse(line));
+  const updates = releases.filter((one) => one.training === training && one.what.includes('masked update'));
+  return [...new Set<number>(updates.map(({ round }) => round))];
+}
+
+test('learning: a hospital joins through a tunnel in mid-training, trains twice, and is removed', async () => {
+  const coordinator = createUser();
+  const ask = (line: string) => coordinator.run(`node ${line} --config net`);
+  const routePort = await freeRange(6);
+  cpSync(join(coordinator.folder, shipped, 'data/hospitals'), join(coordinator.folder, 'data/hospitals'), {
+    recursive: true,
+  });
+  coordinator.write(
+    'study.yaml',
+    coordinator.read(`${shipped}/invited-hospital.yaml`).replace(':8443', `:${routePort}`),
+  );
+  await coordinator.run('hunt study.yaml --seeds 2');
+
+  // The first training goes on until it is stopped.
+  await coordinator.run(
+    `deploy study.yaml --target systemd --out net --port ${routePort + 1} ${patient} --set training.rounds=10000`,
+  );
+  const startHub = () => coordinator.start('node --config net/127.0.0.1/aggregator-00/node.yaml');
+  const hub = startHub();
+  await hub.waitFor(/is ready for training 1/u);
+  for (const [index, name] of ['east', 'north', 'south'].entries()) {
+    await joinHospital(name, coordinator.read(`net/invitations/worker-0${index}.invitation`));
+  }
+  await hub.waitFor(/round-closed/u);
+
+  await ask('invite worker');
+  const { owner, node } = await joinHospital('west', coordinator.read('worker-03.invitation'));
+  await expect.poll(() => roundsOf(owner, 1)[0] ?? 0, patiently).toBeGreaterThan(1);
+
+  process.kill(hub.pid, 'SIGKILL');
+  await hub.ended;
+  const roundsBefore = roundsOf(owner, 1).length;
+  startHub();
+  await expect.poll(() => roundsOf(owner, 1).length, patiently).toBeGreaterThan(roundsBefore + 1);
+  await ask('training stop');
+
+  const privacy = JSON.stringify({ mechanism: 'dp-sgd', epsilon: 8, noiseMultiplier: 7, samplingRate: '50%' });
+  const second = `--set name=private --set training.rounds=2 --set training.privacy=${privacy}`;
+  expect(await ask(`training submit study.yaml ${patient} ${second} --wait`)).not.toContain('declined');
+  expect(roundsOf(owner, 2)).toEqual([1, 2]);
+  await ask('training fetch');
+  const model = 'models/private/model.safetensors';
+  await expect.poll(() => has(owner, `worker-03/${model}`), patiently).toBe(true);
+  expect(readFileSync(join(owner.folder, 'worker-03', model))).toEqual(readFileSync(join(coordinator.folder, model)));
+  expect(openSocketsOf(node.pid).filter(({ remotePort }) => remotePort !== routePort)).toEqual([]);
+
+  await ask('remove worker-03');
+  await node.waitFor(/worker-03 was removed from the network/u);
+  expect((await node.ended).exitCode).toBe(2);
+});
