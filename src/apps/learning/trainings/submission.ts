@@ -37,6 +37,11 @@ export const folderKeys: readonly string[] = ['programFolder', 'dataFolder'];
 const without = (words: ValueMap, keys: readonly string[]): ValueMap =>
   Object.fromEntries(Object.entries(words).filter(([key]) => !keys.includes(key)));
 
+/** Whether a problem lies under a key that a submitted training leaves out. */
+export const concernsOnlyRuns = ({ path }: Problem): boolean => runKeys.includes(path.split('.')[0]!);
+
+export const withoutRunKeys = (words: ValueMap): ValueMap => without(words, runKeys);
+
 /** Parses a scenario, and imports nothing. Throws `TrainingRefused`. */
 export function wordsOf(text: string, file: string, set: readonly string[] = []): ValueMap {
   const opened = openScenario(text, file, set);

@@ -17,11 +17,13 @@ import { scenarioFile } from '../../../../terminal/scenario-names.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
 import { fetchTraining, waitForTraining, type TrainingsClient } from '../../trainings/client.ts';
 import {
+  concernsOnlyRuns,
   forNodes,
   makeSummary,
   placingKeys,
   TrainingRefused,
   travellingText,
+  withoutRunKeys,
   wordsOf,
 } from '../../trainings/submission.ts';
 
@@ -61,7 +63,10 @@ async function prepare(
   const read = await readText(file);
   if (read.kind === 'refused') throw new TrainingRefused(read.problems);
   // The file as it is written gives messages their lines.
-  const written = await load(file, read.text, set);
+  const written = await load(file, read.text, set).catch((error: unknown) => {
+    if (!(error instanceof TrainingRefused) || !error.problems.every(concernsOnlyRuns)) throw error;
+    return load(file, JSON.stringify(withoutRunKeys(wordsOf(read.text, file, set))), []);
+  });
   for (const note of [...written.notes, ...unappliedKeyNotes(written, 'deployment')]) terminal.words(note);
   const words = forNodes(wordsOf(read.text, file, set), nodes, placing === undefined ? undefined : JSON.parse(placing));
   const replaced = placingKeys.filter((key) => key in written.words);
