@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input 0f95fc7ceb80f2e62d85807e7c00729bfc0609a896374dade79bd68f4c42025f.
+// Written by `npm run freeze` from the input 88641e25c5bcec46bd62fcd24292366b038a5c17692bb07f5b605fe3b29d4b86.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -3798,6 +3798,7 @@ type ReceiveJSONBody struct {
 
 // RosterInviteJSONBody defines body for RosterInvite for application/json ContentType.
 type RosterInviteJSONBody struct {
+	Direct       *bool  `json:"direct,omitempty"`
 	Role         string `json:"role"`
 	ValidSeconds *int64 `json:"validSeconds,omitempty"`
 }
@@ -14976,8 +14977,9 @@ type RosterRemoveResponse struct {
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *struct {
 		Result struct {
-			Version        int64 `json:"version"`
-			WasInCommittee bool  `json:"wasInCommittee"`
+			Mates          *[]string `json:"mates,omitempty"`
+			Version        int64     `json:"version"`
+			WasInCommittee bool      `json:"wasInCommittee"`
 		} `json:"result"`
 	}
 }
@@ -14985,8 +14987,9 @@ type RosterRemoveResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r RosterRemoveResponse) GetJSON200() *struct {
 	Result struct {
-		Version        int64 `json:"version"`
-		WasInCommittee bool  `json:"wasInCommittee"`
+		Mates          *[]string `json:"mates,omitempty"`
+		Version        int64     `json:"version"`
+		WasInCommittee bool      `json:"wasInCommittee"`
 	} `json:"result"`
 } {
 	return r.JSON200
@@ -15077,6 +15080,7 @@ type TrainingListResponse struct {
 	JSON200 *struct {
 		Result struct {
 			Nodes     []string         `json:"nodes"`
+			Placing   *string          `json:"placing,omitempty"`
 			Trainings []ListedTraining `json:"trainings"`
 		} `json:"result"`
 	}
@@ -15086,6 +15090,7 @@ type TrainingListResponse struct {
 func (r TrainingListResponse) GetJSON200() *struct {
 	Result struct {
 		Nodes     []string         `json:"nodes"`
+		Placing   *string          `json:"placing,omitempty"`
 		Trainings []ListedTraining `json:"trainings"`
 	} `json:"result"`
 } {
@@ -18233,8 +18238,9 @@ func ParseRosterRemoveResponse(rsp *http.Response) (*RosterRemoveResponse, error
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest struct {
 			Result struct {
-				Version        int64 `json:"version"`
-				WasInCommittee bool  `json:"wasInCommittee"`
+				Mates          *[]string `json:"mates,omitempty"`
+				Version        int64     `json:"version"`
+				WasInCommittee bool      `json:"wasInCommittee"`
 			} `json:"result"`
 		}
 		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
@@ -18295,6 +18301,7 @@ func ParseTrainingListResponse(rsp *http.Response) (*TrainingListResponse, error
 		var dest struct {
 			Result struct {
 				Nodes     []string         `json:"nodes"`
+				Placing   *string          `json:"placing,omitempty"`
 				Trainings []ListedTraining `json:"trainings"`
 			} `json:"result"`
 		}

@@ -957,7 +957,11 @@ class RosterInviteResult(TypedDict):
     invitation: str
 
 
-class RosterRemoveResult(TypedDict):
+class _RosterRemoveResult(TypedDict, total=False):
+    mates: List[str]
+
+
+class RosterRemoveResult(_RosterRemoveResult):
     version: int
     wasInCommittee: bool
 
@@ -994,7 +998,11 @@ class ListedTraining(_ListedTraining):
     declined: List[ListedTrainingDeclinedItem]
 
 
-class TrainingListResult(TypedDict):
+class _TrainingListResult(TypedDict, total=False):
+    placing: str
+
+
+class TrainingListResult(_TrainingListResult):
     trainings: List[ListedTraining]
     nodes: List[str]
 
@@ -1433,12 +1441,18 @@ class NodeClient(Connection):
         result: RosterListResult = self._operate(RosterListResult, "roster.list", {})
         return result
 
-    def roster_invite(self, *, role: str, valid_seconds: Optional[int] = None) -> RosterInviteResult:
+    def roster_invite(
+        self,
+        *,
+        role: str,
+        direct: Optional[bool] = None,
+        valid_seconds: Optional[int] = None,
+    ) -> RosterInviteResult:
         """Has the registrar make a secret invitation for a role, or replace that of a node that has not joined."""
         result: RosterInviteResult = self._operate(
             RosterInviteResult,
             "roster.invite",
-            {"role": role, **({} if valid_seconds is None else {"validSeconds": valid_seconds})},
+            {"role": role, **({} if direct is None else {"direct": direct}), **({} if valid_seconds is None else {"validSeconds": valid_seconds})},
         )
         return result
 
