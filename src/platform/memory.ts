@@ -37,17 +37,3 @@ export function collectGarbage(): void {
 export function collectYoungGarbage(): void {
   collector()({ type: 'minor' });
 }
-
-const bytesBetweenCollections = 512 * 1024;
-let bytesSinceCollection = 0;
-
-/**
- * Counts bytes that were sent or received, and collects young garbage now and then. They leave several dead buffers,
- * for which V8 would mark the whole heap, again and again.
- */
-export function collectAfterTransfer(bytes: number): void {
-  bytesSinceCollection += bytes;
-  if (bytesSinceCollection < bytesBetweenCollections) return;
-  bytesSinceCollection = 0;
-  collectYoungGarbage();
-}

@@ -50,11 +50,12 @@ export class TunnelRig {
   #queue: { readonly way: string; readonly to: ActorHarness; readonly from: string; readonly message: Message }[] = [];
   #seed = 1;
 
-  constructor(options: ValueMap = {}, { isCarrying = false } = {}) {
+  constructor(options: ValueMap = {}, { isCarrying = false, ofServer = {} } = {}) {
     const routes = ['a', 'b', 'c'].map((name, costPerMb) => ({ name, address: name, costPerMb }));
     const sections = { tunnels: { owner: 'operations', policy: 'cost-aware', routes, ...options } };
     this.#surroundings = { sections, isCarrying, ...(isCarrying && { nodes: { 'tunnel-server': 1 } }) };
-    this.server = actorHarness(tunnelServer, this.#surroundings);
+    const tunnels = { ...sections.tunnels, ...ofServer };
+    this.server = actorHarness(tunnelServer, { ...this.#surroundings, sections: { tunnels } });
     if (!isCarrying) this.serve();
   }
 

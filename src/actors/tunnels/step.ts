@@ -16,6 +16,7 @@ import {
 import {
   carriedFlightMax,
   duePieces,
+  flightsPerWindow,
   flowWindow,
   outboxWeightMax,
   unreceiptedMax,
@@ -39,6 +40,8 @@ export type Link = {
   readonly session: number | null;
   /** The number after that of the last piece that it carried. */
   readonly sent: number;
+  /** As in `Exchange`. */
+  readonly peerWindowBytes?: number;
 };
 
 export type EndState<L extends Link> = {
@@ -166,9 +169,9 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
     const { profile, keyUpdate } = this.options;
     const settings = { rekeyBytes: keyUpdate.bytes, rekeyFrames: keyUpdate.frames, rekeyAfterUs: keyUpdate.every };
     if (!this.node.isCarrying) return { profile, settings };
-    // HTX returns credit when half a window is used, so these never hold back what may be under way.
     const flight = Math.max(flowWindow, carriedFlightMax(this.options));
-    const windows = { connectionWindowBytes: 3 * flight, streamWindowBytes: 3 * flight, sendBufferBytes: 2 * flight };
+    const windowBytes = flightsPerWindow * flight;
+    const windows = { connectionWindowBytes: windowBytes, streamWindowBytes: windowBytes, sendBufferBytes: 2 * flight };
     const sparing = this.options.routes.some(isRealRoute) ? fewerFrames : {};
     return { profile, settings: { ...settings, ...windows, ...sparing } };
   }
@@ -306,7 +309,7 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
     }
   }
 
-  #exchanged(id: number, { output, peerKey, records, failure }: Exchange): void {
+  #exchanged(id: number, { output, peerKey, peerWindowBytes, records, failure }: Exchange): void {
     const link = this.state.links[id];
     if (link === undefined) return this.forget(records);
     for (const chunks of output) this.node.send(link.peer, 'Bytes', { link: link.number, chunks });
@@ -314,6 +317,7 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
       link,
       output.flat().reduce((sum, { length }) => sum + length, 0),
     );
+    if (peerWindowBytes !== undefined) this.putLink({ ...this.state.links[id]!, peerWindowBytes });
     if (peerKey !== null) this.handshakeDone(this.state.links[id]!, peerKey);
     const flows = new Set<number>();
     for (const record of records) {
@@ -326,7 +330,7 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
     session?.answerReads(flows);
     if (this.cargo === undefined) {
       if (session !== undefined) this.tell(id, { type: 'ack', next: session.state.expected });
-    } else this.#receipt(id, key, unreceiptedMax(this.options));
+    } else this.#receipt(id, key, unreceiptedMax(this.options, link.peerWindowBytes));
     if (failure === 'closedByPeer') this.close(id, failure);
     else if (failure !== null && id in this.state.links) this.expel(id, failure);
   }

@@ -74,12 +74,18 @@ test('a run warns of an address that deploy refuses', async () => {
 });
 
 test.each([
-  [{ routes: [web] }, 1_000_000],
-  [{ routes: [web], probeEvery: '250ms' }, 250_000],
-  [{ routes: [web, chat] }, 250_000],
-])('%j probes every %i µs', async (tunnels, probeEvery) => {
+  [{ routes: [web] }, { probeEvery: 1_000_000, buffer: 1_048_576 }],
+  [
+    { routes: [web], probeEvery: '250ms', buffer: '256 KiB' },
+    { probeEvery: 250_000, buffer: 262_144 },
+  ],
+  [
+    { routes: [web, { name: 'names', address: 'dns://a.example/t.example' }] },
+    { probeEvery: 250_000, buffer: 262_144 },
+  ],
+])('%j has %j', async (tunnels, options) => {
   const { scenario } = await load({ ...tunnelledTraining([]), tunnels });
-  expect(scenario.sections['tunnels']).toMatchObject({ probeEvery });
+  expect(scenario.sections['tunnels']).toMatchObject(options);
 });
 
 test('shaping slows a route by its delay and its rate, and the default times keep its link open', async () => {

@@ -13,7 +13,6 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Ways } from '../../../kernel/machines.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { collectAfterTransfer } from '../../../platform/memory.ts';
 import type { Conveyor } from './inner-link.ts';
 import type { Member, Members } from './member.ts';
 
@@ -138,7 +137,6 @@ export class Dock implements Conveyor {
       this.#isHandingOver = true;
       this.#changed();
       await this.#operate(carrier, carrySend, handover);
-      collectAfterTransfer(handover.content.length);
       this.#isHandingOver = false;
       this.#wakeWatchers();
     }
@@ -154,7 +152,6 @@ export class Dock implements Conveyor {
       for (const content of contentsOf(await this.#operate(carrier, carryReceive, {}))) {
         this.#carriage.receive(content, nowUs());
         this.#changed();
-        collectAfterTransfer(content.length);
       }
     }
   }

@@ -12,7 +12,7 @@ import { decode, encode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits as allLimits } from '../../../kernel/limits.ts';
 import { allocateBlob } from '../../../kernel/shared-bytes.ts';
-import { collectAfterTransfer } from '../../../platform/memory.ts';
+import { collectYoungGarbage } from '../../../platform/memory.ts';
 import { joinPieces, piecesOf, resume } from './framing.ts';
 import type { TransportLimits } from './options.ts';
 import { patiently } from './questions.ts';
@@ -177,8 +177,16 @@ export class BlobExchange {
   }
 }
 
+const bytesBetweenCollections = 512 * 1024;
+let bytesSinceCollection = 0;
+
+/** Each chunk leaves several dead buffers. V8 would mark the whole heap for them, again and again during a large blob. */
 function collectAfter(chunkBytes: number, blobBytes: number): void {
-  if (blobBytes >= allLimits.largeBlobBytes) collectAfterTransfer(chunkBytes);
+  if (blobBytes < allLimits.largeBlobBytes) return;
+  bytesSinceCollection += chunkBytes;
+  if (bytesSinceCollection < bytesBetweenCollections) return;
+  bytesSinceCollection = 0;
+  collectYoungGarbage();
 }
 
 /** Reads a response; undefined if its length is not the requested one. */

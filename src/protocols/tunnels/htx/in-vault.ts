@@ -49,3 +49,11 @@ export function driveHtx(vault: ActContext, handle: Handle, nowUs: Micros, input
   if (connection === undefined) return { bytes: noBytes, events: [], refusal: 'notOpen' };
   return kept(vault, handle, advance(surroundingsOf(vault, nowUs), connection, input));
 }
+
+/** The window that the peer of an open connection has announced, if it is narrower than this end's. */
+export function narrowerWindowOf(vault: ActContext, handle: Handle): number | undefined {
+  const connection = vault.get(handle) as Connection | undefined;
+  if (connection?.phase !== 'open') return undefined;
+  const { peer, settings } = connection;
+  return peer.streamWindowBytes < settings.streamWindowBytes ? peer.streamWindowBytes : undefined;
+}

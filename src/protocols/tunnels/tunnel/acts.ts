@@ -14,7 +14,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import { isPrivateRef, privateHandle, type Handle, type PrivateRef } from '../../../kernel/vault.ts';
 import { admitBy, admitTicket, type TicketRate } from '../htx/admission.ts';
 import { joined } from '../htx/byte-queue.ts';
-import { acceptHtx, dialHtx, driveHtx, type Outcome } from '../htx/in-vault.ts';
+import { acceptHtx, dialHtx, driveHtx, narrowerWindowOf, type Outcome } from '../htx/in-vault.ts';
 import type { HtxSettings, ProfileName } from '../htx/profiles.ts';
 import { makeTicket, ticketBytes } from '../htx/tickets.ts';
 import { bytesOf, chunksOf } from './messages.ts';
@@ -40,6 +40,8 @@ export type Exchange = {
   readonly output: readonly (readonly Uint8Array[])[];
   /** The peer's static key, if the handshake has just ended. */
   readonly peerKey: string | null;
+  /** Beside `peerKey`, the peer's window if it is narrower than this end's. */
+  readonly peerWindowBytes?: number;
   readonly records: readonly TunnelRecord[];
   /** Why the link cannot go on. */
   readonly failure: string | null;
@@ -201,12 +203,14 @@ function exchangeOf(vault: ActContext, link: number, outcomes: readonly Outcome[
       )
     : undefined;
   const peerKey = events.find((event) => event.type === 'open')?.peerKey;
+  const peerWindowBytes = peerKey && narrowerWindowOf(vault, connectionHandle(link));
   const closed =
     events.find((event) => event.type === 'closed')?.reason ??
     outcomes.find(({ refusal }) => refusal !== null)?.refusal;
   return {
     output: chunksOf(joined(outcomes.map(({ bytes }) => bytes))),
     peerKey: peerKey === undefined ? null : toHex(peerKey),
+    ...(peerWindowBytes !== undefined && { peerWindowBytes }),
     records: [
       ...(records ?? []),
       ...events.filter(({ type }) => type === 'pong').map(() => ({ type: 'echo' }) as const),

@@ -24,8 +24,15 @@ type Buffered = Pick<TunnelOptions, 'buffer' | 'routes'>;
 export const carriedFlightMax = (options: Buffered): number =>
   mimics(options) ? 4 * weightOf(mimicPieceBytes) : Math.max(flightMax, Math.floor(options.buffer / 4));
 
-/** A carrier acknowledges less weight than this only with other records. Its peer can still send a largest piece. */
-export const unreceiptedMax = (options: Buffered): number => Math.min(carriedFlightMax(options), options.buffer) / 2;
+/** HTX returns credit when half a window is used, so a window of so many flights never holds one back. */
+export const flightsPerWindow = 3;
+
+/**
+ * A carrier acknowledges less weight than this only with other records. Its peer can still send a largest piece, also
+ * one of an earlier release, whose narrower window tells of a smaller flight.
+ */
+export const unreceiptedMax = (options: Buffered, peerWindowBytes = Infinity): number =>
+  Math.min(carriedFlightMax(options), options.buffer, peerWindowBytes / flightsPerWindow) / 2;
 
 /** Data stops at `buffer`. Other pieces cannot wait and have a reserve; a session that exhausts it ends. */
 export const outboxWeightMax = ({ buffer, flowsMax }: Pick<TunnelOptions, 'buffer' | 'flowsMax'>): number =>

@@ -136,7 +136,11 @@ export const tunnelOptions = {
   retryAfter: option(Period, '1s', 'The wait before a failed route is tried again. It doubles up to 32 times this.'),
   dwell: option(Period, '2s', 'The least time on a working route before the session moves to a better one.'),
   forgetAfter: option(Period, '2m', 'How long the server keeps a silent link, or a session without a link.'),
-  buffer: option(Buffer, '256 KiB', 'The most unacknowledged content of a session, in each direction.'),
+  buffer: option(
+    Buffer,
+    '256 KiB',
+    'The most unacknowledged content of a session, in each direction. The default is 1 MiB if all routes are real, and none has dns or mimic.',
+  ),
   flowsMax: option(between(1, 256), 64, 'The most flows of a session.'),
   sessionsMax: option(
     between(1, 1_024),

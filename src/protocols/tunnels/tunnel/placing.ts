@@ -57,7 +57,13 @@ function withMimicTimes(route: Route, options: TunnelOptions): Route {
   return { ...timesOver({ ...figures, patienceUs: mimicTimes.giveUpAfter }, options), ...route };
 }
 
-/** Fills in the times that follow from real routes. */
+/** Each acknowledgement costs steps at both ends. With this buffer, one covers four pieces. */
+const fastBufferBytes = 1_048_576;
+
+const isFast = (route: Route): boolean =>
+  isRealRoute(route) && route.shaping !== 'mimic' && !/^dns:/iu.test(route.address);
+
+/** Fills in the times and the buffer that follow from real routes. */
 export function withRouteDefaults(section: ValueMap, { isWritten }: DefaultsInput): ValueMap {
   const options = section as TunnelOptions;
   if (!options.routes.some(isRealRoute)) return section;
@@ -65,5 +71,11 @@ export function withRouteDefaults(section: ValueMap, { isWritten }: DefaultsInpu
   const routes = options.routes.map((route) => withMimicTimes(route, options));
   // Frequent probes only hasten the move to another route.
   const probesSeldom = routes.length === 1 && !isWritten(['tunnels', 'probeEvery']);
-  return { ...section, routes, ...(probesSeldom && { probeEvery: options.probeSpareEvery }) };
+  const buffersMore = routes.every(isFast) && !isWritten(['tunnels', 'buffer']);
+  return {
+    ...section,
+    routes,
+    ...(probesSeldom && { probeEvery: options.probeSpareEvery }),
+    ...(buffersMore && { buffer: fastBufferBytes }),
+  };
 }

@@ -65,6 +65,21 @@ test.each([
   expect(receive(rig, client).map(([mark]) => mark)).toEqual([pieces]);
 });
 
+test.each([
+  ['256 KiB', '1 MiB'],
+  ['1 MiB', '256 KiB'],
+])('a client with a buffer of %s and a server with %s wait for no timer', (buffer, ofServer) => {
+  const rig = new TunnelRig({ buffer }, { isCarrying: true, ofServer: { buffer: ofServer } });
+  const client = rig.join();
+  for (const [from, to] of [
+    [client, rig.server],
+    [rig.server, client],
+  ] as const) {
+    for (let count = 0; count < 12; count += 1) send(rig, from, to, piece(count, carriedPieceBytesMax));
+    expect(receive(rig, to)).toHaveLength(12);
+  }
+});
+
 test('an absent or stalled client loses its pieces, which are counted, and holds up no other', () => {
   const rig = carrier();
   const [stalled, other] = [rig.join(), rig.join()];
