@@ -93,7 +93,9 @@ const servesCarrier = (role: RoleDefinition, { carriers }: CarryRule, network: N
 export function carriedTermsOf(role: RoleDefinition, network: Network): Partial<RoleTerms> {
   const { carry = [] } = network.scenario;
   const served = carry.find((rule) => servesCarrier(role, rule, network));
-  if (served !== undefined) return { whyFixed: `it is part of ${served.over}. Invite the passengers' role` };
+  if (served !== undefined) {
+    return { keepsScenario: true, whyFixed: `it is part of ${served.over}. Invite the passengers' role` };
+  }
 
   const mate = carry
     .find(({ nodes }) => nodes.some((node) => roleOf(node, network) === role))

@@ -66,6 +66,8 @@ const RoleTerms = Schema.Struct({
   needsMajority: Schema.Boolean,
   /** The roles of the mates that a further node of this role gets, such as its carrier. */
   mates: Schema.optionalKey(Schema.Array(Schema.String)),
+  /** Whether its nodes run the deployed scenario for good, while the others take submitted work. */
+  keepsScenario: Schema.optionalKey(Schema.Boolean),
   /** Why no further node of this role could do its work. */
   whyFixed: Schema.optionalKey(Schema.String),
 });

@@ -10,7 +10,7 @@ import type { Operation, OperationOutcome } from '../../host/operations.ts';
 import { seededBytes } from '../../host/vault-ports.ts';
 import { fromHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Ways } from '../../kernel/machines.ts';
 import { microsPerMs } from '../../kernel/time.ts';
 import { schemeOf } from '../../protocols/roster/acts.ts';
@@ -114,9 +114,19 @@ export class Owners {
     return entry && standingOf(entry, this.#registrarsClockMs);
   }
 
+  /** A run gives submitted work only to the roles of that work's system. */
+  #termsOfRoles(): SignedRoster['roles'] {
+    const { network, work } = this.#supervisor;
+    const terms = Object.entries(network.roles).map(([role, ofRole]) => {
+      const keepsScenario = work?.controls(makeNodeId(role, 0)) === false;
+      return [role, { ...ofRole, ...(keepsScenario && { keepsScenario }) }];
+    });
+    return Object.fromEntries(terms);
+  }
+
   /** Does what `orrery deploy --invite` does. */
   deploy(): void {
-    const { registrar, founders, invited, roles } = this.#supervisor.network;
+    const { registrar, founders, invited } = this.#supervisor.network;
     const scheme = schemeOf(this.#supervisor.parts);
     const members = founders.map((id): Entry => ({ id, publicKey: this.publicKeyOf(id), ...this.#addressesOf(id) }));
     const terms = {
@@ -128,6 +138,7 @@ export class Owners {
     );
 
     const nodes = [...members, ...invitations.flatMap((invitation) => invitedEntries(invitation, scheme))];
+    const roles = this.#termsOfRoles();
     const roster = signRoster(scheme.signerOf(this.#secretOf(registrar)), { version: 1, registrar, roles, nodes });
     this.#set({
       rosterFiles: Object.fromEntries(founders.map((id) => [id, roster])),

@@ -16,7 +16,7 @@ import { referToRegistrar } from '../../roster/registrar.ts';
 import { declinesOf, silentAt } from './attendance.ts';
 import { proposeToList } from './changes.ts';
 import { awaitNodes } from './registrar.ts';
-import { playsInTrainings, type QueuePart, type QueueStep } from './step.ts';
+import { followsTrainings, type QueuePart, type QueueStep } from './step.ts';
 
 type Input<Name extends keyof typeof trainingOperations> = (typeof trainingOperations)[Name]['input']['Type'];
 type Stored = ResultOf<QueueOrders['queue/store']>;
@@ -28,7 +28,7 @@ type Call = { readonly call: string; readonly id: string };
 function nextNodes({ state }: QueueStep): NodeId[] {
   const [first] = state.list.trainings;
   const ids = first !== undefined && hasBegun(first) ? memberIdsOf(state.roster!) : listedIdsOf(state.roster!);
-  return ids.filter(playsInTrainings);
+  return ids.filter((id) => followsTrainings(id, state.roster!));
 }
 
 /** What only the registrar knows of a training: the nodes that it misses, and for whom the rounds wait. */
@@ -38,7 +38,7 @@ function describeWaits(step: QueueStep, training: TrainingEntry): Pick<ListedTra
   if (!hasBegun(training)) return { waitsFor: turn?.id === training.id ? awaitNodes(step) : [] };
 
   const excused = new Set([config.node, ...declinesOf(step, training.number).map(({ node }) => node)]);
-  const expected = memberIdsOf(roster!).filter((id) => playsInTrainings(id) && !excused.has(id));
+  const expected = memberIdsOf(roster!).filter((id) => followsTrainings(id, roster!) && !excused.has(id));
   const waitsFor = expected.filter((id) => silentAt(step, id) <= step.mono);
   const waits = expected
     .filter((id) => isAggregator(id) && !waitsFor.includes(id) && attendees[id]?.number === training.number)

@@ -10,7 +10,7 @@ import type { ResultOf } from '../../../protocols/roster/supervision.ts';
 import { diskRetryUs } from '../../roster/changes.ts';
 import { declinesOf, silentAt } from './attendance.ts';
 import { proposeToList } from './changes.ts';
-import { playsInTrainings, type QueuePart, type QueueStep } from './step.ts';
+import { followsTrainings, type QueuePart, type QueueStep } from './step.ts';
 import { declineTurn, updateTurn, withinTurn, type Turn } from './turn.ts';
 
 /** A training begins without a node that needs so long to load it. */
@@ -87,7 +87,7 @@ export function awaitNodes(step: QueueStep): NodeId[] {
   const { number, nodes, loadedAt } = step.state.turn!;
   const decliners = new Set(declinesOf(step, number).map(({ node }) => node));
   const unheard = listedIdsOf(roster!)
-    .filter((node) => nodes.includes(node) && playsInTrainings(node))
+    .filter((node) => nodes.includes(node) && followsTrainings(node, roster!))
     .filter((node) => attendees[node]?.number !== number && !decliners.has(node));
 
   // Invited sites join hours apart, so the first training waits for each one that is not removed.

@@ -4,7 +4,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { SignedList } from '../../../protocols/learning/queue/list.ts';
 import type { QueueData } from '../../../protocols/learning/queue/observations.ts';
 import { trainingRoles, type Decline, type QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
-import { roleOf } from '../../../protocols/roster/signed-roster.ts';
+import { roleOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
 import { otherMembers } from '../../roster/gossip.ts';
 import type { Steward, StewardPart, StewardStep } from '../../roster/step.ts';
 import type { Attendee, Report } from './attendance.ts';
@@ -39,11 +39,16 @@ export interface QueueState {
 export type QueueStep = StewardStep<Steward & QueueState, QueueOrders>;
 export type QueuePart = StewardPart<QueueStep>;
 
+/** Whether a node plays in the trainings of a run. */
 export const playsInTrainings = (id: NodeId): boolean => trainingRoles.includes(roleOf({ id }));
+
+/** Whether a node follows the list of trainings. In a deployment, a user's further roles do too. */
+export const followsTrainings = (id: NodeId, { roles }: SignedRoster): boolean =>
+  roles[roleOf({ id })]?.keepsScenario !== true;
 
 /** The members that may have the list or the files of a training, beginning with the registrar. */
 export function sourcesOf(step: QueueStep): NodeId[] {
-  const others = otherMembers(step).filter(playsInTrainings);
+  const others = otherMembers(step).filter((id) => followsTrainings(id, step.state.roster!));
   return step.isRegistrar ? others : [step.state.config.registrar, ...others];
 }
 

@@ -1,7 +1,7 @@
 /** What a node needs to take part in one training after another, and the idle role that it plays in between. */
 import { dirname, resolve } from 'node:path';
 import { roleSetup, type RoleDefinition } from '../../../actors/define.ts';
-import { playsInTrainings } from '../../../actors/learning/queue/step.ts';
+import { followsTrainings } from '../../../actors/learning/queue/step.ts';
 import type { RoleDuties, WorkDefinition } from '../../../actors/system.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { loadNodeOf, type LoadNodeOptions, type NodeLoaded } from '../../../live/service/load-node.ts';
@@ -41,7 +41,7 @@ export async function loadParticipant(
   options: LoadNodeOptions & { readonly membership: Membership; readonly deployed: LoadedScenario | undefined },
 ): Promise<MemberLoaded | undefined> {
   const { membership, deployed, systems, dataFolders } = options;
-  if (!playsInTrainings(configuration.id)) return undefined;
+  if (!followsTrainings(configuration.id, membership.roster)) return undefined;
   const system = systemAskedBy(membership.registrar, deployed?.registry ?? { systems, own: new Set() });
   if (system?.work === undefined) return undefined;
   const problems = [...idleSettings(configuration), ...(deployed === undefined ? [] : deploymentProblems(deployed))];

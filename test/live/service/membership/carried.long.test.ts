@@ -98,13 +98,16 @@ test('a carried deployment gets a signed roster, and its site keeps its machine'
   expect(await site.ended).toContain('worker-00 was removed from the network');
 });
 
-test('the nodes of the coordinator share a machine without a carrier, and a training cannot add one', async () => {
-  const { deploy, done, refused, start } = await project(JSON.stringify({ ...plain, machines: [hubNodes] }));
+test('on a machine without a carrier, a further role plays in each training, and no training adds a carrier', async () => {
+  const further = { roles: { hub: './roles.ts' }, nodes: { ...nodes, hub: 1 }, machines: [[...hubNodes, 'hub-00']] };
+  const { deploy, done, refused, start } = await project(JSON.stringify({ ...plain, ...further }));
   await done(`${deploy} --invite worker`);
-  await start('live/127.0.0.1/aggregator-00').says('is ready for training 1');
-  await done(join(first, 'a'));
+  const machine = start('live/127.0.0.1/aggregator-00');
+  await machine.says('is ready for training 1');
+  await done(`${join(first, 'a')} --scenario net.yaml`);
   start('a');
   expect(await done('node training submit net.yaml --wait --config live')).toContain("of the scenario's machines");
+  expect(machine.log()).toMatch(/"hub-00".*takes part in training 2/u);
 
   const carried = (await carriedProject('a gateway')).at('net.yaml');
   expect(await refused(`node training submit ${carried} --config live`)).toContain('a training cannot add one');
