@@ -122,7 +122,7 @@ export function chaosWords(roleNames: readonly string[]) {
     ),
     kinds: optional(
       Schema.Array(Schema.Literals(chaosKinds().map(({ name }) => name)).annotate({ title: 'kind of fault' })),
-    ).annotateKey(about('What may be drawn; everything but lyingSync and compute when left out.')),
+    ).annotateKey(about('What may be drawn; everything but lyingSync, compute, leave and restore when left out.')),
     swarm: withDefault(Share, '50%').annotateKey(about('Chance that a seed leaves a kind out.')),
     strikes: withDefault(CountRange, '4..12').annotateKey(
       about('How many faults are drawn; those that would strike too many at once are left out.'),

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../kernel/ids.ts';
 import { abridged } from '../../../kernel/plain-words.ts';
 import { currentOf, hasBegun, reasonLengthMax, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
-import { whyCannotBegin } from '../../../protocols/learning/queue/rules.ts';
+import { isAggregator, whyCannotBegin } from '../../../protocols/learning/queue/rules.ts';
 import type { QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
 import type { Declined } from '../../../protocols/roster/acts.ts';
 import { listedIdsOf } from '../../../protocols/roster/signed-roster.ts';
@@ -92,7 +92,14 @@ export function awaitNodes(step: QueueStep): NodeId[] {
 
   // Invited sites join hours apart, so the first training waits for each one that is not removed.
   if (number === 1) return unheard;
-  return unheard.filter((node) => !step.reaches(Math.min(silentAt(step, node), loadedAt + loadingUsMax)));
+
+  // An aggregator that misses the beginning may not vote until the others vouch for it, so a majority must be there.
+  const committee = nodes.filter(isAggregator);
+  const willing = listedIdsOf(roster!).filter((node) => committee.includes(node) && !decliners.has(node));
+  const ready = willing.filter((node) => !unheard.includes(node));
+  const awaitsMajority = 2 * ready.length <= committee.length && 2 * willing.length > committee.length;
+  const isOverdue = (node: NodeId): boolean => step.reaches(Math.min(silentAt(step, node), loadedAt + loadingUsMax));
+  return unheard.filter((node) => (awaitsMajority && isAggregator(node)) || !isOverdue(node));
 }
 
 function beginIfReady(step: QueueStep): void {

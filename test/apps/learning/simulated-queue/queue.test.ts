@@ -118,9 +118,14 @@ test('a follower whose disk was full at a removal gives the removed site nothing
   expect((await run({ faults, operate })).findings).toEqual([]);
 });
 
-test('a training goes on when its only aggregator was down while it began', async () => {
-  const faults = [{ id: 'down', at: { observe: 'client-finished' }, kill: { id: 'aggregator-00' }, restart: '40s' }];
-  expect((await run({ faults, operate: [submit()] })).findings).toEqual([]);
+test('a training waits for a majority of its aggregators', async () => {
+  const kill = { ids: ['aggregator-00', 'aggregator-01'] };
+  const faults = [{ id: 'down', at: { observe: 'client-finished' }, kill, restart: '40s' }];
+  const operate = [submit(), call('roster.remove', { node: 'aggregator-00' }, { at: when(2, 'preparing') })];
+  const result = await run({ nodes: { ...base.nodes, aggregator: 3 }, faults, operate });
+
+  expect(result.findings).toEqual([]);
+  expect(seen(result, 'queue-playing').find(({ data }) => data['number'] === 2)!.at).toBeGreaterThan(40e6);
 });
 
 test('an aggregator is replaced by invitation, and the next training has the new committee', async () => {
