@@ -29,7 +29,7 @@ export function evaluationOptions(scenario: ResolvedScenario, registry: Registry
   const guarded = (property: Property): Property => {
     const bound = property.overStates?.among(honestNodesOf(scenario)) ?? property;
     const checked = own.has(property) ? ownProperty(bound) : bound;
-    return (scenario.invite && vocabulary.stewardship?.work?.judgeEachJob(checked, vocabulary)) ?? checked;
+    return (scenario.invite && vocabulary.stewardship?.work?.judgeEachJob(checked, scenario, vocabulary)) ?? checked;
   };
   const unspoken = [...vocabulary.protocols.values()].filter(({ isUsed }) => isUsed?.(scenario.sections) === false);
   const unused = new Set(unspoken.flatMap((protocol) => protocol.invariants));

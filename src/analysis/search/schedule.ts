@@ -137,7 +137,7 @@ export class Schedule {
 
   /** A node that is idle between two trainings is up as long as its steward is. */
   #statusOf(node: NodeId): NodeStatus {
-    const [steward = node] = this.#bounds.stewards?.entries().find(([, beside]) => beside === node) ?? [];
+    const [steward = node] = [...(this.#bounds.stewards ?? [])].find(([, beside]) => beside === node) ?? [];
     return this.#stage.nodes.get(steward)!.status;
   }
 

@@ -12,8 +12,9 @@ import type { StewardConfig } from '../../protocols/roster/supervision.ts';
 import type { InvitedNetwork } from '../../simulator/supervisor/invited-network.ts';
 import { Supervisor } from '../../simulator/supervisor/supervisor.ts';
 import { sharesProtocol } from '../carry.ts';
+import { besideOf, isDialled } from '../invited-machines.ts';
 import { specificationsOf, type Prepared } from '../prepare.ts';
-import { checkInvitations, listStewards, planOf } from './check.ts';
+import { checkInvitations, listStewards, planOf, withoutStandIns } from './check.ts';
 import { sitesOf } from './first-roster.ts';
 import type { PreparedRun } from './stewardship.ts';
 
@@ -31,9 +32,11 @@ export function castStewards(run: PreparedRun): Prepared {
   const ids = [...listStewards(scenario, registry).values()];
   const joins = scenario.calls?.written.filter(({ name }) => name === 'roster.join') ?? [];
   const work = registry.stewardship!.work?.prepare(run);
+  const deployed = { scenario: withoutStandIns(scenario, registry), registry };
   const network: InvitedNetwork = {
     ...plan,
     sites,
+    placeOf: (id) => ({ isDialled: isDialled(id, deployed), ...besideOf(id, deployed) }),
     placing: placeStewards(ids, plan.registrar, scenario),
     joinsOnCall: joins.flatMap(({ who }) => (who.kind === 'nodes' ? who.nodes : [])),
     relays: relaysOf(run),

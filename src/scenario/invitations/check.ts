@@ -1,5 +1,6 @@
 /** What a scenario with `invite` must fulfil, in a run and in a deployment. */
 import { radioUseOf } from '../../actors/define.ts';
+import { expectsAnswer } from '../../faults/calls/plan.ts';
 import { changesRoster, lateInviteesOf, rivalsOf } from '../../faults/members.ts';
 import { inIdOrder, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { stewardOf } from '../../protocols/roster/messages.ts';
@@ -12,10 +13,15 @@ import { youngerKey, type Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { planFirstRoster, sitesOf } from './first-roster.ts';
 
+/** A scenario with only the nodes that a deployment has. */
+export function withoutStandIns(scenario: ResolvedScenario, registry: Registry): ResolvedScenario {
+  const { nodes } = castStandIns(scenario.sections, scenario.nodes, registry, () => {}).deployed;
+  return { ...scenario, nodes };
+}
+
 /** The first roster of a scenario, which may have stand-ins. */
 export function planOf(scenario: ResolvedScenario, registry: Registry): ReturnType<typeof planFirstRoster> {
-  const { nodes } = castStandIns(scenario.sections, scenario.nodes, registry, () => {}).deployed;
-  return planFirstRoster({ ...scenario, nodes }, registry, scenario.invite!);
+  return planFirstRoster(withoutStandIns(scenario, registry), registry, scenario.invite ?? []);
 }
 
 /** By the id of each steward, the node beside it. Stand-ins have none. */
@@ -75,6 +81,7 @@ function checkNewcomers(scenario: ResolvedScenario, plan: FirstRoster, report: R
   };
 
   const rivals = rivalsOf(scenario);
+  const lines = scenario.calls?.written.filter((call) => call.name === 'roster.invite' && expectsAnswer(call)) ?? [];
   for (const { node, mates } of sitesOf(lateInviteesOf(scenario), scenario)) {
     if (rivals.includes(node)) continue;
 
@@ -83,10 +90,14 @@ function checkNewcomers(scenario: ResolvedScenario, plan: FirstRoster, report: R
     const reason = whyFixed ?? (unnoticedBy[0] && `the role ${unnoticedBy[0]} does not handle rosterChanged`);
     if (reason !== undefined) return report(['nodes', role], `roster.invite can add no ${role}: ${reason}`);
 
-    const given = [role, ...rolesOfMates].map(nextOf);
+    const [line] = lines.splice(
+      lines.findIndex(({ input }) => input['role'] === role),
+      1,
+    );
+    const given = [role, ...(line!.input['direct'] === true ? [] : rolesOfMates)].map(nextOf);
     const [expected, found] = [given.join(' with '), [node, ...mates].join(' with ')];
     if (expected !== found) {
-      const remedy = 'give newcomers the next ids, and a carrier if others of their role have one';
+      const remedy = 'give newcomers the next ids, and a carrier or "direct: true" if others of their role have one';
       return report(['nodes', role], `roster.invite would admit ${expected}, and not ${found}: ${remedy}`);
     }
     taken.push(...given);

@@ -47,11 +47,8 @@ export async function withStewards(
   const hasNodes = (role: string): boolean => (Array.isArray(nodes[role]) ? nodes[role].length > 0 : nodes[role] !== 0);
   const present = Object.keys(nodes).filter((role) => registry.roles.has(role) && hasNodes(role));
   const queue = await loadQueue(registry, present);
-  const followers = present.map((role) => {
-    const name = roleOf({ id: stewardOf(makeNodeId(role, 0), '') });
-    return stewardNamed(name, queue?.roles.includes(role) === true ? queue.extension : undefined);
-  });
-  const stewards = [stewardNamed(roleOf({ id: registrarSteward }), queue?.extension), ...followers];
+  const ids = [registrarSteward, ...present.map((role) => stewardOf(makeNodeId(role, 0), ''))];
+  const stewards = ids.map((id) => stewardNamed(roleOf({ id }), queue?.extension));
   const added = stewards.filter(({ name }) => !registry.roles.has(name));
   if (added.length === 0 && registry.stewardship !== undefined) return registry;
 

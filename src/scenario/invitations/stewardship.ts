@@ -34,8 +34,6 @@ export interface PreparedRun {
 
 /** A system's queue of work, which a network with invitations runs. */
 export interface QueuedWork {
-  /** The roles whose stewards get the extension. */
-  readonly roles: readonly string[];
   readonly extension: StewardExtension;
   /** Its operations, as a scenario writes them. */
   readonly operations: OperationDefinitions;
@@ -52,8 +50,8 @@ export interface SimulatedWork {
   inline(root: SourceNode, file: string, registry: Registry): Promise<Inlined>;
   /** The scenarios that the calls submit. */
   listSubmitted(scenario: ResolvedScenario, registry: Registry, report?: ReportProblem): ResolvedScenario[];
-  /** A property that judges each job by itself, if it is one of the system. */
-  judgeEachJob(property: Property, vocabulary: Registry): Property;
+  /** A property that judges each job by itself, if its role plays in jobs. */
+  judgeEachJob(property: Property, scenario: ResolvedScenario, vocabulary: Registry): Property;
   prepare(run: PreparedRun): {
     /** The nodes that get assignments, in place of those of the same ids. */
     readonly specifications: readonly NodeSpecification[];

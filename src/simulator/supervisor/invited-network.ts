@@ -31,6 +31,8 @@ export interface FirstRoster {
 /** A scenario's network with `invite`. Its `placing` includes the stewards. */
 export interface InvitedNetwork extends FirstRoster {
   readonly placing: Placing;
+  /** What the first roster says of a founder's machine. */
+  readonly placeOf: (founder: NodeId) => { readonly isDialled: boolean; readonly beside?: NodeId };
   /** The machines of `invited`, and those that come later. */
   readonly sites: readonly InvitedSite[];
   /** The sites that wait for a call of `roster.join`. Any other joins as soon as it has an invitation. */

@@ -10,8 +10,7 @@ import type { Operation, OperationOutcome } from '../../host/operations.ts';
 import { seededBytes } from '../../host/vault-ports.ts';
 import { fromHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways } from '../../kernel/machines.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerMs } from '../../kernel/time.ts';
 import { schemeOf } from '../../protocols/roster/acts.ts';
 import {
@@ -62,6 +61,9 @@ const [join, invite] = ['roster.join', 'roster.invite'];
 /** These declines promise that nothing has changed, and may pass. */
 const passingDeclines = new Set(['nodeStopped', 'diskFailed', 'notStored', 'alreadyJoining']);
 
+/** A simulated address only tells stewards that a node can be dialled. */
+const addressOf = (id: NodeId): Pick<Entry, 'addresses'> => ({ addresses: [`/dns/${id}/tcp/4001`] });
+
 const attemptOf = ({ id, attempts }: Errand): string => `${id}/${attempts}`;
 
 export class Owners {
@@ -91,13 +93,6 @@ export class Owners {
     return publicKeyOf(this.#secretOf(id), schemeOf(this.#supervisor.parts));
   }
 
-  /** An address only tells stewards that a node can be dialled, which the machine of a passenger cannot. */
-  #addressesOf(id: NodeId): Pick<Entry, 'addresses'> {
-    const ways = new Ways(this.#supervisor.network.placing);
-    const isHidden = ways.machineOf(id).some((node) => ways.carrierOver(node) !== undefined);
-    return isHidden ? {} : { addresses: [`/dns/${id}/tcp/4001`] };
-  }
-
   get #registrarsClockMs(): number {
     const { network, parts } = this.#supervisor;
     return Math.floor(this.#supervisor.stewardOf(network.registrar).clock.wall(parts.timeline.now) / microsPerMs);
@@ -114,11 +109,11 @@ export class Owners {
     return entry && standingOf(entry, this.#registrarsClockMs);
   }
 
-  /** A run gives submitted work only to the roles of that work's system. */
+  /** A simulated proxy gets no work either, although it is no carrier. */
   #termsOfRoles(): SignedRoster['roles'] {
-    const { network, work } = this.#supervisor;
+    const { network, work, ids } = this.#supervisor;
     const terms = Object.entries(network.roles).map(([role, ofRole]) => {
-      const keepsScenario = work?.controls(makeNodeId(role, 0)) === false;
+      const keepsScenario = ids.some((id) => roleOf({ id }) === role && work?.controls(id) === false);
       return [role, { ...ofRole, ...(keepsScenario && { keepsScenario }) }];
     });
     return Object.fromEntries(terms);
@@ -126,9 +121,12 @@ export class Owners {
 
   /** Does what `orrery deploy --invite` does. */
   deploy(): void {
-    const { registrar, founders, invited } = this.#supervisor.network;
+    const { registrar, founders, invited, placeOf } = this.#supervisor.network;
     const scheme = schemeOf(this.#supervisor.parts);
-    const members = founders.map((id): Entry => ({ id, publicKey: this.publicKeyOf(id), ...this.#addressesOf(id) }));
+    const members = founders.map((id): Entry => {
+      const { isDialled, ...machine } = placeOf(id);
+      return { id, publicKey: this.publicKeyOf(id), ...(isDialled && addressOf(id)), ...machine };
+    });
     const terms = {
       registrar: members.find(({ id }) => id === registrar)!,
       expiresMs: this.#registrarsClockMs + invitationSecondsDefault * 1_000,
@@ -240,7 +238,8 @@ export class Owners {
     if (name === join) {
       const invitation = invitations[String(input['invitation'] ?? node)];
       const { needsAddress } = this.#supervisor.network.roles[roleOf({ id: node })]!;
-      return invitation === undefined ? undefined : { invitation, ...(needsAddress && this.#addressesOf(node)) };
+      const hasCarrier = this.#supervisor.network.sites.some((site) => site.node === node && site.mates.length > 0);
+      return invitation === undefined ? undefined : { invitation, ...(needsAddress && !hasCarrier && addressOf(node)) };
     }
     if (name !== invite || attempts === 0) return input;
 

@@ -168,8 +168,7 @@ export class Supervisor extends Lifecycle {
 
   /** The process of a removed site exits, with its mates. */
   #dismiss(id: NodeId): void {
-    const mates = this.network.sites.find(({ node }) => node === id)?.mates ?? [];
-    for (const member of [id, ...mates]) {
+    for (const member of this.parts.ways!.machineOf(id).filter((one) => !this.isSteward(one))) {
       this.stateOf(member).end = 'removed';
       this.halt(member);
       if (this.stewardOf(member).up) super.leave(this.stewardOf(member));

@@ -20,7 +20,9 @@ function neverDeliver(step: QueueStep): void {
 function admitRemoved(step: QueueStep): void {
   const { roster, rosterChanges } = step.state;
   if (rosterChanges[0]?.phase !== 'done') return;
-  step.order('roster/admit', { roster: { ...roster!, nodes: roster!.nodes.map(({ removed: _, ...entry }) => entry) } });
+  step.order('roster/admit', {
+    roster: { ...roster!, nodes: roster!.nodes.map(({ id, publicKey }) => ({ id, ...(publicKey && { publicKey }) })) },
+  });
 }
 
 test.each([

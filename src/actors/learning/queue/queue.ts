@@ -11,7 +11,7 @@ import { deliveryPart } from './delivery.ts';
 import { listGossipPart } from './gossip.ts';
 import { operationsPart } from './operations.ts';
 import { decisionsPart } from './registrar.ts';
-import type { QueuePart, QueueState } from './step.ts';
+import { followsTrainings, type QueuePart, type QueueState } from './step.ts';
 import { turnPart } from './turn.ts';
 
 const state: QueueState = {
@@ -42,11 +42,11 @@ const parts = [
   listChangesPart,
 ];
 
-/** A site begins nothing before it has joined. */
+/** A site begins nothing before it has joined, and a carrier never does. */
 const onceJoined = (part: QueuePart): QueuePart => ({
   ...part,
   advance(step) {
-    if (step.hasJoined) part.advance?.(step);
+    if (step.hasJoined && followsTrainings(step.state.config.node, step.state.roster!)) part.advance?.(step);
   },
 });
 

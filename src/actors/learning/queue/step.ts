@@ -3,7 +3,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { SignedList } from '../../../protocols/learning/queue/list.ts';
 import type { QueueData } from '../../../protocols/learning/queue/observations.ts';
-import { trainingRoles, type Decline, type QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
+import type { Decline, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
 import { roleOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
 import { otherMembers } from '../../roster/gossip.ts';
 import type { Steward, StewardPart, StewardStep } from '../../roster/step.ts';
@@ -39,10 +39,7 @@ export interface QueueState {
 export type QueueStep = StewardStep<Steward & QueueState, QueueOrders>;
 export type QueuePart = StewardPart<QueueStep>;
 
-/** Whether a node plays in the trainings of a run. */
-export const playsInTrainings = (id: NodeId): boolean => trainingRoles.includes(roleOf({ id }));
-
-/** Whether a node follows the list of trainings. In a deployment, a user's further roles do too. */
+/** Whether a node follows the list of trainings. Only the nodes of carriers do not. */
 export const followsTrainings = (id: NodeId, { roles }: SignedRoster): boolean =>
   roles[roleOf({ id })]?.keepsScenario !== true;
 

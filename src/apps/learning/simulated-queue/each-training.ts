@@ -12,13 +12,15 @@ import {
   type Property,
 } from '../../../kernel/properties.ts';
 import type { QueueData } from '../../../protocols/learning/queue/observations.ts';
-import { trainingRoles } from '../../../protocols/learning/queue/supervision.ts';
 import { everySiteServed } from '../../../protocols/learning/training/site-delivery.ts';
 import { registrarSteward } from '../../../protocols/roster/messages.ts';
 import type { RosterData } from '../../../protocols/roster/observations.ts';
 import { roleOf } from '../../../protocols/roster/signed-roster.ts';
 import type { JobWatch, RunningJob } from '../../../scenario/invitations/stewardship.ts';
 import type { Registry } from '../../../scenario/registry.ts';
+import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+import { versionsOf } from '../../../scenario/role-versions.ts';
+import { playingRolesOf } from './submissions.ts';
 import type { Assignment, Trainings } from './trainings.ts';
 
 const { isKind, property: typed } = observing<QueueData & RosterData>();
@@ -44,15 +46,18 @@ type Split = {
 const splitKinds = ['world-assigned', 'queue-changed', 'world-operation-called', 'world-run-ended'];
 
 /**
- * An `always` of learning must hold in each training, and a `sometimes` in one. An `eventually` must come true in each
+ * An `always` of a playing role must hold in each training, and a `sometimes` in one. An `eventually` must come true in each
  * that no call has stopped.
  */
-export function judgeEachTraining(property: Property, { roles }: Registry): Property {
-  if (property === everySiteServed) return everyModelDelivered;
+export function judgeEachTraining(property: Property, scenario: ResolvedScenario, registry: Registry): Property {
+  if (property.name === everySiteServed.name) return everyModelDelivered;
+  if (property.overStates !== undefined) return property;
 
-  const owners = trainingRoles.flatMap((name) => roles.get(name) ?? []).flatMap((role) => [role, ...role.protocols]);
-  const ofLearning = owners.flatMap(({ invariants = [], phrases = [] }) => [...invariants, ...phrases]);
-  if (!ofLearning.some(({ name }) => name === property.name)) return property;
+  const owners = playingRolesOf(scenario, registry)
+    .flatMap((name) => versionsOf(registry, name))
+    .flatMap((role) => [role, ...role.protocols]);
+  const ofPlayers = owners.flatMap(({ invariants = [], phrases = [] }) => [...invariants, ...phrases]);
+  if (!ofPlayers.some(({ name }) => name === property.name)) return property;
 
   const split: Property<Split> = {
     ...property,

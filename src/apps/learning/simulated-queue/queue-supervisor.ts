@@ -3,7 +3,7 @@
  *
  * A file is only its digest here. It comes from a reachable peer that has it, needs a disk with room, and is in no backup.
  */
-import { playsInTrainings, type QueueState } from '../../../actors/learning/queue/step.ts';
+import type { QueueState } from '../../../actors/learning/queue/step.ts';
 import { trainingWork } from '../../../actors/learning/training-work.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { assert } from '../../../kernel/assert.ts';
@@ -64,7 +64,7 @@ const slowTasks: ReadonlySet<string> = new Set(
 );
 
 /** Aggregators and bootstraps fetch no results. */
-const wantsModels = (id: NodeId): boolean => ['worker', 'client'].includes(roleOf({ id }));
+const wantsModels = (id: NodeId): boolean => !['aggregator', 'bootstrap'].includes(roleOf({ id }));
 
 export class QueueSupervisor implements SupervisedWork {
   readonly #supervisor: Supervisor;
@@ -90,7 +90,7 @@ export class QueueSupervisor implements SupervisedWork {
     this.#trainings = trainings;
   }
 
-  readonly controls = playsInTrainings;
+  readonly controls = (id: NodeId): boolean => this.#trainings.players.includes(id);
   readonly isSlow = (task: string): boolean => slowTasks.has(task);
   readonly isRepeatable = (operation: string): boolean => operation !== submitOperation;
 

@@ -1,14 +1,12 @@
 /** The queue of trainings in a scenario with `invite`. A deployed node loads only this file of the folder. */
 import * as Schema from 'effect/Schema';
 import { trainingQueue } from '../../../actors/learning/queue/queue.ts';
-import { trainingRoles } from '../../../protocols/learning/queue/supervision.ts';
 import { trainingOperations } from '../../../protocols/learning/training-operations.ts';
 import type { QueuedWork } from '../../../scenario/invitations/stewardship.ts';
 
 const submit = trainingOperations['training.submit'];
 
 export const queuedWork: QueuedWork = {
-  roles: trainingRoles,
   extension: trainingQueue,
   operations: {
     ...trainingQueue.operations,

@@ -1,5 +1,4 @@
 /** Joins the parts with which a simulated network runs one training after another. */
-import { playsInTrainings } from '../../../actors/learning/queue/step.ts';
 import type { SimulatedWork } from '../../../scenario/invitations/stewardship.ts';
 import { judgeEachTraining, TrainingWatch } from './each-training.ts';
 import { QueueSupervisor } from './queue-supervisor.ts';
@@ -12,7 +11,7 @@ export const simulatedWork: SimulatedWork = {
   judgeEachJob: judgeEachTraining,
   prepare(run) {
     const trainings = new Trainings(run);
-    const players = run.prepared.specifications.filter(({ id }) => playsInTrainings(id));
+    const players = run.prepared.specifications.filter(({ id }) => trainings.players.includes(id));
     return {
       specifications: players.map((node) => ({
         ...node,

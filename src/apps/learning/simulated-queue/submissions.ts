@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { expectsAnswer } from '../../../faults/calls/plan.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { trainingRoles } from '../../../protocols/learning/queue/supervision.ts';
+import { planOf } from '../../../scenario/invitations/check.ts';
 import type { Inlined } from '../../../scenario/invitations/stewardship.ts';
 import { readText } from '../../../scenario/load.ts';
 import { withChange } from '../../../scenario/overrides.ts';
@@ -22,9 +22,18 @@ export type SubmitInput = { readonly scenario?: string; readonly set?: readonly 
 
 type Refusal = { readonly refusal: string };
 
+/** The roles that start anew for each training. Carriers, stand-ins and proxies run through all of them. */
+export function playingRolesOf(network: ResolvedScenario, registry: Registry): string[] {
+  const plan = planOf(network, registry);
+  const roles = 'refusal' in plan ? {} : plan.roles;
+  return Object.keys(roles).filter(
+    (role) => roles[role]!.keepsScenario !== true && registry.roles.get(role)!.proxies === undefined,
+  );
+}
+
 /** The network's bandwidth decides some defaults of a training. */
-function keysOfTraining(registry: Registry): string[] {
-  const sections = [...vocabularyOf(registry, trainingRoles).sections.values()];
+function keysOfTraining(vocabulary: Registry): string[] {
+  const sections = [...vocabulary.sections.values()];
   return ['name', 'network', ...sections.flatMap(({ key, topLevel = {} }) => [key, ...Object.keys(topLevel)])];
 }
 
@@ -72,7 +81,7 @@ function resolveWords({ scenario = '', set = [] }: SubmitInput, nodes: ValueMap,
   const opened = openScenario(scenario, 'the scenario', set);
   if (opened.kind === 'refused') return opened;
 
-  const ofTraining = keysOfTraining(registry);
+  const ofTraining = keysOfTraining(vocabularyOf(registry, Object.keys(nodes)));
   const ignored = keysOf(scenarioSchema(registry).ast).filter((key) => !ofTraining.includes(key));
   const idle = set.map((change) => change.split(/[.=]/u)[0]!).find((key) => [...ignored, 'network'].includes(key));
   if (idle !== undefined) {
@@ -91,7 +100,7 @@ export function resolveSubmission(
   network: ResolvedScenario,
   registry: Registry,
 ): ResolvedScenario | Refusal {
-  const nodes = Object.fromEntries(Object.entries(network.nodes).filter(([role]) => trainingRoles.includes(role)));
+  const nodes = Object.fromEntries(playingRolesOf(network, registry).map((role) => [role, network.nodes[role]!]));
   const key = JSON.stringify([input.scenario, input.set, nodes]);
   const known = resolutions.get(registry) ?? new Map<string, Resolution>();
   const resolution = known.get(key) ?? resolveWords(input, nodes, registry);

@@ -3,7 +3,6 @@
  *
  * All of it follows from an `Assignment`, which the start of a node records. So a replay needs no world.
  */
-import { playsInTrainings } from '../../../actors/learning/queue/step.ts';
 import { trainingWork } from '../../../actors/learning/training-work.ts';
 import type { Fault } from '../../../faults/faults.ts';
 import type { NodeSpecification } from '../../../host/node.ts';
@@ -16,7 +15,7 @@ import { isAggregator } from '../../../protocols/learning/queue/rules.ts';
 import type { PreparedRun } from '../../../scenario/invitations/stewardship.ts';
 import { membersOf, prepareSections, specificationsOf, type Prepared } from '../../../scenario/prepare.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
-import { resolveSubmission, submitOperation, type SubmitInput } from './submissions.ts';
+import { playingRolesOf, resolveSubmission, submitOperation, type SubmitInput } from './submissions.ts';
 
 /** Stands for the file of a scenario: the call that submitted it, or null for the deployed one, and its first nodes. */
 export type Submitted = { readonly call: string | null; readonly nodes: readonly NodeId[] };
@@ -43,12 +42,17 @@ const preparedMax = 16;
 
 export class Trainings {
   readonly deployed: Submitted;
+  /** The nodes that play in trainings. */
+  readonly players: readonly NodeId[];
   readonly #run: PreparedRun;
   readonly #prepared = new Map<string, Training | Refusal>();
 
   constructor(run: PreparedRun) {
     this.#run = run;
-    this.deployed = { call: null, nodes: Object.values(membersOf(run.scenario).ids).flat().filter(playsInTrainings) };
+    const { ids, all } = membersOf(run.scenario);
+    const roles = playingRolesOf(run.scenario, run.registry);
+    this.players = roles.flatMap((role) => all[role]!);
+    this.deployed = { call: null, nodes: roles.flatMap((role) => ids[role]!) };
   }
 
   /** The first line of `operate` that submits this. */
@@ -82,14 +86,12 @@ export class Trainings {
   }
 
   #prepareAnew(call: string, members: readonly NodeId[]): Training | Refusal {
-    const { registry, supplies, prepared } = this.#run;
+    const { registry, supplies } = this.#run;
     const resolved = this.resolve(call);
     if ('refusal' in resolved) return resolved;
 
     // The other nodes count as newcomers, so that each keeps its data and may enter later.
-    const nodes = prepared.specifications
-      .map(({ id }) => id)
-      .filter((id) => playsInTrainings(id) && !members.includes(id));
+    const nodes = this.players.filter((id) => !members.includes(id));
     const effect = { kind: 'join', who: { kind: 'nodes', nodes }, changesRoster: true } as const;
     const joining: Fault = { id: 'newcomers', trigger: { kind: 'time', atUs: 0 }, effect, drawn: false };
     const { calls: _, ...scenario } = { ...resolved, faults: [joining] };

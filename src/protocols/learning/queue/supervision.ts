@@ -15,9 +15,6 @@ export type Decline = { readonly number: number; readonly node: NodeId; readonly
 /** The supervisor calls this operation with `{ number, reason }` when its node's actor observes `site-left`. */
 export const leftOperation = 'training.left';
 
-/** The roles that play in the trainings of a run. Its other nodes keep the first scenario, and follow only the roster. */
-export const trainingRoles: readonly string[] = ['bootstrap', 'aggregator', 'worker', 'client'];
-
 /** A scenario whose files the registrar has stored. */
 export type Submission = Pick<TrainingEntry, 'name' | 'scenario' | 'summary'>;
 

@@ -1,5 +1,6 @@
 /** One training after another in the simulator, with the real stewards and roles. */
 import { join } from 'node:path';
+import { Count, protocol, role, withDefault } from 'orrery';
 import { expect, test } from 'vitest';
 import { runScenario, type ScenarioRun } from '../../../../src/testing/run-scenario.ts';
 
@@ -126,6 +127,44 @@ test('a training waits for a majority of its aggregators', async () => {
 
   expect(result.findings).toEqual([]);
   expect(seen(result, 'queue-playing').find(({ data }) => data['number'] === 2)!.at).toBeGreaterThan(40e6);
+});
+
+test("a user's further role starts anew for each training, with its options", async () => {
+  const auditor = role('auditor', {
+    protocol: protocol('audit', { messages: {}, observations: { began: { depth: Count, before: Count } } }),
+    options: { depth: withDefault(Count, 1) },
+    disk: { starts: 0 },
+    start(node, { starts }) {
+      node.observe('began', { depth: node.options.depth, before: starts });
+      node.save('starts', starts + 1);
+    },
+  });
+  const words = { invite: 'worker', nodes: { ...base.nodes, auditor: 1 }, operate: [submit('auditor.depth=2')] };
+  const result = await runScenario({ ...base, ...words }, { roles: [auditor] });
+
+  expect(result.findings).toEqual([]);
+  expect(seen(result, 'began').map(({ data }) => data)).toEqual([
+    { depth: 1, before: 0 },
+    { depth: 2, before: 0 },
+  ]);
+});
+
+test('a site joins directly beside one that has a tunnel', async () => {
+  const carried = {
+    nodes: { ...base.nodes, worker: 2, 'tunnel-client': 1, 'tunnel-server': 1 },
+    machines: [
+      ['worker-00', 'tunnel-client-00'],
+      ['bootstrap-00', 'aggregator-00', 'client-00', 'tunnel-server-00'],
+    ],
+    carry: [{ nodes: { id: 'worker-00' }, over: 'tunnels' }],
+    tunnels: { routes: [{ name: 'web', address: 'websocket://127.0.0.1:8443/feed' }] },
+  };
+  const result = await run({ ...carried, operate: [call('roster.invite', { role: 'worker', direct: true })] });
+  expect(result.findings).toEqual([]);
+  expect(seen(result, 'roster-joined').map(({ data }) => data['as'])).toEqual(['worker-00', 'worker-01']);
+
+  const withCarrier = run({ ...carried, operate: [call('roster.invite', { role: 'worker' })] });
+  await expect(withCarrier).rejects.toThrow('would admit worker-01 with tunnel-client-01');
 });
 
 test('an aggregator is replaced by invitation, and the next training has the new committee', async () => {

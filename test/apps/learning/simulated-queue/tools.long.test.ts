@@ -65,14 +65,15 @@ test('a run keeps the model of each training, and replays without the submitted 
 test('a hunt shares a start that reaches into the second training, and a study varies the sites', async () => {
   const chaos = { until: '9s', kinds: ['kill'], atOnce: { worker: 1, client: 1 } };
   const project = projectWith({ warm: { until: '5s' }, chaos });
-  expect(await project.run('hunt two.yaml --seeds 1..8 --jobs 1')).toContain('no failure in 8');
+  expect((await project.orrery('hunt two.yaml --seeds 1..8 --jobs 1')).stdout).toContain('hunt=clean');
 
   const axes = { sites: { path: 'nodes.worker', values: [1, 3] } };
   project.write(
     'study.yaml',
     JSON.stringify({ name: 'sites', about: 'Sites.', scenario: 'two.yaml', axes, seeds: 1, measures: ['passed'] }),
   );
-  expect(await project.run('study study.yaml --jobs 1')).toMatch(/1: passed 1 .*3: passed 1 /su);
+  const { stdout, stderr } = await project.orrery('study study.yaml --jobs 1');
+  expect(stdout + stderr).toMatch(/1: passed 1 .*3: passed 1 /su);
 });
 
 test('a failure of a steward is shrunk and explained', async () => {
