@@ -46,7 +46,7 @@ export const sharesProtocol = (a: RoleDefinition, b: RoleDefinition): boolean =>
   a.protocols.some(({ name }) => b.protocols.some((other) => other.name === name));
 
 /** The paths of all time-outs of these sections that may follow from a carrier. */
-function timeoutPathsOf(sections: ResolvedScenario['sections'], registry: Registry): string[] {
+export function timeoutPathsOf(sections: ResolvedScenario['sections'], registry: Registry): string[] {
   const pathsOf = (section: string): string[] =>
     (registry.sections.get(section)?.timeouts ?? []).map(({ key }) => `${section}.${key}`);
   return [...new Set(Object.keys(sections).flatMap(pathsOf))].sort();

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { resolveSubmission } from '../../src/apps/learning/simulated-queue/submissions.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { gunzipData } from '../../src/platform/gunzip.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
@@ -97,6 +98,15 @@ test("a run's own file and a deployment's summary give the same time-outs; an ea
 
   const earlier = await prepared(text, { carry: [{ nodes: 'swarm-peer', over: 'mixnet' }] });
   expect(earlier.at('swarm.allReduce.slackUs')).toBe(2_000_000);
+});
+
+test('a submitted training keeps the time-outs that it states, and not those of the first one', async () => {
+  const set = { invite: ['worker'], 'training.joinTimeout': '1m' };
+  const { scenario, registry } = await scenarioOf(carried('rounds', 'tunnels'), { set });
+  const text = '{ name: second, training: { model: quadratic, roundTimeout: 2s } }';
+  expect(resolveSubmission({ scenario: text }, scenario, registry)).toMatchObject({
+    carry: [{ keepTimeouts: ['training.roundTimeout'] }],
+  });
 });
 
 test('keepTimeouts takes only time-outs of the scenario', async () => {

@@ -76,7 +76,7 @@ export const networks: Readonly<Record<SystemName, Network>> = {
     nodes: { peer: 3 },
     sites: 'peer',
     words: { peerWork: { rounds: 2, samples: 40 } },
-    patience: ['peerWork.timeoutSeconds=300', 'peerWork.requestSeconds=300'],
+    patience: ['peerWork.timeoutSeconds=300', 'peerWork.requestSeconds=300', 'sessions.limits.timeout=5m'],
     result: resultOf(2, 'peer-round-closed', 'round', 'updates', 'missing'),
   },
   chat: {

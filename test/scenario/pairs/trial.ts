@@ -22,8 +22,13 @@ export function writeProject(combination: Combination): string {
   return folder;
 }
 
-const overridesOf = ({ system, world }: Combination): readonly string[] =>
-  world === 'sim' ? [] : (networks[system].patience ?? []);
+/** A mixnet with few packets, which takes no busy mix for a dead one. */
+const lightMixnet = 'mixnet={ size: 8 KiB, sendEvery: 400ms, loopEvery: 10s, mixLoopEvery: 10s, patience: 30s }';
+
+function overridesOf({ system, carrier, world }: Combination): readonly string[] {
+  if (world === 'sim') return [];
+  return [...(networks[system].patience ?? []), ...([system, carrier].includes('mixnet') ? [lightMixnet] : [])];
+}
 
 /** Deploys a project into its folder net. A chain gets its keys first. */
 export async function deploy(combination: Combination, folder: string, ...flags: string[]): Promise<Ended> {

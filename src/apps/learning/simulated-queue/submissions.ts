@@ -2,6 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { expectsAnswer } from '../../../faults/calls/plan.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { timeoutPathsOf } from '../../../scenario/carry.ts';
 import { planOf } from '../../../scenario/invitations/check.ts';
 import type { Inlined } from '../../../scenario/invitations/stewardship.ts';
 import { readText } from '../../../scenario/load.ts';
@@ -110,7 +111,12 @@ export function resolveSubmission(
   const { name, sections, roles } = resolution.scenario;
   const problems: Pick<Problem, 'path' | 'message'>[] = [];
   const report: ReportProblem = (path, message) => void problems.push({ path: path.join('.'), message });
-  const unplaced = { ...network, name, sections: { ...network.sections, ...sections } };
+
+  // The submission, and not the network's first training, says which time-outs stay as they are over a carrier.
+  const isStated = (path: string): boolean => nodeAt(resolution.root, path.split('.')) !== undefined;
+  const keepTimeouts = timeoutPathsOf(sections, registry).filter(isStated);
+  const carried = network.carry && { carry: network.carry.map((rule) => ({ ...rule, keepTimeouts })) };
+  const unplaced = { ...network, ...carried, name, sections: { ...network.sections, ...sections } };
   const submitted = withPlacedSections(unplaced, registry, report);
 
   const module = Object.keys(roles).find((path) => !(path in network.roles));
