@@ -21,7 +21,7 @@ export interface NodeSpecification {
   readonly draws?: DrawsVersion | undefined;
   /** The same node in the other versions of its role, which upgrades bring. */
   readonly versions?: readonly NodeSpecification[];
-  /** For a simulated node that its steward configures anew for each piece of work: the node for one of them. */
+  /** For a simulated node that its steward configures again for each piece of work: the node for one of them. */
   readonly assign?: (assignment: ValueMap) => NodeSpecification;
   /** What `assign` has made it from. Its `id` names the piece of work, and the event `start` records it. */
   readonly assignment?: ValueMap;

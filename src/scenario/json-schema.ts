@@ -31,6 +31,8 @@ export function scenarioJsonSchema(registry: Registry): Json {
       anyOf: [
         { required: ['roles'], properties: { roles: { type: 'object', minProperties: 1 } } },
         { required: ['properties'], properties: { properties: true } },
+        // Stewards bring properties and observations that no registry has beforehand.
+        { required: ['invite'], properties: { invite: true } },
       ],
     },
     [branches.own]: { $ref: '#/$defs/ScenarioWithOwnRoles' },

@@ -243,7 +243,7 @@ export class Owners {
     }
     if (name !== invite || attempts === 0) return input;
 
-    // The broken attempt may have signed an invitation that nobody holds. That one is replaced.
+    // The broken attempt may have signed an invitation that no site holds. That one is replaced.
     const isLost = ({ id }: Entry): boolean => this.#standingOf(id) === 'invited' && !this.#holdsInvitation(id);
     const lost = this.roster.nodes.find((entry) => roleOf(entry) === input['role'] && isLost(entry));
     return lost === undefined ? input : { ...input, role: lost.id };

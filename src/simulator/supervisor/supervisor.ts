@@ -29,7 +29,7 @@ type Mail = { readonly order: ComputeCommand } | { readonly event: InputEvent };
 type Supervised = {
   /** The roster that its steward last admitted, in any incarnation. */
   roster: SignedRoster | null;
-  /** Whom it may talk to; nobody until the present steward has admitted a roster. */
+  /** The nodes that it may talk to; none until the present steward has admitted a roster. */
   members: readonly NodeId[];
   shouldRun: boolean;
   /** Why it never runs again. */
@@ -156,7 +156,7 @@ export class Supervisor extends Lifecycle {
     else state.end = 'finished';
   }
 
-  /** An incarnation of any node has ended. Whatever stops a steward also stops the rest of its machine. */
+  /** An incarnation of any node has ended. A fault that stops a steward also stops the rest of its machine. */
   nodeStopped(id: NodeId): void {
     const beside = this.#nodeOfSteward.get(id);
     if (beside === undefined) return;

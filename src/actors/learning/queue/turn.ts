@@ -7,6 +7,7 @@
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { currentOf, hasBegun, turnOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import { isAggregator } from '../../../protocols/learning/queue/rules.ts';
 import type { PlayEnd, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
 import type { ResultOf } from '../../../protocols/roster/supervision.ts';
 import type { Callback } from '../../roster/step.ts';
@@ -59,7 +60,9 @@ function advance(step: QueueStep): void {
   const training = currentOf(list);
   const isCurrent = turn?.number === turnOf(list) && (turn.id === null || turn.id === training?.id);
   if (!isCurrent) {
-    if (turn?.phase !== 'entering') enter(step);
+    if (turn?.phase === 'entering') return;
+    if (!awaitsRegistrar(step, training)) return enter(step);
+    if (turn !== null && turn.phase !== 'over') updateTurn(step, { serial: turn.serial + 1, phase: 'over' });
     return;
   }
   if (training === undefined) return;
@@ -69,6 +72,15 @@ function advance(step: QueueStep): void {
     download(step, training);
   }
   if (turn.phase === 'loaded' && hasBegun(training)) play(step, training);
+}
+
+/**
+ * An aggregator votes only if its empty records are known to be new, and only the registrar can confirm that. No training
+ * begins without the registrar, so to wait for it delays none.
+ */
+function awaitsRegistrar({ state }: QueueStep, training: TrainingEntry | undefined): boolean {
+  const isUnsure = !state.isNew && state.firstUnbegun === null;
+  return isUnsure && isAggregator(state.config.node) && (training === undefined || !hasBegun(training));
 }
 
 function enter(step: QueueStep): void {

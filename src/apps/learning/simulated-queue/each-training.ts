@@ -21,7 +21,7 @@ import type { Registry } from '../../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
 import { versionsOf } from '../../../scenario/role-versions.ts';
 import { playingRolesOf } from './submissions.ts';
-import type { Assignment, Trainings } from './trainings.ts';
+import { readAssignment, type Trainings } from './trainings.ts';
 
 const { isKind, property: typed } = observing<QueueData & RosterData>();
 
@@ -158,7 +158,7 @@ export class TrainingWatch implements JobWatch {
       const { number, node, reason } = observation.data;
       (this.#declines[number] ??= {})[node] = reason;
     } else if (isKind(observation, 'world-assigned')) {
-      const assignment = observation.data.assignment as Assignment;
+      const assignment = readAssignment(observation.data.assignment);
       this.#playing.set(observation.node, { ...this.#trainings.loaded(assignment), id: assignment.id });
     }
     return this.#playing.get(observation.node);

@@ -3,7 +3,7 @@ import type { SimulatedWork } from '../../../scenario/invitations/stewardship.ts
 import { judgeEachTraining, TrainingWatch } from './each-training.ts';
 import { QueueSupervisor } from './queue-supervisor.ts';
 import { inlineSubmissions, listSubmitted } from './submissions.ts';
-import { Trainings, type Assignment } from './trainings.ts';
+import { readAssignment, Trainings } from './trainings.ts';
 
 export const simulatedWork: SimulatedWork = {
   inline: inlineSubmissions,
@@ -15,7 +15,7 @@ export const simulatedWork: SimulatedWork = {
     return {
       specifications: players.map((node) => ({
         ...node,
-        assign: (assignment) => trainings.specify(node.id, assignment as Assignment),
+        assign: (assignment) => trainings.specify(node.id, readAssignment(assignment)),
       })),
       superviseWork: (supervisor) => new QueueSupervisor(supervisor, trainings),
       watchJobs: () => new TrainingWatch(trainings),

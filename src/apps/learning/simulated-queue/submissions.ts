@@ -23,7 +23,7 @@ export type SubmitInput = { readonly scenario?: string; readonly set?: readonly 
 
 type Refusal = { readonly refusal: string };
 
-/** The roles that start anew for each training. Carriers, stand-ins and proxies run through all of them. */
+/** The roles that start again for each training. Carriers, stand-ins and proxies run through all of them. */
 export function playingRolesOf(network: ResolvedScenario, registry: Registry): string[] {
   const plan = planOf(network, registry);
   const roles = 'refusal' in plan ? {} : plan.roles;

@@ -29,6 +29,9 @@ export type Assignment = Submitted & {
   readonly isStopping?: true;
 };
 
+/** The framework passes an assignment on as a plain map, without reading it. */
+export const readAssignment = (assignment: ValueMap): Assignment => assignment as Assignment;
+
 interface Training extends Pick<Prepared, 'sections' | 'specifications'> {
   readonly scenario: ResolvedScenario;
   /** Those that its sections name. The deployed training has its blobs in the world. */
@@ -72,7 +75,7 @@ export class Trainings {
     if (call === null) return { ...this.#run.prepared, scenario: this.#run.scenario };
 
     const key = [call, ...nodes].join();
-    const training = this.#prepared.get(key) ?? this.#prepareAnew(call, nodes);
+    const training = this.#prepared.get(key) ?? this.#prepareSubmitted(call, nodes);
     if (this.#prepared.size >= preparedMax) this.#prepared.clear();
     this.#prepared.set(key, training);
     return training;
@@ -85,7 +88,7 @@ export class Trainings {
     return training;
   }
 
-  #prepareAnew(call: string, members: readonly NodeId[]): Training | Refusal {
+  #prepareSubmitted(call: string, members: readonly NodeId[]): Training | Refusal {
     const { registry, supplies } = this.#run;
     const resolved = this.resolve(call);
     if ('refusal' in resolved) return resolved;

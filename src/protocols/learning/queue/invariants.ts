@@ -11,7 +11,7 @@ const { property } = observing<QueueData>();
 type Plays = {
   /** By steward and number: the training that it has played or seen end, as far as its records tell. */
   remembered: Record<NodeId, Record<number, { id: string; hasEnded: boolean; fact: KeptFact }>>;
-  /** By steward and id, whatever it has lost since. */
+  /** By steward and id: the first play, also if the steward has lost its records since. */
   played: Record<string, KeptFact>;
   hasRegistrarLost: boolean;
 };

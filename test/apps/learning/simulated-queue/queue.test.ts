@@ -129,7 +129,18 @@ test('a training waits for a majority of its aggregators', async () => {
   expect(seen(result, 'queue-playing').find(({ data }) => data['number'] === 2)!.at).toBeGreaterThan(40e6);
 });
 
-test("a user's further role starts anew for each training, with its options", async () => {
+test('an aggregator that has reported for a training can vote in it, however often it restarts', async () => {
+  const kill = { id: 'aggregator-01' };
+  const ended = { observe: 'queue-changed', where: { node: kill.id, number: 1, state: 'finished' } };
+  const faults = [
+    { id: 'between', at: ended, kill, restart: '2s' },
+    { id: 'at-start', at: when(2, 'running'), kill, restart: '2s' },
+  ];
+  const operate = [submit(), call('roster.remove', { node: 'aggregator-00' }, { at: when(2, 'preparing') })];
+  expect((await run({ nodes: { ...base.nodes, aggregator: 3 }, faults, operate })).findings).toEqual([]);
+});
+
+test("a user's further role starts again for each training, with its options", async () => {
   const auditor = role('auditor', {
     protocol: protocol('audit', { messages: {}, observations: { began: { depth: Count, before: Count } } }),
     options: { depth: withDefault(Count, 1) },
