@@ -12,6 +12,7 @@ import type { Play } from './play.ts';
 interface Shown extends ControlledMember {
   readonly node: WatchedNode;
   readonly work: Play['work'];
+  readonly ofSteward: readonly ServedOperations[];
 }
 
 /** Does nothing, and loads no server, if the configuration has no `control`. */
@@ -35,7 +36,7 @@ export class MachineControl {
     const { specification } = play.loaded;
     const operations = joinOperations([...ofSteward, ...operationsOfRole(specification, play.operate)]);
     this.#shown.get(specification.id)?.node.close();
-    this.#shown.set(specification.id, { node: new WatchedNode(play), operations, work: play.work });
+    this.#shown.set(specification.id, { node: new WatchedNode(play), operations, ofSteward, work: play.work });
 
     if (this.#isComplete) this.#gathered.resolve();
     this.#updated = this.#updated.then(() => this.#update(control));
@@ -84,7 +85,12 @@ export class MachineControl {
     const { machineOf, soleOperationsOf } = await import('../../node/control/machine-answers.ts');
     const { work } = members.get(main)!;
     const node = machineOf(members, { main, askers, workName: work.name });
-    return { main, api: { node, work, members, operations: soleOperationsOf(members) } };
+    // All stewards have the same operations. The registrar's answers them, or else that of `main`.
+    const { ofSteward } =
+      members.get(machine.members[0]!.loaded.network.membership?.registrar ?? main) ?? members.get(main)!;
+    const sole = soleOperationsOf(members);
+    const operations = joinOperations(sole === undefined ? ofSteward : [sole, ...ofSteward]);
+    return { main, api: { node, work, members, operations } };
   }
 
   async close(): Promise<void> {

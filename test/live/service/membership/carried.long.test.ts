@@ -1,5 +1,5 @@
 /** Sites that join a deployed federation through a tunnel. */
-import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { patiently } from '../../../support/patience.ts';
 import { freeRange } from '../../../support/ports.ts';
@@ -37,7 +37,7 @@ const first = 'live/invitations/worker-00.invitation';
 const join = (invitation: string, folder: string): string => `node join ${invitation} --config ${folder}/node.yaml`;
 
 test.each(['a real route', 'a gateway'] as const)('over %s, a site joins, is removed and joins again', async (over) => {
-  const { at, read, deploy, done, refused, start } = await carriedProject(over);
+  const { at, port, read, deploy, done, refused, start } = await carriedProject(over);
   await done(`${deploy} --invite worker`);
   expect(await refused(join(first, 'a'))).toContain('did not answer the invitation of worker-00');
 
@@ -57,9 +57,12 @@ test.each(['a real route', 'a gateway'] as const)('over %s, a site joins, is rem
   renameSync(at('aside.json'), at('a/roster.route.json'));
   const site = start('a');
   await done('node training wait --config live');
+  await done('backup a/node.yaml --out saved');
   await site.stop();
+  rmSync(at('a/worker-00'), { recursive: true });
+  await done('restore saved a/node.yaml');
 
-  await done('node invite worker --config live');
+  await done(`node invite worker --control 127.0.0.1:${port + 4} --token-file live/keys/control.token`);
   await entrance.says('worker-01 is invited');
   expect(await refused(join('worker-01.invitation', 'a'))).toContain('is still a member');
   expect(await done('node remove worker-00 --config live')).toContain('rest of its machine: tunnel-client-00');
