@@ -83,7 +83,7 @@ ${table(['feature', 'values'], featureRows)}
 
 Without faults, any two of these give the result of the plain run, unless the next table has the pair.
 \`npm test -- --all test/scenario/pairs\` tries them all. The result of a training is its model, bit for bit. Where the model depends on
-timing or on secret draws (asynchronous, gossip averaging, peers' training, data leases), it is that all rounds end in time.
+timing or on secret draws (asynchronous, gossip averaging, data leases), it is that all rounds end in time.
 
 ${table(['feature', 'with', 'the message says', 'instead', '`run`', '`deploy`'], pairRefusalRows)}
 

@@ -77,7 +77,7 @@ export const networks: Readonly<Record<SystemName, Network>> = {
     sites: 'peer',
     words: { peerWork: { rounds: 2, samples: 40 } },
     patience: ['peerWork.timeoutSeconds=300', 'peerWork.requestSeconds=300', 'sessions.limits.timeout=5m'],
-    result: resultOf(2, 'peer-round-closed', 'round', 'updates', 'missing'),
+    result: resultOf(2, 'peer-round-closed', 'round', 'weights'),
   },
   chat: {
     nodes: { peer: 3 },
