@@ -82,7 +82,7 @@ function advance(step: StewardStep): void {
 
 function saveAgain(step: StewardStep): void {
   const { roster, saveRosterAt } = step.state;
-  if (saveRosterAt === null || step.awaits('rosterSavedAgain') || !step.reaches(saveRosterAt)) return;
+  if (saveRosterAt === null || step.awaits('rosterSavedAgain') || !step.isDueElseWake(saveRosterAt)) return;
   step.store(rosterRecord, roster!, ['rosterSavedAgain']);
 }
 

@@ -52,14 +52,15 @@ export function compareWith(step: StewardStep, peer: NodeId): void {
   updateContact(step, peer, { compared: null, dueAt: 0 });
 }
 
-/** The members that can be asked in the registrar's place: contacts, and those with an address. In id order. */
+/** The members that can be asked in the registrar's place: first its contacts, then others with an address. */
 export function otherMembers({ state }: StewardStep): NodeId[] {
   const { node, registrar } = state.config;
   const contacts = new Set(state.contacts.map(({ peer }) => peer));
   return (state.roster?.nodes ?? [])
     .filter((entry) => isMember(entry) && (contacts.has(entry.id) || entry.addresses !== undefined))
     .map(({ id }) => id)
-    .filter((id) => id !== node && id !== registrar);
+    .filter((id) => id !== node && id !== registrar)
+    .sort((a, b) => Number(contacts.has(b)) - Number(contacts.has(a)));
 }
 
 function advance(step: StewardStep): void {
@@ -74,7 +75,7 @@ function advance(step: StewardStep): void {
     if (isComparing || (!hasNews && peer !== upstream)) continue;
 
     if (peer !== upstream && !step.isMember(peer)) dropContact(step, peer);
-    else if ((hasNews && failures === 0) || step.reaches(dueAt)) {
+    else if ((hasNews && failures === 0) || step.isDueElseWake(dueAt)) {
       updateContact(step, peer, { isComparing: true, compared: signature });
       step.ask(peer, 'roster', { version: step.state.roster?.version ?? 0, signature }, ['summaryAnswered']);
     }

@@ -76,7 +76,7 @@ function fail(step: StewardStep, reason: 'notJoined' | 'invitationSpent', messag
 
 function advance(step: StewardStep): void {
   const { joining, config } = step.state;
-  if (joining === null || joining.dueAt === null || !step.reaches(joining.dueAt)) return;
+  if (joining === null || joining.dueAt === null || !step.isDueElseWake(joining.dueAt)) return;
 
   const { site, invitation, attempts } = joining;
   update(step, { dueAt: null, attempts: attempts + 1 });

@@ -4,7 +4,7 @@
  * A steward waits for four things: a peer's answer, an order, an act and a save. Each request names a `Callback`, which
  * the steward calls with the result. After every input, each part looks at the state and begins what is due.
  */
-import { present } from '../../kernel/assert.ts';
+import { assert, present } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message, Stamp } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -128,6 +128,10 @@ export class StewardStep<State extends Steward = Steward, Orders extends RosterO
 
   /** Whether a request with a callback of this name is under way. */
   awaits(name: string): boolean {
+    assert(
+      this.parts.some(({ callbacks }) => callbacks?.[name]),
+      () => `no part has the callback ${name}`,
+    );
     return this.state.requests.some(({ callback }) => callback[0] === name);
   }
 
@@ -175,7 +179,7 @@ export class StewardStep<State extends Steward = Steward, Orders extends RosterO
   }
 
   /** Whether a time has come. If it has not, the steward takes a step then. */
-  reaches(deadline: Micros): boolean {
+  isDueElseWake(deadline: Micros): boolean {
     if (deadline <= this.mono) return true;
     if (deadline >= (this.state.alarmAt ?? Infinity)) return false;
 

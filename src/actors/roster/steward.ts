@@ -158,7 +158,7 @@ function advance(step: StewardStep): void {
   if (!isOpen(step)) return;
   failQuestions(step, ({ deadline }) => deadline <= step.mono, 'broken');
   for (const part of step.parts) part.advance?.(step);
-  for (const { asked } of step.state.requests) if (asked !== undefined) step.reaches(asked.deadline);
+  for (const { asked } of step.state.requests) if (asked !== undefined) step.isDueElseWake(asked.deadline);
 }
 
 /** By the types of events. Questions and answers have a type for each topic. */

@@ -174,7 +174,7 @@ export function without(roster: SignedRoster, id: NodeId, signer: Signer): Signe
 
   const leaving = machineOf(roster, entry);
   for (const member of [entry, ...leaving].filter(isMember)) {
-    const need = whyNeeded(roster, member);
+    const need = whyNeeded(roster, member, leaving);
     const subject = member === entry ? id : `${id} shares a machine with ${member.id}, which`;
     if (need !== undefined) throw new OperationDeclined('nodeNeeded', `${subject} cannot be removed: ${need}`);
   }
@@ -185,26 +185,38 @@ export function without(roster: SignedRoster, id: NodeId, signer: Signer): Signe
   );
 }
 
-function whyNeeded(roster: SignedRoster, entry: Entry): string | undefined {
+function whyNeeded(roster: SignedRoster, entry: Entry, leaving: readonly Entry[]): string | undefined {
   if (entry.id === roster.registrar) return 'it is the registrar, whose key signs the roster';
   const role = roleOf(entry);
   const { needsMajority, unnoticedBy } = roster.roles[role]!;
   const members = roster.nodes.filter((other) => isMember(other) && roleOf(other) === role).length;
-  if (members === 1 && unnoticedBy.length > 0) return `it is the last ${role}, and no other can join`;
-  if (needsMajority && members <= 2) {
-    return `${members - 1} of ${members} are no majority. Invite another ${role} first`;
+  const staying = members - leaving.filter((other) => roleOf(other) === role).length;
+  if (staying === 0 && unnoticedBy.length > 0) return `it is the last ${role}, and no other can join`;
+  if (needsMajority && 2 * staying <= members) {
+    return `${staying} of ${members} are no majority. Invite another ${role} first`;
   }
   return undefined;
 }
 
 /**
  * A roster that has all that either of two has. A registrar that was restored from a backup may have signed both. An id
- * that it gave to two keys is removed.
+ * that it gave to two keys, or put on two machines, is removed with its mates.
  */
 export function reconciled(own: SignedRoster, other: SignedRoster, signer: Signer): SignedRoster {
-  const recovered = forgottenBy(own, other).map((entry) => {
-    const isContested = entryOf(own, entry.id)?.publicKey !== undefined;
-    return isContested ? asRemoved(entry, signer) : entry;
-  });
-  return withEntries({ ...own, version: Math.max(own.version, other.version) }, recovered, signer);
+  const idsBeside = (roster: SignedRoster, entry: Entry): NodeId[] => machineOf(roster, entry).map(({ id }) => id);
+  const contested = new Set(
+    other.nodes.flatMap((theirs) => {
+      const ours = entryOf(own, theirs.id);
+      if (ours === undefined) return [];
+
+      const [ourIds, theirIds] = [idsBeside(own, ours), idsBeside(other, theirs)];
+      const hasTwoKeys = ours.publicKey !== undefined && (theirs.publicKey ?? ours.publicKey) !== ours.publicKey;
+      return hasTwoKeys || ourIds.join() !== theirIds.join() ? [...ourIds, ...theirIds] : [];
+    }),
+  );
+
+  const entries = [...own.nodes, ...forgottenBy(own, other)].map((entry) =>
+    contested.has(entry.id) ? asRemoved(entry, signer) : entry,
+  );
+  return withEntries({ ...own, version: Math.max(own.version, other.version) }, entries, signer);
 }

@@ -8,7 +8,12 @@ import { declinesRecord, leftOperation, type Decline } from '../../../protocols/
 import { observeOwn, type QueuePart, type QueueStep } from './step.ts';
 
 /** A node has loaded a training, or gives its reason for declining it. */
-export const Report = Schema.Struct({ number: Schema.Int, reason: Schema.NullOr(Schema.String) });
+export const Report = Schema.Struct({
+  number: Schema.Int,
+  /** Earlier releases send none. */
+  id: Schema.optionalKey(Schema.String),
+  reason: Schema.NullOr(Schema.String),
+});
 export type Report = typeof Report.Type;
 
 export type Attendee = {
@@ -34,7 +39,8 @@ export const silentAt = ({ state }: QueueStep, node: NodeId): Micros =>
 /** Notes a sign of life of a node, with its report and its wait. */
 export function hearNode(step: QueueStep, node: NodeId, given: Report | null, waiting: string | null): void {
   const { attendees, list } = step.state;
-  const report = given !== null && list.trainings[given.number - 1] !== undefined ? given : null;
+  const id = given === null ? undefined : list.trainings[given.number - 1]?.id;
+  const report = id !== undefined && (given!.id ?? id) === id ? given : null;
   const number = report?.number ?? attendees[node]?.number ?? null;
   step.set({ attendees: { ...attendees, [node]: { heardAt: step.mono, number, waiting: shortened(waiting) } } });
   if (report !== null) noteDecline(step, node, report.number, shortened(report.reason));
@@ -51,6 +57,16 @@ function noteDecline(step: QueueStep, node: NodeId, number: number, reason: stri
   step.store(declinesRecord, declines, ['declinesSaved']);
 }
 
+/** A merge has given this number to another training, so the reports about it no longer count. */
+export function forgetReports(step: QueueStep, number: number): void {
+  for (const { node } of declinesOf(step, number)) noteDecline(step, node, number, null);
+
+  const attendees = Object.entries(step.state.attendees).map(([node, heard]) => [node, { ...heard, number: null }]);
+  const own = step.state.report?.number === number ? null : step.state.report;
+  step.set({ attendees: Object.fromEntries(attendees), report: own });
+  hearNode(step, step.state.config.node, own, null);
+}
+
 function declinesSaved(step: QueueStep, failure: string | null): void {
   if (failure !== null) step.warnOnce(`cannot store why nodes declined trainings: ${failure}`);
 }
@@ -61,8 +77,8 @@ export function declinesOf({ state }: QueueStep, number: number): Decline[] {
 }
 
 /** Makes the report of the steward's own node. */
-export function reportOwn(step: QueueStep, report: Report): void {
-  const { number, reason } = report;
+export function reportOwn(step: QueueStep, { number, reason }: Report): void {
+  const report = { number, reason, id: step.state.list.trainings[number - 1]!.id };
   if (reason !== null) observeOwn(step, 'queue-declined', { number, reason });
   step.set({ report, isReportNew: true });
   hearNode(step, step.state.config.node, report, null);

@@ -21,6 +21,7 @@ import { listRecord, type Submission } from '../../../protocols/learning/queue/s
 import { hasEnded } from '../../../protocols/learning/training-operations.ts';
 import type { Declined } from '../../../protocols/roster/acts.ts';
 import type { Callback } from '../../roster/step.ts';
+import { forgetReports } from './attendance.ts';
 import { observeOwn, type QueuePart, type QueueStep } from './step.ts';
 
 /** A reason to change the list. Followers get only offers. An update is void unless the training is still as `from`. */
@@ -68,7 +69,7 @@ function advance(step: QueueStep): void {
   const message = `a network runs at most ${trainingsMax} trainings: deploy a new one`;
   endChange(step, training === undefined ? null : { reason: 'tooMany', message });
   // No input follows a void proposal, so the other parts need a step of their own to see its end.
-  step.reaches(step.mono + 1);
+  step.isDueElseWake(step.mono + 1);
 }
 
 /** The added or changed training; undefined if the proposal changes nothing. */
@@ -143,6 +144,7 @@ function listSaved(step: QueueStep, failure: string | null, list: SignedList): v
   for (const { number, id, name, state, reason, files } of list.trainings) {
     if (before[number - 1]?.state === state && before[number - 1]?.id === id) continue;
 
+    if ((before[number - 1]?.id ?? id) !== id) forgetReports(step, number);
     observeOwn(step, 'queue-changed', { number, id, name, state, reason, hasResults: files.length > 0 });
     const line = `training ${number} (${name}): ${state}`;
     if (step.isRegistrar) step.log(reason === null ? 'info' : 'warn', reason === null ? line : `${line}: ${reason}`);

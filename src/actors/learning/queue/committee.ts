@@ -17,7 +17,7 @@ import type { Asker, Reply } from '../../roster/step.ts';
 import type { QueuePart, QueueStep } from './step.ts';
 
 export type CommitteeCheck = {
-  readonly leaving: NodeId;
+  readonly leaving: readonly NodeId[];
   readonly trainingName: string;
   /** It also tells the answers of this check from late ones of an earlier check. */
   readonly deadline: Micros;
@@ -34,19 +34,19 @@ function advance(step: QueueStep): void {
   if (step.state.committeeCheck === null) beginCheck(step);
 
   const check = step.state.committeeCheck;
-  if (check === null || (check.unanswered > 0 && !step.reaches(check.deadline))) return;
+  if (check === null || (check.unanswered > 0 && !step.isDueElseWake(check.deadline))) return;
 
   const { leaving, trainingName: name, views } = check;
   const shortage = shortageWithout(leaving, new Map(views));
   const remedy = `Try again when another aggregator votes, or end the training first: orrery node training stop ${name} --force`;
   step.set({ committeeCheck: null });
-  releaseRemoval(step, shortage && `${leaving} cannot be removed: ${name} ${shortage}. ${remedy}`);
+  releaseRemoval(step, shortage && `${leaving.join(' and ')} cannot be removed: ${name} ${shortage}. ${remedy}`);
 }
 
 function beginCheck(step: QueueStep): void {
-  const leaving = membersToRemove(step).find(isAggregator);
+  const leaving = membersToRemove(step).filter(isAggregator);
   const training = currentOf(step.state.list);
-  if (leaving === undefined || training === undefined || !hasBegun(training)) return;
+  if (leaving.length === 0 || training === undefined || !hasBegun(training)) return;
 
   const asked = memberIdsOf(step.state.roster!).filter(isAggregator);
   const deadline = step.mono + answerUsMax;

@@ -13,6 +13,8 @@ export type Delivery = {
   readonly failed: readonly number[];
   readonly failedPasses: number;
   readonly dueAt: Micros;
+  /** Whether the inputs of ended trainings are still to be deleted. */
+  readonly isPruneDue: boolean;
 };
 
 /** Retries slow down to about one a minute. */
@@ -25,10 +27,11 @@ function advance(step: QueueStep): void {
   const { list, turn } = step.state;
   const hasEntered = turn !== null && turn.phase !== 'entering' && turn.phase !== 'ahead';
   if (hasEntered && turn.number > step.state.delivery.turn) beginTurn(step, turn.number);
+  if (step.state.delivery.isPruneDue && !isSubmitting(step)) pruneInputs(step);
 
   const { delivery } = step.state;
   const [number, ...untried] = delivery.untried;
-  if (number === undefined || isDelivering(step) || !step.reaches(delivery.dueAt)) return;
+  if (number === undefined || isDelivering(step) || !step.isDueElseWake(delivery.dueAt)) return;
 
   const training = list.trainings[number - 1]!;
   step.set({ delivery: { ...delivery, untried } });
@@ -39,11 +42,14 @@ function beginTurn(step: QueueStep, turn: number): void {
   const { delivery, list } = step.state;
   const left = list.trainings.slice(delivery.turn - 1, turn - 1).map(({ number }) => number);
   const untried = [...left.toReversed(), ...delivery.failed, ...delivery.untried];
-  step.set({ delivery: { turn, untried, failed: [], failedPasses: 0, dueAt: 0 } });
+  step.set({ delivery: { turn, untried, failed: [], failedPasses: 0, dueAt: 0, isPruneDue: true } });
+}
 
-  // Otherwise the next turn deletes these inputs.
+function pruneInputs(step: QueueStep): void {
+  const { delivery, list } = step.state;
+  step.set({ delivery: { ...delivery, isPruneDue: false } });
   const kept = list.trainings.filter((training) => !hasEnded(training)).flatMap(inputsOf);
-  if (!isSubmitting(step)) step.order('queue/prune', { kept });
+  step.order('queue/prune', { kept });
 }
 
 function delivered(step: QueueStep, isComplete: boolean, { number, id }: TrainingEntry): void {

@@ -2,7 +2,7 @@
  * Spreads the list of trainings, and brings each node's report to the registrar.
  *
  * Every follower polls the registrar, so a site needs only outgoing connections. While the registrar is down, it asks
- * the other members. None of them is trusted, because the list is signed.
+ * the other members. None of them can forge the list, but one could pass it on without the roster's version.
  */
 import * as Schema from 'effect/Schema';
 import type { Value } from '../../../kernel/codec.ts';
@@ -56,7 +56,7 @@ function advance(step: QueueStep): void {
   if (step.isRegistrar) return;
 
   const { polling, report, isReportNew, config } = step.state;
-  if (polling.dueAt !== null && step.reaches(polling.dueAt)) {
+  if (polling.dueAt !== null && step.isDueElseWake(polling.dueAt)) {
     step.set({ polling: { ...polling, dueAt: null } });
     step.order('queue/inspect', null, ['pollRegistrar']);
   } else if (isReportNew) {
@@ -131,7 +131,7 @@ function answerHeldQuestions(step: QueueStep): void {
     const { version, signature = list.signature } = held.question;
     const hasNews = list.version > version || (version > 0 && list.version === version && list.signature !== signature);
     if (hasNews) step.replyToMember(held.asker, { ...list, rosterVersion: roster!.version });
-    else if (step.reaches(held.until)) step.replyToMember(held.asker, null);
+    else if (step.isDueElseWake(held.until)) step.replyToMember(held.asker, null);
     else stillHeld.push(held);
   }
   step.set({ heldQuestions: stillHeld });

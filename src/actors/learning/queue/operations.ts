@@ -15,7 +15,7 @@ import type { ResultOf } from '../../../protocols/roster/supervision.ts';
 import { referToRegistrar } from '../../roster/registrar.ts';
 import { declinesOf, silentAt } from './attendance.ts';
 import { proposeToList } from './changes.ts';
-import { awaitNodes } from './registrar.ts';
+import { listAwaitedNodes } from './registrar.ts';
 import { followsTrainings, type QueuePart, type QueueStep } from './step.ts';
 
 type Input<Name extends keyof typeof trainingOperations> = (typeof trainingOperations)[Name]['input']['Type'];
@@ -35,7 +35,7 @@ function nextNodes({ state }: QueueStep): NodeId[] {
 function describeWaits(step: QueueStep, training: TrainingEntry): Pick<ListedTraining, 'waitsFor' | 'waiting'> {
   const { roster, attendees, turn, config } = step.state;
   if (!step.isRegistrar || hasEnded(training)) return { waitsFor: [] };
-  if (!hasBegun(training)) return { waitsFor: turn?.id === training.id ? awaitNodes(step) : [] };
+  if (!hasBegun(training)) return { waitsFor: turn?.id === training.id ? listAwaitedNodes(step) : [] };
 
   const excused = new Set([config.node, ...declinesOf(step, training.number).map(({ node }) => node)]);
   const expected = memberIdsOf(roster!).filter((id) => followsTrainings(id, roster!) && !excused.has(id));
@@ -68,7 +68,9 @@ function answerList(step: QueueStep, inspection: Inspection, call: string): void
 function submit(step: QueueStep, input: Input<'training.submit'>, call: string): void {
   if (!step.isRegistrar) return referToRegistrar(step, call, 'trainings');
   // The deployed scenario must become training 1.
-  if (step.state.list.trainings.length === 0) return step.decline(call, 'nodeStopped');
+  if (step.state.list.trainings.length === 0) {
+    return step.declineWith(call, { reason: 'notStored', message: 'training 1 is not stored yet: try again' });
+  }
   step.order('queue/store', { ...input, nodes: nextNodes(step) }, ['submissionStored', call]);
 }
 

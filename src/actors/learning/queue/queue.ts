@@ -27,7 +27,7 @@ const state: QueueState = {
   attendees: {},
   declines: [],
   committeeCheck: null,
-  delivery: { turn: 1, untried: [], failed: [], failedPasses: 0, dueAt: 0 },
+  delivery: { turn: 1, untried: [], failed: [], failedPasses: 0, dueAt: 0, isPruneDue: false },
 };
 
 /** In the order in which they advance: a part comes before those that carry out what it begins. */

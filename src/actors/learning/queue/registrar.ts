@@ -21,7 +21,7 @@ const downloadsMax = 32;
 
 function advance(step: QueueStep): void {
   const { list, listChanges, turn, decideAt } = step.state;
-  if (!step.isRegistrar || listChanges.length > 0 || !step.reaches(decideAt)) return;
+  if (!step.isRegistrar || listChanges.length > 0 || !step.isDueElseWake(decideAt)) return;
 
   if (list.trainings.length === 0) {
     if (!step.awaits('addDeployed')) step.order('queue/store-deployed', null, ['addDeployed']);
@@ -82,7 +82,7 @@ function announce(step: QueueStep, result: ResultOf<QueueOrders['queue/summarize
 }
 
 /** The nodes that keep the loaded training from beginning. The registrar takes a step when one of them falls silent. */
-export function awaitNodes(step: QueueStep): NodeId[] {
+export function listAwaitedNodes(step: QueueStep): NodeId[] {
   const { roster, attendees } = step.state;
   const { number, nodes, loadedAt } = step.state.turn!;
   const decliners = new Set(declinesOf(step, number).map(({ node }) => node));
@@ -98,12 +98,13 @@ export function awaitNodes(step: QueueStep): NodeId[] {
   const willing = listedIdsOf(roster!).filter((node) => committee.includes(node) && !decliners.has(node));
   const ready = willing.filter((node) => !unheard.includes(node));
   const awaitsMajority = 2 * ready.length <= committee.length && 2 * willing.length > committee.length;
-  const isOverdue = (node: NodeId): boolean => step.reaches(Math.min(silentAt(step, node), loadedAt + loadingUsMax));
+  const isOverdue = (node: NodeId): boolean =>
+    step.isDueElseWake(Math.min(silentAt(step, node), loadedAt + loadingUsMax));
   return unheard.filter((node) => (awaitsMajority && isAggregator(node)) || !isOverdue(node));
 }
 
 function beginIfReady(step: QueueStep): void {
-  if (awaitNodes(step).length > 0) return;
+  if (listAwaitedNodes(step).length > 0) return;
 
   const { number, nodes } = step.state.turn!;
   const decliners = declinesOf(step, number).map(({ node }) => node);

@@ -68,7 +68,7 @@ function advance(step: QueueStep): void {
   if (training === undefined) return;
   if (turn.id === null) updateTurn(step, { id: training.id });
 
-  if (turn.phase === 'entered' && training.state !== 'queued' && step.reaches(turn.downloadAt)) {
+  if (turn.phase === 'entered' && training.state !== 'queued' && step.isDueElseWake(turn.downloadAt)) {
     download(step, training);
   }
   if (turn.phase === 'loaded' && hasBegun(training)) play(step, training);

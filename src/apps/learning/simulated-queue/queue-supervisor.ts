@@ -14,9 +14,9 @@ import type { ComputeCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { siteAccountHandle, type SiteAccount } from '../../../protocols/learning/private-training/site-budget.ts';
 import { currentOf, inputsOf, type SignedList, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import { wantsModels } from '../../../protocols/learning/queue/rules.ts';
 import { leftOperation, type QueueOrders, type Submission } from '../../../protocols/learning/queue/supervision.ts';
 import { hasEnded, type TrainingFile } from '../../../protocols/learning/training-operations.ts';
-import { roleOf } from '../../../protocols/roster/signed-roster.ts';
 import type { InputOf, ResultOf, RosterOrders } from '../../../protocols/roster/supervision.ts';
 import type { SupervisedWork } from '../../../simulator/supervisor/invited-network.ts';
 import type { Supervisor } from '../../../simulator/supervisor/supervisor.ts';
@@ -62,9 +62,6 @@ const newPlayer: Player = { ...withoutFiles, recordsOf: 1, backups: {}, play: nu
 const slowTasks: ReadonlySet<string> = new Set(
   ['store', 'summarize', 'download', 'load', 'deliver'].map((name) => `queue/${name}`),
 );
-
-/** Aggregators and bootstraps fetch no results. */
-const wantsModels = (id: NodeId): boolean => !['aggregator', 'bootstrap'].includes(roleOf({ id }));
 
 export class QueueSupervisor implements SupervisedWork {
   readonly #supervisor: Supervisor;

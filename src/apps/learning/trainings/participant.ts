@@ -26,7 +26,6 @@ import { TrainingRefused } from './submission.ts';
 export interface Participant {
   readonly membership: Membership;
   readonly work: WorkDefinition;
-  readonly duties: RoleDuties | undefined;
   readonly dataFolders: string | undefined;
   /** The node's own scenario. A site needs none. */
   readonly deployed: LoadedScenario | undefined;
@@ -55,7 +54,7 @@ export async function loadParticipant(
     const { id: node, trainer = [], site } = current;
     return { node, trainer, site, isSite, configuration: current, folder, deployed, systems };
   };
-  const participant = { membership, work: system.work, duties: system.duties, dataFolders, deployed, installation };
+  const participant = { membership, work: system.work, dataFolders, deployed, installation };
   const loaded = { ...idle.node, notes: [], run: lastingNetworkId(membership.founders) };
   const openService = (handle: MemberHandle): Promise<QueueService> => QueueService.open(handle, participant);
   const member = { configuration: { ...configuration, start: 'now' as const }, loaded, work: system.work, openService };

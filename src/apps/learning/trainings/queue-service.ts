@@ -13,6 +13,7 @@ import type { NodeEnd } from '../../../live/service/node-end.ts';
 import type { MemberHandle } from '../../../live/service/supervisor/member.ts';
 import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
 import type { SignedList, TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import { wantsModels } from '../../../protocols/learning/queue/rules.ts';
 import {
   declinesRecord,
   leftOperation,
@@ -22,7 +23,6 @@ import {
   type QueueOrders,
 } from '../../../protocols/learning/queue/supervision.ts';
 import { trainingOperations } from '../../../protocols/learning/training-operations.ts';
-import { roleOf } from '../../../protocols/roster/signed-roster.ts';
 import type { InputOf, ResultOf, RosterOrders } from '../../../protocols/roster/supervision.ts';
 import { placingWordsFor } from './network-placing.ts';
 import type { Participant } from './participant.ts';
@@ -71,7 +71,7 @@ export class QueueService implements StewardService {
 
   private constructor(member: MemberHandle, participant: Participant) {
     const { id, data: folder } = member.configuration;
-    const { membership, work, duties } = participant;
+    const { membership, work } = participant;
     this.#member = member;
     this.#participant = participant;
     this.#list = readList(folder, membership.networkKey);
@@ -81,13 +81,12 @@ export class QueueService implements StewardService {
     };
 
     const files = (this.#files = new TrainingFiles(folder, work.results ?? []));
-    const wantsModels = ![duties?.committee, duties?.entrance].includes(roleOf({ id }));
     const answers = {
       trainings: (peer: NodeId, question: Value) => this.#passToSteward(peer, 'trainings', question),
       committee: (peer: NodeId, question: Value) => this.#passToSteward(peer, 'committee', question),
       [pieceQuestion]: (_peer: NodeId, question: Value) => this.#answerPiece(question),
     };
-    this.#transfers = new TrainingTransfers(member, files, wantsModels);
+    this.#transfers = new TrainingTransfers(member, files, wantsModels(id));
     this.#loader = new TrainingLoader({ participant, files, folder, log: member.log });
     this.#player = new TrainingPlayer({
       member,
@@ -109,10 +108,7 @@ export class QueueService implements StewardService {
     'queue/stop': () => this.#player.stopTraining(),
     'queue/inspect': () => this.#player.inspect(),
     'queue/deliver': (input) => (this.#delivering = this.#transfers.deliver(input, this.#closing.signal)),
-    'queue/prune': ({ kept }) => {
-      // Before the first list, the only inputs are those of the deployed scenario.
-      if (this.#list.version > 0) this.#files.dropInputsBut(kept);
-    },
+    'queue/prune': ({ kept }) => this.#files.dropInputsBut(kept),
   };
 
   async run(steward: LiveSteward, signal: AbortSignal): Promise<NodeEnd> {
@@ -130,6 +126,7 @@ export class QueueService implements StewardService {
       }),
     );
 
+    this.#player.start();
     signal.addEventListener('abort', () => this.#stopped.resolve());
     try {
       if (!signal.aborted) await this.#stopped.promise;
@@ -138,8 +135,10 @@ export class QueueService implements StewardService {
       steward.close();
       this.#interruption.abort();
       this.#closing.abort();
-      await Promise.allSettled([this.#player.close(), this.#preparing, this.#delivering]);
+      const closed = this.#player.close();
+      await Promise.allSettled([closed, this.#preparing, this.#delivering]);
       await stopIdlePrograms();
+      await closed;
     }
   }
 

@@ -39,7 +39,7 @@ export class TrainingPlayer {
   readonly #linkLog: LastingLinks;
   /** Ends what the node does now. */
   #interruption = new AbortController();
-  /** Resolves when that has ended. */
+  /** Settles when that has ended. */
   #ended: Promise<void> = Promise.resolve();
   /** Set while the actor of a training runs. */
   #playing: Play | undefined;
@@ -56,8 +56,14 @@ export class TrainingPlayer {
     this.#interruption = new AbortController();
     const { signal } = this.#interruption;
     const result = this.#ended.then(() => task(signal)).finally(stopIdlePrograms);
-    this.#ended = result.then(() => this.#idle(signal)).catch(this.#parts.failed);
+    this.#ended = result.then(() => this.#idle(signal));
+    this.#ended.catch(this.#parts.failed);
     return result;
+  }
+
+  /** Starts the idle role, because the steward may need its peers before it gives any order. */
+  start(): void {
+    void this.#switchTo(async () => {});
   }
 
   /** The order `queue/enter`. `loading` settles when the interrupted loading has ended. */
@@ -114,8 +120,7 @@ export class TrainingPlayer {
 
   async close(): Promise<void> {
     this.#interruption.abort();
-    await this.#ended;
-    this.#linkLog.close();
+    await this.#ended.finally(() => this.#linkLog.close());
   }
 
   /** Tells the actor and its host which training this is. */

@@ -3,7 +3,7 @@
  * the process, over a carrier, or over the node's direct transport, which a passenger does not have.
  */
 import { once } from 'node:events';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { radioUseOf } from '../../../actors/define.ts';
 import { parcelOf } from '../../../host/carriage/parcels.ts';
 import { hearsOfLinks } from '../../../host/carriage/passengers.ts';
@@ -242,6 +242,7 @@ class MemberTransport implements Transport, Member {
   async #answer(asker: PeerKey | undefined, name: string, question: Value): Promise<Value> {
     const { answers = {}, changing } = this.#options;
     await this.#pause?.promise;
+    if (asker !== undefined) await this.#pace(asker.id);
     if (asker !== undefined && changing !== undefined && name === rosterQuestion) {
       return changing.answer(asker, question);
     }
@@ -249,7 +250,16 @@ class MemberTransport implements Transport, Member {
     throw new Error(`${this.id} does not answer the question ${name}`);
   }
 
-  /** A carried peer is not slowed down, because that would hold up all others. It is only greylisted. */
+  /** A question counts against its peer's rate of streams, as on a connection. Rejects for a greylisted peer. */
+  async #pace(peer: NodeId): Promise<void> {
+    if (this.#options.ways.areTogether(this.id, peer)) return;
+    if (this.#guard.isGreylisted(peer)) throw new Error(`${peer} is greylisted`);
+
+    const debtMs = this.#guard.allowanceOf(peer).streams.borrow();
+    if (debtMs > 0) await sleep(Math.min(debtMs, this.#limits.questionTimeoutMs));
+  }
+
+  /** A carried peer's frames are not slowed down, because that would hold up all others. It is only greylisted. */
   async blame(peer: NodeId, reason: string, gone: AbortSignal): Promise<void> {
     if (this.#isDirect(peer)) return this.#direct?.blame?.(peer, reason, gone);
     await nextTurn();

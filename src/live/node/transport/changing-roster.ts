@@ -34,7 +34,7 @@ const guestConnectionsMax = 4;
 const guestStreamsMax = 32;
 const guestBytesMax = 4_096;
 
-export interface FollowerParts {
+export interface RosterLinksParts {
   readonly self: NodeId;
   readonly changing: ChangingRoster;
   readonly node: Libp2p;
@@ -45,13 +45,13 @@ export interface FollowerParts {
   readonly relink: () => void;
 }
 
-export class RosterFollower {
-  readonly #parts: FollowerParts;
+export class RosterLinks {
+  readonly #parts: RosterLinksParts;
   readonly #guestStreams = new WeakMap<Connection, number>();
   #timer: NodeJS.Timeout | undefined;
   #unsubscribe: (() => void) | undefined;
 
-  constructor(parts: FollowerParts) {
+  constructor(parts: RosterLinksParts) {
     this.#parts = parts;
   }
 

@@ -13,7 +13,7 @@ import { ProxyDialer } from '../proxy/proxy-dialer.ts';
 import { BlobExchange } from './blob-exchange.ts';
 import { Bootstraps } from './bootstraps.ts';
 import { Buffers, memberBufferLimits, outsiderBufferLimits, type Excess } from './buffers.ts';
-import { RosterFollower } from './changing-roster.ts';
+import { RosterLinks } from './changing-roster.ts';
 import { connectionGaterOf, hostOf } from './connection-gater.ts';
 import { Directory } from './directory.ts';
 import { goodbyeStreamName, takeStreams } from './incoming-streams.ts';
@@ -54,7 +54,7 @@ class Libp2pTransport implements Transport {
   readonly #blobs: BlobExchange;
   readonly #bootstraps: Bootstraps;
   readonly #reach: Reach;
-  readonly #follower: RosterFollower | undefined;
+  readonly #rosterLinks: RosterLinks | undefined;
   #stopped: Promise<void> | undefined;
 
   constructor(parts: Parts, Open: typeof OpenNetwork | undefined) {
@@ -63,8 +63,8 @@ class Libp2pTransport implements Transport {
     this.#parts = parts;
     this.#relink();
     const { id: self, changing } = options;
-    this.#follower =
-      changing && new RosterFollower({ ...parts, self, changing, links: this.#links, relink: () => this.#relink() });
+    this.#rosterLinks =
+      changing && new RosterLinks({ ...parts, self, changing, links: this.#links, relink: () => this.#relink() });
     this.#blobs = new BlobExchange({
       blobs: options.blobs,
       limits,
@@ -110,14 +110,14 @@ class Libp2pTransport implements Transport {
     const [blobs, reach] = [this.#blobs, this.#reach];
     const { protocols, settings, answers } = options;
     const served = { protocols, settings, answers };
-    await this.#follower?.listen();
+    await this.#rosterLinks?.listen();
     await this.open?.listen();
     await takeStreams({ node, ...served, limits, blobs, directory, reach, punching, wallClock, linkOf });
     node.addEventListener('connection:open', ({ detail }) => {
       reach.opened(detail);
       if (reach.isTrial(detail)) return;
       this.#linkOf(detail)?.opened(detail);
-      this.#follower?.opened(detail);
+      this.#rosterLinks?.opened(detail);
       this.open?.opened(detail);
       void this.#compareClocks(detail);
     });
@@ -125,7 +125,7 @@ class Libp2pTransport implements Transport {
     node.addEventListener('self:peer:update', () => void directory.tellNews());
     await node.start();
     this.#bootstraps.start(options.bootstrap ?? []);
-    this.#follower?.start();
+    this.#rosterLinks?.start();
     this.open?.start();
     void reach.watch();
   }
@@ -144,7 +144,7 @@ class Libp2pTransport implements Transport {
 
   streamOpened(remotePeer: PeerId): void {
     const link = this.#linkOf({ remotePeer });
-    if (link === undefined) this.#follower?.guestOpenedStream(remotePeer);
+    if (link === undefined) this.#rosterLinks?.guestOpenedStream(remotePeer);
     else link.streamOpened();
   }
 
@@ -244,7 +244,7 @@ class Libp2pTransport implements Transport {
     const { limits } = this.#parts;
     this.resume(); // A paused node cannot send a goodbye.
     this.#bootstraps.stop();
-    this.#follower?.stop();
+    this.#rosterLinks?.stop();
     const late = AbortSignal.timeout(limits.closeTimeoutMs);
     const isLate = new Promise<void>((resolve) => late.addEventListener('abort', () => resolve(), { once: true }));
     const farewells = this.#allLinks.map(async ([, link]) => {
@@ -259,7 +259,7 @@ class Libp2pTransport implements Transport {
   abort(): Promise<void> {
     this.#parts.events.hush();
     this.#bootstraps.stop();
-    this.#follower?.stop();
+    this.#rosterLinks?.stop();
     for (const connection of this.#parts.node.getConnections()) connection.abort(new Error('this node is gone'));
     return this.#leave(this.#stop());
   }

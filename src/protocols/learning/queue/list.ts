@@ -34,6 +34,7 @@ export const emptyList: SignedList = { format: listFormat, version: 0, trainings
 
 export const documentOfList = (version: number, body: Trainings): Document => ({ kind: 'trainings', version, body });
 
+/** Whether nodes may have played it. That holds for every ended training, although some never ran. */
 export const hasBegun = ({ state }: TrainingEntry): boolean => state !== 'queued' && state !== 'preparing';
 
 /** The files from which a node loads a training. */
@@ -87,7 +88,8 @@ export function findRolledBack(later: Trainings, earlier: Trainings): TrainingEn
     if (isSameTraining(next, training)) return progressOf(next) < progressOf(training);
 
     // Only `mergeTrainings` gives a number to another training.
-    return hasBegun(training) ? next.state !== 'failed' : !later.some((other) => isSameTraining(other, training));
+    const hasMoved = later.some((other) => isSameTraining(other, training) && hasEnded(other));
+    return !hasMoved || (hasBegun(training) && !hasEnded(next));
   });
 }
 
@@ -99,40 +101,36 @@ export function freeName(name: string, number: number, taken: readonly string[])
 /**
  * Trainings that continue both of two lists, which a registrar has signed before and after it was restored.
  *
- * If it gave one number to two trainings, one that has not begun moves to the end of the queue. If both have begun, the
- * number fails, so that no node trains twice under it.
+ * If it gave one number to two trainings, the one that has come further keeps it. The other moves to the end of the
+ * list, and fails unless it has ended. If that one may have been played, the number ends too, so that no node trains
+ * twice under it.
  */
 export function mergeTrainings(own: Trainings, other: Trainings): TrainingEntry[] {
+  const all = [...other, ...own];
   const merged: TrainingEntry[] = [];
   const append = (training: TrainingEntry): void => {
     const number = merged.length + 1;
-    const name = freeName(
-      training.name,
-      number,
-      merged.map((earlier) => earlier.name),
-    );
-    merged.push({ ...training, number, name });
+    const taken = merged.map(({ name }) => name);
+    merged.push({ ...training, number, name: freeName(training.name, number, taken) });
   };
-  const isPlaced = ({ id }: TrainingEntry): boolean => merged.some((earlier) => earlier.id === id);
-  const hasMoved = ({ id, number }: TrainingEntry): boolean =>
-    [...own, ...other].some((training) => training.id === id && training.number > number);
 
+  // An earlier merge may have moved a training in one of the lists.
+  const hasMoved = ({ id, number }: TrainingEntry): boolean => all.some((one) => one.id === id && one.number > number);
   for (let index = 0; index < Math.max(own.length, other.length); index += 1) {
     const rivals = [other[index], own[index]].filter((training) => training !== undefined);
-    const [first] = rivals.filter((training) => !hasMoved(training)).sort((a, b) => progressOf(b) - progressOf(a));
-    const kept = first ?? { ...rivals[0]!, id: `${rivals[0]!.id}-${index + 1}` };
-    const isContested = rivals.some((rival) => rival.id !== kept.id && hasBegun(rival));
-    append(isContested || first === undefined ? { ...kept, ...contested } : kept);
+    const [furthest] = rivals.filter((rival) => !hasMoved(rival)).sort((a, b) => progressOf(b) - progressOf(a));
+    // If both rivals have moved, an entry with an unused id fills their number.
+    const kept = furthest ?? asEnded({ ...rivals[0]!, id: `${rivals[0]!.id}-${index + 1}` });
+    append(rivals.some((rival) => rival.id !== kept.id && hasBegun(rival)) ? asEnded(kept) : kept);
   }
 
-  for (const training of [...other, ...own]) {
-    if (!hasBegun(training) && !isPlaced(training)) append({ ...training, state: 'queued' });
+  for (const training of all) {
+    if (!merged.some(({ id }) => id === training.id)) append(asEnded(training));
   }
   return merged;
 }
 
-const contested: Partial<TrainingEntry> = {
-  state: 'failed',
-  reason: 'a restored registrar began two trainings under this number: submit yours again',
-  decliners: [],
-};
+function asEnded(training: TrainingEntry): TrainingEntry {
+  const reason = 'a restored registrar gave its number to another training too: submit it again';
+  return hasEnded(training) ? training : { ...training, state: 'failed', reason, decliners: [] };
+}

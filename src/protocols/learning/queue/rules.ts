@@ -5,6 +5,9 @@ import { listedIdsOf, memberIdsOf, roleOf, type SignedRoster } from '../../roste
 
 export const isAggregator = (id: NodeId): boolean => roleOf({ id }) === 'aggregator';
 
+/** Aggregators and bootstraps fetch no results. */
+export const wantsModels = (id: NodeId): boolean => !isAggregator(id) && roleOf({ id }) !== 'bootstrap';
+
 /** Why a training that was submitted for `nodes` cannot begin; undefined if it can. */
 export function whyCannotBegin(
   nodes: readonly NodeId[],
@@ -34,16 +37,19 @@ export const CommitteeView = Schema.Struct({
 });
 export type CommitteeView = typeof CommitteeView.Type;
 
-/** What a training would lack without a node; undefined if nothing. `views` has the nodes that answered. */
-export function shortageWithout(leaving: NodeId, views: ReadonlyMap<NodeId, CommitteeView>): string | undefined {
+/** What a training would lack without some nodes; undefined if nothing. `views` has the nodes that answered. */
+export function shortageWithout(
+  leaving: readonly NodeId[],
+  views: ReadonlyMap<NodeId, CommitteeView>,
+): string | undefined {
   if (views.size === 0) return 'has no member that answers';
   const commitIndex = Math.max(...[...views.values()].map((view) => view.commitIndex));
   const newest = [...views.values()].filter((view) => view.commitIndex === commitIndex);
   for (const { members, quorum } of newest.flatMap((view) => view.configurations)) {
     // The leader may make a running learner a member before it hears of the removal.
-    const voters = views.has(leaving) && !members.includes(leaving) ? [...members, leaving] : members;
+    const voters = [...new Set([...members, ...leaving.filter((node) => views.has(node))])];
     const needed = Math.max(quorum, Math.floor(voters.length / 2) + 1);
-    const staying = voters.filter((node) => node !== leaving && views.has(node));
+    const staying = voters.filter((node) => !leaving.includes(node) && views.has(node));
     if (staying.length >= needed) continue;
     const left = staying.length === 0 ? 'none' : `only ${staying.join(', ')}`;
     return `needs ${needed} of ${voters.join(', ')}, and ${left} would answer`;

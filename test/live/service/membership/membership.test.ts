@@ -153,6 +153,17 @@ test('nodes on either side of a fork accept the roster that joins the two', () =
   );
 });
 
+test('a machine is removed as one: not with the majority of a committee, but if a fork has placed it twice', () => {
+  const paired = withEntries(first, [{ ...entryOf(first, 'hub-02')!, beside: 'hub-01' }], registrar);
+  expect(() => without(paired, 'hub-01', registrar)).toThrow('1 of 3 are no majority');
+
+  const alone = withEntries(first, [{ ...invited('site-00'), publicKey: keyOf(7) }], registrar);
+  const carried = withEntries(first, [invited('site-00'), { ...invited('site-01'), beside: 'site-00' }], registrar);
+  for (const joined of [reconciled(alone, carried, registrar), reconciled(carried, alone, registrar)]) {
+    expect(joined.nodes.filter(({ removed }) => removed).map(({ id }) => id)).toEqual(['site-00', 'site-01']);
+  }
+});
+
 // The stored invitation belongs to no network: its secret is all zeros.
 test('reads the stored roster of format 2, its versions, and its invitation', async () => {
   const data = join(import.meta.dirname, '../../../compatibility/stored/signed-roster');

@@ -46,6 +46,9 @@ function expectMerge(own: readonly TrainingEntry[], other: readonly TrainingEntr
   for (const { number, id } of [...own, ...other].filter(hasBegun)) {
     expect(merged[number - 1]!.id === id || hasEnded(merged[number - 1]!)).toBe(true);
   }
+  for (const { id, number } of merged.filter((training) => !hasEnded(training))) {
+    expect([...own, ...other].filter((one) => one.id === id && (one.number !== number || hasEnded(one)))).toEqual([]);
+  }
   return merged;
 }
 
@@ -61,10 +64,15 @@ test('the nodes on both sides of a restore accept the merged list, also after a 
   );
 });
 
-test('a training that a restored registrar has queued follows the one that it had forgotten', () => {
-  const forgotten = { ...queued('forgotten', 1), state: 'finished', files: [file] } as const;
-  expect(mergeTrainings([queued('new', 1)], [forgotten])).toEqual([
-    forgotten,
-    { ...queued('new', 2), name: 'study-1-2' },
-  ]);
+test.each([
+  ['queued', 'running', ['forgotten running', 'new failed']],
+  ['stopped', 'finished', ['forgotten finished', 'new stopped']],
+  ['running', 'running', ['forgotten failed', 'new failed']],
+] as const)('a new training that is %s meets a forgotten one that is %s', (ofNew, ofForgotten, expected) => {
+  const own = [{ ...queued('new', 1), state: ofNew }];
+  const merged = mergeTrainings(own, [{ ...queued('forgotten', 1), state: ofForgotten }]);
+  expect(merged.map(({ id, state }) => `${id} ${state}`)).toEqual(expected);
+
+  // A member that was offline all the time brings neither back.
+  for (const id of ['new', 'forgotten']) expect(mergeTrainings(merged, [queued(id, 1)])).toEqual(merged);
 });

@@ -8,7 +8,7 @@ import { committeeOf, CommitteeWorld } from '../../../support/committee-world.ts
 
 const [a, b, c, d] = committeeOf(4) as [NodeId, NodeId, NodeId, NodeId];
 
-function shortageIn(world: CommitteeWorld, leaving: NodeId): string | undefined {
+function shortageIn(world: CommitteeWorld, ...leaving: NodeId[]): string | undefined {
   const views = world.members.flatMap((node) => {
     const view = world.seat(node).dead ? null : committeeViewOf(world.state(node));
     return view === null ? [] : [[node, view] as const];
@@ -20,6 +20,7 @@ test('a second member may go only once the successor of the first one votes', ()
   const world = new CommitteeWorld(4, {}, 3);
   world.elect(a);
   expect(shortageIn(world, c)).toBeUndefined();
+  expect(shortageIn(world, b, c)).toBe(`needs 2 of ${a}, ${b}, ${c}, and only ${a} would answer`);
   world.crash(b);
   expect(shortageIn(world, b)).toBeUndefined();
   expect(shortageIn(world, c)).toBe(`needs 2 of ${a}, ${b}, ${c}, and only ${a} would answer`);
