@@ -9,7 +9,6 @@ import { startMemberTransport } from '../node/machine/member-transport.ts';
 import type { TransportOptions } from '../node/transport/options.ts';
 import type { Transport, TransportHost } from '../node/transport/transport.ts';
 import type { LiveNetwork } from './live-network.ts';
-import { directOptionsOf } from './machine/direct-peers.ts';
 import { usesLinks, type MemberLinks } from './member-links.ts';
 import { NodeRefused } from './node-refused.ts';
 import { straySockets } from './stray-sockets.ts';
@@ -32,6 +31,11 @@ export function startMember(network: LiveNetwork, options: TransportOptions, par
   const { ways } = machine;
   const hasLinks =
     ways.carrierOver(options.id) === undefined && (membership !== undefined || usesLinks(network, options.id));
+  const startLinks = async (events: TransportOptions['events']): Promise<Transport> => {
+    // That module loads a part of libp2p, which a passenger does not need.
+    const { directOptionsOf } = await import('./machine/direct-peers.ts');
+    return startDirect({ ...directOptionsOf(network, options), events });
+  };
   const observeSockets = (): void => {
     const hosted = [...(links?.machines.keys() ?? [])].flatMap((first) => ways.machineOf(first));
     for (const use of straySockets(network, hosted, openSocketsOf(process.pid))) host.observed('world-link-used', use);
@@ -46,7 +50,7 @@ export function startMember(network: LiveNetwork, options: TransportOptions, par
     drainMsMax: isDeployed ? drainMsMax.deployed : drainMsMax.inRun,
     observesLinks: network.scenario.carry !== undefined,
     closing: isWatched ? observeSockets : undefined,
-    startDirect: hasLinks ? (events) => startDirect({ ...directOptionsOf(network, options), events }) : undefined,
+    startDirect: hasLinks ? startLinks : undefined,
   });
 }
 
