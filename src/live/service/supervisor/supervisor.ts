@@ -88,7 +88,8 @@ export class Supervisor<Incarnation extends { readonly node: LiveNode }> {
       if (how === 'crashed') reject(crashOf(words));
     }, reject);
 
-    if ((await this.running()) === undefined) await Promise.race([failure, ended]);
+    await this.running();
+    if (this.#phase === 'ended') await Promise.race([failure, ended]);
     const stop = (): Promise<void> => {
       stopping.abort();
       return ended;
