@@ -10,7 +10,7 @@ import { formatFinding, type Finding } from './tidy/finding.ts';
 import { browserEntries, pageBuilder } from './tidy/folders.ts';
 import { findDeadFiles, findNodeBehind } from './tidy/import-graph.ts';
 import { checkImports } from './tidy/import-rules.ts';
-import { checkMechanisms } from './tidy/mechanism-rules.ts';
+import { checkLiveIsGeneral, checkMechanisms } from './tidy/mechanism-rules.ts';
 import { checkExplanations, checkLock, checkPins, dependenciesOf, type Manifest } from './tidy/package-rules.ts';
 import { checkPlatform } from './tidy/platform-rules.ts';
 import { checkCode, checkText } from './tidy/shape-rules.ts';
@@ -82,6 +82,10 @@ test('a test that needs Linux or POSIX says so, unless it is long', () => {
 
 test('one file loads WebAssembly, one renames drafts, and one starts live nodes', () => {
   expectNone(checkAll(checkMechanisms));
+});
+
+test('src/live knows nothing of trainings', () => {
+  expectNone(checkAll(checkLiveIsGeneral));
 });
 
 test('comments name their subjects', () => {

@@ -58,3 +58,20 @@ export function checkMechanisms(source: ParsedSource): Finding[] {
       })),
     );
 }
+
+/** These name the keys of node.yaml and of stored records, which cannot change. */
+const withPromisedNames = new Set([
+  'src/live/node/storage/host-records.ts',
+  'src/live/service/node-configuration.ts',
+  'src/live/service/node-keys.ts',
+]);
+
+/** `src/live` knows nothing of trainings and their files. The rules of imports keep learning's modules from it. */
+export function checkLiveIsGeneral({ path: file, text }: ParsedSource): Finding[] {
+  if (!file.startsWith('src/live/') || withPromisedNames.has(file)) return [];
+  const instead = 'move this to src/apps/learning, and reach it through LiveServices';
+  return text.split('\n').flatMap((content, index) => {
+    const [word] = /training|safetensors|best.?model/iu.exec(content) ?? [];
+    return word === undefined ? [] : [{ file, line: index + 1, what: `src/live speaks of "${word}"`, instead }];
+  });
+}

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { formatFinding, type Finding } from './finding.ts';
 import { findDeadFiles, findNodeBehind } from './import-graph.ts';
 import { checkImports } from './import-rules.ts';
-import { checkMechanisms } from './mechanism-rules.ts';
+import { checkLiveIsGeneral, checkMechanisms } from './mechanism-rules.ts';
 import { checkExplanations, checkLock, checkPins } from './package-rules.ts';
 import { checkCode, checkText, linesPerFileMax, linesPerFunctionMax } from './shape-rules.ts';
 import { isCode } from './sources.ts';
@@ -19,7 +19,12 @@ const installed = new Set(['xstate', 'cbor-x', 'effect', 'commander', 'left-pad'
 function judge(path: string, text: string): Finding[] {
   if (!isCode(path)) return checkText({ path, text });
   const source = parseSource({ path, text });
-  const ofWords = [...checkWords(source), ...checkComments(source), ...checkMechanisms(source)];
+  const ofWords = [
+    ...checkWords(source),
+    ...checkComments(source),
+    ...checkMechanisms(source),
+    ...checkLiveIsGeneral(source),
+  ];
   return [...checkText(source), ...checkCode(source), ...ofWords, ...checkImports(source, installed)];
 }
 
@@ -47,6 +52,7 @@ const planted: readonly (readonly [path: string, text: string, said: RegExp])[] 
   ['src/run/a.ts', "import x from '../../scenarios/x.ts';", /src\/run imports .* from outside of every folder/u],
   ['src/run/a.ts', "import { x } from './x';", /\.\/x has no ending/u],
   // The framework reaches neither ml nor a system.
+  ['src/live/service/a.ts', 'export const trainingId = 1;', /:1: src\/live speaks of "training"/u],
   ['src/run/a.ts', "import { x } from '../ml/x.ts';", /:1: the framework imports src\/ml\/x\.ts; instead: move/u],
   ['src/protocols/a.ts', "import type { X } from '../ml/x.ts';", /the framework imports src\/ml/u],
   ['src/actors/a.ts', "export { x } from '../ml/x.ts';", /the framework imports src\/ml/u],

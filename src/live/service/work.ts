@@ -21,7 +21,7 @@ const none: WorkDefinition = {
 export const workOf = (systems: readonly SystemDefinition[]): WorkDefinition =>
   systems.find((system) => system.work !== undefined)?.work ?? none;
 
-/** The system whose work a registrar requests. Its network runs one training after another. */
+/** The system whose work a registrar requests. Its network plays one scenario after another. */
 export function systemAskedBy(
   registrar: NodeId,
   { systems, own }: Pick<Registry, 'systems' | 'own'>,
@@ -30,5 +30,5 @@ export function systemAskedBy(
   return own.has(role) ? undefined : systems.find(({ work }) => work?.asker.role === role);
 }
 
-/** The id of such a network is the same in every training. */
+/** The id of such a network is the same in every scenario. */
 export const lastingNetworkId = (founders: readonly NodeKey[]): string => networkId({}, 0, founders);

@@ -1,5 +1,6 @@
 /** Every verb that takes a node's folder or configuration also works where the node shares a machine. */
-import { existsSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { runNode } from '../../../src/live/service/run-node.ts';
@@ -9,7 +10,6 @@ import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { clinic, PrivateProject } from '../../support/private-project.ts';
 
-const slowly = { ...patiently, interval: 500 };
 const dataOf = (first: string): string => `net/127.0.0.1/${first}/data`;
 const configOf = (first: string): string => `net/127.0.0.1/${first}/node.yaml`;
 
@@ -33,7 +33,10 @@ async function start(project: PrivateProject, ...firsts: string[]): Promise<() =
 
   for (const first of firsts) {
     const url = `http://${parse(project.read(configOf(first))).control}/readyz`;
-    await Promise.race([ended, vi.waitFor(async () => expect((await fetch(url)).status).toBe(200), slowly)]);
+    await Promise.race([
+      ended,
+      vi.waitFor(async () => expect((await fetch(url)).status).toBe(200), { ...patiently, interval: 500 }),
+    ]);
   }
   return stop;
 }
@@ -61,7 +64,9 @@ test('personal data and backups, at sites behind tunnels', async () => {
   expect(await project.refusal(`${enrol(site)} --id worker-01`)).toContain('correct --id');
 
   const stop = await start(project, 'aggregator-00', 'gateway-00', 'tunnel-client-00', 'tunnel-client-01');
-  await expect.poll(async () => (await project.orrery('status net')).stdout, slowly).toMatch(/^client-00.*ended/mu);
+  await expect
+    .poll(async () => (await project.orrery('status net')).stdout, { ...patiently, interval: 500 })
+    .toMatch(/^client-00.*ended/mu);
   expect(await project.output(`privacy revoke ada ${site}`)).toContain('is revoked');
   expect(await project.output(`privacy spent ${site}`)).toMatch(/ada.*revoked/u);
   expect((await project.orrery('backup net --out monday')).stderr).toContain('monday is intact: 9 nodes');
@@ -123,7 +128,7 @@ test('peers chat and send files, and a restored one has its key and contacts but
   await bob(`peer key-exchange accept ${(await ada('peer status')).key} --name ada --address peer-00`);
   await ada(`peer key-exchange start ${invitation} --peer bob`);
   await ada(`peer chat send ${(await ada('peer chat start bob')).chat} hello`);
-  await expect.poll(() => textsOf(bob), slowly).toEqual(['hello']);
+  await expect.poll(() => textsOf(bob), { ...patiently, interval: 500 }).toEqual(['hello']);
   expect((await project.orrery(`chat --data ${dataOf('peer-01')}`)).stderr).toContain(invitation);
   expect(await project.refusal(`peer proxy set off --data ${dataOf('peer-01')}`)).toContain('node.yaml');
 
@@ -141,7 +146,7 @@ test('peers chat and send files, and a restored one has its key and contacts but
   expect(await bob('peer list')).toMatchObject({ key, peers: [{ name: 'ada' }] });
   expect(await bob('peer chat receive')).toMatchObject({ chats: [] });
   await bob(`peer chat send ${(await bob('peer chat start ada')).chat} again`);
-  await expect.poll(() => textsOf(ada), slowly).toContain('again');
+  await expect.poll(() => textsOf(ada), { ...patiently, interval: 500 }).toContain('again');
   const { stderr } = await project.orrery(`peer bundle send bob more --tar sent.tar --data ${dataOf('peer-00')}`);
   expect(stderr).toMatch(/authori[sz]e/u);
 });
@@ -158,8 +163,11 @@ test('a chain starts one process for a machine, whichever of its nodes is named'
     await ended;
   });
 
-  await vi.waitFor(() => project.output('chain account validator-00 --node validator-01'), slowly);
-  await vi.waitFor(() => project.output('market jobs'), slowly);
+  await vi.waitFor(() => project.output('chain account validator-00 --node validator-01'), {
+    ...patiently,
+    interval: 500,
+  });
+  await vi.waitFor(() => project.output('market jobs'), { ...patiently, interval: 500 });
   stopping.abort();
 
   const { stdout, exitCode } = await ended;
@@ -190,4 +198,47 @@ test('receipts come from each server of a machine', async () => {
 
   const receipts = await jsonOf(project.output('receipts net --json'));
   expect(Object.keys(receipts)).toEqual(['inference-client-00', 'layer-server-00', 'layer-server-01']);
+});
+
+test("an invited site's owner approves and declines trainings, and its machine is restored", async () => {
+  const project = new PrivateProject();
+  const shipped = join(import.meta.dirname, '../../../scenarios');
+  const { training } = parse(readFileSync(join(shipped, 'invited-hospital.yaml'), 'utf8'));
+  const { secureAggregation: _, ...plain } = training;
+  cpSync(join(shipped, 'data/hospitals/east'), project.path('data/hospitals/east'), { recursive: true });
+  const words = {
+    nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 1, 'tunnel-client': 1, 'tunnel-server': 1 },
+    invite: 'worker',
+    machines: [
+      { worker: 0, 'tunnel-client': 0 },
+      { bootstrap: 0, aggregator: 0, client: 0, 'tunnel-server': 0 },
+    ],
+    carry: [{ nodes: 'worker', over: 'tunnels' }],
+    tunnels: { routes: [{ name: 'web', address: `websocket://127.0.0.1:${await freeRange(1)}/feed` }] },
+    training: { ...plain, rounds: 1, quorum: '100%', joinTimeout: 'off', roundTimeout: 'off' },
+    expect: [{ eventually: 'training finished' }],
+  };
+  await start(await deploy(words, project), 'aggregator-00');
+
+  const atSite = `--config ${configOf('site')}`;
+  project.write('data/hospitals/east/policy.yaml', 'approval: required');
+  const settings = `--site data/hospitals/east/patients.csv --control 127.0.0.1:${await freeRange(1)}`;
+  mkdirSync(dirname(project.path(configOf('site'))));
+  await project.output(`node join net/invitations/worker-00.invitation ${atSite} ${settings}`);
+  const stop = await start(project, 'site');
+  expect(await project.output('node roster --config net')).toMatch(/worker-00 +member/u);
+  await vi.waitFor(() => project.output(`node training approve 1 ${atSite}`), { ...patiently, interval: 500 });
+  expect(await project.output('node training wait --config net')).toContain('finished, round 1');
+
+  await project.output(`backup ${configOf('site')} --out monday`);
+  await stop();
+  rmSync(project.path('net/127.0.0.1/site/worker-00'), { recursive: true });
+  expect(await project.output(`restore monday ${configOf('site')}`)).toContain('worker-00 is restored');
+  await start(project, 'site');
+
+  await project.output('node training submit net.yaml --config net');
+  await vi.waitFor(() => project.output(`node training decline 2 ${atSite}`), { ...patiently, interval: 500 });
+  await expect
+    .poll(() => project.output('node training list --config net'), { ...patiently, interval: 500 })
+    .toContain('owner has declined');
 });

@@ -47,21 +47,24 @@ test('a restart that is asked for while an incarnation begins is not lost', asyn
   expect(await ask()).toEqual({ result: 2 });
 });
 
-test.each(['stay', 'demand'] as const)('with %s, a resting actor is woken by start, and not by restart', async (start) => {
-  const { supervisor, launch, ask } = supervised(start);
-  const stopping = new AbortController();
-  const ended = supervisor.run(stopping.signal);
-  (await supervisor.running())?.end('finished');
-  expect(await ask()).toEqual({ declined: 'nodeStopped' });
+test.each(['stay', 'demand'] as const)(
+  'with %s, a resting actor is woken by start, and not by restart',
+  async (start) => {
+    const { supervisor, launch, ask } = supervised(start);
+    const stopping = new AbortController();
+    const ended = supervisor.run(stopping.signal);
+    (await supervisor.running())?.end('finished');
+    expect(await ask()).toEqual({ declined: 'nodeStopped' });
 
-  supervisor.restart();
-  expect(supervisor.phase).toBe('resting');
-  supervisor.start();
-  expect(await ask()).toEqual({ result: start === 'stay' ? 2 : 1 });
-  stopping.abort();
-  expect(await ended).toMatchObject({ how: 'stopped' });
-  await expect(launch()).rejects.toThrow('runs once');
-});
+    supervisor.restart();
+    expect(supervisor.phase).toBe('resting');
+    supervisor.start();
+    expect(await ask()).toEqual({ result: start === 'stay' ? 2 : 1 });
+    stopping.abort();
+    expect(await ended).toMatchObject({ how: 'stopped' });
+    await expect(launch()).rejects.toThrow('runs once');
+  },
+);
 
 test('a crash and a failed start reach the caller, and leave no operation waiting', async () => {
   await expect(supervised('now', 1).launch()).rejects.toThrow('no port');

@@ -117,7 +117,7 @@ function answerLong(
   link: Link,
   replyTo: NonNullable<TransportOptions['answers']>[string],
 ): Promise<void> {
-  // These answers hold the files of trainings, which are for members only.
+  // These answers may hold files that are for members only.
   const reply: Reply = (question) => (isStrangerId(link.nodeId) ? null : replyTo(link.nodeId, question ?? null));
   const { timeoutMs, bytesMax } = longQuestions;
   return answer(stream, timeoutMs, reply, bytesMax);
