@@ -157,7 +157,8 @@ export class SimWorld {
   }
 
   #makeFaults(): FaultEngine {
-    const { faults, branch, seed, salt, healAtUs } = this.#options;
+    const { faults } = this.#supervisor ?? this.#options;
+    const { branch, seed, salt, healAtUs } = this.#options;
     const [timeline, chance, recorder, lifecycle] = [this.#timeline, this.#chance, this.#recorder, this.#lifecycle];
     const world = faultWorldOf({ timeline, chance, recorder, lifecycle, playback: this.#playback }, () => {
       return { network: this.#network, proxying: this.#proxying, attackers: this.#attackers, floods: this.#floods };

@@ -1,6 +1,8 @@
 /** Compares what built-in roles observe with the schemas from which their properties take their types. */
 import { globSync } from 'node:fs';
 import * as Schema from 'effect/Schema';
+import { trainingQueue } from '../../src/actors/learning/queue/queue.ts';
+import { defineSteward } from '../../src/actors/roster/steward.ts';
 import { systems } from '../../src/actors/systems.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
 
@@ -19,11 +21,14 @@ export const declaredKinds = modules
 
 const checks = new Map(declaredKinds.map(([kind, fields]) => [kind, Schema.is(Schema.Struct(fields))]));
 
+const stewards = ['registrar', 'worker-follower'].map((name) => defineSteward(name, trainingQueue));
+
 /** The kinds that each built-in role says it observes. */
 export const kindsByRole = new Map(
-  systems
-    .flatMap(({ roles }) => roles)
-    .map((role) => [role.name, new Set([role, ...role.protocols].flatMap(({ records = {} }) => Object.keys(records)))]),
+  [...systems.flatMap(({ roles }) => roles), ...stewards].map((role) => [
+    role.name,
+    new Set([role, ...role.protocols].flatMap(({ records = {} }) => Object.keys(records))),
+  ]),
 );
 
 /** Whether a built-in role made an observation that lacks a declared field, or has one of another type. */

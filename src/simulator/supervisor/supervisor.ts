@@ -4,7 +4,7 @@
  * Faults start and stop a steward like any node. The node beside it runs only while the steward has ordered that, and
  * talks only to the members of the steward's roster.
  */
-import type { Fault } from '../../faults/faults.ts';
+import type { Fault, Selection } from '../../faults/faults.ts';
 import type { Frame } from '../../host/frames.ts';
 import { beginOperation, type Operation, type OperationOutcome } from '../../host/operations.ts';
 import { rosterEventFor } from '../../host/roster-event.ts';
@@ -50,16 +50,27 @@ const checkEveryUs = 500_000;
 /** Followers ask the registrar more often than this. */
 const silenceUsMax = 20_000_000;
 
-/** A machine that starts late, or leaves, takes its stewards along. */
-function withStewards(fault: Fault, { ways }: SupervisorParts): Fault {
+/** Most faults strike whole machines. These concern only the nodes that they name, and so have to name the stewards too. */
+function withStewards(fault: Fault, { registrar }: InvitedNetwork, { ways }: SupervisorParts): Fault {
+  const extend = (who: Selection): Selection => {
+    if (who.kind !== 'nodes') return who;
+    const supervised = who.nodes.filter((id) => ways!.areTogether(id, stewardOf(id, registrar)));
+    return { kind: 'nodes', nodes: [...who.nodes, ...supervised.map((id) => stewardOf(id, registrar))] };
+  };
+
   const { effect } = fault;
-  if ((effect.kind !== 'join' && effect.kind !== 'leave') || effect.who.kind !== 'nodes') return fault;
-  return { ...fault, effect: { ...effect, who: { kind: 'nodes', nodes: ways!.withMates(effect.who.nodes) } } };
+  if (effect.kind === 'link') {
+    return { ...fault, effect: { ...effect, from: extend(effect.from), to: extend(effect.to) } };
+  }
+  if (effect.kind !== 'join' && effect.kind !== 'leave') return fault;
+  return { ...fault, effect: { ...effect, who: extend(effect.who) } };
 }
 
 export class Supervisor extends Lifecycle {
   readonly network: InvitedNetwork;
   readonly parts: SupervisorParts;
+  /** Those of the scenario, extended to the stewards. */
+  readonly faults: readonly Fault[];
   readonly owners: Owners;
   readonly work: SupervisedWork | undefined;
   /** The nodes that have stewards, in id order. */
@@ -70,7 +81,9 @@ export class Supervisor extends Lifecycle {
   #checks = 0;
 
   constructor(parts: SupervisorParts, network: InvitedNetwork) {
-    super({ ...parts, faults: (parts.faults ?? []).map((fault) => withStewards(fault, parts)) });
+    const faults = (parts.faults ?? []).map((fault) => withStewards(fault, network, parts));
+    super({ ...parts, faults });
+    this.faults = faults;
     this.network = network;
     this.parts = parts;
     this.ids = inIdOrder([...network.founders, ...network.sites.flatMap(({ node, mates }) => [node, ...mates])]);

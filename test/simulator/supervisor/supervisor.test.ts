@@ -81,6 +81,13 @@ test.each([
   expect(viewsOf(result)).toMatchObject([{ version: 1 + members }, { heard: ['site-00', 'site-01'] }]);
 });
 
+test('a fault of a link can name the messages of stewards', async () => {
+  const link = { from: { id: 'site-01' }, to: { id: 'hub-00' }, delay: '2s', messages: ['RosterAsked'] };
+  const result = await run({ faults: [{ id: 'slow', at: '0s', for: '1s', link }], operate: [viewAt('1500ms')] });
+  expect(result.findings).toEqual([]);
+  expect(viewsOf(result)).toMatchObject([{ heard: ['site-00'] }]);
+});
+
 test('a workload and the final checks call the nodes, and not their stewards', async () => {
   const result = await run({ workload: { calls: 8 }, finally: {}, expect: [{ eventually: 'recovers' }] });
   expect(result.findings).toEqual([]);
