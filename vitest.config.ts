@@ -20,6 +20,8 @@ const files = list === undefined ? testFiles() : readFileSync(list, 'utf8').spli
 
 /** These replace a module or its exports, which takes Vite. */
 const mocking = new Set([
+  'test/apps/peers/seed-links.test.ts',
+  'test/apps/tunnels/carrying/first-contact.test.ts',
   'test/live/node/storage/journal.test.ts',
   'test/protocols/chain/ledger/state-tree.test.ts',
   'test/scenarios/stolen-device.long.test.ts',

@@ -26,12 +26,21 @@ export interface CarrierDefinition {
    * @internal A site can start only a built-in carrier.
    */
   readonly entrance?: string;
-  /** The roles that never pass on the pieces of other machines. Any other may, so it outlasts its own passengers. */
+  /** The roles that never pass on the pieces of other machines. Any other may have to outlast its own passengers. */
   readonly leaves?: readonly string[];
   /** Why it cannot carry in a scenario with so many nodes of each role, and what to do. */
   readonly whyUnfit?: (
     sections: Readonly<Record<string, ValueMap>>,
     counts: CarrierNetwork['counts'],
+  ) => string | undefined;
+  /**
+   * Why `orrery deploy` refuses this node of the carrier as the passenger of another.
+   *
+   * @internal Only a built-in carrier opens sockets of its own.
+   */
+  readonly whyNotDeployedAsPassenger?: (
+    sections: Readonly<Record<string, ValueMap>>,
+    node: NodeId,
   ) => string | undefined;
   /** Gives a function that says why no piece can ever pass between two of its nodes, and what to do. */
   readonly checkReach?: (

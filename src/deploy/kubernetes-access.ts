@@ -6,7 +6,7 @@
  */
 import type { Value } from '../kernel/codec.ts';
 import type { KubernetesFile } from './kubernetes-job.ts';
-import { labelsOf, podsOf } from './kubernetes-sets.ts';
+import { labelsOf, podSetsOf, podsOf } from './kubernetes-sets.ts';
 import { nodePort, type NetworkPlan } from './network-plan.ts';
 import { portsForSites, portsOfSystems, type PublishedPort } from './published-ports.ts';
 
@@ -32,7 +32,8 @@ export function accessObjects(plan: NetworkPlan): KubernetesFile[] {
     ...byPod(ofSites).map(([pod, ports]) => service(plan, pod, 'NodePort', ports)),
     ...byPod(ofSystems).map(([pod, ports]) => service(plan, pod, 'LoadBalancer', ports)),
     ...byPod(all).map(([pod, ports]) => ingressPolicy(plan, pod, ports)),
-    egressPolicy(plan, all),
+    ...egressToSites(plan, ofSites),
+    ...egressToSystems(plan, ofSystems),
   ];
 }
 
@@ -68,15 +69,33 @@ function ingressPolicy(plan: NetworkPlan, pod: string, published: readonly Publi
   });
 }
 
-/** Pods dial the published ports too, and the default port of a site that listens. */
-function egressPolicy(plan: NetworkPlan, published: readonly PublishedPort[]): KubernetesFile {
-  const ofListeningSites = plan.signed === undefined ? [] : [{ protocol: 'TCP', port: nodePort }];
-  const ports = [...published.map(({ protocol, port }) => ({ protocol, port })), ...ofListeningSites];
-  return policy(plan, 'outside.policy.yaml', `${plan.name}-outside`, {
-    podSelector: { matchLabels: labelsOf(plan.name) },
-    policyTypes: ['Egress'],
-    egress: [{ ports }],
+/** All pods dial the roster's public ports, and the default port of a site that listens. */
+function egressToSites(plan: NetworkPlan, published: readonly PublishedPort[]): KubernetesFile[] {
+  if (plan.signed === undefined) return [];
+  const ports = [...published, { protocol: 'TCP', port: nodePort } as const];
+  return [egressPolicy(plan, 'outside', { matchLabels: labelsOf(plan.name) }, ports)];
+}
+
+/** A policy cannot name a host, so a port such as 443 is opened only for the pods that dial it. */
+function egressToSystems(plan: NetworkPlan, published: readonly PublishedPort[]): KubernetesFile[] {
+  return [...Map.groupBy(published, ({ diallingRole }) => diallingRole!)].flatMap(([role, ports]) => {
+    const sets = podSetsOf(plan).filter(({ roles }) => roles.includes(role));
+    if (sets.length === 0) return [];
+
+    const values = sets.map(({ component }) => component);
+    const matchExpressions = [{ key: 'app.kubernetes.io/component', operator: 'In', values }];
+    return [egressPolicy(plan, role, { matchLabels: labelsOf(plan.name), matchExpressions }, ports)];
   });
+}
+
+function egressPolicy(
+  plan: NetworkPlan,
+  name: string,
+  podSelector: Value,
+  dialled: readonly Pick<PublishedPort, 'protocol' | 'port'>[],
+): KubernetesFile {
+  const egress = [{ ports: dialled.map(({ protocol, port }) => ({ protocol, port })) }];
+  return policy(plan, `${name}.policy.yaml`, `${plan.name}-${name}`, { podSelector, policyTypes: ['Egress'], egress });
 }
 
 function policy(plan: NetworkPlan, file: string, name: string, spec: Value): KubernetesFile {

@@ -1,6 +1,7 @@
-/** The ports of containers that others dial from outside: those of nodes that sites join, and those of real routes. */
 import type { NodeId } from '../kernel/ids.ts';
 import { isLoopback } from '../live/node/control/loopback.ts';
+/** The ports of containers that others dial from outside: those of nodes that sites join, and those of real routes. */
+import { isOnion } from '../live/node/proxy/proxy.ts';
 import { containerPortOf, publicPlacesOf, type NetworkPlan } from './network-plan.ts';
 
 /** A port outside, and where it leads. */
@@ -11,6 +12,8 @@ export interface PublishedPort {
   readonly host: string;
   readonly port: number;
   readonly containerPort: number;
+  /** For the port of a system: the only role that dials it. */
+  readonly diallingRole?: string;
 }
 
 /** One for each node that sites dial. A network without invitations has none. */
@@ -22,12 +25,12 @@ export function portsForSites(plan: NetworkPlan): PublishedPort[] {
 
 /**
  * The ports on which systems listen, such as the routes of tunnels. Those whose host is known only inside the
- * deployment stay unpublished. So do those on loopback, where a container accepts nothing from outside.
+ * deployment stay unpublished. So do those that listen on loopback, as the port of an onion name does.
  */
 export function portsOfSystems({ added }: NetworkPlan, isInnerHost: (host: string) => boolean): PublishedPort[] {
   return (added?.ports ?? [])
     .flatMap(({ protocol, port, outside }) => (outside ? [{ ...outside, protocol, port, containerPort: port }] : []))
-    .filter(({ host }) => !isInnerHost(host) && !isLoopback(host));
+    .filter(({ host }) => !isInnerHost(host) && !isLoopback(host) && !isOnion(host));
 }
 
 /** A paragraph of README.txt that lists ports below a heading; empty without ports. */

@@ -4,7 +4,7 @@
  */
 import type { CarrierFigures } from '../actors/carrier.ts';
 import type { ValueMap } from '../kernel/codec.ts';
-import { makeNodeId, parseNodeId, type NodeId } from '../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { Ways, type CarryRule } from '../kernel/machines.ts';
 import { grouped } from '../kernel/plain-words.ts';
@@ -12,7 +12,7 @@ import { microsPerSecond, type Micros } from '../kernel/time.ts';
 import type { CarriedTimeout, TimedTransfer } from '../protocols/carried-timeouts.ts';
 import { SectionRefused } from '../protocols/define.ts';
 import { stepsOf, valueAt } from '../protocols/idle-keys.ts';
-import { countsOf, figuresOf, mayTalk } from './carry.ts';
+import { countsOf, figuresOf, mayTalk, nodesOf } from './carry.ts';
 import type { KeyPath } from './problems.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
@@ -48,9 +48,6 @@ const raisedUsMax = 86_400 * microsPerSecond;
 
 const seconds = (us: number): string => `${Math.ceil(us / 100_000) / 10}s`;
 
-const nodesOf = ({ nodes }: ResolvedScenario, role: string): NodeId[] =>
-  (nodes[role] ?? []).map((index) => makeNodeId(role, index));
-
 /**
  * Raises default time-outs to what their carriers need, and checks the stated ones. Sections that it has fitted before,
  * such as those of a deployment's summary, stay as they are. Throws `CarrierRefused`.
@@ -73,7 +70,7 @@ export function fitTimeouts(
     const usual = slowByLowerCarrier(figures, rule, scenario, registry);
     const raised = new Map<string, Micros>();
     for (const wait of waits.filter((one) => !stated.includes(one))) {
-      const us = ampleUs(wait, usual);
+      const us = recommendedTimeoutUs(wait, usual);
       if (us <= (raised.get(wait.path) ?? wait.valueUs)) continue;
       const value = wait.timeout.defaultSeconds === undefined ? us : us / microsPerSecond;
       sections = withValueAt(sections, stepsOf(wait.preparedPath), value) as Sections;
@@ -123,14 +120,14 @@ function partnersOf(name: string, { roles }: Registry): string[] {
   return [...roles.values()].filter((other) => role !== undefined && mayTalk(role, other)).map((other) => other.name);
 }
 
-/** How many nodes of the roles `to` the first and a few other nodes of the role `from` reach over a carrier. */
+/** How many nodes of the roles `to` a node of the role `from` reaches over a carrier. */
 function countPeers(
   from: string,
   to: readonly string[],
   over: string,
   ways: Ways,
   scenario: ResolvedScenario,
-): number[] {
+): { readonly ofFirst: number; readonly most: number } {
   const isCarried = (sender: NodeId, receiver: NodeId): boolean => {
     const way = ways.between(sender, receiver);
     return way.kind === 'carried' && way.over === over;
@@ -142,7 +139,8 @@ function countPeers(
   const senders = [all[0], all.at(-1), all.find((node) => ways.carrierOver(node) === over)].filter(
     (node) => node !== undefined,
   );
-  return senders.map((sender) => receivers.filter((node) => isCarried(sender, node)).length);
+  const counts = senders.map((sender) => receivers.filter((node) => isCarried(sender, node)).length);
+  return { ofFirst: counts[0] ?? 0, most: Math.max(0, ...counts) };
 }
 
 function listWaits(
@@ -159,10 +157,10 @@ function listWaits(
       if (unlessStated !== undefined && keepTimeouts.includes(`${section}.${unlessStated}`)) return [];
 
       const { from, to = partnersOf(from, registry) } = timeout;
-      const [ofFirst = 0, ...ofOthers] = countPeers(from, to, over, ways, scenario);
+      const { ofFirst, most } = countPeers(from, to, over, ways, scenario);
       // Only the first node decides a refusal, so that every scenario of an earlier release still runs.
       const mayRefuse = timeout.ifTooShort === 'refusal' && keepTimeouts.includes(path);
-      const peers = mayRefuse ? ofFirst : Math.max(ofFirst, ...ofOthers);
+      const peers = mayRefuse ? ofFirst : most;
       if (peers === 0 || timeout.isUsed?.(sections[section]!) === false) return [];
 
       const value = (valueAt(sections, preparedPath) ?? defaultSeconds ?? Infinity) as number;
@@ -186,11 +184,11 @@ const bestBytesPerSecond = ({ bytesPerSecond, pieceBytesMax }: CarrierFigures): 
   Math.max(1, Math.floor(bytesPerSecond * (1 - pieceOverheadBytes / pieceBytesMax)));
 
 /** One round trip, and the transfer at the carrier's best rate. */
-const leastUs = (wait: Wait, figures: CarrierFigures): Micros =>
+const minimumTimeoutUs = (wait: Wait, figures: CarrierFigures): Micros =>
   figures.roundTripUs + (bytesOf(wait) / bestBytesPerSecond(figures)) * microsPerSecond;
 
 /** A time that suffices without faults, with a margin for queues and repeated pieces. */
-function ampleUs(wait: Wait, figures: CarrierFigures): Micros {
+function recommendedTimeoutUs(wait: Wait, figures: CarrierFigures): Micros {
   const { pieceBytesMax, bytesPerSecond, roundTripUs, startUs = 0 } = figures;
   const { roundTrips, transfers = 3, includesStart = false, defaultSeconds } = wait.timeout;
 
@@ -208,15 +206,17 @@ function ampleUs(wait: Wait, figures: CarrierFigures): Micros {
 function checkStated(stated: readonly Wait[], over: string, figures: CarrierFigures): CarrierNote[] {
   const allowedUs = ({ valueUs, transfer }: Wait): Micros => valueUs + (transfer?.allowanceUs ?? 0);
   const checked = stated.filter(({ timeout }) => timeout.ifTooShort !== undefined);
-  const short = checked.filter((wait) => allowedUs(wait) < leastUs(wait, figures));
+  const short = checked.filter((wait) => allowedUs(wait) < minimumTimeoutUs(wait, figures));
 
   const advise = ({ path, timeout }: Wait): string => {
-    const us = Math.max(...stated.filter((wait) => wait.path === path).map((wait) => ampleUs(wait, figures)));
+    const us = Math.max(
+      ...stated.filter((wait) => wait.path === path).map((wait) => recommendedTimeoutUs(wait, figures)),
+    );
     return `${path} to ${Math.ceil(us / microsPerSecond)}${timeout.defaultSeconds === undefined ? 's' : ''}`;
   };
   const describe = (wait: Wait, toRaise: readonly Wait[]): string => {
     const what = bytesOf(wait) > 0 ? wait.transfer!.what : 'a request and its answer';
-    const need = `${what} need at least ${seconds(leastUs(wait, figures))} over ${over}`;
+    const need = `${what} need at least ${seconds(minimumTimeoutUs(wait, figures))} over ${over}`;
     const rate = `${grouped(bestBytesPerSecond(figures))} bytes a second`;
     const pace = `${rate}, with a round trip of ${seconds(figures.roundTripUs)}`;
     const remedy = `raise ${toRaise.map(advise).join(' and ')}, or use the default, which follows from the carrier`;

@@ -4,8 +4,8 @@ import type { CarrierFigures } from '../actors/carrier.ts';
 import { radioUseOf, type RoleDefinition } from '../actors/define.ts';
 import type { SelectorSchemas } from '../faults/define.ts';
 import type { SelectorWords } from '../faults/selector-words.ts';
-import { inIdOrder, parseNodeId, type NodeId } from '../kernel/ids.ts';
-import { Ways, type CarryRule, type Machine } from '../kernel/machines.ts';
+import { inIdOrder, makeNodeId, parseNodeId, type NodeId } from '../kernel/ids.ts';
+import { Ways, type CarryRule, type Machine, type Placing } from '../kernel/machines.ts';
 import { listOf } from '../protocols/define.ts';
 import { described } from '../protocols/quantities.ts';
 import { resolveMachines, type MachinesWords } from './machines.ts';
@@ -201,6 +201,31 @@ function whyStranded({ nodes, over, carriers }: CarryRule, ways: Ways, context: 
 /** Nodes of one role are taken to talk only if the role knows itself. */
 export const mayTalk = (a: RoleDefinition, b: RoleDefinition): boolean =>
   a === b ? a.knows.includes(a.name) : sharesProtocol(a, b);
+
+/**
+ * Whether a deployed machine lasts until this member has finished. A carrier is waited for only if it may relay
+ * between nodes of two other machines.
+ */
+export function keepsMachine(member: NodeId, placing: Placing, { roles }: Pick<Registry, 'roles'>): boolean {
+  const definitionOf = (node: NodeId): RoleDefinition => roles.get(parseNodeId(node)!.role)!;
+  const rules = placing.carry?.filter(({ carriers }) => carriers.includes(member)) ?? [];
+  if (rules.length === 0) return true;
+  const { name, carrier } = definitionOf(member);
+  if (carrier?.leaves?.includes(name) === true) return false;
+
+  const ways = new Ways(placing);
+  const isElsewhere = (node: NodeId): boolean => !ways.areTogether(node, member);
+  const passengers = rules.flatMap(({ nodes }) => nodes).filter(isElsewhere);
+  const others = ways.withMates(rules[0]!.carriers).filter(isElsewhere);
+  return [...Map.groupBy(passengers, definitionOf)].some(([role, senders]) => {
+    const receivers = others.filter((node) => mayTalk(role, definitionOf(node)));
+    return senders.some((from) => receivers.some((to) => ways.between(from, to).kind === 'carried'));
+  });
+}
+
+/** The nodes of a role, with those that join later. */
+export const nodesOf = ({ nodes }: ResolvedScenario, role: string): NodeId[] =>
+  (nodes[role] ?? []).map((index) => makeNodeId(role, index));
 
 /** The number of nodes of each role, with those that join later. */
 export const countsOf = ({ nodes }: ResolvedScenario): Record<string, number> =>

@@ -1,10 +1,10 @@
 /** Names, before a run, the passengers that their carrier can never join to a node that they may talk to. */
 import type { CarrierLayout } from '../actors/carrier.ts';
 import { childKey, seedKey } from '../kernel/draws.ts';
-import { makeNodeId, parseNodeId, type NodeId } from '../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { Ways, type CarryRule } from '../kernel/machines.ts';
 import { firstLeg, Grid } from '../simulator/movement.ts';
-import { mayTalk } from './carry.ts';
+import { mayTalk, nodesOf } from './carry.ts';
 import type { Registry } from './registry.ts';
 import { startSeedOf, type ResolvedScenario } from './resolved.ts';
 
@@ -31,8 +31,7 @@ function findNodesInRange({ carriers }: CarryRule, scenario: ResolvedScenario): 
 
 function findGaps(rule: CarryRule, scenario: ResolvedScenario, { roles }: Registry): Gap[] {
   const roleOf = (node: NodeId) => roles.get(parseNodeId(node)!.role)!;
-  const nodesOf = (role: string): NodeId[] => (scenario.nodes[role] ?? []).map((index) => makeNodeId(role, index));
-  const layout = { nodesOf, inRange: findNodesInRange(rule, scenario) };
+  const layout = { nodesOf: (role: string) => nodesOf(scenario, role), inRange: findNodesInRange(rule, scenario) };
   const whyUnreachable = roleOf(rule.carriers[0]!).carrier!.checkReach?.(scenario.sections, layout);
   if (whyUnreachable === undefined) return [];
 
@@ -46,7 +45,7 @@ function findGaps(rule: CarryRule, scenario: ResolvedScenario, { roles }: Regist
     return [];
   };
 
-  const all = Object.keys(scenario.nodes).flatMap(nodesOf);
+  const all = Object.keys(scenario.nodes).flatMap(layout.nodesOf);
   return [...Map.groupBy(rule.nodes, roleOf)].flatMap(([role, passengers]) => {
     const peers = all.filter((node) => mayTalk(role, roleOf(node)));
     return passengers.flatMap((passenger) => firstGap(passenger, peers));

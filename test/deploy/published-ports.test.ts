@@ -89,7 +89,12 @@ test.for([
   ['kubernetes', 'routed-aggregator-0.routed-aggregator'],
 ] as const)('%s publishes only the routes with a public host', async ([target, innerHost]) => {
   const project = new Project();
-  const addresses = ['h2://a.example:443/feed', `h2://${innerHost}:8444/feed`, 'h2://127.0.0.1:8445/feed'];
+  const addresses = [
+    'h2://a.example:443/feed',
+    `h2://${innerHost}:8444/feed`,
+    'h2://127.0.0.1:8445/feed',
+    'h2://a.onion:8446/feed',
+  ];
   const routes = addresses.map((address, index) => ({ name: `r${index}`, address }));
   project.write('small.yaml', JSON.stringify({ ...tunnelledTraining(routes), name: 'routed' }));
   await project.deploy(target);
@@ -98,6 +103,8 @@ test.for([
 
   const specOf = (name: string) => parse(project.read(`net/${name}.yaml`)).spec;
   const rules = [{ ports: [{ protocol: 'TCP', port: 443 }] }];
-  expect([specOf('routed-aggregator-0.policy').ingress, specOf('outside.policy').egress]).toEqual([rules, rules]);
+  expect([specOf('routed-aggregator-0.policy').ingress, specOf('tunnel-client.policy').egress]).toEqual([rules, rules]);
+  expect(specOf('tunnel-client.policy').podSelector.matchExpressions).toMatchObject([{ values: ['tunnel-client'] }]);
+  expect(filesUnder(project.folder)).not.toContain('net/outside.policy.yaml');
   expect(specOf('aggregator').template.spec.securityContext.sysctls).toMatchObject([{ value: '443' }]);
 });

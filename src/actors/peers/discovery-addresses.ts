@@ -52,6 +52,7 @@ export function greetSeed(step: Step, link: string): void {
 function takeChallenge(step: Step, link: string, { challenge }: AddressChallenged): void {
   const address = isSeedLink(step, link) ? ownAddress(step) : undefined;
   if (address === undefined) return step.reject('notASeed', { link });
+  if (!spend(step, 'addressRate', `challenges of ${link}`)) return step.reject('addressRate', { link });
 
   const claim = { key: step.profile.key, address, challenge };
   step.vault(ticketOf({ act: 'prove', link, claim }), proveAddress.call(claim));
@@ -82,10 +83,12 @@ function keepAddress(step: Step, link: string, { key, address, challenge }: Addr
   const before = kept.find((one) => one.key === key);
   if (before !== undefined && challenge.atUs <= before.provedAt) return;
 
-  const entry: KeptAddress = { key, address, origin: addressOf(link), provedAt: challenge.atUs };
+  // Another seed can pass this one's challenge to the peer, and deliver the proof from its own origin.
+  const origin = before?.address === address ? before.origin : addressOf(link);
+  const entry: KeptAddress = { key, address, origin, provedAt: challenge.atUs };
   const all = [...kept.filter((one) => one !== before), entry];
   const entriesMax = step.limits!.remembered;
-  const evicted = all.length > entriesMax ? firstOfLargestGroup(all, ({ origin }) => origin) : undefined;
+  const evicted = all.length > entriesMax ? firstOfLargestGroup(all, (one) => one.origin) : undefined;
   const addresses = all.filter((one) => one !== evicted);
   assert(addresses.length <= entriesMax, 'a seed keeps more addresses than its limit');
 

@@ -99,7 +99,7 @@ export function takeFound(step: Step, seed: string, { key, address }: AddressFou
   if (contact === undefined || search === undefined || search.found.length >= seedsMax) return;
   if (search.found.some((one) => one.seed === seed || one.route.address === address)) return;
 
-  // A seed only repeats what it was told, so a public name gets no leave to resolve to the seed's range.
+  // Any peer can give a seed a name. So a public name must resolve to a public address, even if the seed is local.
   const range = discoveryOf(step)!.kademlia?.range ?? 'public';
   const route = announcedRoute(address, rangeOf(address) === range ? range : 'public');
   const hasJustFailed = address === contact.address && search.reason !== 'localAddress';

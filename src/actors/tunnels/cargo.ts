@@ -10,7 +10,11 @@ import { isPrivateRef, privateHandle } from '../../kernel/vault.ts';
 import { keepPiece } from '../../protocols/tunnels/tunnel/acts.ts';
 import { inboxPiecesMax, whyNoCarrier, whyNoRoute } from '../../protocols/tunnels/tunnel/carrying.ts';
 import { carriedPieceBytesMax } from '../../protocols/tunnels/tunnel/operations.ts';
-import { longestOpeningUs, type TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
+import {
+  longestOpeningUs,
+  whyNotDeployedAsPassenger,
+  type TunnelOptions,
+} from '../../protocols/tunnels/tunnel/options.ts';
 import { mimicFiguresOf, mimicPieceBytes, mimics } from '../../protocols/tunnels/tunnel/paces.ts';
 import { nodeLettersMax, type Parcel } from '../../protocols/tunnels/tunnel/records.ts';
 import {
@@ -42,6 +46,7 @@ export const tunnelCarrier: CarrierDefinition = {
   entrance: 'tunnel-server',
   leaves: ['tunnel-client'],
   whyUnfit: (sections, counts) => whyNoCarrier(sections['tunnels']!, counts),
+  whyNotDeployedAsPassenger: (sections, end) => whyNotDeployedAsPassenger(sections['tunnels'] as TunnelOptions, end),
   checkReach(sections, { nodesOf }) {
     const [options, gateways] = [sections['tunnels'] as TunnelOptions, nodesOf('gateway')];
     const reasons = new Map(nodesOf('tunnel-client').map((client) => [client, whyNoRoute(options, client, gateways)]));

@@ -1,4 +1,5 @@
 /** Gives the operations of a peer's owner to its supervised actor. Fields of bytes travel to and from it as blobs. */
+import { addAbortListener } from 'node:events';
 import { present } from '../../kernel/assert.ts';
 import { isBlobRef, forEachBlobRef, type BlobStore } from '../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -45,9 +46,9 @@ export class ActorCalls {
 
   /** Throws `OperationRefused`. */
   operate(name: string, input: ValueMap, privateFields: readonly string[], signal: AbortSignal): Promise<ValueMap> {
-    const asked = this.#restarted.then(async () => {
-      const incarnation = await this.#supervisor.running();
-      if (incarnation === undefined) throw refusalFor('nodeStopped');
+    const asked = this.#waitForRestart(signal).then(async () => {
+      const incarnation = await this.#supervisor.running(signal);
+      if (incarnation === undefined) throw refusalFor(signal.aborted ? 'aborted' : 'nodeStopped');
 
       const { node, blobs } = incarnation;
       const stored = mapFields(input, (value) => (value instanceof Uint8Array ? blobs.put(value) : value));
@@ -60,6 +61,13 @@ export class ActorCalls {
     });
     this.#pending.add(asked);
     return asked.finally(() => this.#pending.delete(asked));
+  }
+
+  /** Resolves early if the signal fires. */
+  async #waitForRestart(signal: AbortSignal): Promise<void> {
+    const aborted = Promise.withResolvers<unknown>();
+    const listener = addAbortListener(signal, aborted.resolve);
+    await Promise.race([this.#restarted, aborted.promise]).finally(() => listener[Symbol.dispose]());
   }
 
   /** Operations under way end in the old incarnation, and later ones wait for the new one. */

@@ -54,8 +54,12 @@ export function peerFolder(
 export function readSettings(folder: string): Settings | undefined {
   const isListen = ({ host, port }: Json): boolean => typeof host === 'string' && host !== '' && isPort(port);
   const areSeeds = (texts: unknown): boolean => Array.isArray(texts) && texts.every(parseSeed);
+  const isRecord = (value: unknown): value is object =>
+    typeof value === 'object' && value !== null && !Array.isArray(value);
   const isDiscovery = ({ named, learned, listen }: Json): boolean =>
-    [named, ...Object.values(Object(learned))].every(areSeeds) && (listen === null || isListen(Object(listen)));
+    isRecord(learned) &&
+    [named, ...Object.values(learned)].every(areSeeds) &&
+    (listen === null || isListen(Object(listen)));
   const isValid = ({ proxy, listen, discovery }: Json): boolean =>
     (proxy === null || typeof proxy === 'string') &&
     isListen(Object(listen)) &&

@@ -3,7 +3,6 @@ import { isCarrying } from '../../actors/carrier.ts';
 import type { HostedOperation, OperationDefinitions, RoleDefinition } from '../../actors/role-definition.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Placing } from '../../kernel/machines.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { WorldData } from '../../kernel/world-kinds.ts';
 import type { Selection, Trigger } from '../faults.ts';
@@ -142,21 +141,6 @@ export const isAwaited = (
   { role, config }: { readonly role: RoleDefinition; readonly config: ValueMap },
   hasCalls: boolean,
 ): boolean => role.concludes === true && !isCarrying(config) && !(hasCalls && role.staysForCalls?.(config) === true);
-
-/**
- * Whether a machine lasts until this member has finished. Only a carrier that no other machine can need is not waited
- * for. A run leaves such a carrier idle until its own end, and a deployed process exits.
- */
-export function keepsMachine(
-  { id, role }: { readonly id: NodeId; readonly role: RoleDefinition },
-  { carry }: Placing,
-): boolean {
-  const rule = carry?.find(({ carriers }) => carriers.includes(id));
-  if (rule === undefined) return true;
-  if (role.carrier?.leaves?.includes(role.name) === true) return false;
-  // A relay needs a sender and a receiver besides itself.
-  return rule.carriers.length > 2;
-}
 
 /** The plan for the header of a trace. Beside a role with private fields it has no values, which may be secrets. */
 export function withoutSecrets(plan: CallPlan, roles: readonly RoleDefinition[]): CallPlan {

@@ -117,7 +117,7 @@ export interface SystemDeployment {
   readonly ports: readonly {
     readonly protocol: 'TCP' | 'UDP';
     readonly port: number;
-    readonly outside?: { readonly node: NodeId; readonly host: string };
+    readonly outside?: { readonly node: NodeId; readonly host: string; readonly diallingRole: string };
   }[];
   /** Lines for the user. */
   readonly words: readonly string[];

@@ -112,7 +112,7 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
           startOwnTransport({ network, specification, folder: path, isDeployed, host, options: direct, startLibp2p });
         if (ways === undefined) return startDirect(all);
         const { startMember } = await import('./start-member.ts');
-        return startMember({ ...network, ...membership?.placed }, all, { links, host, isDeployed, startDirect });
+        return startMember({ ...network, ...membership?.layout }, all, { links, host, isDeployed, startDirect });
       },
     });
     if (membership !== undefined && !node.hasEnded) stopTelling = tellOfRoster(node, membership);

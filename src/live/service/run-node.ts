@@ -85,7 +85,12 @@ export async function prepareNode(
   if (read.kind === 'refused') return read;
   const { configuration } = read;
   const dataFolders = dataFoldersOf(environment);
-  const loading = await loadFirst(configuration, request, { systems, dataFolders, variables: environment, givenRoles });
+  const loading = await loadConfiguredMachine(configuration, request, {
+    systems,
+    dataFolders,
+    variables: environment,
+    givenRoles,
+  });
   if (loading.kind === 'refused') return loading;
   const { id, log: form, logLevel: level } = configuration;
   const tokenFile = configuration.tokenFile ?? ensureOwnerToken(loading.machine, configuration);
@@ -104,7 +109,7 @@ export async function prepareNode(
 }
 
 /** Loads the configured node, and all others of its machine. */
-async function loadFirst(
+async function loadConfiguredMachine(
   configuration: NodeConfiguration,
   request: NodeConfigurationRequest,
   options: LoadNodeOptions,
@@ -141,20 +146,20 @@ async function loadFirst(
 
 /** Under a signed roster, a system may decide what a member plays. Any other plays its own scenario. */
 function memberLoaderOf(request: NodeConfigurationRequest, options: LoadNodeOptions): LoadMember {
-  return async (configuration, deployed, placed = deployed) => {
-    const opened = await openMembership(configuration, placed);
+  return async (configuration, scenario, layout = scenario) => {
+    const opened = await openMembership(configuration, layout);
     if (opened.kind === 'refused') return opened;
 
     const { membership } = opened;
-    if (deployed === undefined && membership?.isRegistrar !== false) return { kind: 'refused', problems: [noScenario] };
+    if (scenario === undefined && membership?.isRegistrar !== false) return { kind: 'refused', problems: [noScenario] };
     for (const { loadStewarded } of liveServices) {
       const loading =
-        membership && (await loadStewarded?.(configuration, request, { ...options, membership, deployed }));
+        membership && (await loadStewarded?.(configuration, request, { ...options, membership, deployed: scenario }));
       if (loading !== undefined) return loading;
     }
-    if (deployed === undefined) return { kind: 'refused', problems: [noScenario] };
+    if (scenario === undefined) return { kind: 'refused', problems: [noScenario] };
 
-    const loading = await loadNodeOf(deployed, configuration, { ...options, membership });
+    const loading = await loadNodeOf(scenario, configuration, { ...options, membership });
     return loading.kind === 'refused' ? loading : { kind: 'loaded', member: { configuration, loaded: loading.node } };
   };
 }

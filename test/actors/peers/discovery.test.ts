@@ -114,6 +114,28 @@ describe('a seed', () => {
     expect(proofs.map(knows)).toEqual([true, false, false, true, true]);
   });
 
+  test('does not count an address for the origin that relays a later proof of it', () => {
+    const { net, seed, newProof, knows } = seeded({ remembered: 3 });
+    const ann = net.add('ann', { discovery });
+    for (const link of ['home#1', 'liar#1']) {
+      net.pass(1);
+      seed.hear(link, { kind: 'AddressOffered', key: ann.key });
+      ann.hear(seedLink('any'), seed.said.at(-1)!);
+      seed.hear(link, ann.said.at(-1)!);
+    }
+    for (const proof of Array.from({ length: 4 }, newProof)) seed.hear('liar#1', proof);
+    expect(knows(ann.said.at(-1)!)).toBe(true);
+  });
+
+  test('gets a limited number of proofs, at no cost to another seed', () => {
+    const { net, seed } = seeded();
+    const ann = net.add('ann', { discovery });
+    seed.hear('any#1', { kind: 'AddressOffered', key: ann.key });
+    for (let count = 0; count < 20; count += 1) ann.hear(seedLink('greedy'), seed.said.at(-1)!);
+    ann.hear(seedLink('honest'), seed.said.at(-1)!);
+    expect([sentOf(ann, 'AddressProved').length, ann.refused]).toEqual([17, { addressRate: 4 }]);
+  });
+
   test('gets no word from a peer without discovery', () => {
     const { net, seed, newProof } = seeded();
     const quiet = net.add('quiet');

@@ -72,6 +72,14 @@ it.each([
   expect(() => readSettings(folder)).toThrow(message);
 });
 
+it.each([[undefined], [null], [7], [[]]])('refuses %j as the learned seeds', (learned) => {
+  const folder = temporaryFolder();
+  const discovery = { named: [], learned, listen: null };
+  const settings = { version: 1, proxy: null, listen: { host: '127.0.0.1', port: 0 }, discovery };
+  writeFileSync(join(folder, 'settings.json'), JSON.stringify(settings), { mode: 0o600 });
+  expect(() => readSettings(folder)).toThrow('is damaged');
+});
+
 it('reads an invitation as people paste it, and refuses a part of one', () => {
   const [address, key] = ['ws://[::1]:4100/ws', 'ab'.repeat(32)];
   for (const text of [

@@ -4,6 +4,7 @@ import {
   cpSync,
   existsSync,
   globSync,
+  mkdirSync,
   readFileSync,
   rmSync,
   statSync,
@@ -192,6 +193,7 @@ describe('restore refuses', () => {
     expect(await run('restore', 'monday', '.')).toEqual(refusal('is not empty'));
     expect(existsSync(wallets)).toBe(false);
     rmSync(data, { recursive: true });
+    mkdirSync(join(data, 'site-carrier'), { recursive: true, mode: 0o700 }); // It holds none of the node's records.
     expect(await run('restore', 'monday', '.')).toMatchObject({ exitCode: 0 });
     expect(existsSync(wallets)).toBe(true);
     for (const lost of [data, wallets]) rmSync(lost, { recursive: true });

@@ -1,13 +1,15 @@
-/** `orrery node` runs a machine: one process, folder, lock and control server. */
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { systems } from '../../../src/actors/systems.ts';
-import { keepsMachine } from '../../../src/faults/calls/plan.ts';
+/** `orrery node` runs a machine: one process, folder, lock and control server. */
+import { BackendUnavailable } from '../../../src/kernel/tasks.ts';
 import { NodeRefused } from '../../../src/live/service/node-refused.ts';
 import { runNode, type NodeEnd } from '../../../src/live/service/run-node.ts';
+import { NodeCompute } from '../../../src/live/service/supervisor/node-compute.ts';
 import { version } from '../../../src/platform/version.ts';
+import { keepsMachine } from '../../../src/scenario/carry.ts';
 import { Project } from '../../deploy/project.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
@@ -134,10 +136,11 @@ function deployedWithCouriers(couriers = 2): Promise<Project> {
   const courier = join(import.meta.dirname, '../../support/carriage/courier.ts');
   return deployed({
     roles: { left: roles, right: roles, courier },
-    nodes: { left: 1, right: 1, courier: couriers },
+    nodes: { left: couriers - 1, right: 1, courier: couriers },
     machines: [
       ['courier-00', 'left-00'],
       ['courier-01', 'right-00'],
+      ...(couriers > 2 ? [['courier-02', 'left-01']] : []),
     ],
     carry: [{ nodes: 'left', over: 'couriers' }],
   });
@@ -173,13 +176,40 @@ test('a carrier that may relay between two other machines outlasts its passenger
   expect(await jsonOf(get('/v1/status'))).toMatchObject({ members: [{ phase: 'living' }, { phase: 'ended' }] });
 });
 
+const builtIn = { roles: new Map(systems.flatMap((system) => system.roles).map((role) => [role.name, role])) };
+
+/** Whether the first carrier keeps its machine, where each of these nodes has a carrier and workers are passengers. */
+function keepsFirst(role: string, mates: readonly string[]): boolean {
+  const carriers = mates.map((_, index) => `${role}-0${index}`);
+  const machines = mates.map((mate, index) => [mate, carriers[index]!]);
+  const carry = [{ nodes: mates.filter((mate) => mate.startsWith('worker')), over: 'any', carriers }];
+  return keepsMachine(carriers[0]!, { machines, carry }, builtIn);
+}
+
+test.each([
+  ['client-00', 'worker-00', 'worker-01'],
+  ['worker-00', 'client-00', 'aggregator-00'],
+])('the carrier beside %s does not stay for %s and %s', (...mates) => {
+  expect(keepsFirst('tunnel-server', mates)).toBe(false);
+});
+
+test('a client that starts on demand refuses a bad accelerator at once', async () => {
+  const accelerate = vi
+    .spyOn(NodeCompute.prototype, 'accelerate')
+    .mockRejectedValue(new BackendUnavailable('no device'));
+  onTestFinished(() => accelerate.mockRestore());
+  const project = new Project();
+  await project.deploy('systemd', `--port ${await freeRange(10)}`);
+  const config = 'net/127.0.0.1/client-00/node.yaml';
+  project.write(config, JSON.stringify({ ...parse(project.read(config)), start: 'demand', accelerator: 'webgpu' }));
+  await expect(runNode({ config: project.path(config), environment: {}, write: () => {} })).rejects.toThrow(
+    'no device',
+  );
+});
+
 test('each built-in carrier keeps its machine if, and only if, it relays', () => {
-  const carriers = systems.flatMap((system) => system.roles).filter(({ carrier }) => carrier !== undefined);
-  const keeps = carriers.map((role) => {
-    const ids = ['00', '01', '02'].map((index) => `${role.name}-${index}`);
-    const carry = [{ nodes: [], over: role.carrier!.name, carriers: ids }];
-    return [role.name, keepsMachine({ id: ids[0]!, role }, { carry })];
-  });
+  const carriers = [...builtIn.roles.values()].filter(({ carrier }) => carrier !== undefined);
+  const keeps = carriers.map(({ name }) => [name, keepsFirst(name, ['client-00', 'worker-00', 'aggregator-00'])]);
 
   const relays = { phone: true, 'tunnel-server': true, 'tunnel-client': false, 'mix-client': false };
   expect(Object.fromEntries(keeps)).toEqual(relays);

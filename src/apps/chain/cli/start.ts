@@ -52,9 +52,9 @@ function nodesOf(call: Call, named: readonly string[]): { node: string; address:
   if (unknown !== undefined) throw new CommandRefused(`${folder} has no node ${unknown}`);
   const wanted = all.filter(({ node }) => named.length === 0 || named.includes(node));
   const chosen = all.filter(({ configuration }) => wanted.some((one) => one.configuration === configuration));
-  const machines = [...new Set(chosen.map(({ configuration }) => dirname(dirname(configuration))))];
-  if (machines.length > 1) {
-    throw new CommandRefused(`${folder} has the nodes of several machines: name one, as in --net ${machines[0]}`);
+  const hostFolders = [...new Set(chosen.map(({ configuration }) => dirname(dirname(configuration))))];
+  if (hostFolders.length > 1) {
+    throw new CommandRefused(`${folder} has the nodes of several hosts: name one, as in --net ${hostFolders[0]}`);
   }
   return chosen;
 }

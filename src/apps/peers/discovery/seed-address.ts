@@ -13,3 +13,18 @@ export function parseSeed(text: unknown): Seed | undefined {
   const port = Number(digits);
   return port >= 1 && port <= 65_535 ? { host: host!, port, key: key! } : undefined;
 }
+
+/** All that is known of where the seed with one key listens. Never empty. */
+export type SeedPlaces = readonly Seed[];
+
+/**
+ * The named seeds, and then the entries of their lists in turn, so that no list displaces another. A key keeps the
+ * host of each list, since any may be false. No list adds a host to a named seed.
+ */
+export function mergeSeeds(named: readonly Seed[], lists: readonly (readonly Seed[])[]): SeedPlaces[] {
+  const length = Math.max(0, ...lists.map((list) => list.length));
+  const inTurn = Array.from({ length }, (_, at) => lists.flatMap((list) => list[at] ?? [])).flat();
+  const learned = inTurn.filter(({ key }) => !named.some((seed) => seed.key === key));
+  const distinct = new Map([...named, ...learned].map((seed) => [seedText(seed), seed]));
+  return [...Map.groupBy(distinct.values(), ({ key }) => key).values()];
+}

@@ -4,6 +4,7 @@
  *
  * To the role, a seed is the link `seeds#ID`. To a seed, another peer is `NETWORK#ID`, so that limits apply by network.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { Frame } from '../../../host/frames.ts';
 import { mayDial, rangeOf } from '../../../kernel/address-ranges.ts';
 import { fromHex, toHex } from '../../../kernel/bytes.ts';
@@ -12,12 +13,13 @@ import type { Proxy } from '../../../live/node/proxy/proxy.ts';
 import type { StartedTransport } from '../../../live/node/transport/start-transport.ts';
 import type { Transport, TransportEvents } from '../../../live/node/transport/transport.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
+import { FolderRefused } from '../../../platform/refused.ts';
 import { kademliaLink, seedsMax, type DiscoveryOptions } from '../../../protocols/peers/discovery/options.ts';
 import { discoveryProtocol } from '../../../protocols/peers/discovery/protocol.ts';
 import type { DiscoverySettings } from '../folder.ts';
 import { reachableHost } from '../invitation.ts';
 import type { NodeStatus } from '../views.ts';
-import { parseSeed, seedText, type Seed } from './seed-address.ts';
+import { mergeSeeds, parseSeed, seedText, type Seed, type SeedPlaces } from './seed-address.ts';
 import { askForSeeds, ownSeedId, seedIdAt, startSeedTransport } from './seed-transport.ts';
 
 /** What the peer's process provides. */
@@ -48,7 +50,7 @@ export class SeedLinks {
   readonly #asked = new Set<Seed>();
   #learned: DiscoverySettings['learned'];
   /** The seeds of the running transport: the named ones, and then the learned ones. */
-  #seeds: readonly Seed[] = [];
+  #seeds: readonly SeedPlaces[] = [];
   #transport: StartedTransport | undefined;
   #restarted: Promise<void> = Promise.resolve();
   #proxy: Proxy | undefined;
@@ -74,8 +76,9 @@ export class SeedLinks {
     return [...byKey.values()].map(([first]) => first!).slice(0, seedsMax - 1);
   }
 
-  #knownSeeds(): Seed[] {
-    return this.#otherSeedsIn([...this.#options.settings.named, ...Object.values(this.#learned).flat()]);
+  #knownSeeds(): SeedPlaces[] {
+    const lists = Object.values(this.#learned).map((texts) => this.#otherSeedsIn(texts));
+    return mergeSeeds(this.#named, lists).slice(0, seedsMax - 1);
   }
 
   /** The role's `sessions.discovery`. */
@@ -88,10 +91,9 @@ export class SeedLinks {
 
   get status(): Pick<NodeStatus, 'seed' | 'seeds'> {
     const connected = this.#transport?.connected ?? [];
-    const seeds = this.#seeds.map((seed, at) => ({
-      seed: seedText(seed),
-      connected: connected.includes(seedIdAt(at)),
-    }));
+    const seeds = this.#seeds.flatMap((places, at) =>
+      places.map((seed) => ({ seed: seedText(seed), connected: connected.includes(seedIdAt(at)) })),
+    );
     return { ...(this.#own && { seed: seedText(this.#own) }), seeds };
   }
 
@@ -156,9 +158,22 @@ export class SeedLinks {
 
     const dialable = listed.filter(({ host }) => mayDial(rangeOf(host), rangeOf(source.host)));
     this.#asked.add(source);
-    this.#learned = { ...this.#learned, [seedText(source)]: dialable.map(seedText) };
-    this.#options.save({ discovery: { ...this.#options.settings, learned: this.#learned } });
-    if (this.#knownSeeds().map(seedText).join() !== this.#seeds.map(seedText).join()) await this.#restart();
+    this.#remember(seedText(source), dialable.map(seedText));
+    if (!isDeepStrictEqual(this.#knownSeeds(), this.#seeds)) await this.#restart();
+  }
+
+  /** A list that cannot be saved is still used until the process ends. */
+  #remember(source: string, listed: readonly string[]): void {
+    const { settings, save, log } = this.#options;
+    if (isDeepStrictEqual(listed, this.#learned[source] ?? [])) return;
+
+    this.#learned = { ...this.#learned, [source]: listed };
+    try {
+      save({ discovery: { ...settings, learned: this.#learned } });
+    } catch (error) {
+      if (!(error instanceof FolderRefused)) throw error;
+      log(`discovery: the learned seeds are not saved for the next start: ${error.message}`);
+    }
   }
 
   #sendTo(id: NodeId, frame: Frame): void {

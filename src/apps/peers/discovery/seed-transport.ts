@@ -1,8 +1,9 @@
+import * as Schema from 'effect/Schema';
 /**
  * Starts the open network (live/node/open) over which a peer reaches seeds. The seeds are its roster, and so the servers
  * of its Kademlia. Any other peer is a stranger with a new key, and listens on no port.
  */
-import * as Schema from 'effect/Schema';
+import { rangeOf } from '../../../kernel/address-ranges.ts';
 import { BlobStore } from '../../../kernel/blobs.ts';
 import { fromHex } from '../../../kernel/bytes.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -17,7 +18,7 @@ import { sha256Node } from '../../../platform/sha256.ts';
 import { seedsMax } from '../../../protocols/peers/discovery/options.ts';
 import { discoveryProtocol } from '../../../protocols/peers/discovery/protocol.ts';
 import type { Listen } from '../folder.ts';
-import { parseSeed, seedText, type Seed } from './seed-address.ts';
+import { parseSeed, seedText, type Seed, type SeedPlaces } from './seed-address.ts';
 
 const opening = { identity: 'orrery/peers/discovery/1', roles: ['peer'] };
 
@@ -29,8 +30,8 @@ export const ownSeedId: NodeId = seedIdAt(seedsMax);
 
 /** What one start needs. */
 export interface SeedTransportOptions extends Required<Pick<TransportOptions, 'events' | 'log'>> {
-  /** All other seeds. */
-  readonly seeds: readonly Seed[];
+  /** All other seeds, the named ones first. */
+  readonly seeds: readonly SeedPlaces[];
   /** Those that the owner has named. The node stays connected to them, and a seed names them to its peers. */
   readonly named: readonly Seed[];
   /** For a seed: its key, where it listens, and the host that others dial. */
@@ -50,12 +51,17 @@ function operationsOf(named: readonly Seed[]): PublicOperations {
 export function startSeedTransport(options: SeedTransportOptions): Promise<StartedTransport> {
   const { seeds, named, own, proxy, events, log } = options;
   const { id, secret } = own === undefined ? newStrangerKey('peer') : { id: ownSeedId, secret: own.secret };
+  const ranges = seeds.map((places, at) => [seedIdAt(at), new Set(places.map(({ host }) => rangeOf(host)))] as const);
   return startTransport({
     id,
     secret,
-    peers: seeds.map((seed, at) => ({ id: seedIdAt(at), publicKey: fromHex(seed.key), addresses: [addressAt(seed)] })),
+    peers: seeds.map((places, at) => ({
+      id: seedIdAt(at),
+      publicKey: fromHex(places[0]!.key),
+      addresses: places.map(addressAt),
+    })),
     bootstrap: named.map((seed) => addressOfPeer(seed, fromHex(seed.key))),
-    open: { ...opening, operations: own && operationsOf(named) },
+    open: { ...opening, operations: own && operationsOf(named), learned: new Map(ranges.slice(named.length)) },
     medium: 'tcp',
     listen: own === undefined ? [] : [addressAt(own.listen)],
     announce: own === undefined ? [] : [addressAt({ host: own.host, port: own.listen.port })],

@@ -1,8 +1,10 @@
-/** What `orrery deploy` adds for real routes: the certificate of the tunnel-server, which its clients pin. */
 import { X509Certificate } from 'node:crypto';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
+/** What `orrery deploy` adds for real routes: the certificate of the tunnel-server, which its clients pin. */
+import { isOnion } from '../../../live/node/proxy/proxy.ts';
 import type { DeploymentRequest, SystemDeployment } from '../../../live/service/live-services.ts';
 import { SectionRefused } from '../../../protocols/define.ts';
+import { whyNotDeployedAsPassenger, type TunnelOptions } from '../../../protocols/tunnels/tunnel/options.ts';
 import { makeCertificate } from '../carriers/certificate.ts';
 import { isKeyOf } from '../key-files.ts';
 import {
@@ -12,6 +14,7 @@ import {
   hostsOf,
   realRoutesOf,
   whyUnfit,
+  type RealRoute,
 } from './real-routes.ts';
 
 /** Clients pin it, and a new one has to reach all of them at once. */
@@ -23,18 +26,22 @@ export async function deployRoutes(request: DeploymentRequest): Promise<SystemDe
   const server = makeNodeId('tunnel-server', scenario.nodes['tunnel-server']![0]!);
   const carriers = scenario.carry!.find(({ over }) => over === 'tunnels')!.carriers;
   const passenger = scenario.carry!.flatMap(({ nodes }) => nodes).find((node) => carriers.includes(node));
-  if (passenger !== undefined) {
-    throw refusal(`${passenger} is a passenger, so it cannot use a real route: carry a gateway instead`);
-  }
-  const ports = routes.map(({ host, protocol, port }) => ({ protocol, port, outside: { node: server, host } }));
-  const words = routes.map(
-    ({ name, host, protocol, port }) =>
-      `The route ${name} needs ${protocol} port ${port} of ${host} to lead to ${server}.`,
-  );
+  const objection = passenger && whyNotDeployedAsPassenger(scenario.sections['tunnels'] as TunnelOptions, passenger);
+  if (objection !== undefined) throw refusal(objection);
+
+  const ends = { node: server, diallingRole: 'tunnel-client' };
+  const ports = routes.map(({ host, protocol, port }) => ({ protocol, port, outside: { ...ends, host } }));
+  const words = routes.map((route) => describeRoute(route, server));
   const hosts = hostsOf(routes);
   if (hosts.length === 0) return { files: new Map(), ports, words };
   const { pem, news } = await chooseCertificate(server, hosts, request);
   return { files: new Map([[certificateFile, pem]]), ports, words: [...words, ...news] };
+}
+
+function describeRoute({ name, host, protocol, port }: RealRoute, server: NodeId): string {
+  const need = `The route ${name} needs ${protocol} port ${port} of ${host} to lead to ${server}.`;
+  if (!isOnion(host)) return need;
+  return `${need} It listens on 127.0.0.1 and is not published: run Tor in the network namespace of ${server}.`;
 }
 
 /** Keeps the present one while it fits. One with another key is the user's own, and is never replaced. */

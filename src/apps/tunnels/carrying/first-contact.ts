@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { BlobStore } from '../../../kernel/blobs.ts';
 import { observing } from '../../../kernel/properties.ts';
-import { unconducted } from '../../../live/node/host/orders.ts';
+import { unconducted, type NodeReport } from '../../../live/node/host/orders.ts';
 import type { NodeWatcher } from '../../../live/node/host/watcher.ts';
 import { rosterQuestion } from '../../../live/node/transport/changing-roster.ts';
 import type { Transport } from '../../../live/node/transport/transport.ts';
@@ -26,7 +26,7 @@ import { loadRoute } from '../../../scenario/route-scenario.ts';
 
 const { isKind } = observing<TunnelData>();
 
-/** Throws `NodeRefused` for a route that cannot be used. */
+/** Throws `NodeRefused` for a route that cannot be used, or if the tunnel-client crashes. */
 export async function askThroughTunnel(contact: FirstContact): Promise<AnswerOfPeer> {
   const place = temporaryPlace('route');
   try {
@@ -63,7 +63,7 @@ async function askIn(network: LiveNetwork, contact: FirstContact): Promise<Answe
     isDeployed: true,
     links,
     watcher: watch,
-    report: () => {},
+    report: watch.report,
     transportOptions: {
       listen: [],
       log,
@@ -77,8 +77,10 @@ async function askIn(network: LiveNetwork, contact: FirstContact): Promise<Answe
   try {
     passenger = await startPassenger(network, contact, links);
     const over = AbortSignal.any([signal, watch.failed.signal]);
-    return { body: await passenger.ask!(options.peers[0]!.id, rosterQuestion, question, over) };
-  } catch {
+    const [answer] = await Promise.allSettled([passenger.ask!(options.peers[0]!.id, rosterQuestion, question, over)]);
+    if (answer.status === 'fulfilled') return { body: answer.value };
+
+    if (watch.crash !== undefined) throw new NodeRefused(`${mate} has crashed on this machine: ${watch.crash}`);
     if (watch.failure === 'unreachable') problems.forEach(warn);
     return { body: null, failure: watch.failure };
   } finally {
@@ -107,8 +109,10 @@ async function startPassenger(network: LiveNetwork, contact: FirstContact, links
 
 /** Concludes from the client's links why a question has no answer. */
 class RouteWatch implements NodeWatcher {
-  /** Aborts when as many links have failed as there are routes, and so has each route that was dialled. */
+  /** Aborts when as many links have failed as there are routes, and so has each dialled route; or at a crash. */
   readonly failed = new AbortController();
+  /** Why the client has crashed, if it has. */
+  crash: string | undefined;
   /** Whether the latest link of each route has failed. The first link counts as sound while it opens. */
   readonly #hasFailed = new Map<string, boolean>();
   readonly #inputTypes = new Set<string>();
@@ -129,6 +133,12 @@ class RouteWatch implements NodeWatcher {
 
   /** A gateway has proved its key. It then closes the connection of a key that it does not admit. */
   readonly proved = (): void => void (this.#hasMetGateway = true);
+
+  readonly report = (report: NodeReport): void => {
+    if (report.kind !== 'ended' || report.how !== 'crashed') return;
+    this.crash = report.words;
+    this.failed.abort();
+  };
 
   readonly wrote: NodeWatcher['wrote'] = (entry) => {
     if (entry.entry === 'input') this.#inputTypes.add(entry.input.event.type);

@@ -129,10 +129,18 @@ export class Discovery {
     const { node, roster, limits, over } = this.#parts;
     const signal = AbortSignal.any([over, AbortSignal.timeout(limits.dialTimeoutMs)]);
     for await (const event of node.services.kademlia!.getClosestPeers(key, { signal })) {
+      if (event.name === 'QUERY_ERROR') this.#connectIfLearned(event.from);
       const [connection] = event.name === 'PEER_RESPONSE' ? node.getConnections(event.from) : [];
       const holder = connection && roster.nodeOf(connection.remotePeer);
       if (holder !== undefined) reached(holder, connection!);
     }
+  }
+
+  /** Kademlia may not dial a learned node by its name. Its link resolves the name first. */
+  #connectIfLearned(peer: PeerId): void {
+    const { roster, open, links } = this.#parts;
+    const id = roster.nodeOf(peer);
+    if (id !== undefined && open.learned?.has(id) === true) void links.get(id)!.connect();
   }
 
   /** The links to those nodes of the roster of which an address is known. */

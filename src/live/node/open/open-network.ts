@@ -12,7 +12,7 @@ import { Discovery, OtherNetwork, type DiscoveryParts } from './discovery.ts';
 import { streamNameIn } from './kademlia.ts';
 import { answerCall, callBytesMax, callQuestion, callTimeoutMs } from './public-calls.ts';
 import { isVisitor } from './stranger-keys.ts';
-import { Strangers } from './strangers.ts';
+import { resolveNames, Strangers } from './strangers.ts';
 
 export { withRememberedAddresses } from './address-book.ts';
 export { kademliaServices } from './kademlia.ts';
@@ -22,6 +22,7 @@ const requestStreamsMax = 24;
 export class OpenNetwork {
   readonly strangers: Strangers;
   readonly discovery: Discovery;
+  readonly resolveNames = resolveNames;
   readonly #parts: DiscoveryParts;
   /** The frames to strangers whose keys are being looked up. */
   readonly #waiting = new Map<NodeId, Frame[]>();
@@ -47,15 +48,22 @@ export class OpenNetwork {
 
   /**
    * Every dial passes here, also one of libp2p's own. An address without a peer id is the owner's. The roster's nodes are
-   * trusted with their addresses, which a stranger's may name as its relay.
+   * trusted with their addresses, which a stranger's may name as its relay, unless they are `learned`.
    */
   mayDial(address: Multiaddr): boolean {
     const { open, roster, directory, hasProxy } = this.#parts;
     const text = address.toString();
     const peer = /\/p2p\/([^/]+)$/u.exec(text)?.[1];
-    if (open.dialsAnywhere === true || peer === undefined || roster.nodeOf(peer) !== undefined) return true;
-    if (mayDialAnnounced(text, this.strangers.linkOf(peer)?.metIn ?? new Set(), hasProxy)) return true;
-    const ofRoster = [...roster.peers()].flatMap((one) => [...one.addresses, ...directory.addressesOf(one.peerId)]);
+    if (open.dialsAnywhere === true || peer === undefined) return true;
+
+    const isTrusted = (id: NodeId): boolean => open.learned?.has(id) !== true;
+    const member = roster.nodeOf(peer);
+    if (member !== undefined && isTrusted(member)) return true;
+    const metIn = member === undefined ? this.strangers.linkOf(peer)?.metIn : open.learned!.get(member);
+    if (mayDialAnnounced(text, metIn ?? new Set(), hasProxy)) return true;
+
+    const trusted = [...roster.peers()].filter(({ id }) => isTrusted(id));
+    const ofRoster = trusted.flatMap((one) => [...one.addresses, ...directory.addressesOf(one.peerId)]);
     return this.#chosen.has(socketOf(text)) || ofRoster.some((one) => socketOf(one.toString()) === socketOf(text));
   }
 

@@ -1,7 +1,9 @@
-/** What the transport of a node in an open network is told, and its limits for strangers. */
 import type { OperationDefinitions } from '../../../actors/role-definition.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
+/** What the transport of a node in an open network is told, and its limits for strangers. */
+import type { AddressRange } from '../../../kernel/address-ranges.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
 import type { Rate } from '../../../kernel/token-bucket.ts';
 import type { NetworkOpening } from '../../../protocols/define.ts';
 
@@ -16,6 +18,8 @@ export interface OpenOptions extends NetworkOpening {
   readonly operations?: PublicOperations | undefined;
   /** Whether it dials every address that a stranger announces (announced.ts). */
   readonly dialsAnywhere?: boolean;
+  /** The roster's nodes that a peer has named, not the owner. Each is dialed like a stranger met in these ranges. */
+  readonly learned?: ReadonlyMap<NodeId, ReadonlySet<AddressRange>>;
 }
 
 export interface OpenLimits {

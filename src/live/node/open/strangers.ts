@@ -39,7 +39,8 @@ export function rangesOfPeerAt(remote: string): AddressRange[] {
   }
 }
 
-const resolve = (addresses: readonly Multiaddr[]): Promise<Multiaddr[]> =>
+/** Replaces names by the IP addresses that the system's resolver gives. */
+export const resolveNames = (addresses: readonly Multiaddr[]): Promise<Multiaddr[]> =>
   withoutNames(addresses, (name) => lookup(name, { all: true }));
 
 export class Strangers {
@@ -51,7 +52,11 @@ export class Strangers {
   readonly #grew: (bytes: number) => void;
 
   constructor(roles: readonly string[], parts: StrangersParts, grew: (bytes: number) => void) {
-    this.#parts = { ...parts, turns: new Turns(parts.limits.dialsMax), ...(!parts.hasProxy && { resolve }) };
+    this.#parts = {
+      ...parts,
+      turns: new Turns(parts.limits.dialsMax),
+      ...(!parts.hasProxy && { resolve: resolveNames }),
+    };
     this.#grew = grew;
     this.#roles = [visitorRole, ...roles];
     this.#work = new TokenBucket(parts.limits.workOfStrangers, parts.now);

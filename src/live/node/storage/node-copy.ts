@@ -23,7 +23,7 @@ import { isDraft, publishDraft, replaceFile, syncFolder } from '../../../platfor
 import { identityFileName, openIdentity } from './identity.ts';
 import { beginJournal, countLives } from './journals.ts';
 import { lockFileName } from './lock.ts';
-import { ownerTokenName, restoreMarkName } from './node-folder.ts';
+import { carrierFolderName, ownerTokenName, restoreMarkName } from './node-folder.ts';
 import { lockFolder } from './open-node-folder.ts';
 import { readRecordsFile } from './records-file.ts';
 import { restoreRecords, SqliteRecords } from './records.ts';
@@ -155,6 +155,7 @@ const harmless: ReadonlySet<string> = new Set([
   identityFileName,
   'prepared.cbor',
   ownerTokenName,
+  carrierFolderName,
   'addresses.txt',
   'node.lock',
   lockFileName,

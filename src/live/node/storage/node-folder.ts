@@ -17,6 +17,9 @@ export const earlierMembershipsName = 'earlier-memberships';
 /** The token of a site's control server, unless its configuration names another. */
 export const ownerTokenName = 'owner.token';
 
+/** Holds the folder of the carrier that came with a site's invitation. */
+export const carrierFolderName = 'site-carrier';
+
 /** What any node or peer stores in its folder, as patterns of a .gitignore. Systems add their own. */
 export const nodeFileNames: readonly string[] = [
   'identity.pem*',
@@ -28,7 +31,7 @@ export const nodeFileNames: readonly string[] = [
   'run.lock',
   'probe',
   `${ownerTokenName}*`,
-  'site-carrier',
+  carrierFolderName,
   'prepared.cbor*',
   'addresses.txt*',
   'settings.json*',
@@ -123,6 +126,3 @@ export function withoutJournal(folder: NodeFolder): NodeFolder {
     close: () => folder.close(),
   };
 }
-
-/** Holds the folder of the carrier that came with a site's invitation. */
-export const carrierFolderName = 'site-carrier';

@@ -78,6 +78,13 @@ class Libp2pTransport implements Transport {
     this.#bootstraps = new Bootstraps({ node, directory, limits, reached, log: parts.log });
   }
 
+  /** The names of a learned node are resolved before a dial, so that their ranges can be checked. */
+  #partsOfLink(peer: NodeId): Parts {
+    const { options, hasProxy } = this.#parts;
+    if (hasProxy || options.open?.learned?.has(peer) !== true) return this.#parts;
+    return { ...this.#parts, resolve: (addresses) => this.open!.resolveNames(addresses) };
+  }
+
   /** Gives each peer of the roster a link, and cuts off those that it no longer has. */
   #relink(): void {
     const { roster, guard, node } = this.#parts;
@@ -88,7 +95,7 @@ class Libp2pTransport implements Transport {
       if (former?.peerId.equals(peer.peerId) === true) continue;
       // A gateway has known an invited carrier by the key of its invitation.
       former?.disconnect('reset');
-      this.#links.set(peer.id, new Link(peer, this.#parts));
+      this.#links.set(peer.id, new Link(peer, this.#partsOfLink(peer.id)));
       const host = peer.addresses.map(hostOf).find((one) => one !== undefined);
       if (host !== undefined) guard.locate(peer.id, host);
     }

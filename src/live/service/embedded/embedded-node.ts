@@ -125,19 +125,18 @@ export class EmbeddedNode {
 
   async #operate(name: string, input: ValueMap, wait: AbortSignal): Promise<Value> {
     // A node restarts by itself when its journal is full.
-    const current = this.#supervisor?.current?.node;
-    const incarnation = current?.hasEnded === false ? current : (await this.#supervisor?.running(wait))?.node;
+    const incarnation = this.#supervisor?.living ?? (await this.#supervisor?.running(wait));
     const endOfWait = () => (wait.reason === 'timeout' ? 'timeout' : 'aborted');
     if (incarnation === undefined || wait.aborted) {
       const reason = wait.aborted ? endOfWait() : 'nodeStopped';
       throw this.#declined(name, reason, this.#wordsOf(reason));
     }
-    const outcome = await incarnation.operate(name, input, [], wait);
+    const outcome = await incarnation.node.operate(name, input, [], wait);
     if ('result' in outcome) return outcome.result;
     const { declined } = outcome;
     if (declined === 'aborted' && wait.aborted) throw this.#unknown(name, endOfWait());
     if (declined !== 'nodeStopped' && declined !== 'outcomeUnknown') throw this.#declined(name, declined, declined);
-    throw this.#unknown(name, incarnation.hasEnded ? 'nodeStopped' : 'abandoned');
+    throw this.#unknown(name, incarnation.node.hasEnded ? 'nodeStopped' : 'abandoned');
   }
 
   #wordsOf(reason: OutcomeUnknown['reason']): string {

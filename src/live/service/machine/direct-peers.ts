@@ -33,9 +33,10 @@ export function directOptionsOf(
   };
 
   // A gateway forwards for the carriers of guests, so they are among its peers too.
-  const visitors = (): Guest[] => (isGateway(self) ? membership.matesOfGuests.filter(({ id }) => isCarrier(id)) : []);
+  const guestCarriers = (): Guest[] =>
+    isGateway(self) ? membership.matesOfGuests.filter(({ id }) => isCarrier(id)) : [];
   const hasExpired = (peer: NodeId): boolean =>
-    visitors().some(({ id, untilMs = Infinity }) => id === peer && untilMs <= Date.now());
+    guestCarriers().some(({ id, untilMs = Infinity }) => id === peer && untilMs <= Date.now());
   const peers = admitted(changing.peers());
   const unwanted = strangeAddresses(bootstrap, peers);
   return {
@@ -45,8 +46,8 @@ export function directOptionsOf(
     mayTalk: (peer) => mayTalk?.(peer) !== false && !hasExpired(peer),
     changing: {
       ...changing,
-      peers: () => [...admitted(changing.peers()), ...visitors().map((guest) => ({ ...guest, addresses: [] }))],
-      guests: () => [...admitted(changing.guests()), ...visitors()],
+      peers: () => [...admitted(changing.peers()), ...guestCarriers().map((guest) => ({ ...guest, addresses: [] }))],
+      guests: () => [...admitted(changing.guests()), ...guestCarriers()],
     },
   };
 }

@@ -30,7 +30,7 @@ export const removalWords = (id: NodeId): string =>
 /** `membership` is undefined if the roster is not signed. Nothing is written yet. */
 export async function openMembership(
   place: Place,
-  placed?: Membership['placed'],
+  layout?: Membership['layout'],
 ): Promise<Refusal | { readonly kind: 'read'; readonly membership: Membership | undefined }> {
   const read = await readStoredRoster(place);
   if (read.kind === 'refused') return read;
@@ -42,15 +42,15 @@ export async function openMembership(
     const causes = 'the roster is rolled back, or the node has yet to join. Run orrery node join with its invitation';
     return refusalAt(place.roster, `has no key of ${place.id} in version ${newest.version}: ${causes}`);
   }
-  return { kind: 'read', membership: new Membership(place, read.stored, placed) };
+  return { kind: 'read', membership: new Membership(place, read.stored, layout) };
 }
 
 export class Membership {
   /** Set before the node's transport starts. */
   steward: Pick<ChangingRoster, 'answer' | 'linked'> | undefined;
   /** Has the `machines` and `carry` of the network. No scenario that the node is sent can change them. */
-  readonly placed: Pick<LoadedScenario, 'scenario' | 'registry'> | undefined;
-  /** Those of `placed` and of the machines that have joined; undefined in a network without machines. */
+  readonly layout: Pick<LoadedScenario, 'scenario' | 'registry'> | undefined;
+  /** Those of `layout` and of the machines that have joined; undefined in a network without machines. */
   readonly ways: Ways | undefined;
   readonly #place: Place;
   readonly #configuredVersion: number;
@@ -58,9 +58,9 @@ export class Membership {
   #roster: SignedRoster;
   #peers: readonly Peer[];
 
-  constructor(place: Place, { newest, configuredVersion }: StoredRoster, placed?: Membership['placed']) {
-    this.placed = placed;
-    this.ways = placed?.scenario.machines && new Ways(placingUnder(newest, placed.scenario));
+  constructor(place: Place, { newest, configuredVersion }: StoredRoster, layout?: Membership['layout']) {
+    this.layout = layout;
+    this.ways = layout?.scenario.machines && new Ways(placingUnder(newest, layout.scenario));
     this.#place = place;
     this.#configuredVersion = configuredVersion;
     this.#roster = newest;
@@ -140,7 +140,7 @@ export class Membership {
 
     this.#roster = roster;
     this.#peers = membersOf(roster);
-    this.ways?.extend(placingUnder(roster, this.placed!.scenario));
+    this.ways?.extend(placingUnder(roster, this.layout!.scenario));
     for (const listener of this.#listeners) listener();
   }
 }

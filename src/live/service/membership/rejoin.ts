@@ -16,7 +16,12 @@ import { publishDraft, syncFolder } from '../../../platform/whole-file.ts';
 import { publicKeyOf, type Invitation } from '../../../protocols/roster/invitation.ts';
 import { matesOf, networkKeyOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
 import { identityFileName, readKey } from '../../node/storage/identity.ts';
-import { earlierMembershipsName, ownerTokenName, restoreMarkName } from '../../node/storage/node-folder.ts';
+import {
+  carrierFolderName,
+  earlierMembershipsName,
+  ownerTokenName,
+  restoreMarkName,
+} from '../../node/storage/node-folder.ts';
 import { peekVaultFile, settleVaultFile, writeVaultFile } from '../../node/storage/vault-file.ts';
 import type { NodeConfiguration } from '../node-configuration.ts';
 import { NodeRefused } from '../node-refused.ts';
@@ -49,7 +54,7 @@ export const namesByFate = {
     'records.sqlite',
     'journal',
     'prepared.cbor',
-    'site-carrier',
+    carrierFolderName,
     'addresses.txt',
     'settings.json',
     'control.json',

@@ -80,10 +80,10 @@ function claimFolder(member: MemberHandle): StewardParts['opening'] {
 
 async function configure(member: MemberHandle, service: StewardService | undefined): Promise<StewardParts['config']> {
   const { id: node, roster: rosterFile } = member.configuration;
-  const { registrar, roster, placed, ways } = membershipOf(member);
+  const { registrar, roster, layout, ways } = membershipOf(member);
   const upstream = ways === undefined ? registrar : upstreamOf(node, registrar, ways);
   const config = { node, registrar, upstream, build: service === undefined ? null : buildName() };
-  if (node !== registrar || placed?.scenario.carry === undefined) return config;
+  if (node !== registrar || layout?.scenario.carry === undefined) return config;
 
   const read = await readRoute(rosterFile);
   if (read.kind === 'refused') throw new NodeRefused(read.problems.map(problemText).join('\n'));

@@ -9,7 +9,7 @@ import type { WatchedNode } from '../watched-node.ts';
 import type { MachineOptions } from './machine.ts';
 import type { Play } from './play.ts';
 
-interface Shown extends ControlledMember {
+interface RegisteredMember extends ControlledMember {
   readonly node: WatchedNode;
   readonly work: Play['work'];
   readonly ofSteward: readonly ServedOperations[];
@@ -18,10 +18,10 @@ interface Shown extends ControlledMember {
 /** Does nothing, and loads no server, if the configuration has no `control`. */
 export class MachineControl {
   readonly #options: MachineOptions;
-  readonly #shown = new Map<NodeId, Shown>();
-  readonly #gathered = Promise.withResolvers<void>();
+  readonly #registered = new Map<NodeId, RegisteredMember>();
+  readonly #allRegistered = Promise.withResolvers<void>();
   /** The last change of the server. Each waits for the one before. */
-  #updated: Promise<void> = this.#gathered.promise;
+  #updated: Promise<void> = this.#allRegistered.promise;
   #server: ControlServer | undefined;
 
   constructor(options: MachineOptions) {
@@ -29,27 +29,27 @@ export class MachineControl {
   }
 
   /** Answers for this play of a member from now on. Resolves when the server listens. Throws `NodeRefused`. */
-  async show(play: Play, ofSteward: readonly ServedOperations[]): Promise<void> {
+  async register(play: Play, ofSteward: readonly ServedOperations[]): Promise<void> {
     const { control } = this.#options.configuration;
     if (control === undefined) return;
     const { WatchedNode } = await import('../watched-node.ts');
     const { specification } = play.loaded;
     const operations = joinOperations([...ofSteward, ...operationsOfRole(specification, play.operate)]);
-    this.#shown.get(specification.id)?.node.close();
-    this.#shown.set(specification.id, { node: new WatchedNode(play), operations, ofSteward, work: play.work });
+    this.#registered.get(specification.id)?.node.close();
+    this.#registered.set(specification.id, { node: new WatchedNode(play), operations, ofSteward, work: play.work });
 
-    if (this.#isComplete) this.#gathered.resolve();
+    if (this.#isComplete) this.#allRegistered.resolve();
     this.#updated = this.#updated.then(() => this.#update(control));
     await this.#updated;
   }
 
   /** A member has ended, so the others no longer wait for its first play. */
   stopWaiting(): void {
-    this.#gathered.resolve();
+    this.#allRegistered.resolve();
   }
 
   get #isComplete(): boolean {
-    return this.#shown.size === this.#options.machine.members.length;
+    return this.#registered.size === this.#options.machine.members.length;
   }
 
   async #update(address: ControlAddress): Promise<void> {
@@ -63,7 +63,7 @@ export class MachineControl {
     const { serveControl } = await import('../../node/control/control-server.ts');
     const gating = {
       settings: configuration.httpLimits,
-      count: (reason: string) => this.#shown.get(main)!.node.countRefusal(reason),
+      count: (reason: string) => this.#registered.get(main)!.node.countRefusal(reason),
       log: (line: string) => log.say('warn', line),
     };
     this.#server = await serveControl(api.node, { ...api, ...address, token, gating }).catch((error: unknown) => {
@@ -77,7 +77,7 @@ export class MachineControl {
   async #describe(): Promise<{ readonly main: NodeId; readonly api: ServedApi }> {
     const { machine } = this.#options;
     const ids = machine.members.map(({ configuration }) => configuration.id);
-    const members = new Map(ids.map((id) => [id, this.#shown.get(id)!]));
+    const members = new Map(ids.map((id) => [id, this.#registered.get(id)!]));
     const askers = ids.filter((id) => parseNodeId(id)!.role === members.get(id)!.work.asker.role);
     const main = askers[0] ?? ids.find((id) => machine.carriers?.has(id) !== true) ?? ids[0]!;
     if (ids.length === 1) return { main, api: members.get(main)! };
@@ -97,7 +97,7 @@ export class MachineControl {
     try {
       await this.#server?.close();
     } finally {
-      for (const { node } of this.#shown.values()) node.close();
+      for (const { node } of this.#registered.values()) node.close();
     }
   }
 }

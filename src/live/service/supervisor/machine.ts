@@ -1,9 +1,9 @@
 /** Runs the nodes of a machine in this process, with one lock, one log and one control server. */
 import { mkdirSync } from 'node:fs';
-import { keepsMachine } from '../../../faults/calls/plan.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { installNodeTripwires } from '../../../platform/tripwires.ts';
+import { keepsMachine } from '../../../scenario/carry.ts';
 import type { ServedOperations } from '../../node/control/operation-requests.ts';
 import type { NodeWatcher } from '../../node/host/watcher.ts';
 import { lockFolder } from '../../node/storage/open-node-folder.ts';
@@ -77,7 +77,11 @@ async function runMembers(options: MachineOptions, control: MachineControl, oute
   const over = new AbortController();
   const signal = AbortSignal.any([outer, over.signal]);
   const links = new MemberLinks();
-  const awaited = new Set(members.filter(({ loaded }) => keepsMachine(loaded.specification, loaded.network.scenario)));
+  const awaited = new Set(
+    members.filter(({ loaded: { specification, network } }) =>
+      keepsMachine(specification.id, network.scenario, network.registry),
+    ),
+  );
   let end: NodeEnd = { how: 'stopped', words: '' };
   let haveAllFinished = true;
 
@@ -140,7 +144,7 @@ function handleOf(
       current.watch(named?.watcher, watcher);
       prepared?.(current);
       named?.embedding?.prepared(current);
-      await control.show(current, operations);
+      await control.register(current, operations);
       return await current.supervisor.run(signal);
     } catch (error) {
       throw refusalOf(error) ?? error;

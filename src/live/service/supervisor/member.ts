@@ -44,11 +44,14 @@ export type MemberLoaded =
   | { readonly kind: 'loaded'; readonly member: LoadedMember }
   | Extract<MachineLoaded, { kind: 'refused' }>;
 
-/** A site may have no `scenario`. `placed` has the `machines` and `carry` of the network, by default `scenario`. */
+/**
+ * `scenario` is the one that the node's configuration names; a site may have none. `layout` is the scenario that has
+ * the network's `machines` and `carry`. It differs from `scenario` only at a site whose invitation has a route.
+ */
 export type LoadMember = (
   configuration: NodeConfiguration,
   scenario: LoadedScenario | undefined,
-  placed?: LoadedScenario,
+  layout?: LoadedScenario,
 ) => Promise<MemberLoaded>;
 
 /** What a `StewardService` adds to one play. */

@@ -125,6 +125,13 @@ export class Play {
       this.supervisor.restart();
     };
     this.watch(new JournalLimit(this.folder, configuration.journalMax, Math.random(), restart, warn));
+
+    // The first incarnation may begin much later, and a bad accelerator is refused at the start.
+    if (configuration.start === 'demand') await this.#accelerate();
+  }
+
+  async #accelerate(): Promise<void> {
+    if (this.configuration.accelerator !== undefined) await this.compute.accelerate(this.loaded, this.log);
   }
 
   /** The exporter is loaded only when it is configured: its libraries take a fifth of a second. */
@@ -145,7 +152,7 @@ export class Play {
     const { network, specification, self, secret, transportOptions } = this.loaded;
     const { role } = specification;
     const operations = publicOperationsOf(role, this.operate);
-    if (configuration.accelerator !== undefined) await this.compute.accelerate(this.loaded, log);
+    await this.#accelerate();
 
     return startRosterNode(network, {
       specification: this.#purpose === 'stopWork' ? stopping(specification, this.work.asker) : specification,
@@ -206,16 +213,16 @@ export class Play {
   /** Starts the network's work, or joins it if it is already running; returns the reason if the node cannot. */
   startWork(): string | undefined {
     const isStopping = this.supervisor.isActive && this.#purpose === 'stopWork';
-    return isStopping ? `it is stopping the ${this.work.name}: ask again when it has` : this.#ask('takePart');
+    return isStopping ? `it is stopping the ${this.work.name}: ask again when it has` : this.#restartFor('takePart');
   }
 
   /** Makes the node stop the work; returns the reason if it cannot. */
   stopWork(): string | undefined {
-    return this.#ask('stopWork');
+    return this.#restartFor('stopWork');
   }
 
-  #ask(purpose: 'takePart' | 'stopWork'): string | undefined {
-    const refusal = this.supervisor.phase === 'ended' ? 'it has ended' : whyNotAsker(this.loaded, this.work);
+  #restartFor(purpose: 'takePart' | 'stopWork'): string | undefined {
+    const refusal = this.supervisor.phase === 'ended' ? 'it has ended' : whyCannotStartWork(this.loaded, this.work);
     if (refusal !== undefined) return refusal;
     if (this.supervisor.isActive && this.#purpose === purpose) return undefined;
 
@@ -230,7 +237,10 @@ export class Play {
   }
 }
 
-function whyNotAsker({ specification: { role }, network }: LoadedNode, work: WorkDefinition): string | undefined {
+function whyCannotStartWork(
+  { specification: { role }, network }: LoadedNode,
+  work: WorkDefinition,
+): string | undefined {
   const { key, configures = key } = role.section ?? {};
   const { name, asker } = work;
   if (asker.section !== '' && configures === asker.section && !network.registry.own.has(role.name)) return undefined;

@@ -56,6 +56,11 @@ export class Supervisor<Incarnation extends { readonly node: LiveNode }> {
     return this.#current;
   }
 
+  /** The current incarnation, while it takes operations. */
+  get living(): Incarnation | undefined {
+    return this.#current?.node.hasEnded === false ? this.#current : undefined;
+  }
+
   /** Whether an incarnation runs, or is about to. */
   get isActive(): boolean {
     return this.#phase === 'starting' || this.#phase === 'living';
@@ -113,7 +118,7 @@ export class Supervisor<Incarnation extends { readonly node: LiveNode }> {
   async running(signal?: AbortSignal): Promise<Incarnation | undefined> {
     while (this.isActive) {
       if (signal?.aborted === true) break;
-      if (this.#current?.node.hasEnded === false) return this.#current;
+      if (this.living !== undefined) return this.living;
       await this.#changes.next(signal);
     }
     return undefined;
@@ -126,7 +131,7 @@ export class Supervisor<Incarnation extends { readonly node: LiveNode }> {
     privateFields: readonly string[],
     signal?: AbortSignal,
   ): Promise<OperationOutcome> {
-    const incarnation = this.#current?.node.hasEnded === false ? this.#current : await this.running(signal);
+    const incarnation = this.living ?? (await this.running(signal));
     if (incarnation === undefined) return { declined: this.isActive ? 'aborted' : 'nodeStopped' };
     return incarnation.node.operate(name, input, privateFields, signal);
   }

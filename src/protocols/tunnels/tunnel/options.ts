@@ -215,6 +215,12 @@ export function findRouteProblems(routes: readonly Route[]): RouteProblem[] {
   return problems;
 }
 
+/** Why a deployed end cannot be the passenger of another carrier. */
+export function whyNotDeployedAsPassenger({ routes }: TunnelOptions, end: string): string | undefined {
+  if (!routes.some(isRealRoute)) return undefined;
+  return `${end} is a passenger, so it cannot use a real route: carry a gateway instead`;
+}
+
 export function adviceOn(section: ValueMap): readonly string[] {
   const options = section as TunnelOptions;
   const undeployable = findRouteProblems(options.routes).map(

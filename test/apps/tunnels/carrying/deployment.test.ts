@@ -1,4 +1,3 @@
-/** What `orrery deploy` writes for the real routes of tunnels. No route opens, so no address is dialled. */
 import { X509Certificate } from 'node:crypto';
 import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,6 +8,8 @@ import { certificateKeyOf } from '../../../../src/apps/tunnels/carrying/real-rou
 import { isKeyOf } from '../../../../src/apps/tunnels/key-files.ts';
 import { seedOf } from '../../../../src/live/service/key-files.ts';
 import { runNode } from '../../../../src/live/service/run-node.ts';
+/** What `orrery deploy` writes for the real routes of tunnels. No route opens, so no address is dialled. */
+import { scenarioOf } from '../../../../src/testing/run-scenario.ts';
 import { Project } from '../../../deploy/project.ts';
 import { tunnelledTraining } from '../../../support/carriage/tunnelled-training.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
@@ -73,7 +74,7 @@ test.each([
 
 test('an end that is itself a passenger has no real route', async () => {
   const nodes = { bootstrap: 1, aggregator: 1, client: 1, worker: 2, 'tunnel-client': 2, 'tunnel-server': 1, phone: 3 };
-  const { stderr } = await project().deploy([web], 'systemd', {
+  const words = {
     nodes,
     mesh: { neighbours: 'line' },
     machines: [
@@ -84,8 +85,18 @@ test('an end that is itself a passenger has no real route', async () => {
       { nodes: 'worker', over: 'tunnels' },
       { nodes: { id: 'tunnel-client-01' }, over: 'mesh' },
     ],
-  });
-  expect(stderr).toContain('tunnel-client-01 is a passenger, so it cannot use a real route');
+  };
+  const refusal = 'tunnel-client-01 is a passenger, so it cannot use a real route';
+  expect((await project().deploy([web], 'systemd', words)).stderr).toContain(refusal);
+
+  const notesWith = async (address: string) =>
+    (await scenarioOf({ ...tunnelledTraining([{ name: 'r0', address }]), ...words })).notes.join();
+  expect(await notesWith(web)).toContain(`${refusal}: carry a gateway instead. orrery deploy refuses this.`);
+  expect(await notesWith('tunnel-server-00')).not.toContain(refusal);
+});
+
+test('it says where an onion route listens', async () => {
+  expect((await project().deploy(['h2://a.onion/feed'], 'compose')).stderr).toContain('127.0.0.1 and is not published');
 });
 
 test.each([
