@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { openMembership } from '../../../../src/live/service/membership/membership.ts';
+import { parseRosterText } from '../../../../src/live/service/membership/roster-store.ts';
 import { rosterText } from '../../../../src/live/service/roster.ts';
 import { ed25519Node } from '../../../../src/platform/ed25519.ts';
 import { invitedEntries, parseInvitation, type Invitation } from '../../../../src/protocols/roster/invitation.ts';
@@ -14,6 +15,7 @@ import {
   withEntries,
   without,
 } from '../../../../src/protocols/roster/roster-changes.ts';
+import { parseRoute, withContacts, type Route } from '../../../../src/protocols/roster/route.ts';
 import {
   applicationOf,
   entryOf,
@@ -172,4 +174,18 @@ test('reads the stored roster of format 2, its versions, and its invitation', as
   const membership = opened.kind === 'read' ? opened.membership : undefined;
   expect(membership?.networkKey).toBe(invitation.registrar.publicKey);
   expect(membership?.roster.nodes).toContainEqual(invitedEntries(invitation, ed25519Node)[0]);
+});
+
+// No network has ever run with these keys.
+test('reads the stored roster, invitation and route of a machine behind a tunnel', () => {
+  const read = (name: string): string =>
+    readFileSync(join(import.meta.dirname, '../../../compatibility/stored/invited-machine', name), 'utf8');
+  const invitation = parseInvitation(read('worker-00.invitation')) as Invitation;
+  const roster = parseRosterText(read('roster.json')) as SignedRoster;
+  expect(invitedEntries(invitation, ed25519Node)).toEqual(
+    ['worker-00', 'tunnel-client-00'].map((id) => entryOf(roster, id)),
+  );
+
+  const { route } = parseRoute(read('roster.route.json')) as { route: Route };
+  expect(withContacts(route, roster)).toEqual(invitation.route);
 });
