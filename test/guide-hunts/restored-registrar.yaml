@@ -13,6 +13,8 @@ operate:
   - { at: 5s, node: client-00, name: training.submit, input: { set: [name=second] } }
   - { at: 9s, node: client-00, name: roster.remove, input: { node: worker-01 } }
   - { at: 12s, node: client-00, name: training.submit, input: { set: [name=third] } }
+  # A restore undoes a removal that has reached no member, so the coordinator repeats it.
+  - { at: 21s, node: client-00, name: roster.remove, input: { node: worker-01 } }
 chaos:
   until: 20s
   strikes: 12..40

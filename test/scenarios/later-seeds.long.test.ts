@@ -16,6 +16,8 @@ const unjudgedSeeds: Readonly<Record<string, number>> = {
   'scenarios/market-chaos.yaml': 12,
   // A partition cuts the third route off, and it is not in use when the censor closes it.
   'scenarios/training-under-censorship.yaml': 13,
+  // The registrar stops during the submission, so no second training runs.
+  'scenarios/invited-hospital.yaml': 6,
 };
 
 function seedsOf(file: string): readonly number[] {
