@@ -11,7 +11,7 @@ operate:
   - { at: 3s, node: worker-01, name: roster.join }
   - { at: 3300ms, node: worker-02, name: roster.join, input: { invitation: worker-01 } }
   # The training would wait for worker-01 if its rival had won.
-  - { at: 12s, node: client-00, name: roster.remove, input: { node: worker-01 } }
+  - { at: 40s, node: client-00, name: roster.remove, input: { node: worker-01 } }
 chaos:
   until: 8s
   kinds: [kill, pause, partition, disk]
