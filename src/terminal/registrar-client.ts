@@ -38,7 +38,7 @@ async function configurationAt(file: string, environment: Environment): Promise<
 async function nodeAt(place: string, environment: Environment): Promise<NodeConfiguration> {
   if (statSync(place, { throwIfNoEntry: false })?.isDirectory() !== true) return configurationAt(place, environment);
   let refusal: Error = new CommandRefused(
-    `${place} has no node.yaml of a registrar: name the folder of the deployment`,
+    `${place} has no node.yaml of a registrar: name the folder of the deployment, or restore the registrar's lost data`,
   );
   for (const file of configurationsIn(place)) {
     const configuration = await configurationAt(file, environment);

@@ -6,7 +6,7 @@ import { recreate, type RecordedSource } from '../../src/run/live/recreate.ts';
 import { liveRefusals } from '../../src/scenario/live-refusals.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 
-const file = fileURLToPath(new URL('../../run/live/equal-learning.yaml', import.meta.url));
+const file = fileURLToPath(new URL('../run/live/equal-learning.yaml', import.meta.url));
 
 async function refusalsOf(world: 'memory' | 'tcp', set: string): Promise<string> {
   const loaded = await loadScenario({ file, overrides: [set], systems, world });

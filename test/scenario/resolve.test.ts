@@ -215,6 +215,7 @@ it('sections may take none of the keys of the house, but for one that came later
       'devices',
       'machines',
       'carry',
+      'invite',
       'linearizable',
       'operate',
       'workload',

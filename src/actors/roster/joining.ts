@@ -113,7 +113,7 @@ function ownKeyAnswered(step: StewardStep, reply: Reply): void {
   const advice = `ask for a new one, and have ${node} removed if orrery node roster shows a key that is not yours`;
   const clock =
     invitation.keys.mates === undefined ? '' : '. A tunnel also refuses a machine whose clock is an hour off';
-  const spent = `the invitation of ${node} was already used, withdrawn or replaced, or has expired: ${advice}${clock}`;
+  const spent = `the invitation of ${node} was already used, withdrawn or replaced, or has expired, or its file was changed: ${advice}${clock}`;
   fail(step, mayHaveArrived ? 'notJoined' : 'invitationSpent', describeExpiry(step) ?? spent);
 }
 

@@ -45,6 +45,9 @@ function check(chosen: readonly Chosen[], rewinds: boolean, nowMs: number): void
     const { rule, nodesOfRole } = nodes[0]!;
     const most = rule!.atOnceMax?.(nodesOfRole) ?? Infinity;
     if (nodes.length <= most) continue;
+    if (nodesOfRole === 1) {
+      throw new CommandRefused(`the only ${role} loses what it decided after the backup: add --rewind to accept that`);
+    }
     const words = `${most} of ${nodesOfRole} nodes of the role ${role} can be restored at one time without loss`;
     const advice = 'choose fewer with --node, or restore all with --rewind and lose what they decided after the backup';
     throw new CommandRefused(`${words}, and these are ${nodes.length}: ${advice}`);

@@ -76,7 +76,7 @@ const unappliedKeys: readonly UnappliedKeys[] = [
   {
     keys: ['operate', 'workload', 'finally', 'linearizable'],
     uses: ['deployment'],
-    because: 'only its own clients call a deployed node; `orrery run --world tcp` makes and judges these calls',
+    because: 'only its own clients call a deployed node; `orrery run` makes and judges these calls',
   },
   {
     keys: ['world', 'recording', 'limits.virtualTime', 'limits.afterCalls'],

@@ -71,7 +71,7 @@ export function idsToInvite(roster: SignedRoster, roleOrId: string, isDirect: bo
     const roles = Object.keys(roster.roles).join(', ');
     throw new OperationDeclined(
       'unknownRole',
-      `"${printable(roleOrId)}" is no role or invited node of this network: expected ${roles}`,
+      `"${printable(roleOrId)}" is no role or invited node of this network, whose roles are ${roles}`,
     );
   }
 

@@ -1,7 +1,7 @@
 /** The shipped scenario `invited-hospital`, hunted and then deployed from the package. */
 import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { openSocketsOf } from '../../../src/platform/open-sockets.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
@@ -68,7 +68,7 @@ test('learning: a hospital joins through a tunnel in mid-training, trains twice,
   process.kill(hub.pid, 'SIGKILL');
   await hub.ended;
   const roundsBefore = roundsOf(owner, 1).length;
-  startHub();
+  const restarted = startHub();
   await expect.poll(() => roundsOf(owner, 1).length, patiently).toBeGreaterThan(roundsBefore + 1);
   await ask('training stop');
 
@@ -85,4 +85,13 @@ test('learning: a hospital joins through a tunnel in mid-training, trains twice,
   await ask('remove worker-03');
   await node.waitFor(/worker-03 was removed from the network/u);
   expect((await node.ended).exitCode).toBe(2);
+
+  // The others go on with the same file, also after a restart between trainings.
+  process.kill(restarted.pid, 'SIGKILL');
+  await restarted.ended;
+  startHub();
+  await vi.waitFor(() => ask('training list'), patiently);
+  await ask(`training submit study.yaml ${patient} ${second} --set name=third --wait`);
+  await ask('training fetch');
+  expect(has(coordinator, 'models/third/model.safetensors')).toBe(true);
 });

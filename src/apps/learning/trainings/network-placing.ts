@@ -6,7 +6,10 @@ import { routeOf } from '../../../scenario/route-scenario.ts';
 import type { Participant } from './participant.ts';
 import { indicesByRole } from './submission.ts';
 
-/** The words for a training of these nodes; undefined if none of them is carried. `nodes` has only the carrier's. */
+/**
+ * The words for a training of these nodes: none if none of them is carried, and undefined if the network has no
+ * carrier. `nodes` has only the carrier's.
+ */
 export function placingWordsFor(ids: readonly NodeId[], { deployed, membership }: Participant): ValueMap | undefined {
   const route = deployed && routeOf(deployed, new Map());
   if (route === undefined) return undefined;
@@ -14,7 +17,7 @@ export function placingWordsFor(ids: readonly NodeId[], { deployed, membership }
   const placing = placingUnder(membership.roster, route);
   const { over, carriers } = placing.carry[0]!;
   const passengers = placing.carry.flatMap(({ nodes }) => nodes).filter((node) => ids.includes(node));
-  if (passengers.length === 0) return undefined;
+  if (passengers.length === 0) return {};
 
   const machines = placing.machines
     .map((machine) => machine.filter((node) => ids.includes(node) || carriers.includes(node)))
