@@ -5,7 +5,7 @@ import type * as Translator from './translate.ts';
 
 const { readFileSync } = process.getBuiltinModule('node:fs');
 const nodeModule = process.getBuiltinModule('node:module');
-const { extname, join } = process.getBuiltinModule('node:path');
+const { extname, join, sep } = process.getBuiltinModule('node:path');
 const { fileURLToPath } = process.getBuiltinModule('node:url');
 
 export type Exports = Readonly<Record<string, unknown>>;
@@ -44,9 +44,23 @@ let translator: typeof Translator | undefined;
 /** A line of JSON, then the script. */
 function entryOf(path: string): Buffer {
   translator ??= nodeModule.createRequire(import.meta.url)(translatorPath) as typeof Translator;
-  const source = readFileSync(path, 'utf8');
+  const text = readFileSync(path, 'utf8');
+  const source = isOfLibrary(path) ? withoutDocComments(text) : text;
   const { outline, script } = translator.translate(path.endsWith('.ts') ? withoutTypes(source) : source);
   return Buffer.from(`${JSON.stringify(outline)}\n${script}`);
+}
+
+function isOfLibrary(path: string): boolean {
+  const inPackages = path.split(`${sep}node_modules${sep}`).at(-1)!;
+  return libraries.some((name) => inPackages.startsWith(join(name, sep)));
+}
+
+/**
+ * Empties the lines that hold only a doc comment. V8 keeps the text of each script in memory, and most of a library's
+ * text is such comments. The pattern would also match inside a string, so a test checks each file of the libraries.
+ */
+export function withoutDocComments(source: string): string {
+  return source.replaceAll(/^ *\/\*\*\s[^*]*(?:\*(?!\/)[^*]*)*\*\/$/gmu, (comment) => comment.replaceAll(/.+/gu, ''));
 }
 
 /** Node's loader strips types by the same code, but its public function warns that it is experimental. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { parseSync } from 'vite';
 import { expect, test } from 'vitest';
 import { translate } from '../../../src/platform/code-cache/translate.ts';
-import { libraries, withoutTypes } from '../../../src/platform/code-cache/translations.ts';
+import { libraries, withoutDocComments, withoutTypes } from '../../../src/platform/code-cache/translations.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
 test.each(['src/**/*.ts', ...libraries.map((name) => `node_modules/${name}/**/*.js`)])('%s', (pattern) => {
@@ -31,4 +31,30 @@ test.each(['src/**/*.ts', ...libraries.map((name) => `node_modules/${name}/**/*.
     // A script would read this as the call of a function.
     expect(source, file).not.toMatch(/^(?:(?:export )?const \w+ = )?await [([]/mu);
   }
+});
+
+/** The lines of a module, with spaces where the parser finds comments. */
+function linesOfCode(source: string) {
+  let code = '';
+  for (const { start, end } of parseSync('module.js', source).comments) {
+    code +=
+      source.slice(code.length, start) + source.slice(start, end).replaceAll(/.+/gu, (line) => ' '.repeat(line.length));
+  }
+  return (code + source.slice(code.length)).split('\n').map((line) => line.trimEnd());
+}
+
+test.each(libraries)('without its doc comments, %s has the same code in the same places', (name) => {
+  let savedCharacters = 0;
+  for (const file of globSync(join(repositoryRoot, `node_modules/${name}/**/*.js`))) {
+    const source = readFileSync(file, 'utf8');
+    const shortened = withoutDocComments(source);
+    expect(linesOfCode(shortened), file).toEqual(linesOfCode(source));
+    savedCharacters += source.length - shortened.length;
+  }
+  expect(savedCharacters).toBeGreaterThan(10_000);
+});
+
+test('that comparison notices a doc comment inside a string', () => {
+  const source = 'const template = `\n/** Kept. */\n`;';
+  expect(linesOfCode(withoutDocComments(source))).not.toEqual(linesOfCode(source));
 });
