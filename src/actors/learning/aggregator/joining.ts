@@ -105,14 +105,11 @@ function apply(draft: Draft, from: NodeId, { attempt }: JoinRequested): void {
  */
 export function admitLate(draft: Draft): void {
   const { context } = draft;
-  if (
-    leads(context) &&
-    sizeOf(applicantsOf(context)) > 0 &&
-    countTakingPart(context.ledger) > 0 &&
-    !ledgerLags(context)
-  ) {
-    admit(draft);
-  }
+  const { ledger, removedWorkers = [] } = context;
+  // The first ones may all have been removed from the roster.
+  const hasBegun =
+    countTakingPart(ledger) > 0 || removedWorkers.some((node) => admissionOf(ledger, node) !== undefined);
+  if (leads(context) && sizeOf(applicantsOf(context)) > 0 && hasBegun && !ledgerLags(context)) admit(draft);
 }
 
 /**

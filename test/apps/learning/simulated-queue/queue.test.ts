@@ -204,3 +204,17 @@ test.each([
 ])('the submission %j is refused before the run', async (line, message) => {
   await expect(run({ operate: [line] })).rejects.toThrow(message);
 });
+
+test.each([1, 3])('a newcomer takes over when the only site was removed (aggregators: %i)', async (aggregator) => {
+  const result = await run({
+    nodes: { ...base.nodes, aggregator, worker: 2 },
+    training: { ...base.training, rounds: 30, roundTimeout: '1m' },
+    operate: [
+      call('roster.remove', { node: 'worker-00' }, { at: 'round 2' }),
+      call('roster.invite', { role: 'worker' }, { at: { observe: 'worker-removed' } }),
+    ],
+  });
+
+  expect(result.findings).toEqual([]);
+  expect(wordsOf(result)).toEqual(['training 1 (first): finished']);
+});
