@@ -24,7 +24,7 @@ type Finding = VerdictFile['findings'][number];
 
 /** What each verdict means, as a sentence. */
 const verdictMeanings: Readonly<Record<VerdictClass, string>> = {
-  pass: 'Everything that was promised held, and every fault was hit.',
+  pass: 'Everything that was promised held, and every fault that the scenario lists was hit.',
   invalid: 'The run could not be judged.',
   fail: 'A promise was broken.',
   crash: 'The program threw an error or failed an assertion.',

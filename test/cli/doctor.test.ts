@@ -74,6 +74,7 @@ describe('doctor', () => {
     expect(results).toContain('  always: one model per round (protocol training)');
     expect(results).toContain('  accuracy: Share of right answers.');
     expect(results).toContain('  round-opened: A round began.');
+    expect(results.join('\n')).toContain('always: a roster never rolls back');
   });
 
   it('prints or writes the JSON Schema', async () => {

@@ -19,7 +19,9 @@ import { checkMachine } from './machine-checks.ts';
 export async function doctor(flags: DoctorFlags, { terminal, engine }: Surroundings): Promise<number> {
   if (flags.properties === true || flags.schema !== undefined) {
     const registry = createRegistry(await loadSystems((await engine()).systems));
-    if (flags.properties === true) for (const line of vocabularyLines(registry)) terminal.result(line);
+    if (flags.properties === true) {
+      for (const line of vocabularyLines(await withWordsOfStewards(registry))) terminal.result(line);
+    }
     if (flags.schema === true) terminal.result(scenarioJsonSchemaText(registry).trimEnd());
     if (typeof flags.schema === 'string') writeSchema(flags.schema, registry, terminal.words);
     return exitCodes.pass;
@@ -32,6 +34,14 @@ export async function doctor(flags: DoctorFlags, { terminal, engine }: Surroundi
 function writeSchema(path: string, registry: Registry, onKept: OnKept): void {
   const kind = { name: 'schema', head: /"title": "Orrery scenario"/u };
   writeResults([{ path, kind, content: scenarioJsonSchemaText(registry) }], onKept);
+}
+
+/** Adds the properties and observations that a scenario with `invite` may name. */
+async function withWordsOfStewards(registry: Registry): Promise<Registry> {
+  const { withStewards } = await import('../../scenario/invitations/stewards.ts');
+  const oneOfEach = Object.fromEntries([...registry.roles.keys()].map((role) => [role, 1]));
+  const { properties, records } = await withStewards(registry, oneOfEach);
+  return { ...registry, properties, records };
 }
 
 /** All words that are valid under `expect` and `at`, and all sections, one line each. */

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
 import { tell } from '../../../src/analysis/shrink/tell.ts';
+import { loadScenario } from '../../../src/scenario/load.ts';
 import { problemText } from '../../../src/scenario/problems.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
 import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
@@ -14,11 +15,21 @@ const registry = createRegistry(systems);
 const folder = fileURLToPath(new URL('../../../scenarios/', import.meta.url));
 const shipped = readdirSync(folder).filter((name) => name.endsWith('.yaml'));
 
-function scenarioOf(text: string): ResolvedScenario {
+function scenarioOf(text: string, known = registry): ResolvedScenario {
   const opened = openScenario(text, 'told.yaml');
-  const resolution = opened.kind === 'opened' ? resolveScenario(opened.root, registry) : opened;
+  const resolution = opened.kind === 'opened' ? resolveScenario(opened.root, known) : opened;
   if (resolution.kind === 'refused') throw new Error(resolution.problems.map(problemText).join('\n'));
   return resolution.scenario;
+}
+
+/** A file with `invite` needs the loader, which adds the stewards and reads the scenarios that it submits. */
+async function readShipped(name: string) {
+  const text = readFileSync(`${folder}${name}`, 'utf8');
+  if (!/^invite:/mu.test(text)) return { scenario: scenarioOf(text), registry };
+
+  const loaded = await loadScenario({ file: `${folder}${name}`, overrides: [], systems });
+  if (loaded.kind === 'refused') throw new Error(loaded.problems.map(problemText).join('\n'));
+  return loaded;
 }
 
 const base = `name: told
@@ -29,12 +40,12 @@ expect:
 const toldOf = (words: string): string => tell(scenarioOf(`${base}${words}`), registry, ['A story.']);
 
 describe('a scenario that is told', () => {
-  it.each(shipped)('%s is read again as the same, without a warning', (name) => {
-    const scenario = scenarioOf(readFileSync(`${folder}${name}`, 'utf8'));
-    const told = tell(scenario, registry, ['Once upon a time.']);
-    expect(scenarioOf(told)).toEqual(scenario);
+  it.each(shipped)('%s is read again as the same, without a warning', async (name) => {
+    const { scenario, registry: known } = await readShipped(name);
+    const told = tell(scenario, known, ['Once upon a time.']);
+    expect(scenarioOf(told, known)).toEqual(scenario);
     const opened = openScenario(told, 'told.yaml');
-    expect(opened.kind === 'opened' && idleKeysOf(scenario, registry, opened.root)).toEqual([]);
+    expect(opened.kind === 'opened' && idleKeysOf(scenario, known, opened.root)).toEqual([]);
   });
 
   it('names a profile, and not its mtu', () => {

@@ -122,7 +122,7 @@ it('every target of deploy gives validators a token and a control server', async
     tokenFile: '../control.token',
   });
   checkWith('fileModes', () => expect(statSync(file('b.example.org/control.token')).mode & 0o777).toBe(0o600));
-  expect((await chain('start')).words).toContain('several machines');
+  expect((await chain('start')).words).toContain('several hosts');
   expect(await deploy('compose')).toBe(0);
   expect(yamlOf('compose.yaml')).toMatchObject({ services: { 'validator-03': { ports: ['127.0.0.1:7073:7070'] } } });
   expect(await deploy('kubernetes')).toBe(0);
