@@ -56,6 +56,15 @@ const covering = [
   'test/apps/learning/trainings/',
   'test/ml/data/site-data.test.ts',
   'test/ml/privacy/trainer-noise.test.ts',
+  // And rosters, the queue of trainings, discovery, routes and the time-outs of carriers.
+  'test/simulator/supervisor/',
+  'test/live/service/membership/',
+  'test/apps/learning/simulated-queue/',
+  'test/actors/peers/discovery.test.ts',
+  'test/actors/tunnels/real-routes.test.ts',
+  'test/apps/tunnels/disguise/paces.test.ts',
+  'test/scenario/carrier-timeouts.test.ts',
+  'test/scenario/unreachable.test.ts',
 ];
 const exploring = /\/(?:acceptance|echoes|proof|random)\.test\.ts$/u;
 

@@ -56,13 +56,14 @@ const appliedInSoak = [
   'linearizable',
 ];
 const applied = {
-  deployment: appliedEverywhere,
+  deployment: [...appliedEverywhere, 'invite'],
   soak: appliedInSoak,
   run: [...appliedInSoak, 'finally', 'limits.virtualTime', 'limits.afterCalls'],
 };
 const refusedEverywhere = { reseed: '{ at: 1s, salt: 2 }' };
 const refusedWithoutNeighbours = { radio: '{}' };
-const refusedInRuns = { buggify: '10%', recording: 'live.cbor' };
+const onlySimulated = { buggify: '10%', recording: 'live.cbor' };
+const refusedInRuns = { ...onlySimulated, invite: 'worker' };
 
 const plain = `name: keys
 draws: 2
@@ -129,7 +130,7 @@ const runLive = ['run', 'keys.yaml', '--world', 'memory', '--no-report'];
 test.for(['run', 'soak', 'deployment'] as const)(
   'in a %s, each key is either applied, or refused, or named',
   async (use) => {
-    const notes = await notesOn(everything, use, use === 'deployment' ? flagsOf(refusedInRuns) : []);
+    const notes = await notesOn(everything, use, use === 'deployment' ? flagsOf(onlySimulated) : []);
     notes.push(...(await notesOn(withCalls, use)).filter((note) => !notes.includes(note)));
     notes.push(...(await notesOn(withRadio, use)).filter((note) => note.includes('radio')));
     for (const [section, nodes] of Object.entries(learnerNodes)) {
