@@ -30,6 +30,8 @@ function overridesOf({ system, carrier, world }: Combination): readonly string[]
   return [...(networks[system].patience ?? []), ...([system, carrier].includes('mixnet') ? [lightMixnet] : [])];
 }
 
+const setFlagsOf = (combination: Combination) => overridesOf(combination).flatMap((override) => ['--set', override]);
+
 /** Deploys a project into its folder net. A chain gets its keys first. */
 export async function deploy(combination: Combination, folder: string, ...flags: string[]): Promise<Ended> {
   const hasChain = onChain.some((system) => system === combination.system);
@@ -39,7 +41,7 @@ export async function deploy(combination: Combination, folder: string, ...flags:
   }
 
   const file = hasChain ? 'net/chain.yaml' : 'pair.yaml';
-  const set = overridesOf(combination).flatMap((override) => ['--set', override]);
+  const set = setFlagsOf(combination);
   return orreryHere(['deploy', file, '--target', 'systemd', '--out', 'net', ...set, ...flags], { folder });
 }
 
@@ -52,15 +54,17 @@ function startMachine(folder: string, ...flags: string[]): NodeProcess {
   return machine;
 }
 
-async function joinSite(invitation: string, project: string, { system, carrier }: Combination): Promise<NodeProcess> {
+async function joinSite(invitation: string, project: string, combination: Combination): Promise<NodeProcess> {
+  const { system, carrier } = combination;
   const folder = join(project, basename(invitation, '.invitation'));
   mkdirSync(folder);
   // Only a network of submitted trainings sends its scenario.
-  const flags = system.startsWith('rounds') ? [] : ['--scenario', join(project, 'net/127.0.0.1/scenario.yaml')];
+  const getsScenario = system.startsWith('rounds');
+  const flags = getsScenario ? [] : ['--scenario', join(project, 'net/127.0.0.1/scenario.yaml')];
   if (carrier === 'none') flags.push('--listen', `/ip4/127.0.0.1/tcp/${await freePort()}`);
   const joined = await orreryHere(['node', 'join', invitation, ...flags], { folder });
   expect(joined.exitCode, joined.stderr).toBe(0);
-  return startMachine(folder, '--control', 'off');
+  return startMachine(folder, '--control', 'off', ...(getsScenario ? [] : setFlagsOf(combination)));
 }
 
 async function runDeployed(combination: Combination, folder: string, result: Result): Promise<void> {
