@@ -27,8 +27,8 @@ const withLaterDefault = (name: string, about: string): string =>
 
 const FilledSchema = Schema.Struct({
   rules: described(
-    Schema.optionalKey(Schema.Literals([1, 2, 3])),
-    'The version of the rules; 1 if absent. Write 3 for a new chain. 2 adds planted errors and sealed findings, and 3 a fair queue.',
+    Schema.optionalKey(Schema.Literals([1, 2, 3, 4])),
+    'The version of the rules; 1 if absent. Write 4 for a new chain. 2 adds planted errors and sealed findings, 3 a fair queue, and 4 convolutions, shards and the stake of owners.',
   ),
   ...Object.fromEntries(
     Object.entries(marketParameterRules).map(([name, { usual, min, max, about }]) => [
@@ -72,7 +72,10 @@ function checkRules(options: MarketOptions): void {
   const { rules, samples, segments } = options;
   const idle = Object.keys(checkingParameterRules).find((name) => name in options);
   if (rules === undefined && idle !== undefined) {
-    throw new SectionRefused('belongs to rules 2 and 3: write `rules: 3` beside it, or remove it', ['market', idle]);
+    throw new SectionRefused('belongs to rules 2 and later: write `rules: 4` beside it, or remove it', [
+      'market',
+      idle,
+    ]);
   }
   if (rules !== undefined && samples < segments) {
     const remedy = `set both to ${Math.min(segments, samplesMax)}`;

@@ -136,16 +136,23 @@ export const rules2Defaults = {
   fineBps: checkingParameterRules.fineBps.usual,
 } as const;
 
-export type CheckingParameters = { readonly rules: 2 | 3; readonly plantRateBps: number; readonly fineBps: number };
+export type CheckingParameters = { readonly rules: 2 | 3 | 4; readonly plantRateBps: number; readonly fineBps: number };
 
 /** A market of rules 1 has none of the checking parameters, so stored chains keep their state roots. */
 export type MarketParameters = { readonly [Name in MarketParameterName]: number } & Partial<CheckingParameters>;
 
-/** Whether a market has all that rules 2 add. Rules 3 include them. */
+/** Whether a market has all that rules 2 add. Later rules include them. */
 export const hasRules2 = (parameters: MarketParameters): parameters is MarketParameters & CheckingParameters =>
   parameters.rules !== undefined;
 
 /** Whether sponsors take turns. Governance can switch that on, so only the ledger's own parameters tell. */
-export const hasRules3 = (parameters: MarketParameters): boolean => parameters.rules === 3;
+export const hasRules3 = (parameters: MarketParameters): boolean => (parameters.rules ?? 1) >= 3;
+
+/** Whether a market has all that rules 4 add. Only a genesis chooses them, so a party may ask its genesis. */
+export const hasRules4 = (parameters: Pick<MarketParameters, 'rules'>): boolean => (parameters.rules ?? 1) >= 4;
+
+/** What to tell a user who asks an earlier chain for `feature`, such as "a convolution". */
+export const needsRules4 = (feature: string): string =>
+  `${feature} needs rules 4 of the market, and this chain keeps the earlier rules of its genesis: found a new chain with \`orrery chain init --market\`, or write \`ledger.market.rules: 4\` in a scenario`;
 
 export const marketParameterNames = Object.keys(marketParameterRules) as readonly MarketParameterName[];

@@ -168,7 +168,7 @@ function prepare(section: ValueMap, { counts, beside }: PrepareInput): ValueMap 
   for (const [side, heads] of Object.entries(strategies)) {
     const later = strategiesOfRules2.find((strategy) => (heads[strategy] ?? 0) !== 0);
     if (later !== undefined && beside !== undefined && !isOfRules2(beside)) {
-      const message = 'needs planted errors and sealed findings: set ledger.market.rules to 2 or 3';
+      const message = 'needs planted errors and sealed findings: set ledger.market.rules to 2 or later';
       throw new SectionRefused(message, ['strategies', side, later]);
     }
     if (Object.values(heads).reduce((sum: number, one) => sum + shareIn(one), 0) <= 1 + 1e-9) continue;

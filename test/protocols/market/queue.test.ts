@@ -78,6 +78,8 @@ test('a starved market of rules 2 adopts rules 3 through governance', () => {
 test.each([
   [{ market: { rules: 2 } }, 3, undefined],
   [{ market: { rules: 3 } }, 2, 'outOfRange'],
+  [{ market: { rules: 3 } }, 4, 'outOfRange'],
+  [{ market: { rules: 4 } }, 3, 'fixedParameter'],
   [{ market: {} }, 3, 'fixedParameter'],
   [{}, 3, 'fixedParameter'],
 ])('on the ledger %j, the refusal of marketRules=%i is %s', (ledger, value, refusal) => {

@@ -152,8 +152,9 @@ function steadinessOf({ scenario: { sections } }: LoadedScenario): { isAdded: bo
 }
 
 const earlierRulesNotes: Readonly<Record<number, string>> = {
-  1: 'This market has rules 1, under which checking does not pay. `ledger.market.rules: 3` founds one where it does.',
-  2: 'This market has rules 2, under which one requester can hold up all others. With `ledger.market.rules: 3` they take turns.',
+  1: 'This market has rules 1, under which checking does not pay. `ledger.market.rules: 4` founds one where it does.',
+  2: 'This market has rules 2, under which one requester can hold up all others. With `ledger.market.rules: 4` they take turns.',
+  3: 'This market has rules 3, without convolutions, shards or the stake of owners. `ledger.market.rules: 4` has them.',
 };
 
 const heading = '# Written by orrery chain init. `ledger` is the genesis: any change of it makes another chain.\n';

@@ -36,7 +36,7 @@ export const usualMarket = {
     unbondingBlocks: 10_000_000,
     balance: 10_000_000,
     balances: { founder: 1_000_000_000 },
-    market: { rules: 3, ...deadlines },
+    market: { rules: 4, ...deadlines },
   },
   market: { jobs: 0, workerStake: 1_000_000 },
   expect: [{ sometimes: 'member-joined' }],

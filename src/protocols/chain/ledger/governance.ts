@@ -40,7 +40,11 @@ function changesRefusal(draft: Draft, changes: readonly ParameterChange[]): Refu
   if (refusal !== undefined) return refusal;
 
   const places = changes.map(({ parameter }) => governedFields.get(parameter)!);
-  return places.some(({ key, field }) => draft.get(key)?.[field] === undefined) ? 'fixedParameter' : undefined;
+  const isFixed = places.some(({ key, field, max }) => {
+    const value = draft.get(key)?.[field];
+    return value === undefined || (max !== null && isLess(max, value));
+  });
+  return isFixed ? 'fixedParameter' : undefined;
 }
 
 /** The only place where a proposal gets a status. */

@@ -67,7 +67,7 @@ export type ParameterChange = { readonly parameter: string; readonly value: Unsi
 
 export const parameterNames = Object.keys(parameterRules) as readonly ParameterName[];
 
-/** A parameter and its place in the state. It is fixed on a chain that lacks the entry or the field. */
+/** A parameter and its place in the state. It is fixed on a chain that lacks the field, or has it above `max`. */
 export type GovernedField = Omit<Rule, 'usual'> & {
   readonly key: Key<{ readonly [field: string]: Unsigned }>;
   readonly field: string;

@@ -90,7 +90,7 @@ export type InputOf<Operation extends keyof typeof ownerOperations> =
 
 /** Why these operations are declined, and what to do. */
 export const ownerAdvice = {
-  notOnThisChain: 'data products need a chain with ledger.market.rules: 2 or 3',
+  notOnThisChain: 'data products need a chain with ledger.market.rules: 2 or later',
   invalidConsent: 'a manifest is malformed or does not match its hash: get an unchanged copy',
   expired: "a consent has ended by the node's clock: get a new one",
   revoked:

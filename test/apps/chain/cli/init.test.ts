@@ -52,7 +52,7 @@ it('writes every default into the files of a new market, which has the newest ru
 
   const { ledger } = parse(readFileSync(file('chain.yaml'), 'utf8')) as { ledger: object };
   expect(ledger).toEqual(sectionOf(ledger));
-  expect(ledger).toMatchObject({ minimumFee: 1, market: { rules: 3, panel: 2 } });
+  expect(ledger).toMatchObject({ minimumFee: 1, market: { rules: 4, panel: 2 } });
   expect(readJson(file('genesis.json'))).toMatchObject({ network: { ledger } });
   expect((await chain('init', file('chain.yaml'))).json['chain']).toBe(made.json['chain']);
 });

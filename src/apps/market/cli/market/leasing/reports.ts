@@ -36,7 +36,7 @@ export const reasonWords: Readonly<Record<string, string>> = {
   invalidWeights: '--start names no safetensors file',
   chainUnavailable: 'the node got no proofs in time, and leased nothing: try again',
   saveFailed: 'the node cannot write to its disk, and leased nothing',
-  notOnThisChain: 'data leases need a chain with `ledger.market.rules: 2` or 3',
+  notOnThisChain: 'data leases need a chain with `ledger.market.rules: 2` or later',
 };
 
 export function statusWords({ status, reason }: Pick<LeaseReport, 'status' | 'reason'>): string {
