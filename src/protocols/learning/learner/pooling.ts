@@ -1,0 +1,67 @@
+/**
+ * Pools the figures that sites measure on their held-out rows, at a node that has no committee to do it. Each figure is
+ * a mean weighted by the sites' counts. A report may arrive twice, late, or before the node has the model.
+ */
+import * as Schema from 'effect/Schema';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { RecordCommand } from '../../../kernel/contract.ts';
+import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
+import { CountSchema, DigestSchema } from '../../define.ts';
+import {
+  evaluationOf,
+  faultOfFigures,
+  joinPools,
+  poolOf,
+  shownEvaluation,
+  SiteReportSchema,
+  type PooledEvaluation,
+} from '../training/site-figures.ts';
+import type { Sites } from '../training/site-options.ts';
+
+/** What a site tells others of one model. `weights` is its digest, needed where a round can have several models. */
+export type ModelReport = typeof ModelReportSchema.Type;
+export const ModelReportSchema = Schema.Struct({
+  round: CountSchema,
+  weights: Schema.optionalKey(DigestSchema),
+  report: SiteReportSchema,
+});
+
+type ModelName = Omit<ModelReport, 'report'>;
+
+/** The latest reports of each site, the oldest first. */
+export type Reports = Readonly<Record<NodeId, readonly ModelReport[]>>;
+
+/** How many reports of one site are kept. */
+export const reportsKept = 8;
+
+const isSameModel = (a: ModelName, b: ModelName): boolean => a.round === b.round && a.weights === b.weights;
+
+/** Adds a site's report, in place of an earlier one of that model. Absurd figures count as a failed evaluation. */
+export function addReport(reports: Reports, site: NodeId, given: ModelReport, sites: Sites): Reports {
+  const { test, training } = given.report;
+  const isAbsurd = [test, training].some((figures) => figures && faultOfFigures(figures, sites) !== undefined);
+  const checked: ModelReport = isAbsurd ? { ...given, report: { hasFailed: true } } : given;
+
+  const others = (reports[site] ?? []).filter((earlier) => !isSameModel(earlier, given));
+  return { ...reports, [site]: [...others, checked].slice(-reportsKept) };
+}
+
+/** Whether a site has reported on this round or a later one, so that a pool need not wait for it. */
+export const hasReported = (reports: Reports, site: NodeId, round: number): boolean =>
+  (reports[site] ?? []).some((report) => report.round >= round);
+
+/** The pooled figures of a model; undefined if no site has given any. */
+export function poolReports(reports: Reports, model: ModelName): PooledEvaluation | undefined {
+  const pools = Object.keys(reports)
+    .sort(compareNodeIds)
+    .flatMap((site) => reports[site]!.filter((report) => isSameModel(report, model)))
+    .map(({ report }) => poolOf(report));
+  const evaluation = evaluationOf(model.round, joinPools(pools));
+  return evaluation.means.length === 0 ? undefined : evaluation;
+}
+
+/** `round-evaluated` with pooled figures, and with how many `sites` and `samples` they cover. */
+export function roundPooled(round: number, weights: BlobRef, evaluation: PooledEvaluation | undefined): RecordCommand {
+  const data = { ...(evaluation && shownEvaluation(evaluation)), round, weights: weights.blob };
+  return { type: 'record', kind: 'round-evaluated', data };
+}
