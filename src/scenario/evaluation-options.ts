@@ -31,8 +31,11 @@ export function evaluationOptions(scenario: ResolvedScenario, registry: Registry
     const checked = own.has(property) ? ownProperty(bound) : bound;
     return (scenario.invite && vocabulary.stewardship?.work?.judgeEachJob(checked, scenario, vocabulary)) ?? checked;
   };
-  const unspoken = [...vocabulary.protocols.values()].filter(({ isUsed }) => isUsed?.(scenario.sections) === false);
-  const unused = new Set(unspoken.flatMap((protocol) => protocol.invariants));
+  const protocols = [...vocabulary.protocols.values()];
+  const spoken = protocols.filter(({ isUsed }) => isUsed?.(scenario.sections) !== false);
+  // Two protocols may share an invariant.
+  const unused = new Set(protocols.flatMap((protocol) => protocol.invariants));
+  for (const property of spoken.flatMap((protocol) => protocol.invariants)) unused.delete(property);
   for (const { property, standing } of vocabulary.properties.values()) {
     if (standing === 'invariant' && !unused.has(property)) invariants.push(guarded(property));
   }

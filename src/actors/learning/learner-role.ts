@@ -1,9 +1,47 @@
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { RecoveryRule } from '../../kernel/recovery.ts';
 /** What the roles and systems that train in local steps (protocols/learning/learner) have in common. */
 import type { TaskDefinition } from '../../kernel/tasks.ts';
 import { sumVectorsTask } from '../../ml/tasks/sum-vectors.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
-import { roleTasks } from './tasks.ts';
+import { whySiteDeclines } from '../../protocols/learning/learner/site-limit.ts';
+import { guardsRows } from '../../protocols/learning/learner/site.ts';
+import { workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
+import { countSteps } from '../../protocols/learning/private-training/site-budget.ts';
+import {
+  applyWithdrawals,
+  chargeSite,
+  openShard,
+  sealShard,
+} from '../../protocols/learning/private-training/worker-acts.ts';
+import { revocationOperations, revokeSubject } from '../../protocols/personal-data/revocation.ts';
+import type { RoleDefinition } from '../define.ts';
+import { workerTasks } from './tasks.ts';
 
-export const learnerTasks: readonly TaskDefinition[] = [...roleTasks, sumVectorsTask.checkedBy(acceptanceOf)];
+export const learnerTasks: readonly TaskDefinition[] = [...workerTasks, sumVectorsTask.checkedBy(acceptanceOf)];
+
+type LearnerFields = 'acts' | 'operations' | 'hasOwnToken' | 'needsVault' | 'whyUnwilling' | 'recovery';
+
+/**
+ * What the local learner adds to the definition of a role whose options are in the section `sectionKey`. `ownRecovery`
+ * concerns the role's own records. The role also lists `learnerTasks` and `localLearnerProtocol`.
+ */
+export function learnerRole(
+  sectionKey: string,
+  ownRecovery: Pick<RecoveryRule, 'about' | 'omits'>,
+): Pick<RoleDefinition, LearnerFields> {
+  return {
+    acts: [sealShard, applyWithdrawals, openShard, chargeSite, countSteps, revokeSubject],
+    operations: revocationOperations,
+    hasOwnToken: true,
+    needsVault: (config) => guardsRows((config[sectionKey] ?? {}) as ValueMap),
+    whyUnwilling: (config, vault) => whySiteDeclines(config, vault, sectionKey),
+    recovery: {
+      ...workerRecovery,
+      about: `${ownRecovery.about}; it has no enrolled persons, and opens no privacy budget`,
+      omits: [workerRecovery, ownRecovery].flatMap(({ omits = [] }) => omits),
+    },
+  };
+}
 
 export { learnerProgress } from './learner-progress.ts';

@@ -5,6 +5,7 @@
  * Whichever aggregator opens a round for it serves it from then on.
  */
 import type { ValueMap } from '../../kernel/codec.ts';
+import { whySiteDeclines } from '../../protocols/learning/learner/site-limit.ts';
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
 import { isAtSites, isPrivate } from '../../protocols/learning/private-training/options.ts';
 import { privateTrainingProtocol } from '../../protocols/learning/private-training/protocol.ts';
@@ -20,7 +21,6 @@ import { describeWait } from './worker/actions.ts';
 import { firstContext, workerSection, type WorkerContext, type WorkerEvent } from './worker/context.ts';
 import { workerSetup } from './worker/setup.ts';
 import { errandTransitions } from './worker/site-errands.ts';
-import { whySiteDeclines } from './worker/site-limit.ts';
 
 const raiseHeld = raise<WorkerContext, WorkerEvent>(() => ({ type: 'ShardHeld' }));
 const raiseLeaving = raise<WorkerContext, WorkerEvent>(() => ({ type: 'Leaving' }));

@@ -94,6 +94,7 @@ export function trainPrivately(
       lossRms: 0,
       accuracy: 0,
       steps,
+      ...move.carried(),
     };
   } finally {
     memory.free();

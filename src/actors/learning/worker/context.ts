@@ -9,8 +9,10 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { Kept } from '../../../ml/tasks/local-training.ts';
 import type { SectionDefinition } from '../../../protocols/define.ts';
 import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
+import type { OpenedRows } from '../../../protocols/learning/learner/row-access.ts';
+import { hostSettingsOf, type HostSettings, type Site } from '../../../protocols/learning/learner/site.ts';
 import type { MembershipMessage } from '../../../protocols/learning/membership/messages.ts';
-import type { Basis, ChargedSite, OpenedShard } from '../../../protocols/learning/private-training/worker-acts.ts';
+import type { Basis } from '../../../protocols/learning/private-training/worker-acts.ts';
 import type { SecureSumMessage } from '../../../protocols/learning/secure-sum/messages.ts';
 import { onlyWithinRounds } from '../../../protocols/learning/training/idle-keys.ts';
 import type { TrainingMessage } from '../../../protocols/learning/training/messages.ts';
@@ -18,7 +20,6 @@ import { trainingOptionsOf, type TrainingOptions } from '../../../protocols/lear
 import { resumedStateOf } from '../../../protocols/learning/training/resumed.ts';
 import type { Figures, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import type { Errand } from '../../../protocols/learning/training/site-messages.ts';
-import type { SiteOptions } from '../../../protocols/learning/training/site-options.ts';
 import type { Pace, Transfer } from '../../../protocols/learning/training/transfers.ts';
 import { CountOrOff, withDefault } from '../../../protocols/quantities.ts';
 import type { GuardArguments, RoleEvent } from '../../define.ts';
@@ -64,31 +65,7 @@ export type TrainedRound = {
   readonly toEvaluate: readonly { readonly name: string; readonly weights: BlobRef; readonly test: BlobRef | null }[];
 };
 
-/** What the host of a deployed worker adds to its configuration, or its site's policy, and no scenario can set. */
-export type HostSettings = {
-  /** The number of the training, in a network that has several. */
-  readonly trainingNumber?: number;
-  /** The key of that name in the node's configuration or the site's policy; the lower one if both have it. */
-  readonly epsilonMax?: number | 'off';
-  /** Set if either has `masks: required`. */
-  readonly requiresMasks?: true;
-};
-
-export function hostSettingsOf(config: ValueMap): HostSettings {
-  const { trainingRun, epsilonMax: ofNode } = config as HostSettings & {
-    readonly trainingRun?: { readonly number: number };
-  };
-  const { policy } = config['training'] as SiteOptions;
-  const limits = [ofNode, policy?.epsilonMax];
-  const numbers = limits.filter((limit) => typeof limit === 'number');
-  const epsilonMax = numbers.length > 0 ? Math.min(...numbers) : limits.find((limit) => limit === 'off');
-  const requiresMasks = config['masks'] === 'required' || policy?.masks === 'required';
-  return {
-    ...(trainingRun && { trainingNumber: trainingRun.number }),
-    ...(epsilonMax && { epsilonMax }),
-    ...(requiresMasks && { requiresMasks }),
-  };
-}
+export { hostSettingsOf, type HostSettings };
 
 /** A site's evaluation of the model of a round, for the aggregator that asked last. */
 export type SiteEvaluation = {
@@ -125,7 +102,7 @@ export interface WorkerContext extends WithPresence, HostSettings {
   /** The sealed rows that its owner enrolled. */
   readonly enrolled?: BlobRef;
   /** What its vault opened for a round, until the training ends. */
-  readonly opened?: { readonly round: number; readonly rows: OpenedShard | ChargedSite | null } | null;
+  readonly opened?: { readonly round: number; readonly rows: OpenedRows } | null;
   /** Its update of that round, once it is computed. */
   readonly update: BlobRef | null;
   readonly samples: number;
@@ -214,3 +191,10 @@ export const basisOf = ({ round, weights, broadcast }: WorkerContext): Basis => 
   model: present(weights, 'the model of the round').blob,
   broadcast: broadcast?.blob ?? '',
 });
+
+/** The worker as the local learner sees it. */
+export function siteOf(context: WorkerContext): Site {
+  const { presence, options, enrolled, held } = context;
+  const sealedRows = options.consent?.rows === 'enrolled' ? enrolled : held?.sealed?.rows;
+  return { self: presence.self, options, host: context, sealedRows: sealedRows ?? null };
+}

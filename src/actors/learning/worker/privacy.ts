@@ -7,26 +7,32 @@ import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import type { Micros } from '../../../kernel/time.ts';
-import type { VaultCall } from '../../../kernel/vault.ts';
+import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
+import {
+  beginRevocation,
+  consentTermsOf,
+  endsRevocation,
+  finishRevocation,
+  holdingAt,
+  observeOpening,
+  observeWithdrawals,
+  openingCalls,
+  trainingOn,
+  type OpenedRows,
+} from '../../../protocols/learning/learner/row-access.ts';
+import { siteUseOf } from '../../../protocols/learning/learner/site-limit.ts';
 import { isAtSites } from '../../../protocols/learning/private-training/options.ts';
 import { trainPrivatelyTask, zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
 import {
   applyWithdrawals,
-  chargeSite,
   checkRows,
   checkSite,
   checkSum,
   maskUpdate,
-  openShard,
   refusalWords,
   sealShard,
-  type ChargedSite,
-  type Holding,
-  type OpenedShard,
-  type Terms,
   type Withdrawn,
 } from '../../../protocols/learning/private-training/worker-acts.ts';
 import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
@@ -34,13 +40,10 @@ import type { Place } from '../../../protocols/learning/secure-sum/messages.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
 import { policyOf, siteDataOf, unitField } from '../../../protocols/learning/training/site-options.ts';
 import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
-import { revokeSubject, type Revoked } from '../../../protocols/personal-data/revocation.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import {
   act,
-  answer,
   compute,
-  decline,
   observe,
   record,
   reject,
@@ -53,19 +56,20 @@ import {
 import {
   basisOf,
   shardKey,
+  siteOf,
   type StoredShard,
   type WorkerArguments,
   type WorkerContext,
   type WorkerEvent,
 } from './context.ts';
 import { sendOut } from './site-gate.ts';
-import { siteUseOf } from './site-limit.ts';
 import { trainingInput, trainTask } from './training.ts';
 
 type Asked = Place & { readonly from: NodeId };
 
-const ticketOf = (event: WorkerEvent): Value | undefined =>
-  event.type === 'vaultDone' || event.type === 'vaultRefused' ? event.ticket : undefined;
+const isOfVault = (event: WorkerEvent): event is Extract<WorkerEvent, VaultEvent> =>
+  event.type === 'vaultDone' || event.type === 'vaultRefused';
+const ticketOf = (event: WorkerEvent): Value | undefined => (isOfVault(event) ? event.ticket : undefined);
 const hasTicket =
   (...tickets: readonly string[]) =>
   ({ event }: WorkerArguments): boolean =>
@@ -80,27 +84,11 @@ export const isMasking = hasTicket('mask');
 export const isOfSum = ({ event }: WorkerArguments): boolean => typeof ticketOf(event) === 'object';
 export const sumsSecurely = ({ context }: WorkerArguments): boolean => context.options.secureAggregation !== undefined;
 
-const revoking = 'revoke ';
-export const isRevocation = ({ event }: WorkerArguments): boolean => {
-  const ticket = ticketOf(event);
-  return typeof ticket === 'string' && ticket.startsWith(revoking);
-};
+export const isRevocation = ({ event }: WorkerArguments): boolean => isOfVault(event) && endsRevocation(event);
 
 /** A refusal that the disk caused may not recur. */
 export const diskRefused = (given: WorkerArguments): boolean =>
   given.event.type === 'vaultRefused' && given.event.call < 0 && !isOfSum(given) && !isRevocation(given);
-
-const termsOf = ({ options: { consent, privacy }, presence }: WorkerContext, atUs: Micros): Terms => ({
-  node: presence.self,
-  consent: present(consent, 'the options of consent'),
-  privacy: privacy ?? null,
-  atUs,
-});
-
-const rowsOf = (context: WorkerContext, atUs: Micros): Holding => ({
-  ...termsOf(context, atUs),
-  rows: (context.options.consent?.rows === 'enrolled' ? context.enrolled : context.held?.sealed?.rows) ?? null,
-});
 
 // Keeping rows.
 
@@ -116,7 +104,8 @@ export const restoreEnrolled = act<WorkerContext, WorkerEvent>(({ event }) => {
 export function storePrivately(context: WorkerContext, event: WorkerEvent): Effects<WorkerContext> {
   const held = present(context.held, 'the shard to be saved');
   if (context.options.consent?.rows === 'dealt' && held.sealed === undefined) {
-    return { commands: [vault('seal', sealShard.call({ ...termsOf(context, stampOf(event).at), shard: held.shard }))] };
+    const terms = consentTermsOf(siteOf(context), stampOf(event).at);
+    return { commands: [vault('seal', sealShard.call({ ...terms, shard: held.shard }))] };
   }
   return saving({ ...held, shard: null });
 }
@@ -132,87 +121,49 @@ export const saveSealed = act<WorkerContext, WorkerEvent>(({ context, event }) =
   });
 });
 
-// A revocation while the worker runs. Each round opens the rows again, so the next one leaves the person out.
+// A revocation while the worker runs.
 
 export const revoke = act<WorkerContext, WorkerEvent>(({ context: { enrolled, held }, event }) => {
   if (event.type !== 'operation') return {};
-  const { subject = null, dataProduct = null } = event.input;
-  const rows = enrolled ?? held?.sealed?.rows ?? null;
-  return { commands: [vault(revoking + event.id, revokeSubject.call({ subject, dataProduct, rows, atUs: event.at }))] };
+  return { commands: [beginRevocation(enrolled ?? held?.sealed?.rows ?? null, event, event.at)] };
 });
 
-export const answerRevocation = act<WorkerContext, WorkerEvent>(({ context: { round }, event }) => {
-  const call = (ticketOf(event) as string).slice(revoking.length);
-  if (event.type === 'vaultRefused') return { commands: [decline(call, event.reason)] };
-  const { revocations, places: persons } = resultOf<Revoked>(event);
-  const observed = persons.length === 0 ? [] : [observe('consent-revoked', { round, persons })];
-  return { commands: [...observed, answer(call, revocations)] };
-});
+export const answerRevocation = act<WorkerContext, WorkerEvent>(({ context: { round }, event }) =>
+  isOfVault(event) ? { commands: finishRevocation(round, event) } : {},
+);
 
 // Training.
 
 const sumChecks = (context: WorkerContext): VaultCall[] =>
   context.options.secureAggregation === undefined ? [] : [checkSum.call(basisOf(context))];
 
+const openingOf = (context: WorkerContext, event: WorkerEvent): IssuedCommand =>
+  vault('open', ...sumChecks(context), ...openingCalls(siteOf(context), stampOf(event)));
+
+const trainingOf = (context: WorkerContext, rows: OpenedRows): IssuedCommand =>
+  trainingOn(context.options, rows, `round-${context.round}`, trainingInput(context));
+
 /** The vault goes first, unless the round's rows are open already and only the device failed. */
 export function trainPrivately(context: WorkerContext, event: WorkerEvent): Effects<WorkerContext> {
   const { round, opened, options } = context;
-  if (opened?.round === round) return { commands: [trainingOf(context)] };
-  if (options.consent === undefined) {
-    const charges = isAtSites(options) ? [chargeSite.call(siteUseOf(context))] : [];
-    return { commands: [vault('open', ...sumChecks(context), ...charges)] };
-  }
+  if (opened?.round === round) return { commands: [trainingOf(context, opened.rows)] };
+  if (options.consent === undefined) return { commands: [openingOf(context, event)] };
   // A command of its own, because a refusal to open the rows must not undo a revocation.
-  return { commands: [vault('withdraw', applyWithdrawals.call({ ...rowsOf(context, stampOf(event).at), round }))] };
+  const holding = holdingAt(siteOf(context), stampOf(event).at);
+  return { commands: [vault('withdraw', applyWithdrawals.call({ ...holding, round }))] };
 }
 
-export const openRows = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  const { round } = context;
-  const { revoked, deleted } = resultOf<Withdrawn>(event);
-  return {
-    commands: [
-      ...(revoked.length === 0 ? [] : [observe('consent-revoked', { round, persons: revoked })]),
-      ...(deleted.length === 0 ? [] : [observe('rows-deleted', { round, persons: deleted })]),
-      vault('open', ...sumChecks(context), openShard.call(rowsOf(context, stampOf(event).at))),
-    ],
-  };
-});
-
-function trainingOf(context: WorkerContext): IssuedCommand {
-  const {
-    round,
-    opened,
-    options: { privacy },
-  } = context;
-  const [key, rows] = [`round-${round}`, opened?.rows];
-  const unsealed = rows && 'shard' in rows ? rows : undefined;
-  const input = { ...trainingInput(context), ...(unsealed && { shard: unsealed.shard }) };
-  if (!rows || privacy?.mechanism !== 'dp-sgd') return compute(trainTask, key, input);
-  const { clip, samplingRate, steps } = privacy;
-  const persons = unsealed && { rowsOfPersons: unsealed.rowsOfPersons };
-  const noiseMultiplier = privacy.mock === true ? 0 : privacy.noiseMultiplier;
-  return compute(trainPrivatelyTask.name, key, {
-    ...input,
-    privacy: { clip, noiseMultiplier, samplingRate, steps, ...persons, entropy: rows.entropy },
-  });
-}
+export const openRows = act<WorkerContext, WorkerEvent>(({ context, event }) => ({
+  commands: [...observeWithdrawals(context.round, resultOf<Withdrawn>(event)), openingOf(context, event)],
+}));
 
 export const trainOnOpened = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  const {
-    round,
-    options: { privacy },
-  } = context;
-  const rows = resultOf<OpenedShard | ChargedSite | null>(event);
-  const next = { ...context, opened: { round, rows } };
-  const commands: IssuedCommand[] = [];
-  if (rows !== null) {
-    const persons = 'persons' in rows ? rows.persons : [];
-    commands.push(observe('rows-opened', { round, persons, isCharged: privacy !== undefined && !privacy.mock }));
-  }
-  if (privacy !== undefined && typeof rows?.epsilon === 'number') {
-    commands.push(observe('budget-charged', { round, epsilon: rows.epsilon, budget: privacy.epsilon }));
-  }
-  return { wholeContext: next, commands: [...commands, trainingOf(next)] };
+  const { round, options } = context;
+  const rows = resultOf<OpenedRows>(event);
+  return {
+    context: { opened: { round, rows } },
+    commands: [...observeOpening(options, round, rows), trainingOf(context, rows)],
+  };
 });
 
 export const noteRefusal = act<WorkerContext, WorkerEvent>(({ context: { round }, event }) =>
@@ -291,9 +242,9 @@ export const askVaultForAnswer = act<WorkerContext, WorkerEvent>(({ context, eve
     answerRequest.call({ options: secureAggregation, self, length: maskedLengthOf(options), request, ...training }),
   ];
   if (step === 'keys' && (consent?.rows === 'enrolled' || held?.sealed !== undefined)) {
-    calls.unshift(checkRows.call(rowsOf(context, event.at)));
+    calls.unshift(checkRows.call(holdingAt(siteOf(context), event.at)));
   }
-  if (step === 'keys' && isAtSites(options)) calls.unshift(checkSite.call(siteUseOf(context)));
+  if (step === 'keys' && isAtSites(options)) calls.unshift(checkSite.call(siteUseOf(siteOf(context))));
   return { commands: [vault({ from, round, attempt, step }, ...calls)] };
 });
 

@@ -2,19 +2,17 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
-import type { TrainerReport } from '../../../ml/training/trainer-reports.ts';
-import { figuresRefused, modelReceived } from '../../../protocols/learning/training/site-delivery.ts';
 import {
-  byName,
-  faultOfFigures,
-  figuresOf,
-  type SiteReport,
-} from '../../../protocols/learning/training/site-figures.ts';
+  judgeEvaluation,
+  observeEvaluation,
+  siteEvaluationCommand,
+} from '../../../protocols/learning/learner/site-evaluation.ts';
+import { modelReceived } from '../../../protocols/learning/training/site-delivery.ts';
+import type { SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import type { Errand } from '../../../protocols/learning/training/site-messages.ts';
-import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
-import { act, compute, record, type Effects, type IssuedCommand } from '../../define.ts';
-import type { SiteEvaluation, WorkerArguments, WorkerContext, WorkerEvent } from './context.ts';
-import { sendOut, warnOfSmallCount } from './site-gate.ts';
+import { act, record, type Effects, type IssuedCommand } from '../../define.ts';
+import { siteOf, type SiteEvaluation, type WorkerArguments, type WorkerContext, type WorkerEvent } from './context.ts';
+import { sendOut } from './site-gate.ts';
 
 const keyOf = (round: number): string => `site-${round}`;
 
@@ -36,23 +34,20 @@ function conclude(
 ): Effects<WorkerContext> {
   const evaluation: SiteEvaluation = { ...begun, phase: 'done', report: { ...begun.report, ...found } };
   const { round, report, asker } = evaluation;
-  const own = record('site-evaluated', { round, samples: report.test?.samples ?? 0, figures: byName(report) });
+  const own = observeEvaluation(round, report);
   return { context: { evaluation }, commands: [...said, own, ...figuresTo(asker, context, evaluation)] };
 }
 
 function begin(context: WorkerContext, asker: NodeId, round: number, weights: BlobRef): Effects<WorkerContext> {
-  const { options, trained, evaluation: earlier, presence } = context;
-  const { sites, model, seed, resumed } = options;
+  const { options, trained, evaluation: earlier } = context;
+  const { sites, resumed } = options;
   const isRetry = earlier?.round === round && earlier.phase === 'interrupted';
   if (sites === undefined || (round <= (earlier?.round ?? resumed?.round ?? 0) && !isRetry)) return {};
   const training = trained?.round === round ? trained.measured : undefined;
   const report = isRetry ? earlier.report : { ...(training && { training }) };
   const evaluation: SiteEvaluation = { round, asker, phase: 'computing', report };
-  const { test } = siteDataOf(options);
-  if (test === null && sites.format !== null) return conclude(context, evaluation, {});
-  const kept = context.kept?.trainer;
-  const input = { model, weights, test, seed, worker: presence.self, round, ...(kept && { kept }) };
-  return { context: { evaluation }, commands: [compute('learning/evaluate', keyOf(round), input)] };
+  const command = siteEvaluationCommand(siteOf(context), keyOf(round), { round, weights, kept: context.kept?.trainer });
+  return command === undefined ? conclude(context, evaluation, {}) : { context: { evaluation }, commands: [command] };
 }
 
 /** The model that opens a round is the result of the round before. It is evaluated first, as Flower does. */
@@ -111,15 +106,9 @@ export const isSiteEvaluation = ({ context: { evaluation }, event }: WorkerArgum
 
 const takeFigures = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computed') return {};
-  const { options, evaluation, presence } = context;
-  const result = event.result as TrainerReport;
-  const test = figuresOf(result, result.samples ?? siteDataOf(options).testSamples);
-  // A trainer that evaluates nothing counts no samples.
-  if (test.samples === 0) return conclude(context, evaluation!, {});
-  const fault = faultOfFigures(test, options.sites!);
-  if (fault === undefined) return conclude(context, evaluation!, { test }, ...warnOfSmallCount(context, test.samples));
-  const refused = figuresRefused(evaluation!.round, presence.self, fault);
-  return conclude(context, evaluation!, { hasFailed: true }, refused);
+  const evaluation = context.evaluation!;
+  const { report, warnings } = judgeEvaluation(siteOf(context), evaluation.round, event.result);
+  return conclude(context, evaluation, report, ...warnings);
 });
 
 /** The reason stays at the site, since a trainer's error may quote data. A failed device is tried again. */

@@ -9,6 +9,7 @@ import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import type { TrainResult } from '../../../ml/tasks/local-training.ts';
+import { warnOfSmallCount } from '../../../protocols/learning/learner/releases.ts';
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
 import { figuresOf } from '../../../protocols/learning/training/site-figures.ts';
@@ -17,13 +18,13 @@ import { act, compute, record, save, type Effects, type IssuedCommand } from '..
 import {
   basisOf,
   isPrivate,
+  siteOf,
   trainedKey,
   type TrainedRound,
   type WorkerArguments,
   type WorkerContext,
   type WorkerEvent,
 } from './context.ts';
-import { warnOfSmallCount } from './site-gate.ts';
 
 export const trainTask = 'learning/train';
 const evaluateTask = 'learning/evaluate';
@@ -105,7 +106,7 @@ export const takeTrained = act<WorkerContext, WorkerEvent>(({ context, event }) 
   const trained = { round, update, samples: weight, kept, figures, toEvaluate, ...basis, ...tag, ...measured };
   return {
     context: opened === undefined ? { trained } : { trained, opened: null },
-    commands: [...commands, ...warnOfSmallCount(context, samples)],
+    commands: [...commands, ...warnOfSmallCount(siteOf(context), samples)],
   };
 });
 

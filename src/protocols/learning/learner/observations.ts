@@ -3,7 +3,7 @@
  * them all.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { Measure, RunOutcome } from '../../define.ts';
 import { trainedModelFile, trainedOf } from '../training/provenance.ts';
@@ -54,18 +54,13 @@ export const learnerOutcome: RunOutcome = {
   modelFile: (section, weights) => trainedModelFile(trainedOf(section), weights),
 };
 
-/** Rounds count from 1. */
-export const roundOpened = (round: number): RecordCommand => ({
-  type: 'record',
-  kind: 'round-opened',
-  data: { round },
-});
+/** The command that observes something. */
+export const observation = (kind: string, data: ValueMap): RecordCommand => ({ type: 'record', kind, data });
 
-export const roundFinished = (round: number): RecordCommand => ({
-  type: 'record',
-  kind: 'round-finished',
-  data: { round },
-});
+/** Rounds count from 1. */
+export const roundOpened = (round: number): RecordCommand => observation('round-opened', { round });
+
+export const roundFinished = (round: number): RecordCommand => observation('round-finished', { round });
 
 /** `result` is that of `evaluateCommand` for these weights. */
 export function roundEvaluated(round: number, weights: BlobRef, result: Value): RecordCommand {

@@ -124,6 +124,40 @@ export const chargedBeforeRelease: Property<{ [worker: NodeId]: { readonly round
     },
   });
 
+/** A node sends only its latest updates again. */
+const releasesKept = 8;
+
+/** `isPaid`: whether the node has made a charge since its last new update. */
+type Releases = { isPaid: boolean; digests: readonly string[] };
+
+/** Each update needs a charge of its own, so no crash or failed exchange gives a second one for free. */
+export const repeatedWorkIsCharged: Property<{ [node: NodeId]: Releases }> = property({
+  name: 'repeated work is the same release, or charged again',
+  kind: 'always',
+  watches: ['budget-charged', 'update-released', 'update-sent'],
+  start: () => ({}),
+  observe(state, observation) {
+    const { node, kind } = observation;
+    const { isPaid = false, digests = [] } = state[node] ?? {};
+    if (kind === 'budget-charged') {
+      const { epsilon, budget } = observation.data;
+      state[node] = { isPaid: true, digests };
+      if (epsilon <= budget) return irrelevant;
+      return violated(`${node} exceeded a budget`, factOf(observation, `it spent ${epsilon} of ${budget}`));
+    }
+
+    // The updates of federated rounds do not say whether they have noise.
+    const needsCharge = kind === 'update-released' ? observation.data.isNoised : node in state;
+    const { round, update } = observation.data;
+    if (!needsCharge) return irrelevant;
+    if (digests.includes(update)) return satisfied;
+    state[node] = { isPaid: false, digests: [update, ...digests].slice(0, releasesKept) };
+    if (isPaid) return satisfied;
+    const fact = factOf(observation, `${node} released ${update.slice(0, 8)} in round ${round}`);
+    return violated(`${node} released a new update without a new charge`, fact);
+  },
+});
+
 export const onlyWithConsent: Property<{ [worker: NodeId]: { [person: string]: Fact } }> = property({
   name: 'no row is used after its consent ended',
   kind: 'always',

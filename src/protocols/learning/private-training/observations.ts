@@ -13,6 +13,7 @@ export const privateTrainingRecordFields = {
   },
   'sum-unmasked': { round: CountSchema, groups: CountSchema, cohort: CountSchema, revealers: CountSchema },
   'rows-opened': { round: CountSchema, persons: Schema.Array(CountSchema), isCharged: Schema.Boolean },
+  'update-released': { round: CountSchema, update: Schema.String, isNoised: Schema.Boolean },
   'rows-deleted': { round: CountSchema, persons: Schema.Array(CountSchema) },
   'consent-revoked': { round: CountSchema, persons: Schema.Array(CountSchema) },
   'budget-charged': { round: CountSchema, epsilon: Schema.Finite, budget: Schema.Finite },

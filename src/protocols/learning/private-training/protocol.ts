@@ -1,5 +1,5 @@
 /** What workers and aggregators add to a training with secure aggregation, differential privacy or consent. */
-import { defineProtocol } from '../../define.ts';
+import { defineProtocol, type Measure } from '../../define.ts';
 import { secureSumMessages } from '../secure-sum/messages.ts';
 import { largestOfSecureSum } from '../training/blob-sizes.ts';
 import {
@@ -8,9 +8,30 @@ import {
   nothingBelowThreshold,
   oneSumPerUpdate,
   onlyWithConsent,
+  repeatedWorkIsCharged,
   unmaskedAfterDropouts,
 } from './invariants.ts';
 import { isPrivate } from './options.ts';
+
+/** What every local learner observes of its consents and budgets. */
+export const rowAccessRecords = {
+  'rows-opened': 'a worker decrypted the rows of these persons for a round',
+  'budget-charged': 'a worker charged a round to its persons; epsilon is the most that one of them has spent',
+  'release-refused': 'a worker releases nothing in a round, and why',
+  'consent-revoked': 'persons of a worker revoked their consent',
+  'rows-deleted': 'a worker destroyed the keys of persons',
+} as const;
+
+/** The most budget that is spent at any node. */
+export const epsilonMeasure: Measure = {
+  name: 'epsilon',
+  about: 'The ε that a person has spent, against all who see updates.',
+  bounds: { min: 0 },
+  kind: 'budget-charged',
+  field: 'epsilon',
+  roundField: 'round',
+  summary: 'largest',
+};
 
 export const privateTrainingProtocol = defineProtocol({
   name: 'private-training',
@@ -33,26 +54,21 @@ export const privateTrainingProtocol = defineProtocol({
     'sum-unmasked': 'the leader unmasked the sums of so many groups',
     'sum-postponed': 'too few workers exchanged keys for the threshold or the quorum, and the leader tries again',
     'round-skipped': 'a round ends with the model as it was, and why',
-    'rows-opened': 'a worker decrypted the rows of these persons for a round',
-    'budget-charged': 'a worker charged a round to its persons; epsilon is the most that one of them has spent',
+    ...rowAccessRecords,
     'weight-limited': 'a worker has more enrolled rows than its update may weigh',
-    'release-refused': 'a worker releases nothing in a round, and why',
-    'consent-revoked': 'persons of a worker revoked their consent',
-    'rows-deleted': 'a worker destroyed the keys of persons',
     'clip-adapted': 'the leader moved the clipping norm',
   },
-  invariants: [neverBothShares, oneSumPerUpdate, nothingBelowThreshold, chargedBeforeRelease, onlyWithConsent],
+  invariants: [
+    neverBothShares,
+    oneSumPerUpdate,
+    nothingBelowThreshold,
+    chargedBeforeRelease,
+    onlyWithConsent,
+    repeatedWorkIsCharged,
+  ],
   phrases: [unmaskedAfterDropouts],
   measures: [
-    {
-      name: 'epsilon',
-      about: 'The ε that a person has spent, against the aggregators.',
-      bounds: { min: 0 },
-      kind: 'budget-charged',
-      field: 'epsilon',
-      roundField: 'round',
-      summary: 'largest',
-    },
+    epsilonMeasure,
     {
       name: 'clip',
       about: 'The adaptive clipping norm.',

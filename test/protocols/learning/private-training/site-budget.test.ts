@@ -1,7 +1,6 @@
 /** A site's account across trainings, in a vault that restarts after every round. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { whySiteDeclines } from '../../../../src/actors/learning/worker/site-limit.ts';
 import { defineAct } from '../../../../src/crypto/acts.ts';
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';
 import { Vault } from '../../../../src/crypto/vault.ts';
@@ -10,6 +9,7 @@ import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { VaultCall } from '../../../../src/kernel/vault.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
+import { whySiteDeclines } from '../../../../src/protocols/learning/learner/site-limit.ts';
 import {
   resetSiteAccount,
   siteAccountHandle,

@@ -1,35 +1,30 @@
-/** A site's privacy limit, as its worker applies it to a training. */
+/** A site's privacy limit, as its learner applies it to a training. */
 import { ActRefused, type ActContext } from '../../../crypto/acts.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { isAtSites } from '../../../protocols/learning/private-training/options.ts';
-import {
-  chargedSiteAccount,
-  siteAccountIn,
-  type SiteUse,
-} from '../../../protocols/learning/private-training/site-budget.ts';
-import { refusalWords } from '../../../protocols/learning/private-training/worker-acts.ts';
-import {
-  selectionNeedsMetrics,
-  trainingOptionsOf,
-  type TrainingOptions,
-} from '../../../protocols/learning/training/options.ts';
-import { sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
-import { hostSettingsOf, type HostSettings, type WorkerContext } from './context.ts';
+import { isAtSites } from '../private-training/options.ts';
+import { chargedSiteAccount, siteAccountIn, type SiteUse } from '../private-training/site-budget.ts';
+import { refusalWords } from '../private-training/worker-acts.ts';
+import { sharesMetrics } from '../training/site-metrics.ts';
+import { hostSettingsOf, type LocalOptions, type Site } from './site.ts';
 
-export const siteUseOf = (worker: HostSettings & Pick<WorkerContext, 'options'>): SiteUse => ({
-  privacy: worker.options.privacy ?? null,
-  training: worker.trainingNumber ?? 1,
-  epsilonMax: worker.epsilonMax ?? null,
+type Options = LocalOptions & { readonly selection?: { readonly by: string } };
+
+/** The input of the acts that check and charge a site's account. */
+export const siteUseOf = ({ options, host }: Pick<Site, 'options' | 'host'>): SiteUse => ({
+  privacy: options.privacy ?? null,
+  training: host.trainingNumber ?? 1,
+  epsilonMax: host.epsilonMax ?? null,
 });
 
 /** No deployable scenario gives such options, but a site gets them ready-made from its coordinator. */
-function bypassesNoise(options: TrainingOptions): boolean {
+function bypassesNoise(options: Options): boolean {
   const { privacy, secureAggregation, consent } = options;
   if (privacy === undefined) return false;
   // DP-FedAvg adds its noise while it masks, and under `consent` the site's account is not charged.
   const isMasked = privacy.mechanism === 'dp-fedavg' && secureAggregation !== undefined;
   const isNoised = privacy.mechanism === 'dp-sgd' || isMasked;
-  return !isNoised || consent !== undefined || sharesMetrics(options) || selectionNeedsMetrics(options);
+  const sendsLoss = options.selection?.by === 'oort';
+  return !isNoised || consent !== undefined || sharesMetrics(options) || sendsLoss;
 }
 
 /** A further sentence about a limit that the owner's settings do not show. */
@@ -40,12 +35,19 @@ function originOfLimit({ epsilonMax }: SiteUse, vault: Pick<ActContext, 'get'>):
 }
 
 /** A site stays out of a training whose first round it cannot pay for, so it sends no metrics either. */
-export function whySiteDeclines(config: ValueMap, vault: Pick<ActContext, 'get'>): string | null {
-  const options = trainingOptionsOf(config);
+export function whySiteDeclines(
+  config: ValueMap,
+  vault: Pick<ActContext, 'get'>,
+  sectionKey: string = 'training',
+): string | null {
+  const options = config[sectionKey] as ValueMap & Options;
+  if (sectionKey !== 'training' && options.secureAggregation !== undefined) {
+    return 'the training claims masks, which only federated rounds have';
+  }
   if (config['masks'] === 'required' && options.secureAggregation === undefined) {
     return 'the site requires masks, and the training has no secureAggregation';
   }
-  const use = siteUseOf({ options, ...hostSettingsOf(config) });
+  const use = siteUseOf({ options, host: hostSettingsOf(config, options) });
   try {
     if (!isAtSites(options)) {
       // A trainer could read the site's data in such a training too.

@@ -1,0 +1,280 @@
+/**
+ * The local learner as a protocol of local steps calls it: it takes weights and an order, and gives an update or a
+ * refusal. Nothing that derives from rows may leave a site by another way.
+ *
+ * Every training is charged on disk before it begins, and gets fresh noise. So work that a crash interrupts is paid
+ * again, while one update can be sent any number of times.
+ *
+ * The worker of federated rounds puts masks between these steps, and so calls their parts itself: row-access.ts,
+ * releases.ts and site-limit.ts.
+ */
+import { assert, present } from '../../../kernel/assert.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { ArmCommand, CancelCommand, Command, HostEvent } from '../../../kernel/contract.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
+import { personalRowsKey } from '../../personal-data/store.ts';
+import { countSteps } from '../private-training/site-budget.ts';
+import { applyWithdrawals, refusalWords, sealShard, type Withdrawn } from '../private-training/worker-acts.ts';
+import type { SiteReport } from '../training/site-figures.ts';
+import { policyOf, siteDataOf } from '../training/site-options.ts';
+import { evaluateCommand, trainCommand, type LocalSteps, type OwnShard, type Trained } from './commands.ts';
+import { observation, roundEvaluated } from './observations.ts';
+import type { LearnerOptions } from './options.ts';
+import { logRelease, releasableReport, reportEntry, updateEntry, warnOfSmallCount, whyNoUpdate } from './releases.ts';
+import {
+  beginRevocation,
+  consentTermsOf,
+  endsRevocation,
+  finishRevocation,
+  holdingAt,
+  observeOpening,
+  observeWithdrawals,
+  openingCalls,
+  trainingOn,
+  type OpenedRows,
+} from './row-access.ts';
+import { judgeEvaluation, observeEvaluation, siteEvaluationCommand } from './site-evaluation.ts';
+import { costsBudget, guardsRows, hostSettingsOf, type LocalOptions, type Site } from './site.ts';
+
+/** What a learner with sites, consents or noise adds to its role's state. */
+export type LocalState = Pick<Site, 'host' | 'sealedRows'> & {
+  /** The round of the latest order. */
+  readonly round: number;
+  /** The noisy steps that this site has paid for in this training, also before a restart. */
+  readonly stepsCharged: number;
+};
+
+/** The part of a role's step that the learner uses. It replaces `state.local`, and appends to `commands`. */
+export interface LocalStep {
+  readonly state: { readonly self: NodeId; readonly options: LearnerOptions & LocalOptions; local?: LocalState };
+  readonly commands: { push(...commands: Exclude<Command, ArmCommand | CancelCommand>[]): unknown };
+  /** The wall clock, by which consents expire. It is read only under `consent`. */
+  readonly at: Micros;
+}
+
+/** One training that a protocol asks for. */
+export interface Order extends Omit<LocalSteps, 'worker'> {
+  /** Options that differ in this training. */
+  readonly overrides?: Partial<
+    Pick<LearnerOptions, 'localSteps' | 'optimizer' | 'rate' | 'rateSchedule' | 'momentum' | 'weightDecay'>
+  >;
+  /** Further input of the task, such as `strategy` and `kept`. */
+  readonly input?: ValueMap;
+}
+
+/** Why a learner gives no update. */
+export interface Refusal {
+  /** That of the training which the vault refused. */
+  readonly key?: string;
+  /** It quotes nothing of the rows, so other nodes may hear it. */
+  readonly reason: string;
+  /** False if only the disk has failed. Nothing was charged then, and a later order may succeed. */
+  readonly isFinal: boolean;
+}
+
+/** A training that waits for the vault. `input` is that of `learning/train`. */
+type Pending = { readonly key: string; readonly round: number; readonly steps: number; readonly input: ValueMap };
+
+/** The vault answers before any other input, so its ticket can carry the training in place of the role's state. */
+type Ticket = Pending & { readonly awaits: 'sealing' | 'withdrawals' | 'opening' };
+
+const restoringTicket = 'steps charged';
+
+/** The learner's fields of a role's first state. */
+export function startLearner(config: ValueMap, options: LocalOptions): { local?: LocalState } {
+  if (!guardsRows(options)) return {};
+  return { local: { host: hostSettingsOf(config, options), sealedRows: null, round: 0, stepsCharged: 0 } };
+}
+
+/**
+ * A site's own data; null where `shardCommand` must cut a share. If only the trainer or the vault knows the rows,
+ * `samples` is 1, and each training's result has the count.
+ */
+export function ownShardOf(options: LocalOptions): OwnShard | null {
+  if (options.consent?.rows === 'enrolled') return { shard: null, samples: 1 };
+  if (options.sites === undefined) return null;
+  const { train, samples } = siteDataOf(options);
+  return { shard: train, samples: Math.max(1, samples) };
+}
+
+/** Observes that the site trains no more, if there is a reason. */
+function leaveFor({ commands }: LocalStep, reason: string | undefined): Refusal | undefined {
+  if (reason === undefined) return undefined;
+  commands.push(observation('site-left', { reason, warning: `this site trains no more, because ${reason}` }));
+  return { reason, isFinal: true };
+}
+
+/** Checks the site's data and policy against the scenario. Call it once at each start: it observes a refusal. */
+export const checkSiteFits = (step: LocalStep): Refusal | undefined => leaveFor(step, whyNoUpdate(step.state.options));
+
+/**
+ * Begins a training. It ends with `computed` (a `Trained`) or `computeFailed` under this key, unless
+ * `handleLearnerEvent` gives a refusal. After a failure, call this again instead of repeating the task.
+ */
+export function requestTraining(step: LocalStep, key: string, order: Order): void {
+  const { self, local } = step.state;
+  const options = { ...step.state.options, ...order.overrides };
+  const command = trainCommand({ ...options, batch: batchOf(options) }, key, { ...order, worker: self });
+  const input = { ...(command.input as ValueMap), ...order.input };
+  if (local === undefined) return void step.commands.push({ ...command, input });
+
+  assert(whyNoUpdate(options) === undefined, 'a site that has refused a training does not train');
+  assert(options.privacy?.mechanism !== 'dp-fedavg', 'only federated rounds add the noise of dp-fedavg');
+  changeState(step, { round: order.round });
+  const pending = { key, round: order.round, steps: options.localSteps, input };
+  if (options.consent === undefined) return openRows(step, pending);
+  if (options.consent.rows === 'enrolled' || local.sealedRows !== null) return applyConsents(step, pending);
+
+  const sealing = sealShard.call({ ...consentTermsOf(siteOf(step, pending), step.at), shard: order.shard });
+  askVault(step, { ...pending, awaits: 'sealing' }, [sealing]);
+}
+
+/** At a site, a step has at least the policy's `groupMin` rows, and an update at least `personsMin`. */
+function batchOf(options: LearnerOptions): number {
+  if (options.sites === undefined) return options.batch;
+  const { groupMin, personsMin } = policyOf(options);
+  return Math.max(options.batch, groupMin, Math.ceil(personsMin / options.localSteps));
+}
+
+const localOf = ({ state }: LocalStep): LocalState => present(state.local, 'the state of a local learner');
+
+function changeState(step: LocalStep, changes: Partial<LocalState>): void {
+  step.state.local = { ...localOf(step), ...changes };
+}
+
+/** The site with the steps of this training in its options, from which both the charge and the task take them. */
+function siteOf(step: LocalStep, { steps }: Pending): Site {
+  const { self, options } = step.state;
+  const { host, sealedRows } = localOf(step);
+  const privacy = options.privacy && { privacy: { ...options.privacy, steps } };
+  return { self, host, sealedRows, options: { ...options, ...privacy } };
+}
+
+function askVault(step: LocalStep, ticket: Ticket | typeof restoringTicket, calls: readonly VaultCall[]): void {
+  step.commands.push({ type: 'vault', ticket, calls });
+}
+
+/** A command of its own, because a refusal to open the rows must not undo a revocation. */
+function applyConsents(step: LocalStep, pending: Pending): void {
+  const withdrawing = applyWithdrawals.call({ ...holdingAt(siteOf(step, pending), step.at), round: pending.round });
+  askVault(step, { ...pending, awaits: 'withdrawals' }, [withdrawing]);
+}
+
+function countingCall(step: LocalStep, steps: number): VaultCall {
+  const training = localOf(step).host.trainingNumber ?? 1;
+  return countSteps.call({ training, steps: costsBudget(step.state.options) ? steps : 0 });
+}
+
+function openRows(step: LocalStep, pending: Pending): void {
+  const calls = [countingCall(step, pending.steps), ...openingCalls(siteOf(step, pending), step)];
+  askVault(step, { ...pending, awaits: 'opening' }, calls);
+}
+
+function trainOnOpened(step: LocalStep, pending: Pending, results: readonly Value[]): void {
+  const [stepsCharged, opened] = results as readonly [number, OpenedRows];
+  const { options } = siteOf(step, pending);
+  changeState(step, { stepsCharged });
+  step.commands.push(...observeOpening(options, pending.round, opened));
+  step.commands.push(trainingOn(options, opened, pending.key, pending.input));
+}
+
+/** The events that a role hands to `handleLearnerEvent`, in each of its states. `restored` goes there first. */
+export type LearnerEvent = Extract<HostEvent, { type: 'restored' | 'operation' }> | VaultEvent;
+
+/** Takes the learner's next step. It gives a refusal if a requested training will not take place. */
+export function handleLearnerEvent(step: LocalStep, event: LearnerEvent): Refusal | undefined {
+  if (event.type === 'restored') restore(step, event.records);
+  else if (event.type === 'operation') step.commands.push(beginRevocation(localOf(step).sealedRows, event, step.at));
+  else if (endsRevocation(event)) step.commands.push(...finishRevocation(localOf(step).round, event));
+  else if (event.type === 'vaultDone') takeVaultResults(step, event.ticket, event.results);
+  else if (event.ticket !== restoringTicket) return takeVaultRefusal(step, event);
+  return undefined;
+}
+
+function restore(step: LocalStep, records: ValueMap): void {
+  const { options } = step.state;
+  if (options.consent?.rows === 'enrolled') {
+    changeState(step, { sealedRows: (records[personalRowsKey] ?? null) as BlobRef | null });
+  }
+  if (costsBudget(options)) askVault(step, restoringTicket, [countingCall(step, 0)]);
+}
+
+function takeVaultResults(step: LocalStep, ticket: Value, results: readonly Value[]): void {
+  if (ticket === restoringTicket) return changeState(step, { stepsCharged: results[0] as number });
+  const { awaits, ...pending } = ticket as Ticket;
+  switch (awaits) {
+    case 'sealing':
+      changeState(step, { sealedRows: results[0] as BlobRef });
+      return applyConsents(step, pending);
+    case 'withdrawals':
+      step.commands.push(...observeWithdrawals(pending.round, results[0] as Withdrawn));
+      return openRows(step, pending);
+    case 'opening':
+      return trainOnOpened(step, pending, results);
+  }
+}
+
+function takeVaultRefusal(step: LocalStep, event: Extract<VaultEvent, { type: 'vaultRefused' }>): Refusal {
+  const { key, round } = event.ticket as Ticket;
+  const reason = refusalWords(event.reason);
+  const hasDiskFailed = event.call < 0;
+  step.commands.push(observation('release-refused', { round, reason }));
+  return { key, reason, isFinal: !hasDiskFailed };
+}
+
+/** Checks a training's count of rows against the site's policy. With a refusal, the update must be dropped. */
+export function checkUpdate(step: LocalStep, { samples }: Pick<Trained, 'samples'>): Refusal | undefined {
+  step.commands.push(...warnOfSmallCount(step.state, samples));
+  return leaveFor(step, whyNoUpdate(step.state.options, samples));
+}
+
+/** Where something goes, for the owner's log. */
+type Destination = { readonly round: number; readonly to: NodeId | readonly NodeId[] };
+
+/** Observes that an update, or what is computed from it, leaves the site. One training has one `update`. */
+export function releaseUpdate(step: LocalStep, release: Destination & Pick<Trained, 'update' | 'samples'>): void {
+  const { options, local } = step.state;
+  if (local === undefined) return;
+  const { round, update, to } = release;
+  step.commands.push(observation('update-released', { round, update: update.blob, isNoised: costsBudget(options) }));
+  step.commands.push(...logRelease(options, to, updateEntry(options, release)));
+}
+
+/** Observes that other nodes are told the reason of a refusal. */
+export function releaseRefusal(step: LocalStep, { round, to, reason }: Destination & Pick<Refusal, 'reason'>): void {
+  step.commands.push(...logRelease(step.state.options, to, { what: 'refusal', round, reason }));
+}
+
+/** The model of a round. */
+type Evaluated = { readonly round: number; readonly weights: BlobRef };
+
+/** Begins an evaluation, at a site on its held-out rows. False if there is nothing to evaluate on, and so no task. */
+export function requestEvaluation({ state, commands }: LocalStep, key: string, model: Evaluated): boolean {
+  const { options } = state;
+  const isAtSite = options.sites !== undefined;
+  const command = isAtSite ? siteEvaluationCommand(state, key, model) : evaluateCommand(options, key, model.weights);
+  if (command !== undefined) commands.push(command);
+  return command !== undefined;
+}
+
+/**
+ * Observes the result of an evaluation: `round-evaluated`, or at a site `site-evaluated`. Gives the figures that the
+ * site may send to `to`, which may be none.
+ */
+export function finishEvaluation(step: LocalStep, model: Evaluated & Destination, result: Value): SiteReport {
+  const { state, commands } = step;
+  const { round, weights, to } = model;
+  if (state.options.sites === undefined) {
+    commands.push(roundEvaluated(round, weights, result));
+    return {};
+  }
+
+  const { report, warnings } = judgeEvaluation(state, round, result);
+  const releasable = releasableReport(state.options, report);
+  commands.push(...warnings, observeEvaluation(round, report));
+  commands.push(...logRelease(state.options, to, reportEntry(round, releasable)));
+  return releasable;
+}

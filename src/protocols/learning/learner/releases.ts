@@ -1,0 +1,107 @@
+/**
+ * What may leave a site by its owner's policy, and the entry of each release in the owner's log. A live node keeps that
+ * log from the observations `site-released`.
+ */
+import { assert } from '../../../kernel/assert.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { RecordCommand } from '../../../kernel/contract.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { counted } from '../../../kernel/plain-words.ts';
+import { allows } from '../../../ml/data/sites/site-policy.ts';
+import { byName, type Figures, type SiteReport } from '../training/site-figures.ts';
+import { sharesMetrics } from '../training/site-metrics.ts';
+import { faultOfCount, policyOf, siteDataOf } from '../training/site-options.ts';
+import { observation } from './observations.ts';
+import type { LocalOptions, Site } from './site.ts';
+
+/** The trainers of tests often return a token count. A simulated site without a policy.yaml only warns of it. */
+function samplesMinOf(options: LocalOptions): number {
+  const isRehearsed = options.policy === undefined && options.sites?.format === null;
+  return isRehearsed ? 1 : policyOf(options).personsMin;
+}
+
+/** A warning for the owner if a trainer that reads the data itself has counted too few samples. */
+export function warnOfSmallCount({ options, self }: Pick<Site, 'self' | 'options'>, samples: number): RecordCommand[] {
+  const { personsMin } = policyOf(options);
+  if (options.sites?.format !== null || samples >= personsMin) return [];
+  const effect =
+    options.policy === undefined ? 'a deployed site would release nothing of them' : 'their figures stay here';
+  const warning = `the trainer of ${self} counts ${counted(samples, 'sample')}, and personsMin is ${personsMin}: ${effect}`;
+  return [observation('site-too-small', { samples, warning })];
+}
+
+/** Why a site sends no update; undefined if it may. `samples` is the count of a training that it has made. */
+export function whyNoUpdate(options: LocalOptions, samples?: number): string | undefined {
+  const { site, sites } = options;
+  if (site !== undefined && 'refused' in site) return site.refused;
+  if (sites === undefined || samples === undefined) return undefined;
+  const isTooFew = samples < samplesMinOf(options);
+  return faultOfCount(samples, sites) ?? (isTooFew ? 'it has fewer samples than its policy requires' : undefined);
+}
+
+/** The figures that the scenario and the policy let out. */
+export function releasableReport(options: LocalOptions, report: SiteReport): SiteReport {
+  if (!sharesMetrics(options) || whyNoUpdate(options) !== undefined) return {};
+  const mayTest = siteDataOf(options).keepsTestFigures !== true;
+  const test = mayTest ? releasableFigures(options, report.test, '') : undefined;
+  const training = releasableFigures(options, report.training, 'train.');
+  // A loss that overflows fails the evaluation, so that is a figure too.
+  const hasFailed = mayTest && allows(policyOf(options).metrics, 'loss') && report.hasFailed;
+  return { ...(training && { training }), ...(test && { test }), ...(hasFailed === true && { hasFailed }) };
+}
+
+/** The policy names the figures of a training with `prefix`. A count leaves only beside a figure. */
+function releasableFigures(options: LocalOptions, figures: Figures | undefined, prefix: string): Figures | undefined {
+  const { metrics: allowed } = policyOf(options);
+  if (figures === undefined || figures.samples < samplesMinOf(options)) return undefined;
+  if (allowed === undefined) return figures;
+
+  const { samples, metrics = {}, ...common } = figures;
+  const allowedOf = (all: Readonly<Record<string, number>>): Record<string, number> =>
+    Object.fromEntries(Object.entries(all).filter(([name]) => allowed.includes(prefix + name)));
+  const [kept, own] = [allowedOf(common), allowedOf(metrics)];
+  return Object.keys({ ...kept, ...own }).length === 0 ? undefined : { samples, ...kept, metrics: own };
+}
+
+/** Observes an entry of the log, if there is one. A simulated site without a policy.yaml has no owner to tell. */
+export function logRelease(
+  { policy }: LocalOptions,
+  to: NodeId | readonly NodeId[],
+  entry: ValueMap | undefined,
+): RecordCommand[] {
+  if (entry === undefined || policy === undefined) return [];
+  return [observation('site-released', { ...entry, to: [to].flat().join(', ') })];
+}
+
+/** The log's entry for an update. */
+export function updateEntry(
+  options: LocalOptions,
+  { round, update, samples }: { readonly round: number; readonly update: BlobRef; readonly samples: number },
+): ValueMap {
+  assert(whyNoUpdate(options) === undefined, 'a site that has refused a training sends no update');
+  const { model, privacy } = options;
+  const isMasked = options.secureAggregation !== undefined;
+  return {
+    what: `${isMasked ? 'masked ' : ''}${model.name === 'statistics' ? `statistics of ${model.of}` : 'update'}`,
+    round,
+    sha256: update.blob,
+    bytes: update.bytes,
+    noise: privacy?.mock === true ? 'none' : (privacy?.mechanism ?? 'none'),
+    ...(!isMasked && { samples }),
+  };
+}
+
+/** The log's entry for a releasable report; undefined for an empty one. */
+export function reportEntry(round: number, report: SiteReport): ValueMap | undefined {
+  const { test, training, hasFailed } = report;
+  if ((test ?? training ?? hasFailed) === undefined) return undefined;
+  return {
+    what: 'metrics',
+    round,
+    figures: byName(report),
+    ...(test && { testSamples: test.samples }),
+    ...(training && { samples: training.samples }),
+    ...(hasFailed && { hasFailed }),
+  };
+}

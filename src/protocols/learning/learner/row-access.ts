@@ -1,0 +1,112 @@
+/**
+ * How a learner comes to use its rows, in this order: the vault applies withdrawn consents, the vault charges the
+ * budget and opens the rows, and a task trains on them. The acts are in ../private-training/worker-acts.ts.
+ */
+import { present } from '../../../kernel/assert.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { AnswerCommand, ComputeCommand, DeclineCommand, RecordCommand } from '../../../kernel/contract.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { VaultCall, VaultCommand, VaultEvent } from '../../../kernel/vault.ts';
+import { revokeSubject, type Revoked } from '../../personal-data/revocation.ts';
+import { isAtSites } from '../private-training/options.ts';
+import { trainPrivatelyTask } from '../private-training/tasks.ts';
+import {
+  chargeSite,
+  openShard,
+  type ChargedSite,
+  type Holding,
+  type OpenedShard,
+  type Terms,
+  type Withdrawn,
+} from '../private-training/worker-acts.ts';
+import { observation } from './observations.ts';
+import { siteUseOf } from './site-limit.ts';
+import { costsBudget, type LocalOptions, type Site } from './site.ts';
+
+/** The result of the last of `openingCalls`. It is null without consents and noise. */
+export type OpenedRows = OpenedShard | ChargedSite | null;
+
+/** The input of the act that seals dealt rows, but for those rows. */
+export const consentTermsOf = ({ self, options }: Site, atUs: Micros): Terms => ({
+  node: self,
+  consent: present(options.consent, 'the options of consent'),
+  privacy: options.privacy ?? null,
+  atUs,
+});
+
+/** The input of the acts that use sealed rows. */
+export const holdingAt = (site: Site, atUs: Micros): Holding => ({
+  ...consentTermsOf(site, atUs),
+  rows: site.sealedRows,
+});
+
+/** Observes the consents that ended before a round. */
+export const observeWithdrawals = (round: number, { revoked, deleted }: Withdrawn): RecordCommand[] => [
+  ...(revoked.length === 0 ? [] : [observation('consent-revoked', { round, persons: revoked })]),
+  ...(deleted.length === 0 ? [] : [observation('rows-deleted', { round, persons: deleted })]),
+];
+
+/** The acts that pay for one training, and give its rows and the seed of its noise. */
+export function openingCalls(site: Site, clock: { readonly at: Micros }): VaultCall[] {
+  if (site.options.consent !== undefined) return [openShard.call(holdingAt(site, clock.at))];
+  return isAtSites(site.options) ? [chargeSite.call(siteUseOf(site))] : [];
+}
+
+/** Observes whose rows a round uses, and what has been spent with it. */
+export function observeOpening(options: LocalOptions, round: number, opened: OpenedRows): RecordCommand[] {
+  if (opened === null) return [];
+  const persons = 'persons' in opened ? opened.persons : [];
+  const observed = [observation('rows-opened', { round, persons, isCharged: costsBudget(options) })];
+  if (options.privacy !== undefined && opened.epsilon !== null) {
+    observed.push(observation('budget-charged', { round, epsilon: opened.epsilon, budget: options.privacy.epsilon }));
+  }
+  return observed;
+}
+
+/** The task that trains on opened rows, by DP-SGD if the options ask for it. `plain` is an input of `learning/train`. */
+export function trainingOn(
+  { privacy }: LocalOptions,
+  opened: OpenedRows,
+  key: string,
+  plain: ValueMap,
+): ComputeCommand {
+  const unsealed = opened !== null && 'shard' in opened ? opened : undefined;
+  const input: ValueMap = { ...plain, ...(unsealed && { shard: unsealed.shard }) };
+  if (privacy?.mechanism !== 'dp-sgd') return { type: 'compute', task: 'learning/train', key, input };
+
+  const { clip, samplingRate, steps } = privacy;
+  const { entropy } = present(opened, 'the charge of a private training');
+  const persons = unsealed && { rowsOfPersons: unsealed.rowsOfPersons };
+  const noiseMultiplier = privacy.mock === true ? 0 : privacy.noiseMultiplier;
+  const noise = { clip, noiseMultiplier, samplingRate, steps, ...persons, entropy };
+  // `steps` would choose the batches by the public seed. DP-SGD must draw them in secret, from all rows.
+  const { steps: _, ...onAllRows } = input;
+  return { type: 'compute', task: trainPrivatelyTask.name, key, input: { ...onAllRows, privacy: noise } };
+}
+
+// A revocation while the node runs. Each training opens the rows again, so the next one leaves the person out.
+
+const revocationPrefix = 'revoke ';
+
+/** Whether the vault answers `beginRevocation`. */
+export const endsRevocation = ({ ticket }: VaultEvent): boolean =>
+  typeof ticket === 'string' && ticket.startsWith(revocationPrefix);
+
+/** Hands the operation `privacy.revoke` to the vault. */
+export function beginRevocation(
+  rows: Site['sealedRows'],
+  operation: { readonly id: string; readonly input: ValueMap },
+  atUs: Micros,
+): VaultCommand {
+  const { subject = null, dataProduct = null } = operation.input;
+  const calls = [revokeSubject.call({ subject, dataProduct, rows, atUs })];
+  return { type: 'vault', ticket: revocationPrefix + operation.id, calls };
+}
+
+/** Ends that operation with the vault's answer. */
+export function finishRevocation(round: number, event: VaultEvent): (RecordCommand | AnswerCommand | DeclineCommand)[] {
+  const id = (event.ticket as string).slice(revocationPrefix.length);
+  if (event.type === 'vaultRefused') return [{ type: 'decline', id, reason: event.reason }];
+  const { revocations, places } = event.results[0] as Revoked;
+  return [...observeWithdrawals(round, { revoked: places, deleted: [] }), { type: 'answer', id, result: revocations }];
+}
