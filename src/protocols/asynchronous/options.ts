@@ -16,7 +16,7 @@ import { sparsityAdvice } from '../learning/compression-options.ts';
 import {
   learnerOptionsOf,
   learnerSection,
-  learnerWords,
+  localLearnerWords,
   lengthOf,
   type LearnerOptions,
 } from '../learning/learner/options.ts';
@@ -46,7 +46,7 @@ const { trustedWorker: _, ...ruleWords } = aggregationWords;
 const { strategy, strategies, serverRate, serverRateSchedule } = strategyWords;
 
 const AsynchronousWords = Schema.Struct({
-  ...learnerWords,
+  ...localLearnerWords,
   rounds: described(
     withDefault(between(1, 1_000_000), 20),
     'How many buffers the server applies. Workers do not wait for them.',

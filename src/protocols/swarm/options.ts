@@ -15,7 +15,7 @@ import { sparsityAdvice } from '../learning/compression-options.ts';
 import {
   learnerOptionsOf,
   learnerSection,
-  learnerWords,
+  localLearnerWords,
   lengthOf,
   type LearnerOptions,
 } from '../learning/learner/options.ts';
@@ -44,10 +44,10 @@ const Words = Schema.Struct({
     'diloco',
     'What a round averages: the result of local steps, or one gradient.',
   ),
-  ...learnerWords,
+  ...localLearnerWords,
   localSteps: key(between(1, Math.floor(localStepsMax / stepsFactorMax)), 10, 'Inner steps of a round of diloco.'),
   optimizer: key(
-    learnerWords.optimizer.schema,
+    localLearnerWords.optimizer.schema,
     'adamw',
     'The inner optimiser of diloco, or the shared one of synchronous steps.',
   ),

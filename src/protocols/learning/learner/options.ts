@@ -1,21 +1,38 @@
-/**
- * The keys that all ways of training in local steps share, and their preparation. They have the names and meanings of
- * `training`.
- */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { Compression } from '../../../ml/compression/compression.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
+/**
+ * The keys that all ways of training in local steps share, and their preparation. They have the names and meanings of
+ * `training`.
+ */
+import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { faultOfSchedule } from '../../../ml/strategies/schedules.ts';
 import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
-import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
+import {
+  between,
+  SectionRefused,
+  type PrepareInput,
+  type ProgramDefinition,
+  type SectionDefinition,
+  type SummaryUse,
+} from '../../define.ts';
 import { described, withDefault } from '../../quantities.ts';
 import { compressionOf, compressionWords } from '../compression-options.ts';
-import { idleLearningKeys } from '../training/idle-keys.ts';
+import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
+import {
+  preparePrivate,
+  privacyHooks,
+  privateAdvice,
+  privateWords,
+  type PrivateOptions,
+} from '../private-training/options.ts';
+import { isFlower } from '../training/flower.ts';
+import { idleLearningKeys, idlePrivacyKeys, idleSiteKeys } from '../training/idle-keys.ts';
 import {
   learningAdvice,
   learningFiles,
@@ -26,8 +43,14 @@ import {
   type LearningOptions,
 } from '../training/learning.ts';
 import { modelModules } from '../training/model.ts';
+import { refuseUnmeasurable, siteMetricsAdvice, siteMetricsWords } from '../training/site-metrics.ts';
+import type { TrainingWay } from '../training/site-options.ts';
+import { hasSites, siteWords, withPrediction } from '../training/site-shape.ts';
+import { refuseBesideSites, siteHooks } from '../training/sites.ts';
 import { strategyWords } from '../training/strategy.ts';
+import { contradictedProtection } from '../training/summary-check.ts';
 import { simulatedTrainerKeys, trainerProgram, trainerWords } from '../training/trainer.ts';
+import { prepareWeighing } from '../training/weighing.ts';
 
 /** A section spreads these into its schema, and may then give some of them another default or description. */
 export const learnerWords = {
@@ -59,6 +82,17 @@ export const learnerWords = {
 
 export type LearnerWords = Schema.Struct.Type<typeof learnerWords>;
 
+/** In place of `learnerWords`, for a section whose role trains through the local learner, which applies these keys. */
+export const localLearnerWords = {
+  ...learnerWords,
+  ...siteWords,
+  ...siteMetricsWords,
+  ...privateWords,
+  secureAggregation: described(privateWords.secureAggregation, 'Refused: only the section training has masks.'),
+} as const;
+
+type LocalWords = Schema.Struct.Type<typeof localLearnerWords>;
+
 export interface Learners {
   readonly role: string;
   readonly count: number;
@@ -66,7 +100,7 @@ export interface Learners {
   readonly indices?: readonly number[];
 }
 
-interface Prepared extends LearningOptions {
+interface Prepared extends LearningOptions, PrivateOptions, Pick<LocalWords, 'siteMetrics'> {
   readonly compression: Compression | null;
   /** The nodes of this role share the training set. */
   readonly learners: Learners;
@@ -81,8 +115,13 @@ interface LearnerSection<Words extends LearnerWords> {
   /** The role that trains. */
   readonly role: string;
   readonly schema: Schema.Codec<Words, unknown> & { readonly fields: object };
-  /** Checks the section's own keys, and gives further or changed options. Throws `SectionRefused`. */
+  /**
+   * Checks the section's own keys, and gives further or changed options. It gets `privacy` and `consent` as they were
+   * written, because the noise follows from the `localSteps` that it leaves. Throws `SectionRefused`.
+   */
   readonly prepare?: (options: LearnerOptions<Words>, input: PrepareInput) => object;
+  /** For how many trainings of one node the default noise is planned; `rounds` if it is left out. */
+  readonly plannedTrainings?: (options: LearnerOptions<Words>) => number;
   readonly idleKeys?: SectionDefinition['idleKeys'];
   readonly advise?: (words: Words, counts: PrepareInput['counts']) => readonly string[];
   readonly timeouts?: SectionDefinition['timeouts'];
@@ -92,51 +131,164 @@ interface LearnerSection<Words extends LearnerWords> {
 
 export function learnerSection<Words extends LearnerWords>(definition: LearnerSection<Words>): SectionDefinition {
   const { key, about, role, schema } = definition;
+  const way = { key, role };
+  // A user's section may have keys such as `privacy` with a meaning of its own.
+  const isLocal = Object.hasOwn(schema.fields, 'siteMetrics');
   const wordsOf = (section: ValueMap): Words => section as ValueMap & Words;
   // Only keys are renamed: a sentence may also name a file such as training.csv.
   const renamed = (sentence: string): string =>
-    sentence.replaceAll(/\btraining\.(\w+)/gu, (whole, word: string) =>
-      Object.hasOwn(schema.fields, word) ? `${key}.${word}` : whole,
-    );
+    sentence
+      .replaceAll(/\btraining\.(\w+)/gu, (whole, word: string) =>
+        Object.hasOwn(schema.fields, word) ? `${key}.${word}` : whole,
+      )
+      .replace(/, or (?:use )?dp-fedavg$/u, '$& in the section training');
+
+  function prepare(words: Words, input: PrepareInput): object {
+    if (isLocal) refuseWhatCannotWork(words);
+    const { prepared, rowsPerWorker } = prepareLearner(words, way, input);
+    const common = { ...withoutShape(words, isLocal), ...prepared };
+    const options = { ...common, ...definition.prepare?.(common, input) };
+    if (!isLocal) return options;
+
+    const trainings = definition.plannedTrainings?.(options) ?? options.rounds;
+    return {
+      ...options,
+      ...prepareWeighing(words, prepared, { ...input, way }),
+      ...prepareProtection(words, options, { rowsPerWorker, trainings }),
+    };
+  }
+
   return {
     key,
     about,
     schema,
     sizes: ['rounds'],
     simulatedKeys: simulatedTrainerKeys,
-    files: (section) => learningFiles(wordsOf(section)),
+    ...siteHooks(way, (section) => learningFiles(wordsOf(section))),
+    ...(isLocal && privacyHooks(way)),
+    summaryFor: (section, node) => summaryUseOf(wordsOf(section), parseNodeId(node)?.role === role),
     modules: (section) => [...modelModules(wordsOf(section)), ...(definition.modules?.(wordsOf(section)) ?? [])],
-    notesOnFiles: (section, input) => notesOnData(wordsOf(section), input).map(renamed),
-    program: (section) => trainerProgram(wordsOf(section)),
+    notesOnFiles(section, input) {
+      const words = wordsOf(section);
+      return [...notesOnData(words, { ...input, way }), ...(isLocal ? notesOnDelta(words, input) : [])].map(renamed);
+    },
+    program: (section) => programOf(wordsOf(section), role),
     prepare(section, input) {
       try {
-        const options = { ...wordsOf(section), ...prepareLearner(wordsOf(section), role, input) };
-        return { ...options, ...definition.prepare?.(options, input) } as ValueMap & typeof options;
+        return prepare(wordsOf(section), input) as ValueMap;
       } catch (error) {
         throw error instanceof SectionRefused ? new SectionRefused(renamed(error.message), error.path) : error;
       }
     },
     ...(definition.timeouts && { timeouts: definition.timeouts }),
-    idleKeys: [...idleLearningKeys, ...(definition.idleKeys ?? [])],
+    idleKeys: [
+      ...(isLocal ? [...idleSiteKeys, ...idlePrivacyKeys] : []),
+      ...idleLearningKeys,
+      ...(definition.idleKeys ?? []),
+    ],
     advise(section, counts) {
       const words = wordsOf(section);
-      return [...learningAdvice(words), ...partitionAdvice(words), ...(definition.advise?.(words, counts) ?? [])].map(
-        renamed,
-      );
+      const ofPrivacy = isLocal ? privacyAdvice(words, counts[role] ?? 0) : [];
+      const own = definition.advise?.(words, counts) ?? [];
+      return [...learningAdvice(words), ...partitionAdvice(words), ...ofPrivacy, ...own].map(renamed);
     },
   };
 }
 
-function prepareLearner(words: LearnerWords, role: string, input: PrepareInput): Prepared {
+/** Prepared options have the key `sites` only if there are sites, and then not as it was written. */
+function withoutShape<Words extends LocalWords>(words: Words, isLocal: boolean): Words {
+  const { sites: _, ...rest } = words;
+  return isLocal ? (rest as Words) : words;
+}
+
+const privacyAdvice = (words: LocalWords, workers: number): string[] =>
+  words.secureAggregation === undefined
+    ? [...privateAdvice(words), ...siteMetricsAdvice(words), ...deltaAdvice(words, workers)]
+    : [];
+
+function refuseWhatCannotWork(words: LocalWords): void {
+  const why = 'masks cancel only in the sum of a federated round';
+  if (words.secureAggregation !== undefined) {
+    const remedy = 'use the section training, or protect each update by privacy with dp-sgd';
+    throw new SectionRefused(`${why}: ${remedy}`, ['secureAggregation']);
+  }
+  if (words.privacy?.mechanism === 'dp-fedavg') {
+    const remedy = 'take dp-sgd, or use the section training';
+    throw new SectionRefused(`dp-fedavg needs masks, and ${why}: ${remedy}`, ['privacy', 'mechanism']);
+  }
+  if (hasSites(words)) refuseBesideSites(words);
+  refuseUnmeasurable(words);
+}
+
+function programOf(words: LocalWords, role: string): ProgramDefinition | undefined {
+  const program = trainerProgram({ ...words, ...(hasSites(words) && { stretched: ['trainerTimeout'] }) }, role);
+  if (program === undefined || !isFlower(words.trainer)) return program;
+  return {
+    ...program,
+    opening() {
+      const why = 'a Flower client has its own loop, and cannot take a given number of steps';
+      throw new SectionRefused(`${why}: use the section training`, ['trainer']);
+    },
+  };
+}
+
+/** Prepares `privacy` and `consent`. Throws `SectionRefused`. */
+function prepareProtection(
+  words: LocalWords,
+  { model, learners, localSteps }: Pick<LearnerOptions, 'model' | 'learners' | 'localSteps'>,
+  { rowsPerWorker, trainings }: { readonly rowsPerWorker: number; readonly trainings: number },
+): PrivateOptions {
+  return preparePrivate(
+    { ...words, localEpochs: 1 },
+    {
+      model,
+      aggregate: { name: 'mean' },
+      role: learners.role,
+      workers: learners.count,
+      rowsPerWorker,
+      vectors: 1,
+      keepsState: false,
+      plan: { steps: localSteps, trainings },
+    },
+  );
+}
+
+/** With sites, every deployed node takes the model and the first weights from `orrery deploy`. */
+function summaryUseOf(words: LocalWords, isSite: boolean): SummaryUse | undefined {
+  if (!hasSites(words)) return undefined;
+  return {
+    callsProgram: isSite,
+    blobsUnder: ['model', 'start', 'modelProvenance'],
+    isBinding: true,
+    contradictedKey(section) {
+      const prepared = section as ValueMap & LearnerOptions;
+      if (prepared.localSteps > words.localSteps) return 'localSteps';
+      // Neither figure matters once the noise is known.
+      const plan = { rowsPerWorker: 0, trainings: 1 };
+      return contradictedProtection(words, prepared, (own) => prepareProtection(own, prepared, plan));
+    },
+  };
+}
+
+function prepareLearner(
+  words: LearnerWords,
+  way: TrainingWay,
+  input: PrepareInput,
+): { readonly prepared: Prepared; readonly rowsPerWorker: number } {
+  const { role } = way;
   const count = input.counts[role] ?? 0;
   if (count === 0) throw new SectionRefused(`a training needs at least one ${role}, and the scenario has none`, []);
   const fault = faultOfSchedule(words.rateSchedule ?? 'constant');
   if (fault !== undefined) throw new SectionRefused(fault, ['rateSchedule']);
-  const refuseLongRounds = (train: Dataset): void => {
+
+  let rowsPerWorker = quadraticSamplesPerWorker;
+  const inspectData = (train: Dataset): void => {
+    rowsPerWorker = train.labels.length / count;
     const tooLong = faultOfSteps(train, words.localSteps, Math.min(words.batch, train.labels.length));
     if (tooLong !== undefined) throw new SectionRefused(tooLong, ['localSteps']);
   };
-  const learning = prepareLearning(words, { ...input, counts: { worker: count } }, refuseLongRounds);
+  const counts = { ...input.counts, worker: count };
+  const learning = prepareLearning(withPrediction(words), { ...input, counts, way }, inspectData);
   if (learning.start !== null && learning.start.bytes > limits.blobBytesMax) {
     const sizes = `the model has ${learning.start.bytes / 4} weights, and this way of training takes ${limits.blobBytesMax / 4}`;
     throw new SectionRefused(`${sizes}: use federated rounds, or a smaller model`, []);
@@ -147,7 +299,7 @@ function prepareLearner(words: LearnerWords, role: string, input: PrepareInput):
   // A given partition assigns clients by a node's index, so each index must be among those that get some.
   const partition =
     learning.partition.name === 'given' ? { ...learning.partition, workers: last + 1 } : learning.partition;
-  return { ...learning, partition, compression: compressionOf(words), learners };
+  return { prepared: { ...learning, partition, compression: compressionOf(words), learners }, rowsPerWorker };
 }
 
 /** The prepared section `key` of a node's configuration. */

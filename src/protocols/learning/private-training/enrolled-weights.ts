@@ -23,13 +23,14 @@ const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, numbe
 export function prepareEnrolledWeights(
   declared: RowsByWorker | undefined,
   indices: readonly number[],
+  role: string = 'worker',
 ): EnrolledWeights {
   const samplesMax = mergedSamplesMax - 1;
   if (declared === undefined) return { rowsPerSample: 1, rowsMax: Math.floor(samplesMax / indices.length) };
-  const workers = new Set<string>(indices.map((index) => makeNodeId('worker', index)));
+  const workers = new Set<string>(indices.map((index) => makeNodeId(role, index)));
   const stranger = Object.keys(declared).find((name) => !workers.has(name));
   if (stranger !== undefined) {
-    throw new SectionRefused('the scenario has no such worker: write ids such as worker-00', [
+    throw new SectionRefused(`the scenario has no such worker: write ids such as ${role}-00`, [
       'consent',
       'rowsAt',
       stranger,

@@ -1,6 +1,3 @@
-/**
- * The keys `secureAggregation`, `privacy` and `consent` of the section `training`, and which combinations they refuse.
- */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
@@ -11,7 +8,7 @@ import { contributionLength } from '../../../ml/privacy/contribution.ts';
 import { whyNotPrivate } from '../../../ml/privacy/dp-sgd.ts';
 import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
 import { refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
-import { SectionRefused } from '../../define.ts';
+import { SectionRefused, type SectionDefinition } from '../../define.ts';
 import { Delta, Epsilon, isWithin, type Charge } from '../../personal-data/budget.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { personsMax } from '../../personal-data/store.ts';
@@ -19,6 +16,11 @@ import { described, DurationUs, Share, switchable, withDefault } from '../../qua
 import { rememberedByText } from '../../remembered.ts';
 import { prepareSecureSum, SecureSumWords, type SecureSumOptions } from '../secure-sum/options.ts';
 import { workersPerRound, type SelectionOptions } from '../training/participation.ts';
+import { whyMetricsLeak } from '../training/site-metrics.ts';
+/**
+ * The keys `secureAggregation`, `privacy` and `consent` of every way of training, and which combinations they refuse.
+ */
+import type { TrainingWay } from '../training/site-options.ts';
 import type { EnrolledWeights } from './enrolled-weights.ts';
 
 const optional = <Word extends Schema.Top>(word: Word, description: string): Schema.optionalKey<Word> =>
@@ -186,6 +188,10 @@ interface Training {
   readonly vectors: number;
   /** Whether workers carry personal layers or a strategy's state from round to round. */
   readonly keepsState: boolean;
+  /** The role of the workers; `worker` if it is left out. */
+  readonly role?: string;
+  /** Set where workers count steps and not epochs: the steps of one training, and how often a worker trains. */
+  readonly plan?: { readonly steps: number; readonly trainings: number };
 }
 
 function refuse(message: string, ...path: string[]): never {
@@ -203,7 +209,10 @@ function refuseLeaks({ selection, clientMetrics, clientTest }: Words, promise: s
   );
 }
 
-function prepareConsent(words: Words, { workers, rowsPerWorker }: Training): ConsentOptions | undefined {
+function prepareConsent(
+  words: Words,
+  { workers, rowsPerWorker, role = 'worker' }: Training,
+): ConsentOptions | undefined {
   if (isAtSites(words)) {
     if (words.consent === undefined) return undefined;
     refuse("a site's owner decides which rows are in its file, and enrols none: remove this key", 'consent');
@@ -222,9 +231,9 @@ function prepareConsent(words: Words, { workers, rowsPerWorker }: Training): Con
   }
   for (const worker of consent.withdrawals?.flatMap((one) => one.workers ?? []) ?? []) {
     const index = parseNodeId(worker)?.index ?? workers;
-    if (index < workers && worker === makeNodeId('worker', index)) continue;
+    if (index < workers && worker === makeNodeId(role, index)) continue;
     refuse(
-      `there is no worker ${JSON.stringify(worker)}: expected worker-00 to ${makeNodeId('worker', workers - 1)}`,
+      `there is no worker ${JSON.stringify(worker)}: expected ${role}-00 to ${makeNodeId(role, workers - 1)}`,
       'consent',
       'withdrawals',
     );
@@ -253,7 +262,7 @@ function roundsOfWorker({ rounds }: Words, share: number): number {
 
 function samplingOf(
   words: Words,
-  { model, rowsPerWorker }: Training,
+  { model, rowsPerWorker, plan }: Training,
   consent: ConsentOptions | undefined,
 ): Omit<Charge, 'noiseMultiplier'> {
   const { mechanism, samplingRate, adaptiveClip } = words.privacy!;
@@ -282,7 +291,7 @@ function samplingOf(
   }
   const persons = consent && Math.ceil(rowsPerWorker / consent.rowsPerPerson!);
   const rate = samplingRate ?? (persons === undefined ? siteSamplingRate : Math.min(1, words.batch / persons));
-  return { samplingRate: rate, steps: Math.max(1, Math.round(words.localEpochs / rate)) };
+  return { samplingRate: rate, steps: plan?.steps ?? Math.max(1, Math.round(words.localEpochs / rate)) };
 }
 
 function preparePrivacy(
@@ -297,9 +306,12 @@ function preparePrivacy(
   const sampling = samplingOf(words, training, consent);
   const sharesPersons = maySharePersons({ ...words, consent });
   const unit = chargeOf({ ...given, ...sampling, noiseMultiplier: 1 }, sharesPersons ? 2 : 1);
-  const steps = unit.steps * roundsOfWorker(words, perRound / training.workers);
+  const steps = unit.steps * (training.plan?.trainings ?? roundsOfWorker(words, perRound / training.workers));
   if (steps > accountingRanges.steps[1]) {
-    refuse(`${steps} steps are too many to account for: raise samplingRate`, 'privacy');
+    refuse(
+      `${steps} steps are too many to account for: ${training.plan ? 'take fewer' : 'raise samplingRate'}`,
+      'privacy',
+    );
   }
   const planned = [{ samplingRate: unit.samplingRate, steps }, { epsilon, delta }, 'pld'];
   const least = given.noiseMultiplier ?? leastNoise(JSON.stringify(planned)) / unit.noiseMultiplier;
@@ -398,6 +410,16 @@ export function whyUndeployable(words: PrivateWords & Source): string | undefine
   if ((privacy ?? consent) === undefined || consent?.rows === 'enrolled' || isAtSites(words)) return undefined;
   return 'every node holds the rows that are dealt, and their consents are made up: set consent.rows to enrolled, or dataset to sites';
 }
+
+/** The parts of a section that follow from its keys `privacy` and `consent`. */
+export const privacyHooks = ({
+  key,
+}: TrainingWay): Pick<SectionDefinition, 'switches' | 'whyNotAccelerated' | 'undeployable'> => ({
+  switches: { MOCK_DP: ['privacy', 'mock'] },
+  whyNotAccelerated: ({ privacy }: PrivateWords) =>
+    privacy?.mechanism === 'dp-sgd' ? 'DP-SGD runs only on the WebAssembly kernels' : undefined,
+  undeployable: (section) => whyUndeployable(section) ?? whyMetricsLeak(section, key),
+});
 
 export function privateAdvice({ privacy }: PrivateWords): readonly string[] {
   return privacy?.mock === true

@@ -1,4 +1,3 @@
-/** Loads the data of a training, in the encoding of the model that it starts from (docs/learning/data.md). */
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { printable } from '../../../kernel/plain-words.ts';
@@ -20,6 +19,8 @@ import {
   type SectionProvenance,
   type StartWords,
 } from './provenance.ts';
+/** Loads the data of a training, in the encoding of the model that it starts from (docs/learning/data.md). */
+import type { WithWay } from './site-options.ts';
 import { hasSites } from './site-shape.ts';
 import { dealSites, fittedShape, notesOnSites, sitesOf } from './sites.ts';
 
@@ -59,7 +60,7 @@ export function readingOptionsOf(words: DataWords, files: PrepareInput['files'])
 /** Loads the data and writes them as blobs. The quadratic model has none. Throws `SectionRefused`. */
 export function prepareData(
   words: DataWords,
-  input: PrepareInput,
+  input: WithWay<PrepareInput>,
   workers: number,
 ): { readonly options: DataOptions; readonly train?: Dataset } {
   const partition = partitionOf(words, workers);
@@ -71,13 +72,13 @@ export function prepareData(
 }
 
 /** The model is fitted to a probe of the declared shape. */
-function prepareSites(words: DataWords, input: PrepareInput, workers: number): ReturnType<typeof prepareData> {
+function prepareSites(words: DataWords, input: WithWay<PrepareInput>, workers: number): ReturnType<typeof prepareData> {
   const shape = fittedShape(words, input.files);
   const options = {
     partition: { name: 'iid' },
     train: null,
     test: null,
-    sites: sitesOf(words, workers),
+    sites: sitesOf(words, workers, input.way),
     ...dealSites(words, shape?.encoding, input),
     ...provenanceOf(shape ?? {}, words, input),
   } as const;
@@ -102,7 +103,7 @@ function provenanceOf(
  */
 export function notesOnData(
   words: DataWords,
-  input: Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>,
+  input: WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>>,
 ): readonly string[] {
   if (words.model === 'bowl') return [];
   try {

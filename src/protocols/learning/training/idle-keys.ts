@@ -96,7 +96,8 @@ export const idleRuleKeys: readonly IdleKeys[] = [
 
 const isAtSites = ({ at }: Settings): boolean => at('dataset') === 'sites';
 
-const idleSiteKeys: readonly IdleKeys[] = [
+/** Rules for data that stay at their sites. */
+export const idleSiteKeys: readonly IdleKeys[] = [
   onlyWith('dataset', ['sites'], ['sites']),
   idleIf(['sites'], ({ at }) => at('model') === 'bowl', 'the quadratic model uses no data', 'change model'),
   idleIf(['partition', 'partitionBy', 'alpha', 'gamma', 'testData'], isAtSites, 'each site has its own data'),
@@ -117,6 +118,24 @@ const idleSiteKeys: readonly IdleKeys[] = [
   ),
 ];
 
+/** Rules for `privacy` and `consent`. */
+export const idlePrivacyKeys: readonly IdleKeys[] = [
+  idleIf(
+    ['batch'],
+    ({ at }) =>
+      at('privacy.mechanism') === 'dp-sgd' &&
+      (at('privacy.samplingRate') !== undefined || at('dataset') === 'sites') &&
+      at('aggregate') !== 'fltrust',
+    'privacy.samplingRate decides the size of a step',
+  ),
+  onlyWith('consent.rows', ['enrolled'], ['consent.rowsAt']),
+  idleIf(
+    ['consent.rowsAt'],
+    ({ at }) => at('privacy.mechanism') === 'dp-fedavg' || at('model') === 'bowl',
+    'all workers weigh the same under dp-fedavg and with the quadratic model',
+  ),
+];
+
 export const idleTrainingKeys: readonly IdleKeys[] = [
   ...idleStatisticsKeys,
   ...idleSiteKeys,
@@ -130,14 +149,6 @@ export const idleTrainingKeys: readonly IdleKeys[] = [
   ),
   idleIf(['batch'], ({ at }) => at('model') === 'bowl', 'the quadratic model has no samples', 'change model'),
   idleIf(
-    ['batch'],
-    ({ at }) =>
-      at('privacy.mechanism') === 'dp-sgd' &&
-      (at('privacy.samplingRate') !== undefined || at('dataset') === 'sites') &&
-      at('aggregate') !== 'fltrust',
-    'privacy.samplingRate decides the size of a step',
-  ),
-  idleIf(
     ['averagePersonal'],
     (settings) =>
       (settings.at('personal.0') ?? settings.at('strategies')) === undefined && strategyOf(settings) !== 'fedbn',
@@ -145,12 +156,7 @@ export const idleTrainingKeys: readonly IdleKeys[] = [
     'name layers under personal',
   ),
   notWith('suspectAt', null, ['deviationMin']),
-  onlyWith('consent.rows', ['enrolled'], ['consent.rowsAt']),
-  idleIf(
-    ['consent.rowsAt'],
-    ({ at }) => at('privacy.mechanism') === 'dp-fedavg' || at('model') === 'bowl',
-    'all workers weigh the same under dp-fedavg and with the quadratic model',
-  ),
+  ...idlePrivacyKeys,
 ];
 
 /** A key of another section has an effect only if the training reaches the round that it names. */

@@ -20,7 +20,7 @@ import { withDefault } from '../../quantities.ts';
 import { dataFiles, prepareData, type DataOptions } from './data.ts';
 import { modelFor, ModelWord } from './model.ts';
 import { withMisfit } from './provenance.ts';
-import type { SiteOptions } from './site-options.ts';
+import type { SiteOptions, WithWay } from './site-options.ts';
 import { modelOfTrainer } from './trainer.ts';
 
 export { partitionAdvice, tableAdvice } from '../../data-sets/words.ts';
@@ -104,7 +104,7 @@ export function learningAdvice(words: RateWords): readonly string[] {
 /** Loads the data and initial weights as blobs. Throws `SectionRefused`. */
 export function prepareLearning(
   words: LearningWords,
-  input: PrepareInput,
+  input: WithWay<PrepareInput>,
   checkData?: (train: Dataset) => void,
 ): LearningOptions {
   const { options, train } = prepareData(words, input, input.counts['worker'] ?? 1);

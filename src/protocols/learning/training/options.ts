@@ -1,9 +1,3 @@
-/**
- * What a scenario may set under `training`, and how it becomes what actors are configured with.
- *
- * Durations decode to microseconds, `off` to null. Data and model options are in learning.ts, how updates are merged in
- * aggregation.ts. The training seed decides data and initial weights and is separate from the seed of the run.
- */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -23,7 +17,7 @@ import {
   privateAdvice,
   privateWords,
   sumsSecurely,
-  whyUndeployable,
+  privacyHooks,
   type PrivateOptions,
 } from '../private-training/options.ts';
 import { workersMax } from '../round-commit/sizes.ts';
@@ -60,9 +54,16 @@ import {
 import { notesOnResume, resumeFiles, resumeWords, withResumed } from './resume.ts';
 import { withoutResumedWorkers, type ResumeOptions } from './resumed.ts';
 import { quorumOf } from './rules.ts';
-import { refuseUnmeasurable, siteMetricsAdvice, siteMetricsWords, whyMetricsLeak } from './site-metrics.ts';
-import { hasSites, siteWords } from './site-shape.ts';
-import { policyFiles, refuseBesideSites, simulatedFiles, siteOfNode } from './sites.ts';
+import { refuseUnmeasurable, siteMetricsAdvice, siteMetricsWords } from './site-metrics.ts';
+/**
+ * What a scenario may set under `training`, and how it becomes what actors are configured with.
+ *
+ * Durations decode to microseconds, `off` to null. Data and model options are in learning.ts, how updates are merged in
+ * aggregation.ts. The training seed decides data and initial weights and is separate from the seed of the run.
+ */
+import { federatedRounds } from './site-options.ts';
+import { hasSites, siteWords, withPrediction } from './site-shape.ts';
+import { policyFiles, refuseBesideSites, siteHooks } from './sites.ts';
 import { asStatistics, refuseUnsummable, statisticsWords, withStatistics } from './statistics.ts';
 import {
   keepsWorkerState,
@@ -207,8 +208,7 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
     written.set(ref.blob, bytes);
     return ref;
   };
-  const predicted = hasSites(words) && ({ predict: words.sites?.targets ? 'numbers' : 'classes' } as const);
-  const learned = withStatistics(words, prepareLearning({ ...words, ...predicted }, { ...input, write }), input);
+  const learned = withStatistics(words, prepareLearning(withPrediction(words), { ...input, write }), input);
   const learning = { aggregate: ruleOf(words), ...learned };
   const samplesIn = (data: BlobRef): number => decodeDataset(written.get(data.blob)!, 'training set').labels.length;
   const read = ({ blob }: BlobRef): Uint8Array => written.get(blob)!;
@@ -261,9 +261,7 @@ export const trainingSection: SectionDefinition = {
   schema: TrainingWords,
   sizes: ['rounds'],
   withDefaults: (section, input) => withDefaultTimeouts(asStatistics(section), input),
-  files: (section) => [...sharedFiles(section), ...simulatedFiles(section as unknown as Words)],
-  filesOfNode: sharedFiles,
-  siteOf: (section, node) => siteOfNode(section as unknown as Words, node),
+  ...siteHooks(federatedRounds, sharedFiles),
   optionalFiles: (section) => [...resumeFiles(section), ...policyFiles(section as unknown as Words)],
   // Aggregators send the shares and the models. A worker that resumes reads its own state from the checkpoint.
   summaryFor(section, node) {
@@ -302,14 +300,9 @@ export const trainingSection: SectionDefinition = {
     const ofRule = [...aggregationAdvice(words, perRound), ...weighingAdvice(words), ...sparsityAdvice(words)];
     return [...learningAdvice(words), ...partitionAdvice(words), ...strategyAdvice(words), ...ofRule, ...ofPrivacy];
   },
-  switches: { MOCK_DP: ['privacy', 'mock'] },
-  whyNotAccelerated: ({ privacy }) =>
-    (privacy as ValueMap | undefined)?.['mechanism'] === 'dp-sgd'
-      ? 'DP-SGD runs only on the WebAssembly kernels'
-      : undefined,
+  ...privacyHooks(federatedRounds),
   simulatedKeys: {
     ...simulatedTrainerKeys,
     saveEvery: 'live nodes continue from their own records, and keep no models of earlier rounds',
   },
-  undeployable: (section) => whyUndeployable(section as unknown as Words) ?? whyMetricsLeak(section),
 };

@@ -5,7 +5,7 @@ import type { EarlyStopping } from './early-stopping.ts';
 
 export const siteMetricsWords = {
   siteMetrics: Schema.optionalKey(Schema.Literals(['shared', 'local'])).annotateKey({
-    description: 'Whether sites send their metrics to the committee; local with privacy, and otherwise shared.',
+    description: 'Whether sites send their metrics to be pooled; local with privacy, and otherwise shared.',
   }),
 } as const;
 
@@ -57,7 +57,7 @@ function sharingAdvice({ siteMetrics, privacy, secureAggregation }: Words): stri
   ];
 }
 
-export const whyMetricsLeak = (words: Words): string | undefined =>
+export const whyMetricsLeak = (words: Words, key: string): string | undefined =>
   words.privacy !== undefined && sharesMetrics(words)
-    ? 'training.siteMetrics: shared sends figures without noise, which the ε of training.privacy does not cover: leave it out'
+    ? `${key}.siteMetrics: shared sends figures without noise, which the ε of ${key}.privacy does not cover: leave it out`
     : undefined;

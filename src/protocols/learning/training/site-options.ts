@@ -3,6 +3,14 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { OwnFormat } from '../../../ml/data/own-options.ts';
 import { defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 
+/** A way of training: the key of its section, and the role whose nodes have the data. */
+export type TrainingWay = { readonly key: string; readonly role: string };
+
+export const federatedRounds: TrainingWay = { key: 'training', role: 'worker' };
+
+/** Input of code that all ways of training share. Without `way`, it serves federated rounds. */
+export type WithWay<Input> = Input & { readonly way?: TrainingWay };
+
 /** What holds for all sites. */
 export type Sites = {
   /** Null where the trainer reads the data. */
@@ -13,6 +21,8 @@ export type Sites = {
   readonly samplesMax: number;
   /** See `PartialSum`. */
   readonly samplesUnit: number;
+  /** The section that messages name, if it is not `training`. */
+  readonly sectionKey?: string;
 };
 
 /** A site's own data as encoded data sets. No record and no message may name these blobs. */
@@ -49,8 +59,9 @@ export const unitField = ({ sites }: SiteOptions): { readonly samplesUnit?: numb
   sites === undefined ? {} : { samplesUnit: sites.samplesUnit };
 
 /** Why a site's count is refused; undefined for a valid one. It does not repeat the count, which masks would hide. */
-export function faultOfCount(samples: number, { samplesMax }: Pick<Sites, 'samplesMax'>): string | undefined {
-  if (samples > samplesMax) return `its count of samples is above the ${samplesMax} of training.sites.samplesMax`;
+export function faultOfCount(samples: number, sites: Pick<Sites, 'samplesMax' | 'sectionKey'>): string | undefined {
+  const { samplesMax, sectionKey = federatedRounds.key } = sites;
+  if (samples > samplesMax) return `its count of samples is above the ${samplesMax} of ${sectionKey}.sites.samplesMax`;
   return Number.isInteger(samples) && samples >= 1 ? undefined : 'its count of samples is not a whole number from 1';
 }
 

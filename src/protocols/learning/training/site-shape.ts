@@ -80,7 +80,7 @@ export const Shape = Schema.Struct({
 });
 export type Shape = typeof Shape.Type;
 
-/** Only federated rounds have these words. */
+/** The keys of each way of training that can keep data at sites. */
 export const siteWords = {
   dataset: datasetWord('sites'),
   sites: optional(Shape, 'With dataset: sites, each worker reads only its own data, which have this shape.'),
@@ -91,6 +91,10 @@ export type SiteWords = ReadingWords & { readonly sites?: Shape; readonly model:
 /** The quadratic model replaces the data of sites, as it does any data. */
 export const hasSites = ({ dataset, model }: Pick<SiteWords, 'dataset' | 'model'>): boolean =>
   dataset === 'sites' && model !== 'bowl';
+
+/** At sites, the declared shape says what is predicted. */
+export const withPrediction = <Words extends SiteWords>(words: Words): Words =>
+  hasSites(words) ? { ...words, predict: words.sites?.targets ? 'numbers' : 'classes' } : words;
 
 /** Null where the trainer reads the data. */
 export const formatOf = ({ format, columns }: Shape = {}): OwnFormat | null => format ?? (columns ? 'csv' : null);

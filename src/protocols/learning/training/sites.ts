@@ -28,10 +28,20 @@ import { readForStatistics, type SiteStatistics, type WantedStatistics } from '.
 import type { TrainerData } from '../../../ml/training/trainer-calls.ts';
 import { hasBase, unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { ownOptionsOf } from '../../data-sets/words.ts';
-import { SectionRefused, type PrepareInput } from '../../define.ts';
+import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import type { SiteDefinition, SiteOwner, SiteRead } from '../../sites.ts';
 import { earlierMarks, encodingIn, trainedOf, type StartWords } from './provenance.ts';
-import { batchAtSite, faultOfCount, policyOf, type SiteData, type SiteRefusal, type Sites } from './site-options.ts';
+import {
+  batchAtSite,
+  faultOfCount,
+  policyOf,
+  type SiteData,
+  type SiteRefusal,
+  type Sites,
+  federatedRounds,
+  type TrainingWay,
+  type WithWay,
+} from './site-options.ts';
 import {
   policyOfOwner,
   PolicyWords,
@@ -47,20 +57,21 @@ type Words = SiteWords &
   StartWords &
   JudgedWords &
   StatisticsWords & { readonly seed: number; readonly batch?: number };
-type Files = Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>;
-
-const limitsOf = ({ sites }: SiteWords): Pick<Sites, 'heldOut' | 'samplesMax'> => ({
-  heldOut: sites?.heldOut ?? 0.2,
-  samplesMax: sites?.samplesMax ?? 10_000_000,
-});
+type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>>;
 
 /** A round can weigh at least this many sites of the largest count, or four times those of the scenario. */
 const fullSitesMin = 64;
 
-export function sitesOf(words: SiteWords, workers: number): Sites {
-  const { heldOut, samplesMax } = limitsOf(words);
+export function sitesOf(words: SiteWords, workers: number, { key }: TrainingWay = federatedRounds): Sites {
+  const { heldOut = 0.2, samplesMax = 10_000_000 } = words.sites ?? {};
   const samplesUnit = samplesUnitFor(samplesMax * Math.max(fullSitesMin, 4 * workers));
-  return { format: formatOf(words.sites), heldOut, samplesMax, samplesUnit };
+  return {
+    format: formatOf(words.sites),
+    heldOut,
+    samplesMax,
+    samplesUnit,
+    ...(key !== federatedRounds.key && { sectionKey: key }),
+  };
 }
 
 type OtherWords = { readonly trainer?: string; readonly aggregate?: unknown; readonly clientTest?: number };
@@ -137,7 +148,7 @@ export function policyFiles(words: SiteWords): string[] {
 }
 
 /** The data files of a run that stand for its sites. Deployed nodes do not read them. */
-export const simulatedFiles = (words: SiteWords): string[] =>
+const simulatedFiles = (words: SiteWords): string[] =>
   hasSites(words) ? [sitesFileOf(words) ?? [], policyFiles(words)].flat() : [];
 
 function sitesIn(name: string, bytes: Uint8Array): readonly FolderEntry[] {
@@ -170,7 +181,7 @@ function readOneSite(
   encoding: Encoding,
   site: FolderEntry,
   policy: SitePolicy,
-  gunzip: Files['gunzip'],
+  { gunzip, way }: Pick<Files, 'gunzip' | 'way'>,
   wanted: WantedStatistics | undefined,
 ): ReadSite | SiteRefused {
   const { privacy } = words;
@@ -190,7 +201,7 @@ function readOneSite(
   try {
     if (wanted !== undefined) return readForStatistics(site, reading, wanted);
     const parts = readSite(site, reading);
-    const fault = faultOfCount(Math.max(parts.train.labels.length, parts.test.labels.length), limitsOf(words));
+    const fault = faultOfCount(Math.max(parts.train.labels.length, parts.test.labels.length), sitesOf(words, 1, way));
     return fault === undefined ? parts : new SiteRefused(fault);
   } catch (error) {
     if (error instanceof SiteRefused) return error;
@@ -227,13 +238,22 @@ function simulatedSites(
   if (bytes === undefined) return undefined;
   const refusals = policies?.map(({ policy }) => declined(policy)?.message);
   const wanted = wantedStatistics(words, input);
-  const key = JSON.stringify([wanted, encoding, words.sites, ownOptionsOf(words), words.privacy, policies, refusals]);
+  const key = JSON.stringify([
+    wanted,
+    encoding,
+    words.sites,
+    ownOptionsOf(words),
+    words.privacy,
+    policies,
+    refusals,
+    input.way,
+  ]);
   const known = lastRead.get(bytes);
   if (known?.key === key) return known.sites;
 
   const sites = sitesIn(folderOf(words), bytes).map((site): SimulatedSite => {
     const policy = policies?.find(({ name }) => name === site.name)?.policy;
-    const parts = declined(policy) ?? readOneSite(words, encoding, site, policy ?? defaultPolicy, input.gunzip, wanted);
+    const parts = declined(policy) ?? readOneSite(words, encoding, site, policy ?? defaultPolicy, input, wanted);
     return { name: site.name, policy, parts };
   });
   lastRead.set(bytes, { key, sites });
@@ -250,15 +270,20 @@ function written(parts: ReadSite | SiteRefused, write: PrepareInput['write']): S
 }
 
 /** Gives each worker of a run its site. Throws `SectionRefused`. */
-export function dealSites(words: Words, encoding: Encoding | undefined, input: PrepareInput): { ofNodes?: ValueMap } {
+export function dealSites(
+  words: Words,
+  encoding: Encoding | undefined,
+  input: WithWay<PrepareInput>,
+): { ofNodes?: ValueMap } {
   const sites = simulatedSites(words, encoding, input);
   if (sites === undefined) return {};
-  const indices = input.indices?.['worker'] ?? [...Array(input.counts['worker']).keys()];
+  const { role } = input.way ?? federatedRounds;
+  const indices = input.indices?.[role] ?? [...Array(input.counts[role]).keys()];
   const entries = indices.map((index) => {
-    const [worker, site] = [makeNodeId('worker', index), sites[index]];
+    const [worker, site] = [makeNodeId(role, index), sites[index]];
     if (site === undefined) {
       const found = `${folderOf(words)} has ${counted(sites.length, 'site')} (${fewOf(sites.map(({ name }) => name))})`;
-      throw new SectionRefused(`${found}, so ${worker} has none: add a folder, or take fewer workers`, ['sites']);
+      throw new SectionRefused(`${found}, so ${worker} has none: add a folder, or take fewer ${role}s`, ['sites']);
     }
     const { policy, parts } = site;
     return [worker, { ...(parts && { site: written(parts, input.write) }), ...(policy && { policy }) }] as const;
@@ -280,9 +305,14 @@ function describeParts(parts: ReadSite, { batch, privacy }: Words, policy: SiteP
 /** Beyond so many sites, only warnings are shown. */
 const notedSitesMax = 10;
 
-function notesOnSite({ name, policy = defaultPolicy, parts }: SimulatedSite, index: number, words: Words): string[] {
+function notesOnSite(
+  { name, policy = defaultPolicy, parts }: SimulatedSite,
+  index: number,
+  words: Words,
+  role: string,
+): string[] {
   const path = `${folderOf(words)}/${name}`;
-  const who = `${path}, the site of ${makeNodeId('worker', index)},`;
+  const who = `${path}, the site of ${makeNodeId(role, index)},`;
   if (parts instanceof SiteRefused) return [`warning: ${who} is refused: ${parts.message}. ${parts.detail}`.trim()];
   const warnings = (parts?.warnings ?? reportUnappliedKeys(policy)).map((warning) => `warning: ${path}: ${warning}`);
   if (index >= notedSitesMax) return warnings;
@@ -295,10 +325,11 @@ function notesOnSite({ name, policy = defaultPolicy, parts }: SimulatedSite, ind
 export function notesOnSites(words: Words, input: Files): readonly string[] {
   const { encoding, notes = [] } = fittedShape(words, input.files) ?? {};
   const sites = simulatedSites(words, encoding, input) ?? [];
-  const workers = new Set(input.indices?.['worker'] ?? sites.keys());
+  const { role } = input.way ?? federatedRounds;
+  const workers = new Set(input.indices?.[role] ?? sites.keys());
   const unused = sites.filter((_, index) => !workers.has(index)).map(({ name }) => name);
-  const ofSites = sites.flatMap((site, index) => (workers.has(index) ? notesOnSite(site, index, words) : []));
-  if (unused.length > 0) ofSites.push(`Sites without a worker are left out: ${fewOf(unused)}. Raise nodes.worker.`);
+  const ofSites = sites.flatMap((site, index) => (workers.has(index) ? notesOnSite(site, index, words, role) : []));
+  if (unused.length > 0) ofSites.push(`Sites without a worker are left out: ${fewOf(unused)}. Raise nodes.${role}.`);
   const ofModel = notes.length === 0 ? [] : [`The earlier model was trained on other data. ${notes.join(' ')}`];
   return [...ofSites, ...ofModel].map((note) => printable(note));
 }
@@ -306,9 +337,23 @@ export function notesOnSites(words: Words, input: Files): readonly string[] {
 /** With a policy, the refusal enters the owner's log. */
 const refusing = (refused: string): ValueMap => ({ site: { refused }, policy: defaultPolicy });
 
+/** The parts of a section that give each site its data. `sharedFiles` names the files that are not a site's own. */
+export function siteHooks(
+  way: TrainingWay,
+  sharedFiles: (section: ValueMap) => readonly string[],
+): Pick<SectionDefinition, 'files' | 'filesOfNode' | 'optionalFiles' | 'siteOf'> {
+  const wordsOf = (section: ValueMap): Words => section as ValueMap & Words;
+  return {
+    files: (section) => [...sharedFiles(section), ...simulatedFiles(wordsOf(section))],
+    filesOfNode: sharedFiles,
+    optionalFiles: (section) => policyFiles(wordsOf(section)),
+    siteOf: (section, node) => siteOfNode(wordsOf(section), node, way),
+  };
+}
+
 /** How a deployed worker gets its site. */
-export function siteOfNode(words: Words, node: string): SiteDefinition | undefined {
-  if (!hasSites(words) || parseNodeId(node)?.role !== 'worker') return undefined;
+function siteOfNode(words: Words, node: string, way: TrainingWay): SiteDefinition | undefined {
+  if (!hasSites(words) || parseNodeId(node)?.role !== way.role) return undefined;
   const common = {
     policySchema: PolicyWords,
     admit: (prepared: ValueMap, owner: SiteOwner): SiteRead => admitTraining(words, prepared, owner),
@@ -323,7 +368,7 @@ export function siteOfNode(words: Words, node: string): SiteDefinition | undefin
     const encoding = (wanted?.of === 'columns' ? declaredEncoding(words) : parseEncoding(modelProvenance?.encoding))!;
     const policy = policyOf(prepared);
     const site = sitesIn(folderOf(words), bytes)[0]!;
-    const parts = readOneSite(words, encoding, site, policy, gunzip, wanted);
+    const parts = readOneSite(words, encoding, site, policy, { gunzip, way }, wanted);
     if (parts instanceof SiteRefused) return { refused: parts.message, notes: [parts.detail] };
     const warnings = parts.warnings.map((warning) => `warning: ${site.name}: ${warning}`);
     const notes = [`This site has ${describeParts(parts, words, policy)}`, ...warnings];

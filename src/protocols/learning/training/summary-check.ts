@@ -8,7 +8,7 @@ import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { equalBytes } from '../../../kernel/bytes.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
-import { isAtSites, preparePrivate, type PrivateOptions } from '../private-training/options.ts';
+import { isAtSites, preparePrivate, type PrivateOptions, type PrivateWords } from '../private-training/options.ts';
 import { flowerStrategy, flowerStrategyName, type FlowerWords } from './flower.ts';
 import type { TrainingOptions } from './options.ts';
 import { sharesMetrics } from './site-metrics.ts';
@@ -25,19 +25,14 @@ const masksOf = ({ secureAggregation }: PrivateOptions) =>
   secureAggregation && { ...secureAggregation, stepTimeout: 0 };
 
 function expectedProtection(words: Words, prepared: TrainingOptions, workers: number): PrivateOptions {
-  // Finding the least noise takes seconds, and a site's budget is charged for whichever it adds.
-  const noise = prepared.privacy && { noiseMultiplier: prepared.privacy.noiseMultiplier };
-  return preparePrivate(
-    { ...words, ...(words.privacy && { privacy: { ...noise, ...words.privacy } }) },
-    {
-      model: prepared.model,
-      aggregate: { name: 'mean' },
-      workers,
-      rowsPerWorker: 0,
-      vectors: vectorsOfUpdate(prepared),
-      keepsState: keepsWorkerState(prepared),
-    },
-  );
+  return preparePrivate(words, {
+    model: prepared.model,
+    aggregate: { name: 'mean' },
+    workers,
+    rowsPerWorker: 0,
+    vectors: vectorsOfUpdate(prepared),
+    keepsState: keepsWorkerState(prepared),
+  });
 }
 
 const readPlan = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({ server: Schema.String })));
@@ -52,20 +47,42 @@ function hasItsStrategy(words: Words, { strategy, model }: TrainingOptions): boo
   return name === `flower:${server}` || name === `flower:${shortName}`;
 }
 
-/** The first key that the prepared training does not keep. Throws `SectionRefused`. */
-export function contradictedKey(words: Words, prepared: TrainingOptions, workers: number): string | undefined {
+type Protected = PrivateOptions & Parameters<typeof sharesMetrics>[0];
+
+const firstUnkept = (isKept: Readonly<Record<string, boolean>>): string | undefined =>
+  Object.entries(isKept).find(([, kept]) => !kept)?.[0];
+
+/**
+ * In any way of training, the first key that protects a site and that the prepared section does not keep. `prepare`
+ * gives the protection that follows from the words. Throws `SectionRefused`.
+ */
+export function contradictedProtection<Written extends PrivateWords & Parameters<typeof sharesMetrics>[0]>(
+  words: Written,
+  prepared: Protected,
+  prepare: (words: Written) => PrivateOptions,
+): string | undefined {
   if (isAtSites(words) !== isAtSites(prepared)) return 'dataset';
   if (!isAtSites(words)) return undefined;
-  const expected = expectedProtection(words, prepared, workers);
-  const isKept = {
+
+  // Finding the least noise takes seconds, and a site's budget is charged for whichever it adds.
+  const noise = prepared.privacy && { noiseMultiplier: prepared.privacy.noiseMultiplier };
+  const expected = prepare({ ...words, ...(words.privacy && { privacy: { ...noise, ...words.privacy } }) });
+  return firstUnkept({
     privacy: isSame(prepared.privacy, expected.privacy),
     secureAggregation: isSame(masksOf(prepared), masksOf(expected)),
     consent: prepared.consent === undefined,
     siteMetrics: sharesMetrics(prepared) === sharesMetrics(words),
+  });
+}
+
+/** The first key that the prepared training does not keep. Throws `SectionRefused`. */
+export function contradictedKey(words: Words, prepared: TrainingOptions, workers: number): string | undefined {
+  const ofProtection = contradictedProtection(words, prepared, (own) => expectedProtection(own, prepared, workers));
+  if (ofProtection !== undefined || !isAtSites(words)) return ofProtection;
+  return firstUnkept({
     clientMetrics: words.clientMetrics === true || !prepared.clientMetrics,
     selection: words.selection?.by === 'oort' || prepared.selection?.by !== 'oort',
     strategy: hasItsStrategy(words, prepared),
     statistics: words.statistics === (prepared.model.name === 'statistics' ? prepared.model.of : undefined),
-  };
-  return Object.entries(isKept).find(([, kept]) => !kept)?.[0];
+  });
 }

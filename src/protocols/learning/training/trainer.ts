@@ -136,7 +136,7 @@ function refuseWithoutNoise(reply: ProgramReply, privacy: TrainerWords['privacy'
 }
 
 /** The trainer as a program. The quadratic surrogate model replaces it, as it does any model. */
-export function trainerProgram(words: TrainerWords): ProgramDefinition | undefined {
+export function trainerProgram(words: TrainerWords, role: string = 'worker'): ProgramDefinition | undefined {
   const { trainer: command, trainerProcesses: processes = 1, model, seed } = words;
   const trainerTimeout = trainerTimeoutOf(words);
   if (command === undefined || model === 'bowl') return undefined;
@@ -157,8 +157,7 @@ export function trainerProgram(words: TrainerWords): ProgramDefinition | undefin
       ...adviceOnTimeouts(words, head['tensors']),
       ...ownAdvice(head['advice']),
     ],
-    ...(hasSites(words) &&
-      formatOf(words.sites) === null && { sites: { role: 'worker', folder: words.sites?.folder } }),
+    ...(hasSites(words) && formatOf(words.sites) === null && { sites: { role, folder: words.sites?.folder } }),
     opening(input, prepared) {
       if (model !== 'mlp') {
         throw new SectionRefused('a trainer has its own model: leave out either model or trainer', ['model']);

@@ -1,12 +1,13 @@
-/**
- * How a training weighs updates whose samples the aggregators did not deal, and what its strategy is told about them.
- */
 import { builtInStrategies } from '../../../ml/strategies/built-in.ts';
 import type { PrepareInput } from '../../define.ts';
 import { prepareEnrolledWeights, totalWeightOf } from '../private-training/enrolled-weights.ts';
 import type { PrivateOptions, PrivateWords } from '../private-training/options.ts';
 import type { LearningOptions } from './learning.ts';
 import { workersPerRound } from './participation.ts';
+/**
+ * How a training weighs updates whose samples the aggregators did not deal, and what its strategy is told about them.
+ */
+import { federatedRounds, type WithWay } from './site-options.ts';
 import { hasSites, type SiteWords } from './site-shape.ts';
 import { choiceOf, type StrategyOptions, type StrategyWords } from './strategy.ts';
 
@@ -16,13 +17,14 @@ type Weighing = Pick<LearningOptions, 'samplesEach'> & Pick<PrivateOptions, 'enr
 const isDpFedAvg = ({ privacy }: Words): boolean => privacy?.mechanism === 'dp-fedavg';
 
 /** Throws `SectionRefused`. */
-export function prepareWeighing(words: Words, { train }: LearningOptions, { counts, indices }: PrepareInput): Weighing {
+export function prepareWeighing(words: Words, { train }: LearningOptions, input: WithWay<PrepareInput>): Weighing {
   if (hasSites(words)) return isDpFedAvg(words) ? { samplesEach: 1 } : {};
   if (words.consent?.rows !== 'enrolled') return {};
   // The quadratic model has no rows, and the noise of DP-FedAvg is calibrated to equal weights.
   if (train === null || isDpFedAvg(words)) return { samplesEach: 1 };
-  const workers = indices?.['worker'] ?? [...Array(counts['worker']).keys()];
-  return { enrolledWeights: prepareEnrolledWeights(words.consent.rowsAt, workers) };
+  const { role } = input.way ?? federatedRounds;
+  const workers = input.indices?.[role] ?? [...Array(input.counts[role]).keys()];
+  return { enrolledWeights: prepareEnrolledWeights(words.consent.rowsAt, workers, role) };
 }
 
 /** Of the built-in strategies, only SCAFFOLD reads which share of all samples a round has merged. */

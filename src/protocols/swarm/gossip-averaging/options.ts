@@ -10,7 +10,7 @@ import { idleIf } from '../../idle-keys.ts';
 import {
   learnerOptionsOf,
   learnerSection,
-  learnerWords,
+  localLearnerWords,
   lengthOf,
   type LearnerOptions,
 } from '../../learning/learner/options.ts';
@@ -36,7 +36,7 @@ const ruleNames = [
 ] as const;
 
 const Words = Schema.Struct({
-  ...learnerWords,
+  ...localLearnerWords,
   topology: described(
     withDefault(Schema.Literals(['ring', 'random', 'all']), 'ring'),
     'Which nodes are neighbours. The graph is fixed.',
