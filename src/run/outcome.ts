@@ -105,6 +105,7 @@ export class OutcomeWatch {
       ...this.#measures.keys(),
       this.#progress?.opened,
       outcome?.kind,
+      outcome?.delivery?.kind,
       outcome?.warned,
       outcome?.stopped?.kind,
       this.#artifact?.kind,
@@ -138,7 +139,9 @@ export class OutcomeWatch {
     if (outcome?.warned === kind && this.#warnings.size < warningsMax) {
       this.#warnings.add(`warning: ${String(data['warning'])}.`);
     }
-    if (outcome?.kind !== kind) return;
+    if (outcome === undefined) return;
+    const isDelivered = outcome.delivery?.isOutcome === true && outcome.delivery.kind === kind;
+    if (outcome.kind !== kind && !isDelivered) return;
     const round = data[outcome.roundField];
     const model = data[outcome.modelField];
     if (typeof round !== 'number' || typeof model !== 'string' || round < this.#finished!) return;

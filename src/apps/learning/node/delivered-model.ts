@@ -69,7 +69,7 @@ function artifactOf(folder: string, delivered: DeliveredModel, model: Uint8Array
     orrery: version(),
     modelDigest: hash('sha256', model),
     round: Number(data[outcome.roundField]),
-    mostOfOneNode: outcome.delivery!.roundsBegun(data),
+    mostOfOneNode: outcome.delivery!.roundsBegun(data, section),
     isSimulated: false,
     hasOtherSettings,
     followsUnprotected: hasUnprotectedModel(folder),
@@ -77,6 +77,10 @@ function artifactOf(folder: string, delivered: DeliveredModel, model: Uint8Array
   });
   return jsonOf(document);
 }
+
+/** The rounds that an artifact accounts for; 0 if it states none. */
+const roundsIn = (artifact: Uint8Array | undefined): number =>
+  Number(/"rounds":\s*(\d+)/u.exec(new TextDecoder().decode(artifact))?.[1] ?? 0);
 
 /** The model comes last, so a reader of it finds the other files too. Returns its path. Throws the system's errors. */
 export function writeDelivered(folder: string, delivered: DeliveredModel): string {
@@ -87,9 +91,11 @@ export function writeDelivered(folder: string, delivered: DeliveredModel): strin
   if (model === undefined) throw new Error("it is not the scenario's model");
   const best = data[bestField];
   const bestModel = typeof best === 'string' ? fileOf(best) : undefined;
-  // A restarted node receives its model again, and the artifact keeps its first date.
-  const hasArtifact = existsSync(join(folder, 'artifact.json')) && holds(path, model);
-  if (!hasArtifact) put(folder, 'artifact.json', artifactOf(folder, delivered, model));
+  const artifact = artifactOf(folder, delivered, model);
+  // A restarted node receives its model again. The artifact keeps its first date, unless more has been charged since.
+  const stored = join(folder, 'artifact.json');
+  const hasArtifact = existsSync(stored) && holds(path, model) && roundsIn(readFileSync(stored)) >= roundsIn(artifact);
+  if (!hasArtifact) put(folder, 'artifact.json', artifact);
   put(folder, 'metrics.json', jsonOf(metrics(data, delivered.section)));
   put(folder, 'best-model.safetensors', preferStored(join(folder, 'best-model.safetensors'), bestModel));
   put(folder, 'model.safetensors', model);

@@ -1,8 +1,9 @@
-/** The artifact of a private training: which model, which mechanism, and which ε against whom. Version 1 is frozen. */
 import * as Schema from 'effect/Schema';
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { capitalized, counted, printable } from '../../../kernel/plain-words.ts';
+/** The artifact of a private training: which model, which mechanism, and which ε against whom. Version 1 is frozen. */
+import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
 import { CountSchema, DigestSchema, type ArtifactDefinition, type RunWithModel } from '../../define.ts';
 import { boundWords, Delta, Epsilon, epsilonOf, type Charge } from '../../personal-data/budget.ts';
 import { hasOwnHash, Timestamp, timestampOf, withHash } from '../../personal-data/documents.ts';
@@ -94,6 +95,9 @@ export function privateTermsOf(options: PrivateTraining): PrivateTerms {
 /** Assumptions that stand for fields which the frozen schema lacks. */
 const caveats = {
   row: "a person has one row at one site: the unit is a row, or an example of the site's trainer",
+  counted:
+    "no worker took more noisy steps than this artifact's writer has heard of, repeated ones included: otherwise only " +
+    "the budget bounds that worker's ε",
   unnoised: 'what an earlier training of this network revealed without noise is not protected',
   trainer: "each worker's trainer sampled, clipped and added the noise, and Orrery checked only its confirmation",
 } as const;
@@ -113,19 +117,24 @@ const siteAssumptions = [
   'it is public how many rows a site has: ε compares a true row with one that contributes nothing',
   "the scenario's columns, classes and scaling are public, and so is whether a site's data fit them",
   "it is public how long a site's training takes, and whether it fails",
-  'the aggregators asked for no more rounds than they reported: otherwise only the budget bounds ε',
 ];
 
-export const noRefusalAssumption =
-  'no worker refuses a round for numbers that are not finite, which an aggregator can provoke by a crafted model';
+const reportedRounds =
+  'the aggregators asked for no more rounds than they reported: otherwise only the budget bounds ε';
 
-function commonAssumptions({ origin, hasDataset, isAtSites, trustsTrainer }: PrivateTerms): string[] {
+const noRefusalProvokedBy = (whom: string): string =>
+  `no worker refuses a round for numbers that are not finite, which ${whom} can provoke by a crafted model`;
+
+export const noRefusalAssumption = noRefusalProvokedBy('an aggregator');
+
+function commonAssumptions({ origin, hasDataset, isAtSites, trustsTrainer, countsSteps }: PrivateTerms): string[] {
+  const ofRounds = [...(isAtSites ? [reportedRounds] : []), noRefusalAssumption];
   return [
     ...(trustsTrainer ? [caveats.trainer, "in a trainer, an example's gradient depends on no other example"] : []),
     ...(isAtSites
       ? siteAssumptions
       : ['it is public who is enrolled: ε compares the true rows with rows that contribute nothing']),
-    noRefusalAssumption,
+    ...(countsSteps ? [caveats.counted, noRefusalProvokedBy('another node')] : ofRounds),
     ...(hasDataset ? ["the scenario's data set, which gives the scaling and the test set, is public"] : []),
     ...(origin.firstWeights === 'drawn' ? [] : ['the first weights were given, and owe nothing to the protected rows']),
   ];
@@ -213,6 +222,12 @@ export function artifactOf(options: PrivateTraining, finished: FinishedTraining)
   return artifactUnder(privateTermsOf(options), options.model.name, finished, finished.hasOtherSettings ? [doubt] : []);
 }
 
+/** A count may come from a Byzantine node, and no honest one pays for more rounds than the budget allows. */
+function payableRounds({ privacy }: PrivateTerms, claimed: number): number {
+  if (privacy.mock) return claimed;
+  return roundsWithinBudget(privacy, 1, Math.min(claimed, Math.floor(accountingRanges.steps[1] / privacy.steps)));
+}
+
 /** `doubts` are further reasons why the model is not private. */
 export function artifactUnder(
   terms: PrivateTerms,
@@ -225,7 +240,7 @@ export function artifactUnder(
     privacy: { mechanism, epsilon: budget, delta, clip, noiseMultiplier, samplingRate, mock },
     origin,
   } = terms;
-  const rounds = Math.max(round - origin.earlierRounds, charges);
+  const rounds = terms.countsSteps ? payableRounds(terms, charges) : Math.max(round - origin.earlierRounds, charges);
   const history = finished.followsUnprotected ? [caveats.unnoised] : [];
   const writer = finished.orrery === undefined ? [] : [versionAssumption(finished.orrery)];
   const guarantees = guaranteesUnder(terms, rounds).map((guarantee) => ({
@@ -280,7 +295,10 @@ const observers = {
 export function guaranteeWords({ observer, unit, epsilon, assumes }: Guarantee, delta: number): string {
   const person = assumes.includes(caveats.row) ? 'one row in this training' : 'a person';
   const whose = unit === 'person' ? person : "a worker's whole data";
-  return `${boundWords(epsilon)} at δ = ${delta} for ${whose}, against ${observers[observer]}`;
+  const whom = assumes.includes(caveats.counted)
+    ? 'everyone, the nodes that see its updates included'
+    : observers[observer];
+  return `${boundWords(epsilon)} at δ = ${delta} for ${whose}, against ${whom}`;
 }
 
 /** The guarantees, and why they do not hold, a line each. */

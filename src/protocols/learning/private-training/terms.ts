@@ -41,6 +41,8 @@ const Terms = Schema.Struct({
   isAtSites: Schema.optionalKey(Schema.Boolean),
   /** Whether a trainer process adds the noise. */
   trustsTrainer: Schema.optionalKey(Schema.Boolean),
+  /** Set outside of federated rounds, where what a site has paid does not follow from the number of rounds. */
+  countsSteps: Schema.optionalKey(Schema.Boolean),
 });
 
 /** Null stands for a time in which an earlier Orrery trained, which recorded no terms. */
@@ -73,6 +75,7 @@ export function termsOf(options: TrainingOptions): Terms {
       isPersonal: modelProvenance?.startsPersonal === true,
     },
     ...(isAtSites(options) && { isAtSites: true }),
+    ...('learners' in options && { countsSteps: true }),
     ...(options.privacy?.mechanism === 'dp-sgd' && options.model.name === 'process' && { trustsTrainer: true }),
   };
 }
@@ -83,7 +86,7 @@ export const withoutNoise = 'none';
 export const termsText = (all: readonly RecordedTerms[]): string =>
   all.length > 0 && all.every((terms) => terms?.privacy === null) ? withoutNoise : JSON.stringify(all);
 
-/** The model file of federated rounds that all had the terms of these options. */
+/** The model file of rounds that all had the terms of these options. */
 export const federatedModelFile = (options: TrainingOptions, weights: Uint8Array): Uint8Array =>
   trainedModelFile(options, weights, { [provenanceMarks.privacy]: termsText([termsOf(options)]) });
 

@@ -48,7 +48,6 @@ export const trainingProtocol = defineProtocol({
     'share-empty': 'there is nothing for a worker to train on, and it is not waited for',
     'worker-left': 'a worker left gracefully',
     'site-left': 'a site found that its data or its count do not fit the scenario, and why',
-    'site-refused': 'a member has a site removed whose data or count do not fit the scenario, and why',
     'worker-resumed': 'a worker continued with the shard on its disk',
     'worker-device-changed': 'with selection.devices: a worker has a new report of its device',
     'shard-stored': 'a worker has its shard on disk',

@@ -1,4 +1,3 @@
-/** What is observed of the sites' errands, and the files and properties of a delivered model. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import {
@@ -15,6 +14,8 @@ import type { DeliveryDefinition } from '../../delivery.ts';
 import { shownEvaluation } from './site-figures.ts';
 import type { FinishedModel } from './site-messages.ts';
 import { sharesMetrics } from './site-metrics.ts';
+/** What is observed of the sites' errands, and the files and properties of a delivered model. */
+import { findWayOfRole } from './site-options.ts';
 
 export const siteRecords = {
   'site-evaluated': "a site's own figures of a round: of the committed model on held-out data, and of its training",
@@ -25,6 +26,7 @@ export const siteRecords = {
   'evaluation-committed': "a member learned the pooled figures of a round's model",
   'metric-missing': 'too few sites reported the metric of early stopping in a round',
   'model-received': 'a site or client has the model of a finished or stopped training',
+  'site-refused': 'a node leaves out a site whose data, count or budget do not fit the scenario, and why',
   'site-missed': 'a round or its evaluation ended without a site that seems alive',
   'sites-absent': 'the first round has waited in vain for some sites',
   'delivery-overdue': 'the leader ends the training, although a site that seems alive lacks the model',
@@ -57,11 +59,19 @@ export function modelReceived({ round, weights, best, evaluation, stopped }: Fin
   return { type: 'record', kind: 'model-received', data };
 }
 
-function noteOnMetrics(section: ValueMap): string | undefined {
+function noteOnMetrics(section: ValueMap, key: string): string | undefined {
   if (section['sites'] === undefined || sharesMetrics(section)) return undefined;
-  const why =
-    section['privacy'] === undefined ? 'training.siteMetrics is local' : 'training.privacy adds no noise to them';
+  const why = section['privacy'] === undefined ? `${key}.siteMetrics is local` : `${key}.privacy adds no noise to them`;
   return `No figures leave a site, because ${why}. Each site's own are in its log, in the lines site-evaluated.`;
+}
+
+/** The content of metrics.json, from the data of `model-received` and the prepared section of this key. */
+export function metricsFileOf(
+  { round, bestRound, stopped, evaluation }: ValueMap,
+  section: ValueMap,
+  key: string,
+): object {
+  return { format: 1, round, bestRound, stopped, evaluation, note: noteOnMetrics(section, key) };
 }
 
 export const siteDelivery: DeliveryDefinition = {
@@ -70,14 +80,7 @@ export const siteDelivery: DeliveryDefinition = {
   isFor: (role, { sites }) => role === 'client' || (role === 'worker' && sites !== undefined),
   // Aggregators may have seen the updates of the round in which a training stopped.
   roundsBegun: ({ round, stopped }) => Number(round) + (stopped === undefined ? 0 : 1),
-  metrics: ({ round, bestRound, stopped, evaluation }, section) => ({
-    format: 1,
-    round,
-    bestRound,
-    stopped,
-    evaluation,
-    note: noteOnMetrics(section),
-  }),
+  metrics: (data, section) => metricsFileOf(data, section, 'training'),
 };
 
 type Newest = { round: number; weights: string; isDelivered: boolean };
@@ -106,12 +109,15 @@ export const onlyFinalModel: Property<Newest> = {
 type Standing = 'absent' | 'admitted' | 'refused' | 'left' | 'served';
 type Standings = { sites: { [site: string]: Standing } };
 
-function nextStanding(before: Standing, { kind, data }: Observation): Standing {
+function nextStanding(before: Standing, { kind, role, data }: Observation): Standing {
   if (before === 'served' || kind === 'model-received') return 'served';
   // The committee removes a refused site as if it had left, and a restarted member observes its admission again.
   if (before === 'refused' || kind === 'site-refused' || kind === 'site-left') return 'refused';
   if (kind === 'worker-removed') return data['reason'] === 'left' ? 'left' : 'refused';
   if (kind === 'worker-admitted') return 'admitted';
+  // Outside of federated rounds, a site takes part as soon as it runs.
+  if (role !== 'worker' && kind === 'world-restored') return 'admitted';
+  if (role !== 'worker' && kind === 'world-left') return 'left';
   return kind === 'world-left' && before === 'absent' ? 'left' : before;
 }
 
@@ -129,13 +135,15 @@ export const everySiteServed: Property<Standings> = {
     'world-run-ended',
     // These show a site that is never admitted.
     'peers-found',
+    'world-restored',
     'world-killed',
     'world-fault-hit',
   ],
   start: () => ({ sites: {} }),
   observe({ sites }, observation) {
     const { kind, node, role, data } = observation;
-    const site = role === 'worker' ? node : data['worker'];
+    // Any node of a swarm may report that another one is refused.
+    const site = kind !== 'site-refused' && findWayOfRole(role) !== undefined ? node : data['worker'];
     if (typeof site === 'string') sites[site] = nextStanding(sites[site] ?? 'absent', observation);
     if (kind !== 'world-run-ended') return unmet;
 

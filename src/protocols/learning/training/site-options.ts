@@ -8,6 +8,18 @@ export type TrainingWay = { readonly key: string; readonly role: string };
 
 export const federatedRounds: TrainingWay = { key: 'training', role: 'worker' };
 
+/** All ways of training that can have sites, noise and consents. */
+export const trainingWays: readonly TrainingWay[] = [
+  federatedRounds,
+  { key: 'swarm', role: 'swarm-peer' },
+  { key: 'asynchronous', role: 'async-worker' },
+  { key: 'gossip-averaging', role: 'gossip-learner' },
+];
+
+/** The way in which the nodes of a role train on their own rows; undefined for any other role. */
+export const findWayOfRole = (role: string | undefined): TrainingWay | undefined =>
+  trainingWays.find((way) => way.role === role);
+
 /** Input of code that all ways of training share. Without `way`, it serves federated rounds. */
 export type WithWay<Input> = Input & { readonly way?: TrainingWay };
 
