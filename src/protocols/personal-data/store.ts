@@ -14,11 +14,11 @@ import {
   epsilonOf,
   faultOfBudget,
   isWithin,
-  withCharge,
   type Budget,
   type Charge,
   type Limit,
 } from './budget.ts';
+import { withBoundedCharge } from './charges.ts';
 import { consentFaults, faultOfConsent, isConsent, revokeConsent, type Consent, type Use } from './consent.ts';
 
 /** The record that names the blob of `SealedRows`, where a worker's owner enrolled them. */
@@ -234,20 +234,25 @@ export function accountsOf(vault: ActContext, node: NodeId, at: string): Account
   });
 }
 
+/** A person's budget, if its record is intact. */
+export function readBudget(vault: ActContext, node: NodeId, person: Person): Budget | Exclusion {
+  const record = vault.get(personalHandles.budget(person));
+  return faultOfBudget(vault.primitives, record, ownerOf(node, person)) ?? (record as Budget);
+}
+
 /** The budget after a charge, if that stays within its own limit and within `limit`. The caller stores it. */
 export function chargedBudget(
   vault: ActContext,
   node: NodeId,
   person: Person,
   charge: Charge,
-  limit: Limit,
+  limit?: Limit,
 ): Budget | Exclusion {
-  const record = vault.get(personalHandles.budget(person));
-  const fault = faultOfBudget(vault.primitives, record, ownerOf(node, person));
-  if (fault !== undefined) return fault;
-  const { owner, limit: own, charges: before } = record as Budget;
-  const charges = withCharge(before, charge);
-  return isWithin(charges, own) && isWithin(charges, limit)
+  const budget = readBudget(vault, node, person);
+  if (typeof budget === 'string') return budget;
+  const { owner, limit: own } = budget;
+  const charges = withBoundedCharge(budget.charges, charge);
+  return isWithin(charges, own) && isWithin(charges, limit ?? own)
     ? budgetOf(vault.primitives, { owner, limit: own, charges })
     : 'spentBudget';
 }

@@ -6,14 +6,7 @@ import { equalBytes } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import {
-  DatasetRefused,
-  decodeDataset,
-  encodeDataset,
-  joinDatasets,
-  selectSamples,
-  withSalt,
-} from '../../../ml/data/dataset.ts';
+import { DatasetRefused, decodeDataset, encodeDataset, selectSamples, withSalt } from '../../../ml/data/dataset.ts';
 import { floatsOfBytes } from '../../../ml/floats.ts';
 import { UpdateRefused } from '../../../ml/merging/merge.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
@@ -21,18 +14,15 @@ import { clearRanges, type Range } from '../../../ml/models/tensor-kinds.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
 import { encodeClipped, encodeWeighted, noiseDeviation } from '../../../ml/privacy/contribution.ts';
 import { addDiscreteGaussian } from '../../../ml/privacy/samplers.ts';
-import { epsilonOf, type Budget } from '../../personal-data/budget.ts';
+import { epsilonOf } from '../../personal-data/budget.ts';
 import { grantConsent } from '../../personal-data/consent.ts';
 import { timestampOf } from '../../personal-data/documents.ts';
 import {
-  chargedBudget,
   deleteExpired,
   deletePerson,
   enrolPerson,
   exclusions,
   hasPersonalData,
-  openRows,
-  personalHandles,
   personsMax,
   readSealedRows,
   revokePerson,
@@ -41,6 +31,7 @@ import {
   type Exclusion,
   type SealedRows,
 } from '../../personal-data/store.ts';
+import { joinPersons, mostSpent, openPerson, storeCharges, type OpenedPerson } from '../learner/persons.ts';
 import { answerRequest, awaitingVector, maskVector, sumRefusals } from '../secure-sum/client.ts';
 import type { Sum } from '../secure-sum/rules.ts';
 import { wordsOfIntegers } from '../secure-sum/words.ts';
@@ -175,12 +166,7 @@ export const applyWithdrawals = defineAct(
   },
 );
 
-type Usable = {
-  readonly place: number;
-  readonly person: SealedRows;
-  readonly rows: Uint8Array;
-  readonly budget: Budget | null;
-};
+type Usable = OpenedPerson & { readonly place: number };
 
 /** Up to `most` persons that a consent and a budget cover. Without any, it refuses with the most common reason. */
 function usablePersons(input: Holding, vault: ActContext, most: number): readonly Usable[] {
@@ -191,16 +177,14 @@ function usablePersons(input: Holding, vault: ActContext, most: number): readonl
   } = input;
   const sealed = sealedRowsOf(input, vault);
   const use = { purpose, dataProduct, at: timestampOf(input.atUs) };
-  const charge =
-    privacy && !privacy.mock && chargeOf(privacy, sealed.filter((one) => one.dataProduct === dataProduct).length);
+  const persons = sealed.filter((one) => one.dataProduct === dataProduct).length;
+  const cost = privacy === null || privacy.mock ? null : { charge: chargeOf(privacy, persons), limit: privacy };
   const usable: Usable[] = [];
   const excluded = new Map<Exclusion, number>();
   for (const [place, person] of sealed.entries()) {
-    const rows = openRows(vault, person, use);
-    const budget =
-      typeof rows === 'string' ? rows : charge ? chargedBudget(vault, node, person, charge, privacy) : null;
-    if (typeof budget === 'string') excluded.set(budget, (excluded.get(budget) ?? 0) + 1);
-    else if (usable.push({ place, person, rows: rows as Uint8Array, budget }) === most) break;
+    const opened = openPerson(vault, node, person, { use, cost });
+    if (typeof opened === 'string') excluded.set(opened, (excluded.get(opened) ?? 0) + 1);
+    else if (usable.push({ ...opened, place }) === most) break;
   }
   if (usable.length === 0) throw new ActRefused([...excluded].sort(([, a], [, b]) => b - a)[0]?.[0] ?? 'noRows');
   return usable;
@@ -230,22 +214,19 @@ const saltLabel = new TextEncoder().encode('orrery/shard-salt');
  */
 export const openShard = defineAct('privacy/open-shard', (input: Holding, vault): OpenedShard => {
   const usable = usablePersons(input, vault, Infinity);
-  let epsilon: number | null = null;
-  for (const { person, budget } of usable) {
-    if (budget === null) continue;
-    vault.put(personalHandles.budget(person), budget, 'disk');
-    epsilon = Math.max(epsilon ?? 0, epsilonOf(budget.charges, input.privacy!.delta));
-  }
+  storeCharges(vault, usable);
+  const budgets = usable.flatMap(({ budget }) => budget ?? []);
+  const epsilon = budgets.length === 0 ? null : mostSpent(budgets, input.privacy?.delta);
   const entropy = vault.random(keyBytes);
   const common = { persons: usable.map(({ place }) => place), entropy: vault.blobs.write(entropy), epsilon };
   // Persons of the quadratic model have no rows.
   if (usable[0]!.rows.length === 0) return { ...common, shard: null, rowsOfPersons: usable.map(() => 1) };
   return refusing('unfitRows', () => {
-    const parts = usable.map(({ rows }) => decodeDataset(rows, 'rows'));
+    const { data, rowsOfPersons } = joinPersons(usable.map(({ rows }) => rows));
     // Journals keep its digest, also after a deletion.
     const salt = vault.primitives.mac('SHA256', entropy, saltLabel);
-    const shard = vault.blobs.write(withSalt(encodeDataset(joinDatasets(parts, 'rows')), salt));
-    return { ...common, shard, rowsOfPersons: parts.map(({ labels }) => labels.length) };
+    const shard = vault.blobs.write(withSalt(encodeDataset(data), salt));
+    return { ...common, shard, rowsOfPersons };
   });
 });
 

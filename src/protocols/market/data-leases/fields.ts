@@ -1,12 +1,13 @@
-/** What the calls, events and entries of data leases share. The schema of blocks loads it, so it cannot import that. */
 import * as Schema from 'effect/Schema';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
 import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
+/** What the calls, events and entries of data leases share. The schema of blocks loads it, so it cannot import that. */
+import { refundableCharges } from '../../personal-data/charges.ts';
 import { Name } from '../../personal-data/documents.ts';
 
 export const dataLeaseLimits = {
   products: 128,
-  openOfProduct: 4,
+  openOfProduct: refundableCharges,
   openOfRequester: 16,
   /** Ended leases that stay in the state. A further one deletes the oldest. */
   ended: 256,

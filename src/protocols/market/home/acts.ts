@@ -6,32 +6,22 @@ import { encode } from '../../../kernel/codec.ts';
 import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { fittedTo } from '../../../ml/models/models.ts';
-import {
-  budgetOf,
-  epsilonOf,
-  faultOfBudget,
-  isWithin,
-  withCharge,
-  type Budget,
-  type Charge,
-  type Limit,
-} from '../../personal-data/budget.ts';
+import { mostSpent, openPerson, storeCharges, type Cost, type OpenedPerson } from '../../learning/learner/persons.ts';
+import { budgetOf, isWithin, withCharge, type Budget, type Charge, type Limit } from '../../personal-data/budget.ts';
+import { withoutCharge } from '../../personal-data/charges.ts';
 import { isConsent, type Consent } from '../../personal-data/consent.ts';
 import { withHash } from '../../personal-data/documents.ts';
 import {
   deleteExpired,
   hasPersonalData,
-  openRows,
-  ownerOf,
   personalHandles,
+  readBudget,
   readRowEncodings,
   readSealedRows,
   type Exclusion,
-  type Person,
   type SealedRows,
 } from '../../personal-data/store.ts';
 import type { Listing } from '../data-leases/fields.ts';
-import { withBoundedCharge, withoutCharge } from './charges.ts';
 import type { Home } from './enrolment.ts';
 import type { OwnerReason } from './reasons.ts';
 import { shapeWords } from './shape.ts';
@@ -69,7 +59,10 @@ export type Survey = {
 };
 
 type Stored = { readonly sealed: readonly SealedRows[]; readonly encodings: ReadonlyMap<string, string> };
-type Member = { readonly consent: Consent; readonly rows: Uint8Array; readonly budget: Budget };
+type Member = OpenedPerson & { readonly consent: Consent; readonly budget: Budget };
+
+/** With a `cost`, a member's budget includes it. */
+type Access = Home & { readonly cost?: Cost | null };
 
 const paidRoundPrefix = 'personal/paid-round/';
 
@@ -85,17 +78,18 @@ function consentOf(person: SealedRows, vault: ActContext): Consent | undefined {
 }
 
 function memberOf(
-  { node, at }: Home,
+  { node, at, cost = null }: Access,
   person: SealedRows,
   purpose: string | null,
   vault: ActContext,
 ): Member | Exclusion {
   const consent = consentOf(person, vault);
   if (consent === undefined) return 'invalidConsent';
-  const rows = openRows(vault, person, { dataProduct: person.dataProduct, purpose: purpose ?? consent.purpose, at });
-  if (typeof rows === 'string') return rows;
-  const budget = vault.get(personalHandles.budget(person));
-  return faultOfBudget(vault.primitives, budget, ownerOf(node, person)) ?? { consent, rows, budget: budget as Budget };
+  const use = { dataProduct: person.dataProduct, purpose: purpose ?? consent.purpose, at };
+  const opened = openPerson(vault, node, person, { use, cost });
+  if (typeof opened === 'string') return opened;
+  const budget = opened.budget ?? readBudget(vault, node, person);
+  return typeof budget === 'string' ? budget : { ...opened, consent, budget };
 }
 
 /** It costs next to nothing, but makes the accountant use the looser bound that a lease with other noise would meet. */
@@ -146,8 +140,14 @@ function surveyProduct(input: Surveying, stored: Stored, name: string, vault: Ac
   return { name, stock: stockOf(members, stored.encodings.get(name), vault), excluded };
 }
 
+const reasonsOfExclusions: Partial<Record<Exclusion, OwnerReason>> = {
+  notYetValid: 'clockSetBack',
+  expired: 'consentExpired',
+  spentBudget: 'budgetSpent',
+};
+
 /** All persons of a cohort by their places, or why one is missing. A revocation changes the hash of a consent. */
-function membersOf(home: Home, stored: Stored, cohort: Cohort, vault: ActContext): Map<number, Member> | OwnerReason {
+function membersOf(home: Access, stored: Stored, cohort: Cohort, vault: ActContext): Map<number, Member> | OwnerReason {
   const encoding = new TextDecoder().decode(vault.blobs.read(cohort.encoding));
   if (stored.encodings.get(cohort.product) !== encoding) return 'dataLost';
   const hashes = new Set(hashesIn(vault.blobs.read(cohort.manifests)));
@@ -155,8 +155,7 @@ function membersOf(home: Home, stored: Stored, cohort: Cohort, vault: ActContext
   for (const [place, person] of stored.sealed.entries()) {
     if (!hashes.has(consentOf(person, vault)?.hash ?? '')) continue;
     const member = memberOf(home, person, cohort.purpose, vault);
-    if (member === 'notYetValid') return 'clockSetBack';
-    if (typeof member === 'string') return member === 'expired' ? 'consentExpired' : 'dataLost';
+    if (typeof member === 'string') return reasonsOfExclusions[member] ?? 'dataLost';
     members.set(place, member);
   }
   return members.size === hashes.size ? members : 'consentRevoked';
@@ -202,16 +201,6 @@ export type OpenedRound = {
   readonly isSimulated: boolean;
 };
 
-function refuse(reason: OwnerReason): never {
-  throw new ActRefused(reason);
-}
-
-function putCharges(vault: ActContext, person: Person, { owner, limit }: Budget, charges: readonly Charge[]): Budget {
-  const budget = budgetOf(vault.primitives, { owner, limit, charges });
-  vault.put(personalHandles.budget(person), budget, 'disk');
-  return budget;
-}
-
 /**
  * Charges a round to all persons of a lease or to none, and decrypts their rows. The charges are on disk before the
  * actor learns of them. A round that a restart interrupted is not charged again: the ledger takes one model for each
@@ -219,25 +208,21 @@ function putCharges(vault: ActContext, person: Person, { owner, limit }: Budget,
  */
 export const openRound = defineAct('home/open-round', (input: RoundOpening, vault): OpenedRound => {
   const { lease, round, cohort, charge } = input;
-  const members = membersOf(input, storedOf(input, vault), cohort, vault);
-  if (typeof members === 'string') refuse(members);
   const isPaid = vault.get(paidRoundPrefix + lease) === round;
-  const budgets = Array.from(members.values(), ({ consent, budget }) => {
-    if (isPaid) return budget;
-    const charges = withBoundedCharge(budget.charges, charge);
-    if (!isWithin(charges, budget.limit)) refuse('budgetSpent');
-    return putCharges(vault, consent, budget, charges);
-  });
+  const members = membersOf({ ...input, cost: isPaid ? null : { charge } }, storedOf(input, vault), cohort, vault);
+  if (typeof members === 'string') throw new ActRefused(members);
+  if (!isPaid) storeCharges(vault, [...members.values()]);
   vault.put(paidRoundPrefix + lease, round, 'disk');
   const secrets: RoundSecrets = {
     seed: vault.random(keyBytes),
     rows: Array.from(members.values(), ({ rows }) => rows),
   };
+  const budgets = Array.from(members.values(), ({ budget }) => budget);
   const most = (figureOf: (budget: Budget) => number): number => Math.max(...budgets.map(figureOf));
   return {
     secrets: vault.blobs.write(encode(secrets)),
     persons: [...members.keys()],
-    epsilon: most(({ charges, limit }) => epsilonOf(charges, limit.delta)),
+    epsilon: mostSpent(budgets),
     limit: { epsilon: most(({ limit }) => limit.epsilon), delta: most(({ limit }) => limit.delta) },
     isSimulated: vault.primitives.isDeployed !== true,
   };
@@ -259,10 +244,10 @@ export const undoRound = defineAct('home/undo-round', (input: RoundOpening, vaul
   for (const person of storedOf(input, vault).sealed) {
     const consent = consentOf(person, vault);
     if (consent === undefined || !hashes.has(grantedHashOf(consent))) continue;
-    const record = vault.get(personalHandles.budget(person));
-    if (faultOfBudget(vault.primitives, record, ownerOf(node, person)) !== undefined) continue;
-    const budget = record as Budget;
-    putCharges(vault, person, budget, withoutCharge(budget.charges, charge));
+    const charged = readBudget(vault, node, person);
+    if (typeof charged === 'string') continue;
+    const budget = budgetOf(vault.primitives, { ...charged, charges: withoutCharge(charged.charges, charge) });
+    storeCharges(vault, [{ person, budget }]);
   }
   return null;
 });

@@ -1,8 +1,8 @@
 /** What an owner promises its persons. Observations name a person by their place among the sealed rows. */
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { epsilonOf, withCharge, type Charge, type Limit } from '../../personal-data/budget.ts';
+import { withoutCharge } from '../../personal-data/charges.ts';
 import type { DataEvents } from '../data-leases/events.ts';
-import { withoutCharge } from './charges.ts';
 
 export type OwnerData = {
   'enrolment-begun': { readonly product: string };

@@ -3,11 +3,11 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import { decode } from '../../../kernel/codec.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { decodeDataset, joinDatasets } from '../../../ml/data/dataset.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { asTaskRefusal } from '../../../ml/tasks/task-definition.ts';
+import { joinPersons } from '../../learning/learner/persons.ts';
 import { isStepsAssumption } from '../../learning/private-training/artifact-steps.ts';
 import { artifactUnder, noRefusalAssumption, type Artifact } from '../../learning/private-training/artifact.ts';
 import { trainByDpSgd } from '../../learning/private-training/tasks.ts';
@@ -46,14 +46,13 @@ const leaseAssumptions = [
 
 function trainedWeights({ secrets, training, plan, before, round }: RoundInput, context: TaskContext): Float32Array {
   const { seed: secret, rows } = decode(context.read(secrets)) as RoundSecrets;
-  const parts = rows.map((bytes) => decodeDataset(bytes, 'rows'));
-  const data = joinDatasets(parts, 'rows');
+  const { data, rowsOfPersons } = joinPersons(rows);
   const samples = data.labels.length;
   const { seed, rate, momentum, optimizer, localEpochs: epochs, samplingRate } = training;
   const batch = Math.ceil(samplingRate * samples);
   const options = { seed, worker: 'owner', round, epochs, batch, rate, momentum, optimizer };
   const begun = { weights: parametersOfFile(plan.model, context.read(before)), data, heldOut: null, samples, options };
-  const privacy = { ...plan.terms.privacy, rowsOfPersons: parts.map(({ labels }) => labels.length), skipsUnfit: true };
+  const privacy = { ...plan.terms.privacy, rowsOfPersons, skipsUnfit: true };
   return trainByDpSgd({ model: plan.model, privacy }, begun, secret).weights;
 }
 

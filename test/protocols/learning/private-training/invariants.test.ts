@@ -8,6 +8,7 @@ import {
   nothingBelowThreshold,
   oneSumPerUpdate,
   onlyWithConsent,
+  repeatedWorkIsCharged,
   unmaskedAfterDropouts,
 } from '../../../../src/protocols/learning/private-training/invariants.ts';
 import { observed } from '../../../support/observations.ts';
@@ -73,4 +74,20 @@ test.each(['consent-revoked', 'rows-deleted'])('rows are opened after %s', (kind
 test('a sum that all workers finish shows no drop-out', () => {
   const unmasking = (revealers: number): Told => ['leader', 'sum-unmasked', { revealers, cohort: 5, groups: 1 }];
   expect(Object.keys(judged(unmaskedAfterDropouts, unmasking(5), unmasking(4)))).toEqual(['0']);
+});
+
+test.each(['update-released', 'update-sent'])('a second %s needs a second charge, unless it is the same', (kind) => {
+  const charge = (node: string, epsilon = 1): Told => [node, 'budget-charged', { round: 1, epsilon, budget: 2 }];
+  const release = (update: string): Told => ['a', kind, { round: 1, update, isNoised: true }];
+  const first = [charge('a'), release('x'), release('x')];
+  expect(judged(repeatedWorkIsCharged, ...first, charge('a'), release('y'), release('x'))).toEqual({});
+  expect(judged(repeatedWorkIsCharged, ...first, charge('b'), release('y'))).toEqual({
+    4: 'a released a new update without a new charge',
+  });
+  expect(judged(repeatedWorkIsCharged, charge('a', 2.1))).toEqual({ 0: 'a exceeded a budget' });
+});
+
+test('a learner that never charges may release only in a training without noise', () => {
+  const release = (isNoised: boolean): Told => ['a', 'update-released', { round: 1, update: 'x', isNoised }];
+  expect(Object.keys(judged(repeatedWorkIsCharged, release(false), release(true)))).toEqual(['1']);
 });

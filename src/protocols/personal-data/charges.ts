@@ -1,7 +1,9 @@
-/** The charges of an owner's person. Requesters choose their settings, so the list needs a limit. */
-import { exp } from '../../../kernel/arithmetic.ts';
-import { withCharge, type Charge } from '../../personal-data/budget.ts';
-import { dataLeaseLimits } from '../data-leases/fields.ts';
+/** The charges of a person. Each training or lease may bring other settings, so the list needs a limit. */
+import { exp } from '../../kernel/arithmetic.ts';
+import { withCharge, type Charge } from './budget.ts';
+
+/** So many of the newest charges can be taken back: one for each lease that a product may have open. */
+export const refundableCharges = 4;
 
 export const chargesMax = 32;
 
@@ -28,7 +30,7 @@ function cheapestPair(charges: readonly Charge[]): readonly [Charge, Charge] {
 export function withBoundedCharge(charges: readonly Charge[], charge: Charge): readonly Charge[] {
   const all = withCharge(charges, charge);
   if (all.length <= chargesMax) return all;
-  const pair = cheapestPair(all.slice(0, -dataLeaseLimits.openOfProduct));
+  const pair = cheapestPair(all.slice(0, -refundableCharges));
   return [covering(...pair), ...all.filter((one) => !pair.includes(one))];
 }
 
