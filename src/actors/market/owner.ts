@@ -30,9 +30,12 @@ import { read } from '../chain/client/reader.ts';
 import type { Step } from '../chain/client/step.ts';
 import { accountOf, mayOrder, pendingOf, placeAction, withdrawLate } from '../chain/client/wallet.ts';
 import { defineRole } from '../define.ts';
-import { advanceLease, giveResult, leaseProved, roundOpened, takeTraining, taskEnded } from './owner/leases.ts';
+import { advanceLease, handleTaskEnd, takeLease } from './owner/leases.ts';
 import { enrol, enrolled, renewSurvey, revoke, revoked, surveyEnded } from './owner/persons.ts';
 import { dueOfProduct, isFollowed, productProved, showOffers, takeOffer } from './owner/products.ts';
+import { takeTraining } from './owner/requests.ts';
+import { giveResult } from './owner/results.ts';
+import { beginTraining } from './owner/rounds.ts';
 import {
   firstState,
   idsOf,
@@ -61,7 +64,7 @@ function poll(step: Step, { state }: Own<State>): void {
 
 function proved(step: Step, own: Own<State>, key: string, value: Value): void {
   const id = key.slice(key.lastIndexOf('/') + 1);
-  if (key === dataLeaseKey(id)) leaseProved(step, own, id, value as DataLease | null);
+  if (key === dataLeaseKey(id)) takeLease(step, own, id, value as DataLease | null);
   if (key !== productKey(id)) return;
   const product = value as Product | null;
   productProved(step, own, id, product);
@@ -110,7 +113,7 @@ const vaultAnswers = new Map([
   ['enrol', enrolled],
   ['revoke', revoked],
   ['survey', surveyEnded],
-  ['open', roundOpened],
+  ['open', beginTraining],
 ]);
 
 export const owning = definePart<State>({
@@ -126,7 +129,7 @@ export const owning = definePart<State>({
   proved,
   advance,
   ended: (step, own, _, { label }, reason) => (label === paymentLabel ? undefined : orderEnded(step, own, reason)),
-  computed: taskEnded,
+  computed: handleTaskEnd,
   saved: saveEnded,
   answered(step, own, about, result, refusal) {
     const [word = ''] = about.split(' ', 1);

@@ -8,7 +8,7 @@ import { revokeSubject, type Revoked } from '../../../protocols/personal-data/re
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import { askVault, type Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { giveUp } from './leases.ts';
+import { giveUp } from './runs.ts';
 import { answerWhenSaved, finish, homeOf, idsOf, mayBegin, postpone, type State } from './state.ts';
 
 const surveying = 'survey';

@@ -28,3 +28,12 @@ export const ownerReasons = {
 export type OwnerReason = keyof typeof ownerReasons;
 
 export const isOwnerReason = (word: string): word is OwnerReason => Object.hasOwn(ownerReasons, word);
+
+/** Why a task of an owner failed. Only `code` may leave the node. */
+export type TaskFailure = { readonly code: OwnerReason; readonly details: string };
+
+/** A host reports a failed task as text, which an owner's tasks begin with `CODE:`. Other text gets `fallback`. */
+export function parseTaskFailure(text: string, fallback: OwnerReason): TaskFailure {
+  const [prefix = ''] = text.split(':', 1);
+  return { code: isOwnerReason(prefix) ? prefix : fallback, details: text };
+}

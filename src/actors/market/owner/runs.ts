@@ -1,0 +1,62 @@
+/** What an owner remembers of each lease: its training, and whether it will end the lease. */
+import { assert } from '../../../kernel/assert.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import type { DataLease } from '../../../protocols/market/data-leases/entries.ts';
+import { trainerModel } from '../../../protocols/market/home/options.ts';
+import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
+import type { RoundResult } from '../../../protocols/market/home/round.ts';
+import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
+import type { Own } from '../../chain/client/part.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { without } from '../party/state.ts';
+import { finish, markChanged, runPrefix, type Proved, type Run, type State } from './state.ts';
+
+/** Names in `State.begun`, which limit these messages to one in a status period. A round is named by its lease's id. */
+export const askingForTerms = (lease: Digest): string => `ask ${lease}`;
+export const givingResult = (lease: Digest): string => `give ${lease}`;
+
+/** The newest proof of a lease on which the owner works. */
+export function provedLease({ leases }: State, id: Digest): Proved<DataLease> {
+  const proved = leases[id];
+  assert(proved !== undefined, 'an owner works only on a lease that a proof has shown');
+  return proved;
+}
+
+/** Decides to end a lease. The first reason goes to the ledger, and `details` stay on the node. */
+export function giveUp(step: Step, own: Own<State>, lease: Digest, reason: OwnerReason, details: string = ''): void {
+  if (lease in own.state.stops) return;
+
+  own.set({ stops: { ...own.state.stops, [lease]: reason } });
+  step.observe('lease-given-up', { lease, reason, details });
+}
+
+/** Replaces the run of a lease. A run that has a plan also goes to the disk. */
+export function storeRun(own: Own<State>, id: Digest, run: Omit<Run, 'height'>): void {
+  const height = provedLease(own.state, id).at;
+  own.set({ runs: { ...own.state.runs, [id]: { ...run, height } } });
+  if (run.plan !== null) markChanged(own, runPrefix + id);
+}
+
+/** Removes a lease from the memory and the disk. */
+export function forgetLease(own: Own<State>, id: Digest): void {
+  const { runs, leases, stops, refused } = own.state;
+  if (id in runs) markChanged(own, runPrefix + id);
+
+  own.set({
+    runs: without(runs, id),
+    leases: without(leases, id),
+    stops: without(stops, id),
+    refused: without(refused, id),
+  });
+  for (const work of [id, askingForTerms(id), givingResult(id)]) finish(own, work);
+}
+
+/** The trained round whose artifact has this hash. */
+export const findResult = ({ results }: Run, artifact: Digest | undefined): RoundResult | undefined =>
+  results.find(({ hash }) => hash === artifact);
+
+/** The trainer's command or the module that the terms name. Null for a built-in or unknown model. */
+export function installedCodeOf({ options }: State, { model }: LeaseTraining): string | null {
+  if (model === trainerModel) return options.trainer ?? null;
+  return typeof model === 'string' && Object.hasOwn(options.models, model) ? options.models[model]! : null;
+}
