@@ -39,6 +39,7 @@ class Job:
     Where Orrery reads the data: `shape` of a sample, its size `inputs`, `classes` (the outputs), `predict`, `vocabulary`.
     In training and evaluation: `x` and `y`, or the path `site` of the trainer's own data; at a worker, `worker` and `round`.
     In training: `epochs`, `batch`, `rate`, `momentum`, `optimizer`, `weight_decay`, `proximal`, `correction`.
+    Where a trainer reads its own data outside of federated rounds, `local_steps` replaces `epochs`; otherwise it is None.
     """
 
     def __init__(self, head, arrays, untrained=(), complex_names=()):
@@ -49,6 +50,7 @@ class Job:
         self.site, self.config = head.get("site"), dict(head.get("config") or {})
         self.worker, self.round = head.get("worker"), head.get("round")
         self.epochs, self.batch = head.get("epochs", 1), head.get("batch", 256)
+        self.local_steps = head.get("localSteps")
         self.rate, self.momentum = head.get("rate"), head.get("momentum")
         self.optimizer, self.weight_decay = head.get("optimizer"), head.get("weightDecay")
         key = json.dumps([head.get("seed"), self.worker, self.round]).encode()
@@ -84,11 +86,25 @@ class Job:
     def batches(self, *arrays):
         """Yields the batches of all epochs, shuffled by seed, worker and round: (x, y), or the rows of your own arrays."""
         arrays = self._samples(arrays)
+        choose = self._batches_of_epochs if self.local_steps is None else self._full_batches
+        for chosen in choose(count_of(arrays)):
+            self.steps += 1
+            yield rows_of(arrays, chosen)
+
+    def _batches_of_epochs(self, count):
         for _ in range(self.epochs):
-            order = self.random.permutation(count_of(arrays))
-            for first in range(0, len(order), self.batch):
-                self.steps += 1
-                yield rows_of(arrays, order[first:first + self.batch])
+            order = self.random.permutation(count)
+            for first in range(0, count, self.batch):
+                yield order[first:first + self.batch]
+
+    def _full_batches(self, count):
+        """One batch for each local step. The rows are shuffled again when too few are left for a batch."""
+        size, order = min(self.batch, count), ()
+        for _ in range(self.local_steps):
+            if len(order) < size:
+                order = self.random.permutation(count)
+            yield order[:size]
+            order = order[size:]
 
     def _samples(self, arrays):
         if not arrays and self.y is None:

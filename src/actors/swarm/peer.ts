@@ -1,7 +1,9 @@
 /** The peer of a swarm. Its chart follows the phase that the functions in peer/ decide, and keeps the timers. */
 import type { StartInput } from '../../kernel/contract.ts';
 import { asItWas } from '../../kernel/recovery.ts';
+import { ownShardOf, startLearner } from '../../protocols/learning/learner/local-learner.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
+import { localLearnerProtocol } from '../../protocols/learning/learner/protocol.ts';
 import { idleAllReduce } from '../../protocols/swarm/all-reduce/all-reduce.ts';
 import { allReduceProtocol } from '../../protocols/swarm/all-reduce/protocol.ts';
 import { allReduceTasks } from '../../protocols/swarm/all-reduce/tasks.ts';
@@ -19,9 +21,10 @@ import { stateBytes, stateTasks } from '../../protocols/swarm/state.ts';
 import { alarm } from '../alarms.ts';
 import { act, defineRole, roleSetup } from '../define.ts';
 import { periodMs } from '../delays.ts';
-import { learnerTasks } from '../learning/learner-role.ts';
+import { learnerRole, learnerTasks } from '../learning/learner-role.ts';
 import { checkpointTicks } from './checkpoints.ts';
-import { beat, closeIfDue, dueAt, handle, handledEvents, wake, type PeerEvent } from './peer/events.ts';
+import { beat, dueAt, finishTurn, handle, handledEvents, wake, type PeerEvent } from './peer/events.ts';
+import { firstSiteState } from './peer/site.ts';
 import { stepShares } from './peer/states.ts';
 import { phases, type Peer, type Turn } from './peer/turn.ts';
 
@@ -43,6 +46,7 @@ function firstContext({ self, incarnation, config }: StartInput): Peer {
   } = options;
   const peers = learnersOf(options);
   const setup = { self, incarnation, peers, minGroup, maxGroup: groupSizeMax, groupWait, requestTimeout, rule };
+  const { local } = startLearner(config, options);
   return {
     self,
     options,
@@ -53,7 +57,8 @@ function firstContext({ self, incarnation, config }: StartInput): Peer {
     awaited: null,
     tasksBegun: 0,
     failures: 0,
-    shard: null,
+    ...(local && { local, site: firstSiteState }),
+    shard: ownShardOf(options),
     held: null,
     hasRecovered: false,
     base: null,
@@ -93,9 +98,9 @@ function firstContext({ self, incarnation, config }: StartInput): Peer {
 /** An action that takes a turn. */
 function step(take: (turn: Turn, event: PeerEvent) => void) {
   return act<Peer, PeerEvent>(({ context, event }) => {
-    const turn = { peer: { ...context }, commands: [], now: event.mono, dice: event.dice };
+    const turn = { peer: { ...context }, commands: [], now: event.mono, at: event.at, dice: event.dice };
     take(turn, event);
-    closeIfDue(turn);
+    finishTurn(turn);
     return { wholeContext: turn.peer, commands: turn.commands };
   });
 }
@@ -174,9 +179,10 @@ export const swarmPeer = defineRole({
     matchmakingProtocol,
     allReduceProtocol,
     sharedCheckpointsProtocol((config) => stateBytes(swarmOptionsOf(config))),
+    localLearnerProtocol,
   ],
   knows: ['swarm-peer'],
-  recovery: asItWas,
+  ...learnerRole('swarm', asItWas),
   tasks: [...learnerTasks, ...stateTasks, ...allReduceTasks, cutTask, joinTask],
   concludes: true,
   ticks: true,

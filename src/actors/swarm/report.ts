@@ -10,6 +10,7 @@ const troubleNames: ReadonlyMap<string, string> = new Map([
   ['checkpoint-given-up', 'a training was given up'],
   ['swarm-went-back', 'a peer went back'],
   ['swarm-state-missed', 'no state'],
+  ['swarm-stopped', 'the swarm stopped'],
   ['swarm-peer-left', 'a peer left'],
   ['gossip-skipped', 'too few models'],
   ['gossip-model-refused', 'a model was refused'],
@@ -28,7 +29,11 @@ function read(): ReportReader {
     observation({ kind, node, data }) {
       const what = troubleNames.get(kind);
       if (what !== undefined) {
-        troubles.set(what, { what, times: (troubles.get(what)?.times ?? 0) + 1, last: String(data['words']) });
+        troubles.set(what, {
+          what,
+          times: (troubles.get(what)?.times ?? 0) + 1,
+          last: String(data['words'] ?? data['reason']),
+        });
       }
       if (kind === 'swarm-stepped') workOf(node).rounds += 1;
       if (kind === 'swarm-state-taken') workOf(node)['states taken'] += 1;

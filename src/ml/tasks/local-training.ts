@@ -54,7 +54,7 @@ export interface BegunTraining {
   readonly samples: number;
   readonly options: Hyperparameters &
     Objective &
-    Pick<TrainingOptions, 'carried' | 'attached'> &
+    Pick<TrainingOptions, 'carried' | 'attached' | 'localSteps'> &
     Pick<Input, 'seed' | 'worker' | 'round'>;
 }
 
@@ -101,7 +101,7 @@ export function beginTraining(input: Input, context: TaskContext): BegunTraining
     ...attachedOf(input, context),
   };
   const begun = { weights, options, ...dataOf(input, context) };
-  return input.steps === undefined ? begun : inSteps(begun, input.steps);
+  return input.steps === undefined ? begun : inSteps(begun, input.steps, model);
 }
 
 function attachedOf(
@@ -130,10 +130,11 @@ export function faultOfSteps(data: Dataset, steps: number, batch: number): strin
   return `${steps} steps of ${batch} samples are more than the ${samplesMax} samples that a round can hold: take fewer local steps`;
 }
 
-/** The steps become one epoch over exactly their samples, which every kind of trainer can run. */
-function inSteps(begun: BegunTraining, steps: number): BegunTraining {
+/** The steps become one epoch over exactly their samples, which every kind of trainer can run. One that reads its own data must choose the samples itself. */
+function inSteps(begun: BegunTraining, steps: number, model: Input['model']): BegunTraining {
   const { data, options } = begun;
-  if (data === null) return { ...begun, options: { ...options, epochs: steps } };
+  if (model.name === 'bowl') return { ...begun, options: { ...options, epochs: steps } };
+  if (data === null) return { ...begun, options: { ...options, localSteps: steps } };
   const batch = Math.min(options.batch, data.labels.length);
   const fault = faultOfSteps(data, steps, batch);
   if (fault !== undefined) throw new TaskRefused(fault);

@@ -101,11 +101,13 @@ export function trainByProcess(
     proximal = 0,
     correction,
     privacy,
+    localSteps,
   } = options;
   const head = { call: 'train', seed, worker, round, epochs, batch, rate, momentum, optimizer, weightDecay, proximal };
   const who = `the trainer of ${worker} in round ${round}`;
   const parts = { weights, ...(correction && { correction }), ...options.attached };
-  const whole = ask(() => requestOf({ ...head, ...(privacy && { privacy }) }, model, data, parts), who);
+  const optional = { ...(privacy && { privacy }), ...(localSteps !== undefined && { localSteps }) };
+  const whole = ask(() => requestOf({ ...head, ...optional }, model, data, parts), who);
   const { reply, attached } = detach(whole, who);
   requireBase(reply, model.base, who);
   if (privacy !== undefined) requireNoise(reply, privacy, who);
@@ -119,6 +121,10 @@ export function trainByProcess(
     steps = epochs * Math.max(1, Math.ceil(samples / batch)),
     applied = [],
   } = said;
+  if (localSteps !== undefined && said.steps !== localSteps) {
+    const remedy = 'in Python, loop over job.batches(x, y) once, or take job.local_steps steps and return "steps"';
+    throw new TaskRefused(`${who} reported ${said.steps ?? 'no'} steps, and localSteps is ${localSteps}: ${remedy}`);
+  }
   const terms = [...(proximal === 0 ? [] : ['proximal']), ...(correction === undefined ? [] : ['correction'])];
   const ignored = terms.find((term) => !applied.includes(term));
   if (ignored !== undefined) {

@@ -29,6 +29,8 @@ export interface TrainingOptions extends DescentOptions, OptimizerOptions {
   readonly round: number;
   /** Passes over the shard. */
   readonly epochs: number;
+  /** For a trainer process that reads its own data: it takes so many full batches, in place of `epochs`. */
+  readonly localSteps?: number;
   /** Only for a trainer process. */
   readonly attached?: Attachments;
   /** For a trainer process, which then trains by DP-SGD. */

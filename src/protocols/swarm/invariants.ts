@@ -139,7 +139,10 @@ const finished: Property<null> = {
   kind: 'eventually',
   watches: ['swarm-stepped', 'swarm-finished'],
   start: () => null,
-  observe: (_, { kind }) => (kind === 'swarm-finished' ? satisfied : unmet),
+  observe(_, { kind, data: { stopped } }) {
+    if (kind !== 'swarm-finished') return unmet;
+    return typeof stopped === 'string' ? { ...unmet, because: `it stopped early: ${stopped}` } : satisfied;
+  },
 };
 
 export const swarmPhrases: readonly Property[] = [

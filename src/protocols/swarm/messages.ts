@@ -9,16 +9,31 @@ import {
   type MessageIn,
   type Writable,
 } from '../define.ts';
+import { ModelReportSchema } from '../learning/learner/pooling.ts';
 import { swarmOptionsOf } from './options.ts';
 import { missesMax, speedMax } from './rules.ts';
 import { stateBytes } from './state.ts';
+
+/** Of the reason for which a site is left out, or a swarm stops. */
+export const reasonLengthMax = 512;
+
+/** What a peer with sites, consents or noise adds to its standing. */
+export type SiteStanding = typeof SiteStandingSchema.Type;
+const SiteStandingSchema = Schema.Struct({
+  /** The most noisy steps that it knows any site to have paid for. */
+  stepsCharged: CountSchema,
+  /** Why it trains no more. */
+  leftOut: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(reasonLengthMax))),
+  /** Its latest evaluation, where figures may leave sites. */
+  evaluated: Schema.optionalKey(ModelReportSchema),
+});
 
 const standing = {
   /** Of the state that the peer holds. */
   round: CountSchema,
   samples: CountSchema,
   digest: DigestSchema,
-  /** Its device has failed, so no update of it is to come. */
+  /** Its device has failed or it is left out, so no update of it is to come. */
   isResting: Schema.Boolean,
   /** The state is that of the last round, and on its disk: it will not need the others again. */
   hasFinished: Schema.Boolean,
@@ -26,6 +41,7 @@ const standing = {
   speed: Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: speedMax })),
   /** How many states it has asked for in vain since its last group. */
   misses: between(0, missesMax),
+  site: Schema.optionalKey(SiteStandingSchema),
 };
 
 export type Standing = Schema.Struct.Type<typeof standing>;

@@ -22,7 +22,7 @@ export const swarmRecordFields = {
     samples: Schema.optionalKey(CountSchema),
     digest: Schema.optionalKey(Schema.String),
   },
-  'swarm-finished': { ...rank, round: CountSchema },
+  'swarm-finished': { ...rank, round: CountSchema, stopped: Schema.optionalKey(Schema.String) },
   'all-reduce-ended': { group: Schema.String, lostReducers: Schema.Array(NodeIdSchema) },
   'group-joined': {
     group: Schema.String,

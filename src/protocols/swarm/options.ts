@@ -92,6 +92,8 @@ export type SwarmOptions = LearnerOptions<typeof Words.Type> & {
   readonly allReduce: AllReduceSettings;
   /** The vectors that the shared optimiser keeps. */
   readonly moments: number;
+  /** Set under `privacy`: the state then counts the noisy steps behind it. */
+  readonly countsSteps?: true;
 };
 
 /** Tells all-reduce of the untrained tensors, where its compression or its rule could spoil them. */
@@ -168,12 +170,18 @@ export const swarmSection = learnerSection({
         'divideBySpeed',
       ]);
     }
+    if (options.privacy !== undefined && options.divideBySpeed) {
+      throw new SectionRefused('the noise of privacy is planned for equal steps at all peers: remove this key', [
+        'divideBySpeed',
+      ]);
+    }
     const allReduce = withUntrained(
       allReduceSettingsOf(options, { compression, length: lengthOf(options), peers }),
       options.model,
     );
     checkGroupSizes({ minGroup: options.minGroup, maxGroup: groupSizeMax, rule: allReduce.rule }, peers);
-    return method === 'diloco' ? { allReduce, moments: 1 } : { allReduce, moments: momentsOf(options), localSteps: 1 };
+    const common = { allReduce, ...(options.privacy && { countsSteps: true }) };
+    return method === 'diloco' ? { ...common, moments: 1 } : { ...common, moments: momentsOf(options), localSteps: 1 };
   },
 });
 

@@ -1,6 +1,8 @@
 /** The protocol of a swarm: peers train one model without a server. docs/systems/swarm/README.md describes it. */
 import { defineProtocol } from '../define.ts';
-import { learnerMeasures, learnerOutcome, learnerRecords } from '../learning/learner/observations.ts';
+import { deliveryRecords, localLearnerOutcome } from '../learning/learner/delivery.ts';
+import { learnerMeasures, learnerRecords } from '../learning/learner/observations.ts';
+import { everySiteServed } from '../learning/training/site-delivery.ts';
 import { swarmInvariants, swarmPhrases } from './invariants.ts';
 import { swarmMessages } from './messages.ts';
 import { swarmSection } from './options.ts';
@@ -19,6 +21,7 @@ export const swarmProtocol = defineProtocol({
   messages: swarmMessages,
   records: {
     ...learnerRecords,
+    ...deliveryRecords,
     'swarm-started': 'a peer made the first state, with its `digest`',
     'swarm-trained': 'a peer took `steps` in a `round`, at a `speed` in samples a second',
     'swarm-stepped':
@@ -30,12 +33,15 @@ export const swarmProtocol = defineProtocol({
       'too few peers held the state of a peer, so it went back `to` the round before or to the checkpoint',
     'swarm-peer-rested': 'a task of a peer failed, and the others go on without it until it tries again',
     'swarm-peer-left': 'the tasks of a peer failed too often, as it says in `words`',
+    'swarm-charge-lost': "a site's training failed after its noisy `steps` were charged",
+    'swarm-stopped': 'too few sites can train, so a peer ends with the state of this `round`, for a `reason`',
     'swarm-lingered': 'a peer that has the last state stays for living peers that are `unfinished`',
-    'swarm-finished': 'a peer ended with the state of the last `round`, with its `digest`',
+    'swarm-finished':
+      'a peer ended with the state of the last `round`, with its `digest`, or of an earlier one if it `stopped`',
   },
   section: swarmSection,
   invariants: swarmInvariants,
-  phrases: swarmPhrases,
+  phrases: [...swarmPhrases, everySiteServed],
   measures: learnerMeasures,
-  outcome: learnerOutcome,
+  outcome: localLearnerOutcome('swarm'),
 });

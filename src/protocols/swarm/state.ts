@@ -3,6 +3,9 @@
  *
  * The blob is little-endian: the format's version and the round as uint32, the samples as float64, and then the weights
  * and the moments of the shared optimiser as float32. Its SHA-256 thus covers everything on which peers agree.
+ *
+ * A private training has version 2, with `stepsCharged` as a float64 after the samples. So no checkpoint or transfer can
+ * separate the weights from their cost.
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
@@ -23,31 +26,39 @@ export type Held = {
   readonly weights: BlobRef;
   readonly round: number;
   readonly samples: number;
+  /** In a private training: the most noisy steps that a site had paid for when it contributed to the state. */
+  readonly stepsCharged?: number;
 };
 
-const formatVersion = 1;
-const headerBytes = 16;
+type Counts = Pick<Held, 'samples' | 'stepsCharged'>;
+
+const formatOf = (countsSteps = false) =>
+  countsSteps ? { formatVersion: 2, headerBytes: 24 } : { formatVersion: 1, headerBytes: 16 };
 
 /** How many moments the shared optimiser has is part of a state's shape. */
-type Shape = { readonly model: Model; readonly moments: number };
+type Shape = { readonly model: Model; readonly moments: number; readonly countsSteps?: true };
 
-export const stateBytes = ({ model, moments }: Shape): number =>
-  headerBytes + 4 * (1 + moments) * parameterCount(model);
+export const stateBytes = ({ model, moments, countsSteps }: Shape): number =>
+  formatOf(countsSteps).headerBytes + 4 * (1 + moments) * parameterCount(model);
 
-function writeState({ weights, moments, steps: round }: SharedState, samples: number, context: TaskContext): Held {
+function writeState({ weights, moments, steps: round }: SharedState, counts: Counts, context: TaskContext): Held {
+  const { samples, stepsCharged } = counts;
+  const { formatVersion, headerBytes } = formatOf(stepsCharged !== undefined);
   const header = new DataView(new ArrayBuffer(headerBytes));
   header.setUint32(0, formatVersion, true);
   header.setUint32(4, round, true);
   header.setFloat64(8, samples, true);
+  if (stepsCharged !== undefined) header.setFloat64(16, stepsCharged, true);
   const state = context.write(concatBytes(new Uint8Array(header.buffer), ...[weights, ...moments].map(bytesOfFloats)));
-  return { state, weights: context.write(bytesOfFloats(weights)), round, samples };
+  return { state, weights: context.write(bytesOfFloats(weights)), round, ...counts };
 }
 
 function readState(
   input: Shape & { readonly state: BlobRef },
   context: TaskContext,
-): SharedState & { readonly samples: number } {
-  const { model, moments, state } = input;
+): SharedState & { readonly counts: Counts } {
+  const { model, moments, state, countsSteps } = input;
+  const { formatVersion, headerBytes } = formatOf(countsSteps);
   if (state.bytes !== stateBytes(input)) {
     throw new TaskRefused(
       `the state has ${state.bytes} bytes, but that of this model and optimiser has ${stateBytes(input)}`,
@@ -62,20 +73,24 @@ function readState(
   if (!Number.isSafeInteger(samples) || samples < steps) {
     throw new TaskRefused(`the state claims ${samples} samples in ${steps} rounds`);
   }
+  const stepsCharged = countsSteps ? header.getFloat64(16, true) : 0;
+  if (!Number.isSafeInteger(stepsCharged) || stepsCharged < 0) {
+    throw new TaskRefused(`the state claims ${stepsCharged} noisy steps`);
+  }
   const [floats, length] = [floatsOfBytes(bytes.subarray(headerBytes)), parameterCount(model)];
   const vectorAt = (place: number): Float32Array => floats.subarray(place * length, (place + 1) * length);
   return {
     weights: vectorAt(0),
     moments: Array.from({ length: moments }, (_, place) => vectorAt(place + 1)),
     steps,
-    samples,
+    counts: { samples, ...(countsSteps && { stepsCharged }) },
   };
 }
 
 const isFinite = ({ weights, moments }: SharedState): boolean =>
   [weights, ...moments].every((vector) => vector.every(Number.isFinite));
 
-const shape = { model: Model, moments: integer(1, 2) };
+const shape = { model: Model, moments: integer(1, 2), countsSteps: Schema.optionalKey(Schema.Literal(true)) };
 const copyingWork = (input: Shape): number => stateBytes(input) / 4;
 
 const firstState = defineLearningTask({
@@ -86,7 +101,8 @@ const firstState = defineLearningTask({
   run(input, context) {
     const weights = readVector(input.model, input.weights, 'weights', context);
     const moments = Array.from({ length: input.moments }, () => new Float32Array(weights.length));
-    return writeState({ weights, moments, steps: 0 }, 0, context);
+    const counts = { samples: 0, ...(input.countsSteps && { stepsCharged: 0 }) };
+    return writeState({ weights, moments, steps: 0 }, counts, context);
   },
 });
 
@@ -102,7 +118,7 @@ const openState = defineLearningTask({
       state: input.state,
       weights: context.write(bytesOfFloats(read.weights.slice())),
       round: read.steps,
-      samples: read.samples,
+      ...read.counts,
     };
   },
 });
@@ -115,6 +131,7 @@ const stepState = defineLearningTask({
     state: Blob,
     mean: Blob,
     samples: integer(1, Number.MAX_SAFE_INTEGER),
+    stepsCharged: Schema.optionalKey(integer(0, Number.MAX_SAFE_INTEGER)),
     optimizer: Schema.Literals([...optimizerNames, 'nesterov']),
     rate: Schema.Finite,
     momentum: Schema.Finite,
@@ -132,7 +149,9 @@ const stepState = defineLearningTask({
     if (!isFinite(after)) {
       throw new TaskRefused('training diverged: the step gives numbers that are not finite; lower the learning rate');
     }
-    return writeState(after, Math.min(Number.MAX_SAFE_INTEGER, before.samples + input.samples), context);
+    const samples = Math.min(Number.MAX_SAFE_INTEGER, before.counts.samples + input.samples);
+    const stepsCharged = Math.max(before.counts.stepsCharged ?? 0, input.stepsCharged ?? 0);
+    return writeState(after, { samples, ...(input.countsSteps && { stepsCharged }) }, context);
   },
 });
 

@@ -2,19 +2,24 @@
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import type { MessageDefinition } from '../../../protocols/define.ts';
+import { observeFinalModel } from '../../../protocols/learning/learner/delivery.ts';
+import { handleLearnerEvent, type LearnerEvent } from '../../../protocols/learning/learner/local-learner.ts';
 import { taskFailed } from '../../../protocols/learning/learner/observations.ts';
+import { roundPooled } from '../../../protocols/learning/learner/pooling.ts';
 import { allReduceWakeUs, isAllReduceKey } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
 import { allReduceMessages, type AllReduceMessage } from '../../../protocols/swarm/all-reduce/messages.ts';
 import { wakeAt } from '../../../protocols/swarm/matchmaking/matchmaking.ts';
 import { matchmakingMessages, type MatchmakingMessage } from '../../../protocols/swarm/matchmaking/messages.ts';
 import { swarmMessages, type SwarmMessage } from '../../../protocols/swarm/messages.ts';
+import { lingersMax } from '../../../protocols/swarm/rules.ts';
 import type { CheckpointMessage } from '../../../protocols/swarm/shared-checkpoints/messages.ts';
 import { observe, reject, type RoleEvent } from '../../define.ts';
 import { checkpointEvents, checkpointInputOf } from '../checkpoints.ts';
-import { evaluate, finishEvaluation } from './evaluation.ts';
+import { closePools, evaluate, pooledFiguresOf, takeEvaluation } from './evaluation.ts';
 import { announce, forget, noteStanding, othersOf, peersAhead, silentPeers } from './presence.ts';
 import { isStranded, retreatIfStranded } from './retreats.ts';
 import { match, proceed, reduce, rest, reviseSearch } from './rounds.ts';
+import { localStep, stepsChargedOf } from './site.ts';
 import {
   finishSaving,
   finishTask,
@@ -25,8 +30,10 @@ import {
   saveIfLast,
   stepShares,
 } from './states.ts';
+import { reviseStop } from './stopping.ts';
 import { hearWanted, openIfVouched, receiveState, serveWanted } from './transfers.ts';
-import { enter, rankOf, type Peer, type Turn } from './turn.ts';
+import { enter, isIdle, rankOf, type Peer, type Turn } from './turn.ts';
+import { takeFailedTraining, takeRefusal } from './updates.ts';
 
 type PeerMessage = SwarmMessage | MatchmakingMessage | AllReduceMessage | CheckpointMessage;
 export type PeerEvent = RoleEvent<PeerMessage>;
@@ -37,15 +44,22 @@ const isOfMatchmaking = (message: PeerMessage): message is MatchmakingMessage =>
   matchmakingKinds.includes(message.kind);
 const isOfAllReduce = (message: PeerMessage): message is AllReduceMessage => allReduceKinds.includes(message.kind);
 
+const learnerEvents = ['restored', 'operation', 'vaultDone', 'vaultRefused'];
+const isOfLearner = (event: PeerEvent): event is PeerEvent & LearnerEvent => learnerEvents.includes(event.type);
+
 export const handledEvents = [
   ...kindsOf(swarmMessages),
   ...matchmakingKinds,
   ...allReduceKinds,
   ...checkpointEvents,
+  ...learnerEvents,
   'linkDown',
 ];
 
 export function handle(turn: Turn, event: PeerEvent): void {
+  const refusal = isOfLearner(event) ? handleLearnerEvent(localStep(turn), event) : undefined;
+  if (refusal !== undefined) return takeRefusal(turn, refusal);
+
   const ofCheckpoints = checkpointInputOf(event);
   if (ofCheckpoints !== null) stepShares(turn, ofCheckpoints);
   if (event.type === 'restored') restore(turn, event.records);
@@ -67,7 +81,7 @@ function hear(turn: Turn, from: NodeId, message: PeerMessage): void {
     noteStanding(turn, from, message.standing, message.wantsReply);
     openIfVouched(turn);
     // A task or an all-reduce under way ends first.
-    if ((peer.phase === 'grouping' || peer.phase === 'lingering') && peersAhead(turn).length > 0) proceed(turn);
+    if (isIdle(peer) && peersAhead(turn).length > 0) proceed(turn);
     else reviseSearch(turn);
   }
 }
@@ -78,12 +92,13 @@ function takeResult(turn: Turn, event: Extract<PeerEvent, { type: 'computed' | '
     commands,
   } = turn;
   if (isAllReduceKey(event.key)) return reduce(turn, event);
-  if (event.key in evaluations) return finishEvaluation(turn, event.key, event);
+  if (event.key in evaluations) return takeEvaluation(turn, event.key, event);
   if (awaited?.key !== event.key) return;
   if (event.type === 'computed') return finishTask(turn, awaited, event.result);
   if (awaited.purpose === 'open' && event.reason !== deviceFailed) return missState(turn, awaited.from, event.reason);
   commands.push(taskFailed(event.task, event.reason, (held?.round ?? 0) + 1));
-  rest(turn, event.reason);
+  if (awaited.purpose === 'train') takeFailedTraining(turn, event.reason);
+  else rest(turn, event.reason);
 }
 
 /** If only the connection broke, the reply brings the peer back within a round trip. */
@@ -129,8 +144,6 @@ export function wake(turn: Turn): void {
   if (hasRested) announce(turn);
 }
 
-const lingersMax = 20;
-
 /**
  * A living peer that still computes or rests will need the last state. Peers that are stranded will repeat the round.
  */
@@ -147,14 +160,47 @@ function lingerOrClose(turn: Turn): void {
 function close(turn: Turn): void {
   enter(turn, 'closing', turn.peer.options.requestTimeout);
   evaluate(turn);
+  // A site now has the others' last figures and charges, which it could not get again after a restart.
+  if (turn.peer.site !== undefined) saveIfLast(turn);
+}
+
+/** What follows every event. */
+export function finishTurn(turn: Turn): void {
+  reviseStop(turn);
+  closePools(turn);
+  closeIfDue(turn);
 }
 
 /** A peer leaves at once if all have finished with its state. */
-export function closeIfDue(turn: Turn): void {
+function closeIfDue(turn: Turn): void {
   const { peer, commands } = turn;
   const digest = peer.phase === 'lingering' ? peer.held!.state.blob : null;
   if (peer.saved?.blob === digest && othersOf(peer).every((other) => peer.finishers[other] === digest)) close(turn);
   if (peer.phase !== 'closing' || peer.deadline !== null || Object.keys(peer.evaluations).length > 0) return;
   enter(turn, 'done');
-  commands.push(observe('swarm-finished', { round: peer.held!.round, ...rankOf(peer.held!) }));
+  if (peer.site !== undefined) deliverModel(turn);
+  commands.push(observe('swarm-finished', { round: peer.held!.round, ...rankOf(peer.held!), ...stoppedField(peer) }));
+}
+
+/** A peer that has stopped may still have taken the state of the last round from another. */
+function stoppedField({ site, held, options }: Peer): { readonly stopped?: string } {
+  return typeof site?.stopped === 'string' && held!.round < options.rounds ? { stopped: site.stopped } : {};
+}
+
+/** A live node writes the model's files at this observation. */
+function deliverModel({ peer, commands }: Turn): void {
+  const { round, weights } = peer.held!;
+  const evaluation = pooledFiguresOf(peer, { round, weights });
+  if (evaluation !== undefined) commands.push(roundPooled(round, weights, evaluation));
+
+  const stepsCharged = stepsChargedOf(peer);
+  commands.push(
+    ...observeFinalModel(peer, {
+      round,
+      weights,
+      stepsCharged,
+      ...(evaluation && { evaluation }),
+      ...stoppedField(peer),
+    }),
+  );
 }

@@ -3,7 +3,8 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Standing } from '../../../protocols/swarm/messages.ts';
 import { compareRanks, missesMax } from '../../../protocols/swarm/rules.ts';
 import { send } from '../../define.ts';
-import { rankOf, type Heard, type Peer, type Turn } from './turn.ts';
+import { isLeftOut, noteSiteStanding, owesFigures, siteStandingOf } from './site.ts';
+import { isLast, rankOf, type Heard, type Peer, type Turn } from './turn.ts';
 
 /** Heartbeats that a peer may miss before it counts as gone. */
 const silentBeatsMax = 3;
@@ -21,17 +22,18 @@ export function announce(
   receivers = peer.heard.map((one) => one.peer),
   wantsReply = false,
 ): void {
-  const { held, phase, speed, saved } = peer;
+  const { held, phase, speed, saved, site } = peer;
   if (held === null) return;
-  const isResting = phase === 'resting' || phase === 'done';
-  const hasFinished = saved?.blob === held.state.blob;
+  const isResting = phase === 'resting' || phase === 'done' || isLeftOut(peer);
+  const hasFinished = saved?.blob === held.state.blob && !owesFigures(peer);
   const standing: Standing = {
     ...rankOf(held),
     round: held.round,
     isResting,
     hasFinished,
     speed,
-    misses: missesOf(peer),
+    misses: isLeftOut(peer) ? 0 : missesOf(peer),
+    ...(site && { site: siteStandingOf(peer, site) }),
   };
   const message = { kind: 'SwarmStanding', standing, wantsReply };
   for (const to of receivers) commands.push(send(to, message));
@@ -43,6 +45,7 @@ export function noteStanding(turn: Turn, from: NodeId, standing: Standing, wants
   if (wantsReply || others.length === peer.heard.length) announce(turn, [from]);
   peer.heard = [...others, { ...standing, peer: from, heardAt: now }];
   if (peer.unheard.includes(from)) peer.unheard = peer.unheard.filter((other) => other !== from);
+  if (standing.site !== undefined) noteSiteStanding(turn, from, standing.site);
   if (standing.hasFinished) peer.finishers = { ...peer.finishers, [from]: standing.digest };
   else if (from in peer.finishers) {
     peer.finishers = Object.fromEntries(Object.entries(peer.finishers).filter(([other]) => other !== from));
@@ -82,8 +85,10 @@ export const isCredible = ({ options: { byzantine }, heard }: Peer, claim: Stand
  * The others would not take a last state that lacks vouchers, so its holder yields to one with which enough of them
  * have finished.
  */
-export function yieldsTo({ options: { byzantine, rounds }, heard, held }: Peer, digest: string): boolean {
-  if (byzantine === 0 || held!.round < rounds) return false;
+export function yieldsTo(peer: Peer, digest: string): boolean {
+  const { heard, held } = peer;
+  const { byzantine } = peer.options;
+  if (byzantine === 0 || !isLast(peer)) return false;
   const holders = 1 + heard.filter((one) => one.digest === held!.state.blob).length;
   return holders <= byzantine && heard.filter((one) => one.hasFinished && one.digest === digest).length > byzantine;
 }

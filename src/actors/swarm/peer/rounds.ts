@@ -2,17 +2,19 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { uniform } from '../../../kernel/draws.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
-import { trainCommand, type Trained } from '../../../protocols/learning/learner/commands.ts';
+import { releaseUpdate, requestTraining } from '../../../protocols/learning/learner/local-learner.ts';
 import { roundOpened } from '../../../protocols/learning/learner/observations.ts';
 import { stepAllReduce, type AllReduceInput } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
 import { stepMatchmaking, type MatchmakingInput } from '../../../protocols/swarm/matchmaking/matchmaking.ts';
 import type { Group } from '../../../protocols/swarm/matchmaking/messages.ts';
 import type { SwarmOptions } from '../../../protocols/swarm/options.ts';
-import { doubled, patienceUs, speedOf, stepsFactorMax } from '../../../protocols/swarm/rules.ts';
+import { doubled, patienceUs, stepsFactorMax } from '../../../protocols/swarm/rules.ts';
 import { observe } from '../../define.ts';
-import { announce, candidatesOf, peersAhead } from './presence.ts';
+import { warnAndLeaveOut } from './leaving.ts';
+import { announce, candidatesOf, othersOf, peersAhead } from './presence.ts';
+import { isLeftOut, localStep, stepsChargedOf } from './site.ts';
 import { catchUp } from './transfers.ts';
-import { awaitTask, enter, stateCommand, type Peer, type Turn } from './turn.ts';
+import { awaitKey, awaitTask, enter, isLast, stateCommand, type Peer, type Turn } from './turn.ts';
 
 /** Does what the state that the peer holds calls for. */
 export function proceed(turn: Turn): void {
@@ -25,7 +27,8 @@ export function proceed(turn: Turn): void {
       ahead.map((one) => one.peer),
       0,
     );
-  } else if (peer.held!.round >= peer.options.rounds) enter(turn, 'lingering', peer.options.linger);
+  } else if (isLast(peer)) enter(turn, 'lingering', peer.options.linger);
+  else if (isLeftOut(peer)) enter(turn, 'following');
   else if (peer.update === null) train(turn);
   else seek(turn);
 }
@@ -34,33 +37,17 @@ export function proceed(turn: Turn): void {
 const gradientOnly = { optimizer: 'sgd', rate: 1, rateSchedule: 'constant', momentum: 0, weightDecay: 0 } as const;
 
 function train(turn: Turn): void {
-  const {
-    peer: { self, options, held, shard, steps, optimizerState },
-    commands,
-  } = turn;
+  const { options, held, shard, steps, optimizerState, local } = turn.peer;
   const round = held!.round + 1;
-  const local = { ...options, localSteps: steps, ...(options.method === 'synchronous' && gradientOnly) };
   enter(turn, 'training');
-  commands.push(roundOpened(round));
-  awaitTask(turn, { purpose: 'train', samples: steps * Math.min(options.batch, shard!.samples) }, (key) =>
-    trainCommand(local, key, { worker: self, weights: held!.weights, shard: shard!.shard, round, optimizerState }),
-  );
-}
+  turn.commands.push(roundOpened(round));
 
-export function finishTraining(
-  turn: Turn,
-  trained: Trained,
-  { samples, since }: { samples: number; since: number },
-): void {
-  const { peer, commands, now } = turn;
-  const isFirst = peer.speed === 0;
-  peer.speed = speedOf(samples, now - since);
-  peer.optimizerState = trained.optimizerState ?? null;
-  peer.update = { vector: trained.update, samples };
-  commands.push(observe('swarm-trained', { round: peer.held!.round + 1, steps: peer.steps, speed: peer.speed }));
-  // The leader needs a speed to know how long to wait.
-  if (isFirst) announce(turn);
-  proceed(turn);
+  // A site's batches count as full in its speed and in the rank of states. Its rows weigh only in the mean.
+  const batch = local === undefined ? Math.min(options.batch, shard!.samples) : options.batch;
+  const key = awaitKey(turn, { purpose: 'train', samples: steps * batch });
+  const overrides = { localSteps: steps, ...(options.method === 'synchronous' && gradientOnly) };
+  const order = { weights: held!.weights, shard: shard!.shard, round, optimizerState, overrides };
+  requestTraining(localStep(turn), key, order);
 }
 
 function seek(turn: Turn): void {
@@ -71,11 +58,12 @@ function seek(turn: Turn): void {
     update,
     speed,
     setup,
-    options: { bandwidth },
+    options: { bandwidth, countsSteps },
   } = peer;
   const bitsPerSecond =
     typeof bandwidth === 'number' ? bandwidth : bandwidth[setup.peers.indexOf(self) % bandwidth.length]!;
-  const profile = { bitsPerSecond, speed, samples: update!.samples, digest: held!.state.blob };
+  const charged = countsSteps && { stepsCharged: stepsChargedOf(peer) };
+  const profile = { bitsPerSecond, speed, samples: update!.samples, digest: held!.state.blob, ...charged };
   enter(turn, 'grouping');
   peer.candidates = candidatesOf(peer);
   match(turn, { type: 'seek', step: held!.round + 1, profile, candidates: peer.candidates });
@@ -114,16 +102,19 @@ export function match(turn: Turn, input: MatchmakingInput): void {
 
 function beginReducing(turn: Turn, group: Group): void {
   const { peer, dice } = turn;
-  const { vector, samples } = peer.update!;
+  const { vector, samples, rows: weight = samples } = peer.update!;
   if (group.step !== peer.group?.step) peer.retreats = 0;
   Object.assign(peer, { group, catchUps: 0, asked: [] });
   enter(turn, 'reducing');
+
+  // Even a group of one releases its update, since any peer may take the state that follows from it.
+  releaseUpdate(localStep(turn), { round: group.step, to: othersOf(peer), update: vector, samples: weight });
   reduce(turn, {
     type: 'begin',
     group: group.id,
     members: group.members.map(({ peer: node, bitsPerSecond }) => ({ node, bitsPerSecond })),
     vector,
-    weight: samples,
+    weight,
     residual: peer.residual,
     seed: (peer.options.seed + group.step) % Number.MAX_SAFE_INTEGER,
     secret: Math.floor(uniform(dice, 'secret') * Number.MAX_SAFE_INTEGER),
@@ -157,7 +148,9 @@ function step(turn: Turn, mean: BlobRef, lostLength: number, isWhole: boolean): 
   const offered = group!.members.reduce((sum, member) => sum + Math.min(member.samples, mostOfOne), 0);
   const samples = Math.max(1, Math.floor(offered * (1 - lostLength / options.allReduce.length)));
   enter(turn, 'stepping');
-  const input = { state: held!.state, mean, samples, ...sharedOptimizerOf(options, group!.step) };
+  const stepsCharged = Math.max(...group!.members.map((member) => member.stepsCharged ?? 0));
+  const charged = options.countsSteps && { stepsCharged };
+  const input = { state: held!.state, mean, samples, ...charged, ...sharedOptimizerOf(options, group!.step) };
   awaitTask(turn, { purpose: 'step', isWhole }, stateCommand(options, 'step', input));
 }
 
@@ -165,11 +158,17 @@ const failuresMax = 12;
 
 /**
  * After a failed task the peer tells the others not to wait, and tries again later. It joins no group before one step
- * has succeeded.
+ * has succeeded. A site keeps an update that it has, because sending it again costs no budget.
  */
 export function rest(turn: Turn, reason: string): void {
   const { peer, commands } = turn;
-  Object.assign(peer, { failures: peer.failures + 1, update: null, steps: 1 });
+  peer.failures += 1;
+  if (peer.local === undefined) Object.assign(peer, { update: null, steps: 1 });
+  else if (peer.failures >= failuresMax && peer.hasRecovered && !isLeftOut(peer)) {
+    warnAndLeaveOut(turn, `it failed ${failuresMax} times since its last round`);
+    return proceed(turn);
+  }
+
   if (peer.failures < failuresMax) {
     enter(turn, 'resting', doubled(peer.options.requestTimeout, peer.failures - 1));
     commands.push(observe('swarm-peer-rested', { reason }));

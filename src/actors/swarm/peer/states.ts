@@ -10,24 +10,36 @@ import {
   type OwnShard,
   type Trained,
 } from '../../../protocols/learning/learner/commands.ts';
+import { checkSiteFits } from '../../../protocols/learning/learner/local-learner.ts';
 import { roundFinished } from '../../../protocols/learning/learner/observations.ts';
 import { isEvaluated } from '../../../protocols/learning/learner/options.ts';
 import { compareRanks, stepsBySpeed } from '../../../protocols/swarm/rules.ts';
 import { stepCheckpoints, type CheckpointInput } from '../../../protocols/swarm/shared-checkpoints/checkpoints.ts';
 import type { Held } from '../../../protocols/swarm/state.ts';
 import { observe, save } from '../../define.ts';
-import { evaluate } from './evaluation.ts';
+import { evaluate, openPool } from './evaluation.ts';
+import { leaveOut } from './leaving.ts';
 import { announce, isCredible, othersOf, yieldsTo } from './presence.ts';
-import { finishTraining, proceed } from './rounds.ts';
+import { proceed } from './rounds.ts';
+import { changeSite, isLeftOut, localStep, stepsChargedOf } from './site.ts';
 import { openState, serveWanted } from './transfers.ts';
-import { awaitTask, enter, rankOf, stateCommand, type Awaited, type Turn } from './turn.ts';
+import { awaitTask, enter, isLast, rankOf, stateCommand, type Awaited, type SiteState, type Turn } from './turn.ts';
+import { finishTraining } from './updates.ts';
 
 /** The others may have left when a peer restarts after the last round, so it keeps that one state on its own disk. */
 export const lastStateKey = 'swarm/last-state';
 
+/** A site also saves what it delivers with the model. */
+type LastState = Held & { readonly site?: Pick<SiteState, 'stepsCharged' | 'reports' | 'stopped'> };
+
 export function restore(turn: Turn, records: ValueMap): void {
-  const record = records[lastStateKey] as Held | undefined;
-  if (record !== undefined && record.round >= turn.peer.options.rounds) turn.peer.saved = record.state;
+  const { peer } = turn;
+  const record = records[lastStateKey] as LastState | undefined;
+  if (record?.site !== undefined && peer.site !== undefined) changeSite(turn, record.site);
+  if (record !== undefined && isLast({ ...peer, held: record })) peer.saved = record.state;
+
+  const refusal = checkSiteFits(localStep(turn));
+  if (refusal !== undefined) leaveOut(turn, refusal.reason);
   resume(turn);
 }
 
@@ -59,14 +71,23 @@ function hold(turn: Turn, held: Held, steps: number): void {
   const { peer } = turn;
   Object.assign(peer, { held, steps, update: null, unheard: [], strandedSince: null });
   serveWanted(turn);
-  saveIfLast(turn);
+  keepIfLast(turn);
   if (peer.options.byzantine > 0) announce(turn);
 }
 
+/** A site evaluates its last state at once, so that the others have its figures before they leave. */
+export function keepIfLast(turn: Turn): void {
+  saveIfLast(turn);
+  if (turn.peer.options.sites !== undefined && isLast(turn.peer)) evaluate(turn);
+}
+
 export function saveIfLast({ peer, commands }: Turn): void {
-  const { held, options } = peer;
+  const { held, site } = peer;
   if (peer.mustSave === true) peer.mustSave = false;
-  if (held !== null && held.round >= options.rounds) commands.push(save(lastStateKey, held, held.state.blob));
+  if (held === null || !isLast(peer)) return;
+
+  const ofSite = site && { site: { stepsCharged: stepsChargedOf(peer), reports: site.reports, stopped: site.stopped } };
+  commands.push(save(lastStateKey, { ...held, ...ofSite } satisfies LastState, held.state.blob));
 }
 
 /**
@@ -75,7 +96,7 @@ export function saveIfLast({ peer, commands }: Turn): void {
  */
 export function finishSaving(turn: Turn, ticket: string, hasFailed: boolean): void {
   const { peer } = turn;
-  if (ticket !== peer.held?.state.blob) return;
+  if (ticket !== peer.held?.state.blob || !isLast(peer)) return;
   if (hasFailed && peer.lingers === 0) return void (peer.mustSave = true);
   peer.saved = peer.held.state;
   announce(turn, othersOf(peer));
@@ -103,15 +124,20 @@ function finishStep(turn: Turn, held: Held, isWhole: boolean): void {
         )
       : localSteps,
   );
-  // One of the members that evaluate is honest.
-  if (members.findIndex((member) => member.peer === self) <= options.byzantine && isEvaluated(options, round)) {
-    evaluate(turn);
+  const holders = members.map((member) => member.peer);
+  if (isEvaluated(options, round)) {
+    if (options.sites !== undefined) openPool(turn, holders);
+    // On a common test set, it is enough that one of the members that evaluate is honest.
+    if (options.sites !== undefined || holders.indexOf(self) <= options.byzantine) evaluate(turn);
   }
-  stepShares(turn, { type: 'keep', step: round, state: held.state, holders: members.map((member) => member.peer) });
+  stepShares(turn, { type: 'keep', step: round, state: held.state, holders });
   proceed(turn);
 }
 
-/** The others are in the middle of their round, so the peer joins it with one step. */
+/**
+ * The others are in the middle of their round, so the peer joins it with one step. A site takes all steps, because its
+ * update counts by its rows.
+ */
 function takeState(turn: Turn, offered: Held, from: NodeId): void {
   const { peer, commands } = turn;
   peer.hasRecovered = true;
@@ -123,7 +149,8 @@ function takeState(turn: Turn, offered: Held, from: NodeId): void {
     observe('swarm-state-taken', { round: offered.round, from, ...rankOf(offered), ...(yields && { yields }) }),
   );
   peer.base = null;
-  hold(turn, offered, 1);
+  if (isLeftOut(peer)) peer.catchUps = 0;
+  hold(turn, offered, peer.local === undefined ? 1 : peer.options.localSteps);
   proceed(turn);
 }
 

@@ -6,6 +6,8 @@ import type { Dice } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { OptimizerState, OwnShard } from '../../../protocols/learning/learner/commands.ts';
+import type { LocalState } from '../../../protocols/learning/learner/local-learner.ts';
+import type { Reports } from '../../../protocols/learning/learner/pooling.ts';
 import type { AllReduceState } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
 import type { Group } from '../../../protocols/swarm/matchmaking/messages.ts';
 import type { Matchmaking, MatchmakingSetup } from '../../../protocols/swarm/matchmaking/state.ts';
@@ -25,6 +27,7 @@ export const phases = [
   'stepping',
   'catchingUp',
   'resting',
+  'following',
   'lingering',
   'closing',
   'done',
@@ -44,6 +47,23 @@ export type Awaited = { readonly key: string; readonly since: Micros } & (
 
 export type Evaluation = { readonly round: number; readonly weights: BlobRef };
 
+/** What a peer with a local learner knows of all sites, itself included. */
+export type SiteState = {
+  /** By site, why it trains no more. */
+  readonly leftOut: Readonly<Record<NodeId, string>>;
+  /** The highest count that a heartbeat has named. */
+  readonly stepsCharged: number;
+  /** This site's trainings in a row that were charged and then failed. */
+  readonly chargedFailures: number;
+  readonly reports: Reports;
+  /** The models whose figures are awaited from `members`, the oldest first. */
+  readonly pools: readonly (Evaluation & { readonly members: readonly NodeId[] })[];
+  /** Since when too few sites for a group are present and able to train. */
+  readonly tooFewSince: Micros | null;
+  /** Why the training ends before its last round. */
+  readonly stopped: string | null;
+};
+
 export interface Peer {
   readonly self: NodeId;
   readonly options: SwarmOptions;
@@ -57,6 +77,10 @@ export interface Peer {
   tasksBegun: number;
   /** Failed tasks since its last round. */
   failures: number;
+
+  /** Both are absent without sites, consents and noise. */
+  local?: LocalState;
+  site?: SiteState;
 
   /** Both are null while the peer prepares. */
   shard: OwnShard | null;
@@ -74,8 +98,8 @@ export interface Peer {
   optimizerState: OptimizerState | null;
   /** What compression has held back. */
   residual: BlobRef | null;
-  /** What training from `held` gave. */
-  update: { readonly vector: BlobRef; readonly samples: number } | null;
+  /** What training from `held` gave. `samples` are those of its steps. A site's update counts by its `rows`. */
+  update: { readonly vector: BlobRef; readonly samples: number; readonly rows?: number } | null;
   /** Of the next training. */
   steps: number;
   speed: number;
@@ -119,10 +143,20 @@ export interface Turn {
   readonly peer: Peer;
   readonly commands: IssuedCommand[];
   readonly now: Micros;
+  /** The wall clock. */
+  readonly at: Micros;
   readonly dice: Dice;
 }
 
 export const rankOf = ({ samples, state }: Held): Rank => ({ samples, digest: state.blob });
+
+/** Whether no round follows the state that the peer holds. */
+export const isLast = ({ held, options, site }: Peer): boolean =>
+  held !== null && (held.round >= options.rounds || typeof site?.stopped === 'string');
+
+/** Whether the peer only waits for others, with no task, transfer or all-reduce under way. */
+export const isIdle = ({ phase }: Peer): boolean =>
+  phase === 'grouping' || phase === 'following' || phase === 'lingering';
 
 export function enter({ peer, now }: Turn, phase: Peer['phase'], limitUs: Micros | null = null): void {
   Object.assign(peer, {
@@ -141,14 +175,19 @@ export function nextKey({ peer }: Turn): string {
 
 type Purpose<Each = Awaited> = Each extends Awaited ? Omit<Each, 'key' | 'since'> : never;
 
-export function awaitTask(turn: Turn, purpose: Purpose, commandOf: (key: string) => ComputeCommand): void {
+/** Lets the phase wait for a task, and gives the key that the task must have. */
+export function awaitKey(turn: Turn, purpose: Purpose): string {
   const key = nextKey(turn);
   turn.peer.awaited = { ...purpose, key, since: turn.now };
-  turn.commands.push(commandOf(key));
+  return key;
+}
+
+export function awaitTask(turn: Turn, purpose: Purpose, commandOf: (key: string) => ComputeCommand): void {
+  turn.commands.push(commandOf(awaitKey(turn, purpose)));
 }
 
 /** A task of protocols/swarm/state. */
 export const stateCommand =
-  ({ model, moments }: SwarmOptions, verb: 'first' | 'open' | 'step', input: ValueMap) =>
+  ({ model, moments, countsSteps }: SwarmOptions, verb: 'first' | 'open' | 'step', input: ValueMap) =>
   (key: string) =>
-    compute(`learning/${verb}-swarm-state`, key, { model, moments, ...input });
+    compute(`learning/${verb}-swarm-state`, key, { model, moments, ...(countsSteps && { countsSteps }), ...input });

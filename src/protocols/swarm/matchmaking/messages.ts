@@ -20,6 +20,8 @@ const profile = {
   /** Measured speed, in any unit that all peers share; 0 where it is unknown. */
   speed: Amount,
   samples: CountSchema,
+  /** In a private training: the most noisy steps that the member knows any site to have paid for. */
+  stepsCharged: Schema.optionalKey(CountSchema),
   /** Names the member's state, in at most 64 characters. Only peers with the same step and digest form a group. */
   digest: text(64),
 };

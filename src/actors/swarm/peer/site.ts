@@ -1,0 +1,69 @@
+/** What a peer with sites, consents or noise tells the others of its site, and knows of theirs. */
+import { present } from '../../../kernel/assert.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { printable } from '../../../kernel/plain-words.ts';
+import { siteRefused } from '../../../protocols/learning/learner/delivery.ts';
+import type { LocalStep } from '../../../protocols/learning/learner/local-learner.ts';
+import { addReport } from '../../../protocols/learning/learner/pooling.ts';
+import { sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
+import type { SiteStanding } from '../../../protocols/swarm/messages.ts';
+import type { Peer, SiteState, Turn } from './turn.ts';
+
+/** Of a peer that has just started. */
+export const firstSiteState: SiteState = {
+  leftOut: {},
+  stepsCharged: 0,
+  chargedFailures: 0,
+  reports: {},
+  pools: [],
+  tooFewSince: null,
+  stopped: null,
+};
+
+/** A turn as the local learner takes it. */
+export const localStep = ({ peer, commands, at }: Turn): LocalStep => ({ state: peer, commands, at });
+
+/** Replaces some fields of `peer.site`. */
+export function changeSite({ peer }: Turn, changes: Partial<SiteState>): void {
+  peer.site = { ...present(peer.site, 'the state of a site'), ...changes };
+}
+
+/** Whether a peer, by default this one, has said that it trains no more. */
+export const isLeftOut = ({ site, self }: Peer, node: NodeId = self): boolean => site?.leftOut[node] !== undefined;
+
+/** The most noisy steps that any site is known to have paid for, also in rounds whose state was given up. */
+export const stepsChargedOf = ({ site, local, held }: Peer): number =>
+  Math.max(site?.stepsCharged ?? 0, local?.stepsCharged ?? 0, held?.stepsCharged ?? 0);
+
+/** Whether the others should stay for figures that this site is still computing. */
+export const owesFigures = ({ options, evaluations }: Peer): boolean =>
+  options.sites !== undefined && sharesMetrics(options) && Object.keys(evaluations).length > 0;
+
+/** What a site adds to its heartbeats. */
+export function siteStandingOf(peer: Peer, { leftOut, reports }: SiteState): SiteStanding {
+  const reason = leftOut[peer.self];
+  const evaluated = reports[peer.self]?.at(-1);
+  return {
+    stepsCharged: stepsChargedOf(peer),
+    ...(reason !== undefined && { leftOut: reason }),
+    ...(evaluated && { evaluated }),
+  };
+}
+
+/** Notes what another site says of itself. No peer can leave another one out. */
+export function noteSiteStanding(turn: Turn, from: NodeId, standing: SiteStanding): void {
+  const { site, options } = turn.peer;
+  if (site === undefined) return;
+  changeSite(turn, { stepsCharged: Math.max(site.stepsCharged, standing.stepsCharged) });
+  if (standing.evaluated !== undefined && options.sites !== undefined) {
+    changeSite(turn, { reports: addReport(site.reports, from, standing.evaluated, options.sites) });
+  }
+
+  const { [from]: known, ...others } = site.leftOut;
+  if (standing.leftOut === undefined) return changeSite(turn, { leftOut: others });
+  if (known !== undefined) return;
+
+  const reason = printable(standing.leftOut);
+  changeSite(turn, { leftOut: { ...others, [from]: reason } });
+  turn.commands.push(siteRefused(from, reason));
+}

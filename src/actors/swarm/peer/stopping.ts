@@ -1,0 +1,68 @@
+/**
+ * A swarm of sites stops before its last round if too few can train. Each peer decides that by itself, and then ends as
+ * after the last round. Until it closes, it goes on if enough sites return.
+ */
+import type { NodeId } from '../../../kernel/ids.ts';
+import { leastMembers, shortfallOf } from '../../../protocols/swarm/matchmaking/options.ts';
+import { reasonLengthMax } from '../../../protocols/swarm/messages.ts';
+import { lingersMax } from '../../../protocols/swarm/rules.ts';
+import { observe } from '../../define.ts';
+import { announce } from './presence.ts';
+import { proceed } from './rounds.ts';
+import { changeSite, isLeftOut } from './site.ts';
+import { keepIfLast } from './states.ts';
+import { isIdle, type Peer, type Turn } from './turn.ts';
+
+/** Stops or resumes the training, if what the peer knows of the others calls for it. */
+export function reviseStop(turn: Turn): void {
+  const { peer, now } = turn;
+  const { site, setup, options, held } = peer;
+  if (site === undefined || !isIdle(peer) || held!.round >= options.rounds) return;
+
+  const able = setup.peers.filter((node) => !isLeftOut(peer, node));
+  const present = able.filter((node) => node === peer.self || peer.heard.some((one) => one.peer === node));
+  if (present.length >= leastMembers(setup)) return resumeIfStopped(turn);
+  if (site.stopped !== null) return;
+
+  // While no site has ended its training, the absent ones are awaited without a limit, as in any swarm.
+  const hasAnyEnded = able.length < setup.peers.length || Object.keys(peer.finishers).length > 0;
+  if (!hasAnyEnded) return changeSite(turn, { tooFewSince: null });
+
+  const tooFewSince = site.tooFewSince ?? now;
+  changeSite(turn, { tooFewSince });
+  if (able.length < leastMembers(setup)) stop(turn, able);
+  else if (now >= tooFewSince + lingersMax * options.linger) stop(turn, present);
+}
+
+function stop(turn: Turn, remaining: readonly NodeId[]): void {
+  const { peer, commands } = turn;
+  const { round } = peer.held!;
+  const reason = describeShortage(peer, remaining);
+  changeSite(turn, { stopped: reason });
+  commands.push(
+    observe('swarm-stopped', { round, reason, warning: `the swarm stops after round ${round}: ${reason}` }),
+  );
+
+  keepIfLast(turn);
+  proceed(turn);
+}
+
+function resumeIfStopped(turn: Turn): void {
+  const { peer } = turn;
+  const hasStopped = peer.site!.stopped !== null;
+  changeSite(turn, { stopped: null, tooFewSince: null });
+  if (!hasStopped) return;
+
+  Object.assign(peer, { saved: null, lingers: 0 });
+  proceed(turn);
+  announce(turn);
+}
+
+function describeShortage({ setup, site }: Peer, remaining: readonly NodeId[]): string {
+  const lacking = setup.peers.filter((node) => !remaining.includes(node));
+  const byReason = Map.groupBy(lacking, (node) => site!.leftOut[node] ?? 'no answer');
+  const reasons = [...byReason].map(([reason, nodes]) => `${nodes.join(', ')}: ${reason}`);
+  const count = `${remaining.length} of ${setup.peers.length} sites can train`;
+  const whole = `${count}, but ${shortfallOf(setup, remaining.length)}. ${reasons.join('; ')}`;
+  return whole.slice(0, reasonLengthMax).toWellFormed();
+}

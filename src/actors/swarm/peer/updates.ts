@@ -1,0 +1,66 @@
+/** How a peer's training ends: with an update, a refusal of the local learner, or a failed task. */
+import type { Trained } from '../../../protocols/learning/learner/commands.ts';
+import { checkUpdate, type Refusal } from '../../../protocols/learning/learner/local-learner.ts';
+import { costsBudget } from '../../../protocols/learning/learner/site.ts';
+import { speedOf } from '../../../protocols/swarm/rules.ts';
+import { observe } from '../../define.ts';
+import { leaveOut, warnAndLeaveOut } from './leaving.ts';
+import { announce } from './presence.ts';
+import { proceed, rest } from './rounds.ts';
+import { changeSite, localStep } from './site.ts';
+import type { Peer, Turn } from './turn.ts';
+
+/** Takes the result of a training, and looks for a group. */
+export function finishTraining(
+  turn: Turn,
+  trained: Trained,
+  { samples, since }: { samples: number; since: number },
+): void {
+  const { peer, commands, now } = turn;
+  const refusal = checkUpdate(localStep(turn), trained);
+  if (refusal !== undefined) {
+    leaveOut(turn, refusal.reason);
+    return proceed(turn);
+  }
+
+  const isFirst = peer.speed === 0;
+  const speed = speedOf(samples, now - since);
+  // The exact duration of DP-SGD would tell how many rows it has sampled.
+  peer.speed = peer.options.privacy === undefined ? speed : Number(speed.toPrecision(1));
+  peer.optimizerState = trained.optimizerState ?? null;
+  peer.update = { vector: trained.update, samples, ...(peer.local && { rows: countedRows(peer, trained.samples) }) };
+  if (peer.site !== undefined) changeSite(turn, { chargedFailures: 0 });
+  commands.push(observe('swarm-trained', { round: peer.held!.round + 1, steps: peer.steps, speed: peer.speed }));
+
+  // The leader needs a speed to know how long to wait.
+  if (isFirst) announce(turn);
+  proceed(turn);
+}
+
+/** `consent.rowsAt` limits the weight of enrolled rows. */
+const countedRows = ({ self, options }: Peer, rows: number): number =>
+  Math.min(rows, options.consent?.rowsAt?.[self] ?? rows);
+
+/** Takes the vault's refusal to open the rows for a training. */
+export function takeRefusal(turn: Turn, { reason, isFinal }: Refusal): void {
+  if (!isFinal) return rest(turn, reason);
+  warnAndLeaveOut(turn, reason);
+  proceed(turn);
+}
+
+const chargedFailuresMax = 3;
+
+/** Each attempt of a private training is charged, so a site warns of every failure and soon gives up. */
+export function takeFailedTraining(turn: Turn, reason: string): void {
+  const { options, site, steps } = turn.peer;
+  if (!costsBudget(options)) return rest(turn, reason);
+
+  const chargedFailures = site!.chargedFailures + 1;
+  changeSite(turn, { chargedFailures });
+  const warning = `a training failed after its budget was charged (attempt ${chargedFailures} of ${chargedFailuresMax})`;
+  turn.commands.push(observe('swarm-charge-lost', { steps, warning }));
+  if (chargedFailures < chargedFailuresMax) return rest(turn, reason);
+
+  warnAndLeaveOut(turn, `its training failed ${chargedFailuresMax} times in a row, and each attempt costs budget`);
+  proceed(turn);
+}
