@@ -52,6 +52,16 @@ export interface SystemOutline {
   readonly report?: ReportDefinition;
   readonly work?: WorkDefinition;
   readonly duties?: RoleDuties;
+  readonly foundings?: readonly Founding[];
+}
+
+/** A network with invitations that takes submitted work, although it lacks the role that asks for it. */
+export interface Founding {
+  /** The first node of this role signs the roster and the list of work. It needs no invitation. */
+  readonly founder: string;
+  readonly invited: string;
+  /** Whether a scenario with these sections, as written or resolved, makes such a network; by default it does. */
+  readonly appliesTo?: (sections: Readonly<Record<string, ValueMap | undefined>>) => boolean;
 }
 
 /** How a network shows its progress: by rounds, which a scenario can name (`at: round 5`). */

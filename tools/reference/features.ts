@@ -92,8 +92,8 @@ export const pairRefusals: readonly PairRefusal[] = [
     ...byBoth,
   },
   {
-    of: { system: ['swarm', 'gossip averaging', 'rumours', ...ofPeers], joining: ['invitations'] },
-    label: ['a system of one role', '`invite`'],
+    of: { system: ['rumours', ...ofPeers], joining: ['invitations'] },
+    label: ['rumours or the workloads of peers', '`invite`'],
     reason: 'a node of your own must sign the roster',
     remedy: 'deploy one node first, and then all with `--invite`',
     ...byBoth,

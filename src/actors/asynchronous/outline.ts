@@ -8,4 +8,12 @@ export const asynchronousOutline: SystemOutline = {
   about: 'Workers train at their own pace, and a parameter server applies their updates without rounds.',
   progress: learnerProgress,
   report: asynchronousReport,
+  foundings: [
+    {
+      founder: 'parameter-server',
+      invited: 'async-worker',
+      // With other data, an invited worker runs its own copy of the scenario once, which users' commands rely on.
+      appliesTo: ({ asynchronous }) => asynchronous?.['dataset'] === 'sites',
+    },
+  ],
 };

@@ -35,6 +35,8 @@ export interface StewardExtension {
   readonly operations: OperationDefinitions;
   /** The further fields of the state, as an incarnation begins with them. */
   readonly state: object;
+  /** The keys of records that a restored steward lacks. */
+  readonly omittedFromBackups?: readonly string[];
   /** They advance before the roster's own parts, and their handlers replace those of the same name. */
   readonly parts: readonly StewardPart<never>[];
 }
@@ -209,7 +211,7 @@ export function defineSteward(name: string, extension?: StewardExtension): RoleD
     operations: { ...rosterOperations, ...joiningOperations, ...extension?.operations },
     knows: [],
     tasks: [],
-    recovery: asItWas,
+    recovery: { ...asItWas, omits: extension?.omittedFromBackups ?? [] },
     ticks: true,
   });
 }

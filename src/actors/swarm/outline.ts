@@ -8,4 +8,5 @@ export const swarmOutline: SystemOutline = {
   about: 'Peers train one model without a server: by all-reduce in groups, by DiLoCo, or by gossip.',
   progress: learnerProgress,
   report: swarmReport,
+  foundings: ['swarm-peer', 'gossip-learner'].map((role) => ({ founder: role, invited: role })),
 };

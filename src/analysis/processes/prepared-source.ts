@@ -95,7 +95,7 @@ export class PreparedSource {
     await importKnownFiles(files, this.registry.modules);
     if (scenario.invite !== undefined && this.#root === null) {
       const { withStewards } = await import('../../scenario/invitations/stewards.ts');
-      this.registry = await withStewards(this.registry, scenario.nodes);
+      this.registry = await withStewards(this.registry, scenario);
     }
     this.registry = withImportedProperties(this.registry, scenario.properties ?? []);
     for (const { name, path } of files) this.#digests.set(name, roleFileDigest(path));

@@ -181,8 +181,8 @@ async function networkOf(
   if (loaded.kind === 'refused') return loaded.problems;
   const read = await readRoster(roster, loaded.scenario.nodes);
   if (read.kind === 'refused') return read.problems;
-  if (read.founders?.some(({ id }) => systemAskedBy(id, loaded.registry) !== undefined) === true) {
-    return { loaded, peers: read.peers, run: lastingNetworkId(read.founders) };
+  if (read.signed !== undefined && systemAskedBy(read.signed, loaded.registry) !== undefined) {
+    return { loaded, peers: read.peers, run: lastingNetworkId(read.founders!) };
   }
   return {
     loaded,

@@ -17,7 +17,9 @@ const nodeFiles: NodeFiles = {
   backedUp: ['trainings.json'],
   ownPathsUnder(name, list) {
     if (resultNames.includes(name)) return [];
-    if (name === 'trainings') return ['inputs', 'uploads', 'results', 'declines.json'].map((one) => join(name, one));
+    if (name === 'trainings') {
+      return ['inputs', 'uploads', 'results', 'declines.json', 'result.json'].map((one) => join(name, one));
+    }
     if (name !== 'models') return undefined;
 
     const paths = list(name).map((entry) => join(name, entry));

@@ -40,7 +40,7 @@ function writeSchema(path: string, registry: Registry, onKept: OnKept): void {
 async function withWordsOfStewards(registry: Registry): Promise<Registry> {
   const { withStewards } = await import('../../scenario/invitations/stewards.ts');
   const oneOfEach = Object.fromEntries([...registry.roles.keys()].map((role) => [role, 1]));
-  const { properties, records } = await withStewards(registry, oneOfEach);
+  const { properties, records } = await withStewards(registry, { nodes: oneOfEach, sections: {} });
   return { ...registry, properties, records };
 }
 

@@ -10,7 +10,7 @@ import * as Schema from 'effect/Schema';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
 import { compareNodeIds, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { foundersOf, membersOf, signedRosterFormat } from '../../protocols/roster/signed-roster.ts';
+import { foundersOf, membersOf, signedRosterFormat, type SignedRoster } from '../../protocols/roster/signed-roster.ts';
 import { readText } from '../../scenario/load.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -48,7 +48,12 @@ type RosterWords = (typeof rosterSchema)['Type'];
 
 export type RosterRead =
   /** In id order. Only a signed roster has `founders`. */
-  | { readonly kind: 'read'; readonly peers: readonly Peer[]; readonly founders?: readonly Peer[] }
+  | {
+      readonly kind: 'read';
+      readonly peers: readonly Peer[];
+      readonly founders?: readonly Peer[];
+      readonly signed?: SignedRoster;
+    }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
 
 /** Reads a roster and compares it with the nodes of a scenario. */
@@ -67,7 +72,9 @@ export async function readRoster(file: string, nodes: ResolvedScenario['nodes'])
   const format = Number((value as { readonly format?: unknown } | null)?.format);
   if (format === signedRosterFormat) {
     const roster = parseRosterText(text.text);
-    if (typeof roster !== 'string') return { kind: 'read', peers: membersOf(roster), founders: foundersOf(roster) };
+    if (typeof roster !== 'string') {
+      return { kind: 'read', peers: membersOf(roster), founders: foundersOf(roster), signed: roster };
+    }
     report('', roster);
     return { kind: 'refused', problems };
   }

@@ -1,6 +1,7 @@
 /** The work that a node's network does on request: that of the first system that defines any. */
 import type { SystemDefinition, WorkDefinition } from '../../actors/system.ts';
-import { parseNodeId, type NodeId, type NodeKey } from '../../kernel/ids.ts';
+import { parseNodeId, type NodeKey } from '../../kernel/ids.ts';
+import { workingRoleOf, type SignedRoster } from '../../protocols/roster/signed-roster.ts';
 import { networkId } from '../../scenario/identity.ts';
 import type { Registry } from '../../scenario/registry.ts';
 
@@ -21,12 +22,14 @@ const none: WorkDefinition = {
 export const workOf = (systems: readonly SystemDefinition[]): WorkDefinition =>
   systems.find((system) => system.work !== undefined)?.work ?? none;
 
-/** The system whose work a registrar requests. Its network plays one scenario after another. */
+/** The system whose work the registrar of a roster requests. Its network plays one scenario after another. */
 export function systemAskedBy(
-  registrar: NodeId,
+  roster: SignedRoster,
   { systems, own }: Pick<Registry, 'systems' | 'own'>,
 ): SystemDefinition | undefined {
-  const role = parseNodeId(registrar)?.role ?? '';
+  if (workingRoleOf(roster) !== undefined) return systems.find(({ work }) => work !== undefined);
+
+  const role = parseNodeId(roster.registrar)?.role ?? '';
   return own.has(role) ? undefined : systems.find(({ work }) => work?.asker.role === role);
 }
 

@@ -68,6 +68,8 @@ const RoleTerms = Schema.Struct({
   mates: Schema.optionalKey(Schema.Array(Schema.String)),
   /** Whether its nodes run the deployed scenario for good, while the others take submitted work. */
   keepsScenario: Schema.optionalKey(Schema.Boolean),
+  /** Whether its nodes take submitted work from a registrar that is not of the role that asks for work. */
+  takesWork: Schema.optionalKey(Schema.Boolean),
   /** Why no further node of this role could do its work. */
   whyFixed: Schema.optionalKey(Schema.String),
 });
@@ -175,6 +177,10 @@ export const entryOf = ({ nodes }: SignedRoster, id: NodeId): Entry | undefined 
 export const networkKeyOf = (roster: SignedRoster): string => entryOf(roster, roster.registrar)!.publicKey!;
 
 export const roleOf = ({ id }: Pick<Entry, 'id'>): string => parseNodeId(id)!.role;
+
+/** The role that takes submitted work in a network without the role that asks for it. */
+export const workingRoleOf = ({ roles }: Pick<SignedRoster, 'roles'>): string | undefined =>
+  Object.keys(roles).find((role) => roles[role]!.takesWork === true);
 
 export const isMember = ({ publicKey, removed }: Entry): boolean => publicKey !== undefined && removed === undefined;
 

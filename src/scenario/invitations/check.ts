@@ -4,7 +4,7 @@ import { expectsAnswer } from '../../faults/calls/plan.ts';
 import { changesRoster, lateInviteesOf, rivalsOf } from '../../faults/members.ts';
 import { inIdOrder, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { stewardOf } from '../../protocols/roster/messages.ts';
-import { roleOf } from '../../protocols/roster/signed-roster.ts';
+import { roleOf, workingRoleOf } from '../../protocols/roster/signed-roster.ts';
 import type { FirstRoster } from '../../simulator/supervisor/invited-network.ts';
 import { listObjectionsToInviting } from '../joining-refusals.ts';
 import { castStandIns } from '../placed-sections.ts';
@@ -65,7 +65,9 @@ export function checkInvitations(scenario: ResolvedScenario, registry: Registry,
   for (const objection of listObjectionsToInviting({ scenario, registry }, invited)) report([key], objection);
 
   const isAsker = registry.systems.some((system) => system.work?.asker.role === roleOf({ id: plan.registrar }));
-  if (work !== undefined && !isAsker) return report([key], `${plan.registrar} cannot ask for the network's work`);
+  if (work !== undefined && !isAsker && workingRoleOf(plan) === undefined) {
+    return report([key], `${plan.registrar} cannot ask for the network's work`);
+  }
 
   checkNewcomers(scenario, plan, report);
   checkJoins(scenario, plan, (index, message) => report([youngerKey('operate', registry), index], message));

@@ -1,6 +1,6 @@
 /** Who signs, founds and is invited to a network with invitations. `orrery run` and `orrery deploy` decide it alike. */
 import type { RoleDefinition } from '../../actors/define.ts';
-import type { RoleDuties } from '../../actors/system.ts';
+import type { Founding, RoleDuties } from '../../actors/system.ts';
 import { lateInviteesOf } from '../../faults/members.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Ways } from '../../kernel/machines.ts';
@@ -27,6 +27,25 @@ export function dutiesOf({ systems, own }: Registry): RoleDuties[] {
 const idsOf = ({ nodes }: ResolvedScenario, roles: readonly string[] = Object.keys(nodes)): NodeId[] =>
   roles.flatMap((role) => (nodes[role] ?? []).map((index) => makeNodeId(role, index)));
 
+/** The `Founding` of a network with nodes of the roles `present`. Beside its own roles, it may have only carriers. */
+export function foundingOf(
+  { systems, own, roles }: Registry,
+  present: readonly string[],
+  { invite = [], sections }: Pick<ResolvedScenario, 'invite' | 'sections'>,
+): Founding | undefined {
+  if (present.some((role) => own.has(role))) return undefined;
+
+  const ofCarriers = systems.flatMap((system) => (system.roles.some(({ carrier }) => carrier) ? system.roles : []));
+  const isRelay = (role: string): boolean =>
+    roles.get(role)!.proxies !== undefined || ofCarriers.some(({ name }) => name === role);
+
+  return systems
+    .flatMap(({ foundings = [] }) => foundings)
+    .filter(({ founder, invited }) => present.includes(founder) && invite.every((role) => role === invited))
+    .filter(({ founder, invited }) => present.every((role) => role === founder || role === invited || isRelay(role)))
+    .find(({ appliesTo }) => appliesTo?.(sections) ?? true);
+}
+
 /**
  * `scenario` has no stand-ins. `invite` names the invited roles, and `members` the nodes of an earlier deployment, which
  * keep their keys.
@@ -47,8 +66,12 @@ export function planFirstRoster(
     return { refusal: `a signed roster takes at most ${membersMax} nodes, and these are ${listed.length}` };
   }
 
-  const keyless = idsOf(scenario, invite).filter((id) => listed.includes(id) && !members.includes(id));
-  const candidates = candidatesToSign(scenario, registry);
+  // The nodes of an earlier deployment go on with their own scenario.
+  const present = roles.map(({ name }) => name);
+  const founding = members.length > 0 ? undefined : foundingOf(registry, present, { ...scenario, invite });
+  const founder = founding && idsOf(scenario, [founding.founder]).slice(0, 1);
+  const keyless = idsOf(scenario, invite).filter((id) => listed.includes(id) && !(founder ?? members).includes(id));
+  const candidates = founder ?? candidatesToSign(scenario, registry);
   const registrar = candidates.find((id) => !keyless.includes(id) && !late.includes(id));
   if (registrar === undefined) {
     return {
@@ -62,7 +85,7 @@ export function planFirstRoster(
 
   const invited = sitesOf(keyless, scenario);
   const founders = listed.filter((id) => !invited.some(({ node, mates }) => node === id || mates.includes(id)));
-  return { registrar, founders, invited, roles: termsOf(roles, scenario, registry) };
+  return { registrar, founders, invited, roles: termsOf(roles, scenario, registry, founding) };
 }
 
 /** The machines of some nodes. The first of these nodes on a machine redeems its invitation. */
@@ -108,6 +131,7 @@ function termsOf(
   roles: readonly RoleDefinition[],
   scenario: ResolvedScenario,
   registry: Registry,
+  founding: Founding | undefined,
 ): FirstRoster['roles'] {
   const terms = roles.map((role): [string, RoleTerms] => {
     const { name, knows } = role;
@@ -115,7 +139,9 @@ function termsOf(
     const unnoticedBy = knowing.filter(({ followsRoster }) => followsRoster !== true).map((other) => other.name);
     const needsMajority = dutiesOf(registry).some(({ committee }) => committee === name);
     const carried = carriedTermsOf(role, { scenario, registry });
-    return [name, { unnoticedBy, needsAddress: knows.includes(name), needsMajority, ...carried }];
+    // Each piece of work names its nodes anew, so a further one is noticed by the next.
+    const working = name === founding?.invited && { takesWork: true, unnoticedBy: [] };
+    return [name, { unnoticedBy, needsAddress: knows.includes(name), needsMajority, ...carried, ...working }];
   });
   return Object.fromEntries(terms);
 }

@@ -6,10 +6,12 @@ import { makeNodeId } from '../../kernel/ids.ts';
 import { registrarSteward, stewardOf } from '../../protocols/roster/messages.ts';
 import { joiningOperations, rosterOperations } from '../../protocols/roster/operations.ts';
 import { Id, roleOf } from '../../protocols/roster/signed-roster.ts';
-import { withRoles, type Registry } from '../registry.ts';
+import { withRoles, youngerKey, type Registry } from '../registry.ts';
+import type { ResolvedScenario } from '../resolved.ts';
 import { nodeAt, plainValue, type SourceNode } from '../source.ts';
 import { systemServices } from '../system-services.ts';
 import { checkInvitations, listStewards } from './check.ts';
+import { foundingOf } from './first-roster.ts';
 import type { Inlined, QueuedWork } from './stewardship.ts';
 
 /** A scenario names an invitation by its node, and the world hands the secret over. */
@@ -31,22 +33,32 @@ function stewardNamed(name: string, extension: StewardExtension | undefined): Ro
   return definedStewards.get(key)!;
 }
 
-/** The queue of the built-in role that asks for work, if that has nodes. */
-async function loadQueue({ systems, own }: Registry, roles: readonly string[]): Promise<QueuedWork | undefined> {
+/** What decides a scenario's stewards, as written or resolved. `nodes` has counts or indices. */
+type Network = Pick<ResolvedScenario, 'invite' | 'sections'> & { readonly nodes: Readonly<Record<string, unknown>> };
+
+/** The queue of a network with the built-in role that asks for work, or with a founder in its place. */
+async function loadQueue(
+  registry: Registry,
+  roles: readonly string[],
+  network: Network,
+): Promise<QueuedWork | undefined> {
+  const { systems, own } = registry;
   const asker = systems.find(({ work }) => work !== undefined)?.work!.asker.role;
-  if (asker === undefined || own.has(asker) || !roles.includes(asker)) return undefined;
+  const hasAsker = asker !== undefined && !own.has(asker) && roles.includes(asker);
+  if (!hasAsker && foundingOf(registry, roles, network) === undefined) return undefined;
   return systemServices.find(({ queue }) => queue !== undefined)?.queue!();
 }
 
-/** `nodes` has counts or indices. A scenario's own role with the name of a steward takes its place. */
+/** A scenario's own role with the name of a steward takes its place. */
 export async function withStewards(
   registry: Registry,
-  nodes: Readonly<Record<string, unknown>>,
+  network: Network,
   isDeployed: boolean = false,
 ): Promise<Registry> {
+  const { nodes } = network;
   const hasNodes = (role: string): boolean => (Array.isArray(nodes[role]) ? nodes[role].length > 0 : nodes[role] !== 0);
   const present = Object.keys(nodes).filter((role) => registry.roles.has(role) && hasNodes(role));
-  const queue = await loadQueue(registry, present);
+  const queue = await loadQueue(registry, present, network);
   const ids = [registrarSteward, ...present.map((role) => stewardOf(makeNodeId(role, 0), ''))];
   const stewards = ids.map((id) => stewardNamed(roleOf({ id }), queue?.extension));
   const added = stewards.filter(({ name }) => !registry.roles.has(name));
@@ -70,7 +82,10 @@ export async function openInvited(
 ): Promise<{ readonly registry: Registry; readonly opened: Inlined }> {
   const nodes = nodeAt(root, ['nodes']);
   const counts = nodes?.kind === 'map' ? (plainValue(nodes) as Record<string, unknown>) : {};
-  const registry = await withStewards(plain, counts, request.isDeployed === true || request.isUnjudged === true);
+  const sections = plainValue(root) as Network['sections'];
+  const invite = [plainValue(nodeAt(root, [youngerKey('invite', plain)])!)].flat() as string[];
+  const network = { nodes: counts, invite, sections };
+  const registry = await withStewards(plain, network, request.isDeployed === true || request.isUnjudged === true);
   const opened = await registry.stewardship!.work?.inline(root, request.file, registry);
   return { registry, opened: opened ?? { kind: 'opened', root } };
 }

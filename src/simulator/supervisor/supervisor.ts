@@ -225,7 +225,11 @@ export class Supervisor extends Lifecycle {
     if (state === undefined) return super.isExpected(node);
     if (state.end !== null || !super.isExpected(this.stewardOf(node.id))) return false;
     if (this.work?.controls(node.id) !== true) return state.roster !== null || this.network.founders.includes(node.id);
-    return node.id === this.network.registrar ? this.work.isPending || this.isBusy : node.up;
+
+    const registrar = this.nodeOf(this.network.registrar);
+    if (node === registrar) return this.work.isPending || this.isBusy;
+    // A run awaits only roles that conclude. If the registrar's does not, the others keep the run going between jobs.
+    return node.up || (registrar.hosted.role.concludes !== true && this.isExpected(registrar));
   }
 
   /** Whether a node has yet to join, or was removed. */

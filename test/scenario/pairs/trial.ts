@@ -59,7 +59,7 @@ async function joinSite(invitation: string, project: string, combination: Combin
   const folder = join(project, basename(invitation, '.invitation'));
   mkdirSync(folder);
   // Only a network of submitted trainings sends its scenario.
-  const getsScenario = system.startsWith('rounds');
+  const getsScenario = system.startsWith('rounds') || system === 'swarm' || system === 'gossip averaging';
   const flags = getsScenario ? [] : ['--scenario', join(project, 'net/127.0.0.1/scenario.yaml')];
   if (carrier === 'none') flags.push('--listen', `/ip4/127.0.0.1/tcp/${await freePort()}`);
   const joined = await orreryHere(['node', 'join', invitation, ...flags], { folder });

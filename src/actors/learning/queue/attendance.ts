@@ -4,7 +4,12 @@ import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
 import { abridged, printable } from '../../../kernel/plain-words.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { reasonLengthMax } from '../../../protocols/learning/queue/list.ts';
-import { declinesRecord, leftOperation, type Decline } from '../../../protocols/learning/queue/supervision.ts';
+import {
+  declinesRecord,
+  leftOperation,
+  PlayResult,
+  type Decline,
+} from '../../../protocols/learning/queue/supervision.ts';
 import { observeOwn, type QueuePart, type QueueStep } from './step.ts';
 
 /** A node has loaded a training, or gives its reason for declining it. */
@@ -13,6 +18,8 @@ export const Report = Schema.Struct({
   /** Earlier releases send none. */
   id: Schema.optionalKey(Schema.String),
   reason: Schema.NullOr(Schema.String),
+  /** Of a peer that has the last model. */
+  result: Schema.optionalKey(PlayResult),
 });
 export type Report = typeof Report.Type;
 
@@ -22,6 +29,7 @@ export type Attendee = {
   readonly number: number | null;
   /** For whom its actor waited then. */
   readonly waiting: string | null;
+  readonly result?: PlayResult;
 };
 
 /** A node counts as silent after this time. */
@@ -31,6 +39,16 @@ const silenceUsMax = 15_000_000;
 const declinesMax = 2_000;
 
 const shortened = (text: string | null): string | null => text && printable(abridged(text, reasonLengthMax));
+
+/** The registrar may sign a peer's result, so it keeps only the known fields. */
+function cleanResult({ how, round, reason, files }: PlayResult): PlayResult {
+  return {
+    how,
+    round,
+    reason: shortened(reason),
+    files: files.map(({ name, sha256, bytes }) => ({ name, sha256, bytes })),
+  };
+}
 
 /** When a node becomes silent, unless it is heard before. */
 export const silentAt = ({ state }: QueueStep, node: NodeId): Micros =>
@@ -42,7 +60,9 @@ export function hearNode(step: QueueStep, node: NodeId, given: Report | null, wa
   const id = given === null ? undefined : list.trainings[given.number - 1]?.id;
   const report = id !== undefined && (given!.id ?? id) === id ? given : null;
   const number = report?.number ?? attendees[node]?.number ?? null;
-  step.set({ attendees: { ...attendees, [node]: { heardAt: step.mono, number, waiting: shortened(waiting) } } });
+  const result = report === null ? attendees[node]?.result : report.result && cleanResult(report.result);
+  const attendee = { heardAt: step.mono, number, waiting: shortened(waiting), ...(result && { result }) };
+  step.set({ attendees: { ...attendees, [node]: attendee } });
   if (report !== null) noteDecline(step, node, report.number, shortened(report.reason));
 }
 
@@ -77,8 +97,8 @@ export function declinesOf({ state }: QueueStep, number: number): Decline[] {
 }
 
 /** Makes the report of the steward's own node. */
-export function reportOwn(step: QueueStep, { number, reason }: Report): void {
-  const report = { number, reason, id: step.state.list.trainings[number - 1]!.id };
+export function reportOwn(step: QueueStep, { number, reason, result }: Report): void {
+  const report = { number, reason, id: step.state.list.trainings[number - 1]!.id, ...(result && { result }) };
   if (reason !== null) observeOwn(step, 'queue-declined', { number, reason });
   step.set({ report, isReportNew: true });
   hearNode(step, step.state.config.node, report, null);

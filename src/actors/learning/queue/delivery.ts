@@ -3,6 +3,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import { inputsOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { hasEnded } from '../../../protocols/learning/training-operations.ts';
 import { isSubmitting } from './operations.ts';
+import { ownResultOf } from './peer-results.ts';
 import { observeOwn, sourcesOf, type QueuePart, type QueueStep } from './step.ts';
 
 export type Delivery = {
@@ -35,7 +36,9 @@ function advance(step: QueueStep): void {
 
   const training = list.trainings[number - 1]!;
   step.set({ delivery: { ...delivery, untried } });
-  step.order('queue/deliver', { training, peers: sourcesOf(step) }, ['delivered', training]);
+  // Peers may end with different models, and none gives up its own. The registrar serves the listed files to its owner.
+  const own = !step.isRegistrar && ownResultOf(step, training) !== undefined && { keepsOwn: true as const };
+  step.order('queue/deliver', { training, peers: sourcesOf(step), ...own }, ['delivered', training]);
 }
 
 function beginTurn(step: QueueStep, turn: number): void {

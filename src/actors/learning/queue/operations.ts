@@ -10,11 +10,12 @@ import {
   type trainingOperations,
 } from '../../../protocols/learning/training-operations.ts';
 import type { Declined } from '../../../protocols/roster/acts.ts';
-import { listedIdsOf, memberIdsOf } from '../../../protocols/roster/signed-roster.ts';
+import { listedIdsOf, memberIdsOf, workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
 import type { ResultOf } from '../../../protocols/roster/supervision.ts';
 import { referToRegistrar } from '../../roster/registrar.ts';
 import { declinesOf, silentAt } from './attendance.ts';
 import { proposeToList } from './changes.ts';
+import { reportedResults } from './peer-results.ts';
 import { listAwaitedNodes } from './registrar.ts';
 import { followsTrainings, type QueuePart, type QueueStep } from './step.ts';
 
@@ -24,10 +25,14 @@ type Stored = ResultOf<QueueOrders['queue/store']>;
 /** An operation that is answered with the training of an id. */
 type Call = { readonly call: string; readonly id: string };
 
-/** The nodes of a training that is submitted now: the members, and the invited ones while the first waits for them. */
+/**
+ * The nodes of a training that is submitted now: the members, and the invited ones while the first waits for them. Without
+ * a client the invited ones always count, because they could not enter otherwise.
+ */
 function nextNodes({ state }: QueueStep): NodeId[] {
   const [first] = state.list.trainings;
-  const ids = first !== undefined && hasBegun(first) ? memberIdsOf(state.roster!) : listedIdsOf(state.roster!);
+  const countsInvited = first === undefined || !hasBegun(first) || workingRoleOf(state.roster!) !== undefined;
+  const ids = countsInvited ? listedIdsOf(state.roster!) : memberIdsOf(state.roster!);
   return ids.filter((id) => followsTrainings(id, state.roster!));
 }
 
@@ -95,7 +100,14 @@ export const isSubmitting = (step: QueueStep): boolean =>
 function stop(step: QueueStep, { number, force = false }: Input<'training.stop'>, call: string): void {
   if (!step.isRegistrar) return referToRegistrar(step, call, 'trainings');
 
-  const id = step.state.list.trainings[number - 1]?.id;
+  const training = step.state.list.trainings[number - 1];
+  const hasClient = workingRoleOf(step.state.roster!) === undefined;
+  if (training?.state === 'running' && !force && !hasClient && reportedResults(step, training).size === 0) {
+    const message = 'only federated rounds can stop after a round: wait for the end, or give up the model with --force';
+    return step.declineWith(call, { reason: 'needsForce', message });
+  }
+
+  const id = training?.id;
   const message = `${step.state.config.node} knows no training ${number}`;
   if (id === undefined) step.declineWith(call, { reason: 'noSuchTraining', message });
   else proposeToList(step, { kind: 'stop', id, isForced: force }, ['trainingChanged', { call, id }]);

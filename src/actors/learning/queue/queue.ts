@@ -2,6 +2,7 @@
 import { drawTrainingId, signList, verifyList } from '../../../protocols/learning/queue/acts.ts';
 import { emptyList } from '../../../protocols/learning/queue/list.ts';
 import { queueProtocol } from '../../../protocols/learning/queue/protocol.ts';
+import { resultRecord } from '../../../protocols/learning/queue/supervision.ts';
 import { trainingOperations } from '../../../protocols/learning/training-operations.ts';
 import type { StewardExtension } from '../../roster/steward.ts';
 import { attendancePart } from './attendance.ts';
@@ -10,6 +11,7 @@ import { committeePart } from './committee.ts';
 import { deliveryPart } from './delivery.ts';
 import { listGossipPart } from './gossip.ts';
 import { operationsPart } from './operations.ts';
+import { peerResultsPart } from './peer-results.ts';
 import { decisionsPart } from './registrar.ts';
 import { followsTrainings, type QueuePart, type QueueState } from './step.ts';
 import { turnPart } from './turn.ts';
@@ -35,6 +37,7 @@ const parts = [
   operationsPart,
   attendancePart,
   turnPart,
+  peerResultsPart,
   deliveryPart,
   decisionsPart,
   committeePart,
@@ -58,5 +61,6 @@ export const trainingQueue: StewardExtension = {
   acts: [signList, verifyList, drawTrainingId],
   operations,
   state,
+  omittedFromBackups: [resultRecord],
   parts: parts.map(onceJoined),
 };

@@ -2,16 +2,17 @@
 import type { NodeId } from '../../../kernel/ids.ts';
 import { abridged } from '../../../kernel/plain-words.ts';
 import { currentOf, hasBegun, reasonLengthMax, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
-import { isAggregator, whyCannotBegin } from '../../../protocols/learning/queue/rules.ts';
-import type { QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
+import { isAggregator, isAmongPeers, peersOf, whyCannotBegin } from '../../../protocols/learning/queue/rules.ts';
+import type { PlayResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
 import type { Declined } from '../../../protocols/roster/acts.ts';
-import { listedIdsOf } from '../../../protocols/roster/signed-roster.ts';
+import { listedIdsOf, workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
 import type { ResultOf } from '../../../protocols/roster/supervision.ts';
 import { diskRetryUs } from '../../roster/changes.ts';
 import { declinesOf, silentAt } from './attendance.ts';
 import { proposeToList } from './changes.ts';
+import { awaitPeers } from './peer-results.ts';
 import { followsTrainings, type QueuePart, type QueueStep } from './step.ts';
-import { declineTurn, updateTurn, withinTurn, type Turn } from './turn.ts';
+import { declineTurn, isIndispensable, updateTurn, withinTurn, type Turn } from './turn.ts';
 
 /** A training begins without a node that needs so long to load it. */
 const loadingUsMax = 600_000_000;
@@ -35,23 +36,36 @@ function advance(step: QueueStep): void {
 function decide(step: QueueStep, training: TrainingEntry, { phase, refusal, end, failedDownloads }: Turn): void {
   const { state } = training;
   // A training that has begun keeps its records, because its nodes may be mended.
-  if (refusal !== null && !hasBegun(training)) return fail(step, refusal);
+  if (refusal !== null && isIndispensable(step, training)) return fail(step, refusal);
 
   if (state === 'queued' && phase === 'entered') {
     updateTurn(step, { phase: 'loading' });
     step.order('queue/summarize', { training }, withinTurn(step, 'announce'));
   } else if (state === 'preparing' && phase === 'entered' && failedDownloads >= downloadsMax) {
     fail(step, 'the registrar has lost its files, and no peer has sent them: submit it again');
-  } else if (state === 'preparing' && phase === 'loaded') {
+  } else if (state === 'preparing' && (phase === 'loaded' || refusal !== null)) {
     beginIfReady(step);
+  } else if (hasBegun(training) && isAmongPeers(step.state.roster!)) {
+    endIfPeersHave(step, training);
   } else if (state === 'stopping' && phase === 'playing') {
     updateTurn(step, { phase: 'stopping' });
     step.order('queue/stop', null);
   } else if (end !== null && 'files' in end) {
     // Until the end is signed, the committee can tell it again after a kill.
-    const reason = end.reason && abridged(end.reason, reasonLengthMax);
-    updateCurrent(step, { state: end.how, round: end.round, reason, files: end.files, decliners: [] });
+    endWith(step, end);
   }
+}
+
+function endIfPeersHave(step: QueueStep, training: TrainingEntry): void {
+  const end = awaitPeers(step, training);
+  if (end === undefined) return;
+
+  if (end.result === undefined) fail(step, 'every peer has left it without the last model');
+  else endWith(step, end.result);
+}
+
+function endWith(step: QueueStep, { how, round, reason, files }: PlayResult): void {
+  updateCurrent(step, { state: how, round, reason: reason && abridged(reason, reasonLengthMax), files, decliners: [] });
 }
 
 function updateCurrent(step: QueueStep, changes: Partial<TrainingEntry>): void {
@@ -94,13 +108,28 @@ export function listAwaitedNodes(step: QueueStep): NodeId[] {
   if (number === 1) return unheard;
 
   // An aggregator that misses the beginning may not vote until the others vouch for it, so a majority must be there.
-  const committee = nodes.filter(isAggregator);
+  // So must a majority of peers, because a few would spend their budgets on a model of their own.
+  const committee = isAmongPeers(roster!)
+    ? peersOf(roster!).filter((node) => nodes.includes(node) && !decliners.has(node))
+    : nodes.filter(isAggregator);
   const willing = listedIdsOf(roster!).filter((node) => committee.includes(node) && !decliners.has(node));
   const ready = willing.filter((node) => !unheard.includes(node));
   const awaitsMajority = 2 * ready.length <= committee.length && 2 * willing.length > committee.length;
   const isOverdue = (node: NodeId): boolean =>
     step.isDueElseWake(Math.min(silentAt(step, node), loadedAt + loadingUsMax));
-  return unheard.filter((node) => (awaitsMajority && isAggregator(node)) || !isOverdue(node));
+  return unheard.filter((node) => (awaitsMajority && committee.includes(node)) || !isOverdue(node));
+}
+
+/** Without a client, the learners are also told not to wait for the nodes that are silent, removed or yet to join. */
+function listUncounted(
+  { state: { roster, attendees, turn } }: QueueStep,
+  decliners: readonly NodeId[],
+): readonly NodeId[] {
+  if (workingRoleOf(roster!) === undefined) return decliners;
+
+  const isReady = (node: NodeId): boolean =>
+    listedIdsOf(roster!).includes(node) && attendees[node]?.number === turn!.number;
+  return turn!.nodes.filter((node) => followsTrainings(node, roster!) && (decliners.includes(node) || !isReady(node)));
 }
 
 function beginIfReady(step: QueueStep): void {
@@ -109,7 +138,7 @@ function beginIfReady(step: QueueStep): void {
   const { number, nodes } = step.state.turn!;
   const decliners = declinesOf(step, number).map(({ node }) => node);
   const failure = whyCannotBegin(nodes, decliners, step.state.roster!);
-  if (failure === undefined) updateCurrent(step, { state: 'running', decliners });
+  if (failure === undefined) updateCurrent(step, { state: 'running', decliners: listUncounted(step, decliners) });
   else fail(step, failure);
 }
 

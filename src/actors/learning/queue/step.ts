@@ -3,7 +3,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { SignedList } from '../../../protocols/learning/queue/list.ts';
 import type { QueueData } from '../../../protocols/learning/queue/observations.ts';
-import type { Decline, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
+import type { Decline, OwnResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
 import { roleOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
 import { otherMembers } from '../../roster/gossip.ts';
 import type { Steward, StewardPart, StewardStep } from '../../roster/step.ts';
@@ -32,6 +32,8 @@ export interface QueueState {
   attendees: Readonly<Record<NodeId, Attendee>>;
   /** The registrar knows those of all nodes, and a follower those of its own. */
   declines: readonly Decline[];
+  /** Only a peer that has finished a training has one. */
+  ownResult?: OwnResult;
   committeeCheck: CommitteeCheck | null;
   delivery: Delivery;
 }

@@ -7,11 +7,13 @@
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { currentOf, hasBegun, turnOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
-import { isAggregator } from '../../../protocols/learning/queue/rules.ts';
-import type { PlayEnd, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
+import { isAggregator, isAmongPeers } from '../../../protocols/learning/queue/rules.ts';
+import type { PlayEnd, PlayResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
+import { listedIdsOf } from '../../../protocols/roster/signed-roster.ts';
 import type { ResultOf } from '../../../protocols/roster/supervision.ts';
 import type { Callback } from '../../roster/step.ts';
 import { reportOwn } from './attendance.ts';
+import { ownResultOf, reportResult, saveResult } from './peer-results.ts';
 import { observeOwn, sourcesOf, type QueuePart, type QueueStep } from './step.ts';
 
 /** The node's progress with the current training. */
@@ -32,6 +34,8 @@ export type Turn = {
   /** Once it is `over`: why the node could not load the training, or how its actor ended. */
   readonly refusal: string | null;
   readonly end: PlayEnd | null;
+  /** At a registrar among peers: when it stops waiting for those that have not finished. */
+  readonly endAt?: Micros | null;
 };
 
 /** After so many crashes of its actor, a node sits the training out. A service manager would restart it for ever. */
@@ -68,6 +72,10 @@ function advance(step: QueueStep): void {
   if (training === undefined) return;
   if (turn.id === null) updateTurn(step, { id: training.id });
 
+  if (turn.phase === 'entered' && ownResultOf(step, training) !== undefined) {
+    updateTurn(step, { phase: 'over' });
+    return reportResult(step, training);
+  }
   if (turn.phase === 'entered' && training.state !== 'queued' && step.isDueElseWake(turn.downloadAt)) {
     download(step, training);
   }
@@ -120,7 +128,12 @@ function downloaded(step: QueueStep, isComplete: boolean): void {
 }
 
 function loaded(step: QueueStep, result: ResultOf<QueueOrders['queue/load']>): void {
-  if ('refusal' in result) return declineTurn(step, result.refusal);
+  if ('refusal' in result) {
+    // The registrar still has to begin the training, and does not know its nodes.
+    const roster = step.state.roster!;
+    if (isAmongPeers(roster)) updateTurn(step, { nodes: listedIdsOf(roster), loadedAt: step.mono });
+    return declineTurn(step, result.refusal);
+  }
 
   const { number } = step.state.turn!;
   step.log('info', `is ready for training ${number}`);
@@ -128,11 +141,16 @@ function loaded(step: QueueStep, result: ResultOf<QueueOrders['queue/load']>): v
   reportOwn(step, { number, reason: null });
 }
 
-/** The node stays idle until the training is over. The registrar fails one that has not begun, in place of a report. */
+/** Whether a training fails if this node declines it. Peers go on without the registrar's, once it is announced. */
+export function isIndispensable(step: QueueStep, training: TrainingEntry): boolean {
+  return step.isRegistrar && (isAmongPeers(step.state.roster!) ? training.state === 'queued' : !hasBegun(training));
+}
+
+/** The node stays idle until the training is over. */
 export function declineTurn(step: QueueStep, refusal: string): void {
   const training = currentOf(step.state.list)!;
   updateTurn(step, { phase: 'over', refusal });
-  if (!step.isRegistrar || hasBegun(training)) reportOwn(step, { number: training.number, reason: refusal });
+  if (!isIndispensable(step, training)) reportOwn(step, { number: training.number, reason: refusal });
 }
 
 function play(step: QueueStep, training: TrainingEntry): void {
@@ -146,7 +164,16 @@ function play(step: QueueStep, training: TrainingEntry): void {
   step.order('queue/play', { training, hasNeverRun: isFirst }, withinTurn(step, 'played'));
 }
 
+function finishAsPeer(step: QueueStep, result: PlayResult): void {
+  if (result.files.length === 0) {
+    return declineTurn(step, step.state.report?.reason ?? result.reason ?? 'it could not write the model: see its log');
+  }
+  updateTurn(step, { phase: 'over' });
+  saveResult(step, step.state.list.trainings[step.state.turn!.number - 1]!, result);
+}
+
 function played(step: QueueStep, end: PlayEnd): void {
+  if ('files' in end && isAmongPeers(step.state.roster!)) return finishAsPeer(step, end);
   if (end.how !== 'crashed') return updateTurn(step, { phase: 'over', end });
 
   const crashes = step.state.turn!.crashes + 1;

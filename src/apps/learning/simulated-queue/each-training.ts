@@ -15,7 +15,8 @@ import type { QueueData } from '../../../protocols/learning/queue/observations.t
 import { everySiteServed } from '../../../protocols/learning/training/site-delivery.ts';
 import { registrarSteward } from '../../../protocols/roster/messages.ts';
 import type { RosterData } from '../../../protocols/roster/observations.ts';
-import { roleOf } from '../../../protocols/roster/signed-roster.ts';
+import { roleOf, workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
+import { planOf } from '../../../scenario/invitations/check.ts';
 import type { JobWatch, RunningJob } from '../../../scenario/invitations/stewardship.ts';
 import type { Registry } from '../../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
@@ -50,7 +51,10 @@ const splitKinds = ['world-assigned', 'queue-changed', 'world-operation-called',
  * that no call has stopped.
  */
 export function judgeEachTraining(property: Property, scenario: ResolvedScenario, registry: Registry): Property {
-  if (property.name === everySiteServed.name) return everyModelDelivered;
+  if (property.name === everySiteServed.name) {
+    const plan = planOf(scenario, registry);
+    return everyModelDelivered(('roles' in plan && workingRoleOf(plan)) || 'worker');
+  }
   if (property.overStates !== undefined) return property;
 
   const owners = playingRolesOf(scenario, registry)
@@ -118,27 +122,28 @@ function describeListed({ number, name, state, reason }: Listed): string {
 type Deliveries = { members: NodeId[]; listed: Record<number, Listed>; delivered: Record<string, true> };
 
 /** Here a site also gets a model from its steward, after its actor has been stopped. */
-const everyModelDelivered: Property<Deliveries> = typed({
-  name: everySiteServed.name,
-  kind: 'eventually',
-  watches: ['roster-adopted', 'queue-changed', 'queue-delivered', 'world-run-ended'],
-  start: () => ({ members: [], listed: {}, delivered: {} }),
-  observe(state, observation) {
-    const { kind, node, data } = observation;
-    noteListed(state.listed, observation);
-    if (kind === 'roster-adopted' && node === registrarSteward) state.members = Object.keys(data.keys).sort();
-    if (kind === 'queue-delivered') state.delivered[`${data.node} ${data.id}`] = true;
-    if (kind !== 'world-run-ended') return unmet;
+const everyModelDelivered = (siteRole: string): Property<Deliveries> =>
+  typed({
+    name: everySiteServed.name,
+    kind: 'eventually',
+    watches: ['roster-adopted', 'queue-changed', 'queue-delivered', 'world-run-ended'],
+    start: () => ({ members: [], listed: {}, delivered: {} }),
+    observe(state, observation) {
+      const { kind, node, data } = observation;
+      noteListed(state.listed, observation);
+      if (kind === 'roster-adopted' && node === registrarSteward) state.members = Object.keys(data.keys).sort();
+      if (kind === 'queue-delivered') state.delivered[`${data.node} ${data.id}`] = true;
+      if (kind !== 'world-run-ended') return unmet;
 
-    const sites = state.members.filter((id) => roleOf({ id }) === 'worker');
-    const trained = Object.values(state.listed).filter(({ hasResults }) => hasResults);
-    for (const { id, number } of trained) {
-      const lacking = sites.filter((site) => !(`${site} ${id}` in state.delivered)).join(', ');
-      if (lacking !== '') return { ...unmet, because: `the model of training ${number} has not reached ${lacking}` };
-    }
-    return trained.length > 0 && sites.length > 0 ? satisfied : { ...unmet, because: 'no site has received a model' };
-  },
-});
+      const sites = state.members.filter((id) => roleOf({ id }) === siteRole);
+      const trained = Object.values(state.listed).filter(({ hasResults }) => hasResults);
+      for (const { id, number } of trained) {
+        const lacking = sites.filter((site) => !(`${site} ${id}` in state.delivered)).join(', ');
+        if (lacking !== '') return { ...unmet, because: `the model of training ${number} has not reached ${lacking}` };
+      }
+      return trained.length > 0 && sites.length > 0 ? satisfied : { ...unmet, because: 'no site has received a model' };
+    },
+  });
 
 /** Tells the run which training an observation belongs to, and how each has ended. */
 export class TrainingWatch implements JobWatch {

@@ -14,12 +14,13 @@ import type { ComputeCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { siteAccountHandle, type SiteAccount } from '../../../protocols/learning/private-training/site-budget.ts';
 import { currentOf, inputsOf, type SignedList, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
-import { wantsModels } from '../../../protocols/learning/queue/rules.ts';
+import { wantsModels, withoutPlaceWords } from '../../../protocols/learning/queue/rules.ts';
 import { leftOperation, type QueueOrders, type Submission } from '../../../protocols/learning/queue/supervision.ts';
 import { hasEnded, type TrainingFile } from '../../../protocols/learning/training-operations.ts';
 import type { InputOf, ResultOf, RosterOrders } from '../../../protocols/roster/supervision.ts';
 import type { SupervisedWork } from '../../../simulator/supervisor/invited-network.ts';
 import type { Supervisor } from '../../../simulator/supervisor/supervisor.ts';
+import { endShownBy, withoutModel } from '../trainings/last-model.ts';
 import { submitOperation } from './submissions.ts';
 import type { Assignment, Submitted, Trainings } from './trainings.ts';
 
@@ -152,8 +153,8 @@ export class QueueSupervisor implements SupervisedWork {
     return files.every((file) => this.#has(id, place, file));
   }
 
-  #deliver(id: NodeId, { training, peers }: Input<'queue/deliver'>): boolean {
-    if (wantsModels(id) && !this.#fetch(id, 'results', training.files, peers)) return false;
+  #deliver(id: NodeId, { training, peers, keepsOwn }: Input<'queue/deliver'>): boolean {
+    if (wantsModels(id) && keepsOwn !== true && !this.#fetch(id, 'results', training.files, peers)) return false;
     this.#update(id, { delivered: [...new Set([...this.#playerOf(id).delivered, training.id])] });
     return true;
   }
@@ -209,6 +210,7 @@ export class QueueSupervisor implements SupervisedWork {
     const assignment = this.#assignmentOf(entry);
     const training = this.#trainings.prepare(assignment);
     if ('refusal' in training) return training;
+    if (!training.specifications.some((node) => node.id === id)) return { refusal: withoutPlaceWords };
 
     const { role, config } = this.#trainings.specify(id, assignment);
     const vault = new Map(Object.entries(this.#supervisor.nodeOf(id).secrets?.settledEntries() ?? {}));
@@ -251,7 +253,9 @@ export class QueueSupervisor implements SupervisedWork {
     const play = this.#playOf(id);
     if (play === undefined) return;
 
-    if (kind === 'model-received') {
+    const { specification, assignment } = this.#supervisor.nodeOf(id);
+    const end = this.#trainings.hasClient ? undefined : endShownBy(specification.assign!(assignment!), kind, data);
+    if (kind === 'model-received' || end !== undefined) {
       const sha256 = String(data['weights']);
       const model = {
         name: 'model.safetensors',
@@ -259,7 +263,8 @@ export class QueueSupervisor implements SupervisedWork {
         bytes: this.#supervisor.parts.blobs.named(sha256)?.length ?? 0,
       };
       this.#keep(id, 'results', model);
-      this.#update(id, { play: { ...play, files: [model] } });
+      const ending = end && { round: end.round, reason: end.reason, isStopped: end.how === 'stopped' };
+      this.#update(id, { play: { ...play, ...ending, files: [model] } });
     } else if (kind === 'client-finished') {
       const reason = data['reason'] === undefined ? null : String(data['reason']);
       this.#update(id, {
@@ -285,6 +290,7 @@ export class QueueSupervisor implements SupervisedWork {
     if (play === undefined) return;
 
     const { isStopped, round, reason, files } = play;
+    if (!this.#trainings.hasClient && files.length === 0) return this.#endPlay(id, withoutModel);
     this.#endPlay(id, { how: isStopped ? 'stopped' : 'finished', round, reason, files });
   }
 

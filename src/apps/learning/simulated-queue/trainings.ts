@@ -9,9 +9,11 @@ import type { NodeSpecification } from '../../../host/node.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { BlobStore } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { SectionRefused } from '../../../protocols/define.ts';
 import { isAggregator } from '../../../protocols/learning/queue/rules.ts';
+import { workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
+import { planOf } from '../../../scenario/invitations/check.ts';
 import type { PreparedRun } from '../../../scenario/invitations/stewardship.ts';
 import { membersOf, prepareSections, specificationsOf, type Prepared } from '../../../scenario/prepare.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
@@ -43,10 +45,27 @@ type Refusal = { readonly refusal: string };
 /** A search meets many sets of nodes. */
 const preparedMax = 16;
 
+/** Each newcomer keeps its data, and may enter the training later. */
+function withNewcomers(scenario: ResolvedScenario, nodes: readonly NodeId[]): ResolvedScenario {
+  const effect = { kind: 'join', who: { kind: 'nodes', nodes }, changesRoster: true } as const;
+  const joining: Fault = { id: 'newcomers', trigger: { kind: 'time', atUs: 0 }, effect, drawn: false };
+  return { ...scenario, faults: [joining] };
+}
+
+function withoutNodes(scenario: ResolvedScenario, absent: readonly NodeId[]): ResolvedScenario {
+  const nodes = Object.entries(scenario.nodes).map(([role, indices]) => [
+    role,
+    indices.filter((index) => !absent.includes(makeNodeId(role, index))),
+  ]);
+  return { ...scenario, nodes: Object.fromEntries(nodes), faults: [] };
+}
+
 export class Trainings {
   readonly deployed: Submitted;
   /** The nodes that play in trainings. */
   readonly players: readonly NodeId[];
+  /** Without a client, the nodes of a training are fixed when it is submitted. */
+  readonly hasClient: boolean;
   readonly #run: PreparedRun;
   readonly #prepared = new Map<string, Training | Refusal>();
 
@@ -54,6 +73,8 @@ export class Trainings {
     this.#run = run;
     const { ids, all } = membersOf(run.scenario);
     const roles = playingRolesOf(run.scenario, run.registry);
+    const plan = planOf(run.scenario, run.registry);
+    this.hasClient = 'refusal' in plan || workingRoleOf(plan) === undefined;
     this.players = roles.flatMap((role) => all[role]!);
     this.deployed = { call: null, nodes: roles.flatMap((role) => ids[role]!) };
   }
@@ -93,11 +114,8 @@ export class Trainings {
     const resolved = this.resolve(call);
     if ('refusal' in resolved) return resolved;
 
-    // The other nodes count as newcomers, so that each keeps its data and may enter later.
-    const nodes = this.players.filter((id) => !members.includes(id));
-    const effect = { kind: 'join', who: { kind: 'nodes', nodes }, changesRoster: true } as const;
-    const joining: Fault = { id: 'newcomers', trigger: { kind: 'time', atUs: 0 }, effect, drawn: false };
-    const { calls: _, ...scenario } = { ...resolved, faults: [joining] };
+    const others = this.players.filter((id) => !members.includes(id));
+    const { calls: _, ...scenario } = this.hasClient ? withNewcomers(resolved, others) : withoutNodes(resolved, others);
     try {
       const blobs = new BlobStore(supplies.sha256);
       const sections = prepareSections(scenario, registry, supplies, blobs);

@@ -41,7 +41,7 @@ export async function loadParticipant(
 ): Promise<MemberLoaded | undefined> {
   const { membership, deployed, systems, dataFolders } = options;
   if (!followsTrainings(configuration.id, membership.roster)) return undefined;
-  const system = systemAskedBy(membership.registrar, deployed?.registry ?? { systems, own: new Set() });
+  const system = systemAskedBy(membership.roster, deployed?.registry ?? { systems, own: new Set() });
   if (system?.work === undefined) return undefined;
   const problems = [...idleSettings(configuration), ...(deployed === undefined ? [] : deploymentProblems(deployed))];
   if (problems.length > 0) return { kind: 'refused', problems };

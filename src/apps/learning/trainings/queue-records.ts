@@ -1,4 +1,4 @@
-/** The files in which a node's steward keeps the list of trainings, and why nodes declined them. */
+/** The files in which a node's steward keeps the list of trainings, why nodes declined them, and a peer's result. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
@@ -7,12 +7,15 @@ import { ed25519Node } from '../../../platform/ed25519.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { replaceFile, syncFolder } from '../../../platform/whole-file.ts';
 import { checkList, emptyList, type SignedList } from '../../../protocols/learning/queue/list.ts';
-import type { Decline } from '../../../protocols/learning/queue/supervision.ts';
+import { PlayResult, type Decline, type OwnResult } from '../../../protocols/learning/queue/supervision.ts';
 
 const fileBytesMax = 64 * 1_048_576;
 
 const listPathIn = (folder: string): string => join(folder, 'trainings.json');
 const declinesPathIn = (folder: string): string => join(folder, 'trainings', 'declines.json');
+const resultPathIn = (folder: string): string => join(folder, 'trainings', 'result.json');
+
+const StoredResult = Schema.Struct({ format: Schema.Literal(1), id: Schema.String, result: PlayResult });
 
 const Declines = Schema.Struct({
   format: Schema.Literal(1),
@@ -63,4 +66,21 @@ export function readDeclines(folder: string): readonly Decline[] {
 /** Throws `FolderRefused`. */
 export function saveDeclines(folder: string, declines: readonly Decline[]): void {
   replaceFile(declinesPathIn(folder), `${JSON.stringify({ format: 1, declines })}\n`, { flush: true });
+}
+
+/** Throws `NodeRefused`. */
+export function readOwnResult(folder: string): OwnResult | null {
+  const path = resultPathIn(folder);
+  if (!existsSync(path)) return null;
+
+  const stored = readJson(path);
+  if (Schema.is(StoredResult)(stored)) return { id: stored.id, result: stored.result };
+  throw new NodeRefused(
+    `${path} is damaged, or of a later Orrery: move it away; it only says which training this peer finished last`,
+  );
+}
+
+/** Throws `FolderRefused`. */
+export function saveOwnResult(folder: string, own: OwnResult): void {
+  replaceFile(resultPathIn(folder), `${JSON.stringify({ format: 1, ...own })}\n`, { flush: true });
 }

@@ -13,11 +13,13 @@ import type { NodeEnd } from '../../../live/service/node-end.ts';
 import type { MemberHandle } from '../../../live/service/supervisor/member.ts';
 import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
 import type { SignedList, TrainingEntry } from '../../../protocols/learning/queue/list.ts';
-import { wantsModels } from '../../../protocols/learning/queue/rules.ts';
+import { isAmongPeers, wantsModels } from '../../../protocols/learning/queue/rules.ts';
 import {
   declinesRecord,
   leftOperation,
   listRecord,
+  resultRecord,
+  type OwnResult,
   type Decline,
   type PlayEnd,
   type QueueOrders,
@@ -26,7 +28,7 @@ import { trainingOperations } from '../../../protocols/learning/training-operati
 import type { InputOf, ResultOf, RosterOrders } from '../../../protocols/roster/supervision.ts';
 import { placingWordsFor } from './network-placing.ts';
 import type { Participant } from './participant.ts';
-import { readDeclines, readList, saveDeclines, saveList } from './queue-records.ts';
+import { readDeclines, readList, readOwnResult, saveDeclines, saveList, saveOwnResult } from './queue-records.ts';
 import { storeDeployed, storeSubmission } from './store-submission.ts';
 import { foundersOf } from './submission.ts';
 import { TrainingFiles } from './training-files.ts';
@@ -78,6 +80,7 @@ export class QueueService implements StewardService {
     this.records = {
       [listRecord]: { value: this.#list, save: (list: SignedList) => this.#saveList(list) },
       [declinesRecord]: { value: readDeclines(folder), save: (declines: Decline[]) => saveDeclines(folder, declines) },
+      [resultRecord]: { value: readOwnResult(folder), save: (own: OwnResult) => saveOwnResult(folder, own) },
     };
 
     const files = (this.#files = new TrainingFiles(folder, work.results ?? []));
@@ -86,13 +89,14 @@ export class QueueService implements StewardService {
       committee: (peer: NodeId, question: Value) => this.#passToSteward(peer, 'committee', question),
       [pieceQuestion]: (_peer: NodeId, question: Value) => this.#answerPiece(question),
     };
-    this.#transfers = new TrainingTransfers(member, files, wantsModels(id));
+    const isFounder = membership.isRegistrar && isAmongPeers(membership.roster);
+    this.#transfers = new TrainingTransfers(member, files, wantsModels(id), isFounder);
     this.#loader = new TrainingLoader({ participant, files, folder, log: member.log });
     this.#player = new TrainingPlayer({
       member,
       files,
       answers,
-      isRegistrar: membership.isRegistrar,
+      membership,
       failed: this.#stopped.reject,
     });
   }
@@ -180,7 +184,8 @@ export class QueueService implements StewardService {
 
     const loaded = present(this.#loaded, `the loaded training ${number}`);
     const end = await this.#player.play(input, loaded, { wrote: reportLeaving, settled: () => {} });
-    if ('files' in end && end.files.length > 0) this.#staged = { number, files: end.files };
+    const { isRegistrar } = this.#participant.membership;
+    if (isRegistrar && 'files' in end && end.files.length > 0) this.#staged = { number, files: end.files };
     return end;
   }
 

@@ -147,8 +147,13 @@ export class TrainingFiles {
     }
   }
 
-  async describeStaged(number: number): Promise<TrainingFile[]> {
-    const described = this.#resultNames.map((name) => describeFile(join(this.#stagingFolder(number), name), name));
+  describeStaged(number: number): Promise<TrainingFile[]> {
+    return this.describeResults(this.#stagingFolder(number));
+  }
+
+  /** By default, those that the current training has left in the node's folder. */
+  async describeResults(folder: string = this.#folder): Promise<TrainingFile[]> {
+    const described = this.#resultNames.map((name) => describeFile(join(folder, name), name));
     return (await Promise.all(described)).filter((file) => file !== undefined);
   }
 
@@ -156,16 +161,17 @@ export class TrainingFiles {
   async completeStaged(
     training: TrainingEntry,
     fetch: (file: TrainingFile, path: string) => Promise<boolean>,
+    wantsListedFiles: boolean = false,
   ): Promise<boolean> {
     const { number } = training;
     const files = this.#resultsOf(training);
     const staged = await this.describeStaged(number);
-    const hasModel = staged[0]?.sha256 === files[0]?.sha256;
+    const keepsOwn = !wantsListedFiles && staged[0]?.sha256 === files[0]?.sha256;
     // The model comes last, because it vouches for the files beside it.
     for (const file of files.toReversed()) {
       const path = join(this.#stagingFolder(number), file.name);
       const own = staged.find(({ name }) => name === file.name);
-      if (own !== undefined && (hasModel || own.sha256 === file.sha256)) continue;
+      if (own !== undefined && (keepsOwn || own.sha256 === file.sha256)) continue;
       if (own !== undefined) move(path, join(dirname(path), `own-${file.name}`));
       if (!(await fetch(file, path))) return false;
     }

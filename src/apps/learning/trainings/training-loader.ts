@@ -5,8 +5,11 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { summaryFile } from '../../../live/service/data-summary.ts';
 import { loadNodeOf, type LoadedNode } from '../../../live/service/load-node.ts';
 import { type NodeLog, logNotes } from '../../../live/service/node-log.ts';
+import { nodeIdsOf } from '../../../live/service/roster.ts';
 import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
 import { inputsOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import { withoutPlaceWords } from '../../../protocols/learning/queue/rules.ts';
+import { workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import type { SiteNode } from '../node/complete-node.ts';
 import { ReleaseLog } from '../node/release-log.ts';
@@ -127,6 +130,9 @@ export class TrainingLoader {
     const summaryPath = training.summary && files.inputPath(training.summary);
     const installation = await participant.installation();
     const scenario = await admitScenario(this.#wordsOf(training), summaryPath !== null, installation);
+    const hasPlace = nodeIdsOf(scenario.scenario.nodes).includes(installation.node);
+    if (!hasPlace && workingRoleOf(membership.roster) !== undefined) throw refusalOfSite(withoutPlaceWords);
+
     const options = { membership, dataFolders, summaryPath, config: { trainingRun: { number: training.number } } };
     const loading = await loadNodeOf(scenario, installation.configuration, options);
     if (loading.kind === 'refused') throw new TrainingRefused(loading.problems.map(withoutTrainersWords));

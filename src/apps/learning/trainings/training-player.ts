@@ -4,14 +4,17 @@ import type { NodeWatcher } from '../../../live/node/host/watcher.ts';
 import { countLives } from '../../../live/node/storage/journals.ts';
 import type { TransportOptions } from '../../../live/node/transport/options.ts';
 import type { LoadedNode } from '../../../live/service/load-node.ts';
+import type { Membership } from '../../../live/service/membership/membership.ts';
 import type { NodeEnd } from '../../../live/service/node-end.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
 import type { MemberHandle } from '../../../live/service/supervisor/member.ts';
 import type { Play } from '../../../live/service/supervisor/play.ts';
 import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
-import { isAggregator } from '../../../protocols/learning/queue/rules.ts';
-import type { Inspection, PlayEnd, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
+import { isAggregator, isAmongPeers } from '../../../protocols/learning/queue/rules.ts';
+import type { Inspection, PlayEnd, PlayResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
+import { workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
 import type { InputOf } from '../../../protocols/roster/supervision.ts';
+import { endShownBy, withoutModel } from './last-model.ts';
 import { LastingLinks } from './lasting-links.ts';
 import { foundersOf } from './submission.ts';
 import { fenceOf } from './training-fence.ts';
@@ -29,7 +32,7 @@ interface PlayerParts {
   readonly member: MemberHandle;
   readonly files: TrainingFiles;
   readonly answers: NonNullable<TransportOptions['answers']>;
-  readonly isRegistrar: boolean;
+  readonly membership: Pick<Membership, 'isRegistrar' | 'roster'>;
   /** Gets the error that ends the idle role. */
   readonly failed: (error: unknown) => void;
 }
@@ -82,9 +85,14 @@ export class TrainingPlayer {
 
   /** The order `queue/play`. */
   play(order: InputOf<QueueOrders['queue/play']>, loaded: LoadedNode, watcher: NodeWatcher): Promise<PlayEnd> {
-    const { member, files, isRegistrar } = this.#parts;
+    const { member, membership } = this.#parts;
+    let ofLearner: ReturnType<typeof endShownBy>;
+    const wrote: NodeWatcher['wrote'] = (entry) => {
+      if (entry.entry === 'observed') ofLearner = endShownBy(loaded.specification, entry.kind, entry.data) ?? ofLearner;
+    };
     const prepared = (play: Play): void => {
       this.#playing = play;
+      play.watch({ wrote, settled: () => {} });
       if (this.#isStopOrdered) play.stopWork();
     };
 
@@ -98,10 +106,19 @@ export class TrainingPlayer {
       if (how === 'crashed') member.log.say('error', `crashed, which is a bug in its role or in Orrery: ${words}`);
       if (how !== 'finished') return { how: how === 'crashed' ? 'crashed' : 'interrupted' };
 
-      if (isRegistrar) files.stageResults(order.training.number);
-      const results = isRegistrar ? await files.describeStaged(order.training.number) : [];
-      return { how: phase === 'stopped' ? 'stopped' : 'finished', round, reason, files: results };
+      const ofRounds = { how: phase === 'stopped' ? 'stopped' : 'finished', round, reason } as const;
+      const end = workingRoleOf(membership.roster) === undefined ? ofRounds : ofLearner;
+      return end === undefined ? withoutModel : { ...end, files: await this.#collectResults(order.training.number) };
     });
+  }
+
+  /** A peer's files stay where its owner finds them, because the registrar may be down for long. */
+  async #collectResults(number: number): Promise<PlayResult['files']> {
+    const { files, membership } = this.#parts;
+    if (!membership.isRegistrar) return isAmongPeers(membership.roster) ? files.describeResults() : [];
+
+    files.stageResults(number);
+    return files.describeStaged(number);
   }
 
   /** The order `queue/stop`. */

@@ -10,16 +10,26 @@ import type { TrainingFiles } from './training-files.ts';
 /** Its body is the input of the operation `training.read`. */
 export const pieceQuestion = 'training-piece';
 
-type Wanted = { readonly training: TrainingEntry; readonly peers: readonly NodeId[] };
+type Wanted = { readonly training: TrainingEntry; readonly peers: readonly NodeId[]; readonly keepsOwn?: true };
 
 export class TrainingTransfers {
   readonly #member: Pick<MemberHandle, 'ask' | 'log'>;
   readonly #files: TrainingFiles;
   readonly #wantsModels: boolean;
+  readonly #wantsListedFiles: boolean;
   readonly #warned = new Set<string>();
 
-  /** A node that wants no models keeps its own results only if the registrar's lack one of them. */
-  constructor(member: Pick<MemberHandle, 'ask' | 'log'>, files: TrainingFiles, wantsModels: boolean) {
+  /**
+   * A node that wants no models keeps its own results only if the registrar's lack one of them. One that `wantsListedFiles`
+   * does not make do with its own artifact of the same model.
+   */
+  constructor(
+    member: Pick<MemberHandle, 'ask' | 'log'>,
+    files: TrainingFiles,
+    wantsModels: boolean,
+    wantsListedFiles: boolean = false,
+  ) {
+    this.#wantsListedFiles = wantsListedFiles;
     this.#member = member;
     this.#files = files;
     this.#wantsModels = wantsModels;
@@ -49,8 +59,9 @@ export class TrainingTransfers {
         const published = new Set(training.files.map(({ name }) => name));
         const own = await files.describeStaged(training.number);
         if (own.every(({ name }) => published.has(name))) files.dropStaged(training.number);
-      } else if (!(await files.completeStaged(training, (file, path) => this.#fetch(wanted, file, path, signal)))) {
-        return false;
+      } else if (wanted.keepsOwn !== true) {
+        const fetch = (file: TrainingFile, path: string): Promise<boolean> => this.#fetch(wanted, file, path, signal);
+        if (!(await files.completeStaged(training, fetch, this.#wantsListedFiles))) return false;
       }
       this.release(training);
       return true;

@@ -1,12 +1,31 @@
 /** Which nodes a training needs: to begin, and to go on without a member of its committee. */
 import * as Schema from 'effect/Schema';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { listedIdsOf, memberIdsOf, roleOf, type SignedRoster } from '../../roster/signed-roster.ts';
+import { listedIdsOf, memberIdsOf, roleOf, workingRoleOf, type SignedRoster } from '../../roster/signed-roster.ts';
+import type { PlayResult } from './supervision.ts';
 
 export const isAggregator = (id: NodeId): boolean => roleOf({ id }) === 'aggregator';
 
 /** Aggregators and bootstraps fetch no results. */
 export const wantsModels = (id: NodeId): boolean => !isAggregator(id) && roleOf({ id }) !== 'bootstrap';
+
+/** Whether the registrar's node is one of the learners, as in a swarm. */
+export const isAmongPeers = (roster: Pick<SignedRoster, 'registrar' | 'roles'>): boolean =>
+  workingRoleOf(roster) === roleOf({ id: roster.registrar });
+
+/** The members that train in such a network. */
+export const peersOf = (roster: SignedRoster): NodeId[] =>
+  memberIdsOf(roster).filter((id) => roleOf({ id }) === roleOf({ id: roster.registrar }));
+
+/** Without a client, the learners of a training are fixed when it is submitted. Any other declines it with these words. */
+export const withoutPlaceWords = 'it was invited after this training was submitted, and takes part from the next one';
+
+/** The result that the list names: the registrar's own, or else the first with the model that most peers have. */
+export function chooseResult(results: ReadonlyMap<NodeId, PlayResult>, registrar: NodeId): PlayResult | undefined {
+  const byModel = Map.groupBy(results.values(), ({ files }) => files[0]?.sha256);
+  const [commonest] = [...byModel.values()].sort((a, b) => b.length - a.length);
+  return results.get(registrar) ?? commonest?.[0];
+}
 
 /** Why a training that was submitted for `nodes` cannot begin; undefined if it can. */
 export function whyCannotBegin(
@@ -22,6 +41,13 @@ export function whyCannotBegin(
   );
   const missingRole = decliners.map((id) => roleOf({ id })).find((role) => !willingRoles.has(role));
   if (missingRole !== undefined) return `every ${missingRole} has declined it`;
+
+  if (isAmongPeers(roster)) {
+    const willing = peersOf(roster).filter((id) => nodes.includes(id) && isWilling(id));
+    return willing.length < 2 ? 'fewer than two of its peers take part' : undefined;
+  }
+  const workingRole = workingRoleOf(roster);
+  if (workingRole !== undefined) return willingRoles.has(workingRole) ? undefined : `it has no ${workingRole}`;
 
   const committee = nodes.filter(isAggregator);
   const listed = listedIdsOf(roster).filter((id) => committee.includes(id));

@@ -1,8 +1,9 @@
 /** What the queue of trainings adds to the contract between a steward and its supervisor (roster/supervision.ts). */
+import * as Schema from 'effect/Schema';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Declined } from '../../roster/acts.ts';
 import type { RosterOrders } from '../../roster/supervision.ts';
-import type { TrainingFile, trainingOperations } from '../training-operations.ts';
+import { TrainingFile, trainingFields, type trainingOperations } from '../training-operations.ts';
 import type { TrainingEntry } from './list.ts';
 import type { CommitteeView } from './rules.ts';
 
@@ -23,10 +24,24 @@ type Refusal = { readonly refusal: string };
 
 type OfTraining = { readonly training: TrainingEntry };
 
-/** `interrupted` means that `queue/enter` has stopped the actor. Only the registrar lists its `files`. */
-export type PlayEnd =
-  | { readonly how: 'interrupted' | 'crashed' }
-  | ({ readonly how: 'finished' | 'stopped' } & Pick<TrainingEntry, 'round' | 'reason' | 'files'>);
+/** More than any training leaves. */
+const resultFilesMax = 8;
+
+/** How an actor has ended its training. Only the registrar and peers list their `files`, beginning with the model. */
+export const PlayResult = Schema.Struct({
+  how: Schema.Literals(['finished', 'stopped']),
+  round: trainingFields.round,
+  reason: trainingFields.reason,
+  files: Schema.Array(TrainingFile).check(Schema.isMaxLength(resultFilesMax)),
+});
+export type PlayResult = typeof PlayResult.Type;
+
+/** The record of a peer's latest result, with the id of its training. A backup has neither this nor the files. */
+export const resultRecord = 'result';
+export type OwnResult = { readonly id: string; readonly result: PlayResult };
+
+/** `interrupted` means that `queue/enter` has stopped the actor. */
+export type PlayEnd = { readonly how: 'interrupted' | 'crashed' } | PlayResult;
 
 export type Inspection = {
   readonly round: number | null;
@@ -63,8 +78,11 @@ export interface QueueOrders extends RosterOrders {
   'queue/stop'(input: null): null;
   /** Looks at the playing actor. */
   'queue/inspect'(input: null): Inspection;
-  /** Completes the results of an ended training from the `peers`. Gives whether the owner has them now. */
-  'queue/deliver'(input: OfTraining & { readonly peers: readonly NodeId[] }): boolean;
+  /**
+   * Completes the results of an ended training from the `peers`, unless the node `keepsOwn`. Gives whether the owner has
+   * them now.
+   */
+  'queue/deliver'(input: OfTraining & { readonly peers: readonly NodeId[]; readonly keepsOwn?: true }): boolean;
   /** Deletes all inputs but these. */
   'queue/prune'(input: { readonly kept: readonly TrainingFile[] }): null;
 }

@@ -1,0 +1,73 @@
+/**
+ * How a training among peers ends. The registrar's own peer may be down, slow or left out, so each peer reports its
+ * result, and the registrar ends the training by those reports.
+ */
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import { chooseResult, peersOf } from '../../../protocols/learning/queue/rules.ts';
+import { resultRecord, type OwnResult, type PlayResult } from '../../../protocols/learning/queue/supervision.ts';
+import { declinesOf, reportOwn } from './attendance.ts';
+import type { QueuePart, QueueStep } from './step.ts';
+
+/** Once half of the peers have finished, the others get so long. One that was down may find nobody left to train with. */
+const stragglersUsMax = 60_000_000;
+
+/** The result with which the node's own peer has finished a training, in any incarnation. */
+export const ownResultOf = ({ state: { ownResult } }: QueueStep, { id }: TrainingEntry): PlayResult | undefined =>
+  ownResult?.id === id ? ownResult.result : undefined;
+
+/** Saves a result and then reports it. A peer that played again after a restart could replace the reported files. */
+export function saveResult(step: QueueStep, { id, number }: TrainingEntry, result: PlayResult): void {
+  const ownResult = { id, result };
+  step.set({ ownResult });
+  step.store(resultRecord, ownResult, ['resultSaved', number]);
+}
+
+function resultSaved(step: QueueStep, failure: string | null, number: number): void {
+  if (failure !== null) step.warnOnce(`cannot store that it has finished training ${number}: ${failure}`);
+  if (step.state.turn!.number === number) reportResult(step, step.state.list.trainings[number - 1]!);
+}
+
+/** A peer that has left the training early keeps its reason. */
+export function reportResult(step: QueueStep, training: TrainingEntry): void {
+  const { number, name } = training;
+  const result = ownResultOf(step, training);
+  if (result === undefined) return;
+
+  const reason = declinesOf(step, number).find(({ node }) => node === step.state.config.node)?.reason ?? null;
+  step.log('info', `has finished training ${number} (${name}), and waits until the registrar ends it`);
+  reportOwn(step, { number, reason, result });
+}
+
+/** At the registrar: the results that members have reported, in id order. */
+export function reportedResults({ state }: QueueStep, { number }: TrainingEntry): Map<NodeId, PlayResult> {
+  const reported = peersOf(state.roster!).flatMap((peer) => {
+    const attendee = state.attendees[peer];
+    return attendee?.number === number && attendee.result !== undefined ? [[peer, attendee.result] as const] : [];
+  });
+  return new Map(reported);
+}
+
+/** At the registrar: the end of a running training, once that is due. Its `result` is undefined if no peer has one. */
+export function awaitPeers(step: QueueStep, training: TrainingEntry): { result: PlayResult | undefined } | undefined {
+  const { roster, config, turn } = step.state;
+  const results = reportedResults(step, training);
+  const unfinished = peersOf(roster!).filter((peer) => !results.has(peer));
+  const decliners = new Set(declinesOf(step, training.number).map(({ node }) => node));
+  const awaited = unfinished.filter((peer) => !decliners.has(peer));
+  const end = { result: chooseResult(results, config.node) };
+  if (results.size > 0 && (awaited.length === 0 || training.state === 'stopping')) return end;
+
+  // Fewer than half of the peers cannot end the training for the others.
+  const endAt = results.size < awaited.length ? null : (turn!.endAt ?? step.mono + stragglersUsMax);
+  step.set({ turn: { ...turn!, endAt } });
+  return endAt !== null && step.isDueElseWake(endAt) ? end : undefined;
+}
+
+export const peerResultsPart: QueuePart = {
+  restore(step, records) {
+    const ownResult = (records[resultRecord] ?? null) as OwnResult | null;
+    if (ownResult !== null) step.set({ ownResult });
+  },
+  callbacks: { resultSaved },
+};

@@ -1,0 +1,29 @@
+/** Tells from a learner's observations whether it has the last model of its training. Both supervisors ask here. */
+import type { NodeSpecification } from '../../../host/node.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { PlayResult } from '../../../protocols/learning/queue/supervision.ts';
+
+/** How a training has ended, if this observation brings its last model. */
+export function endShownBy(
+  { role, config }: Pick<NodeSpecification, 'role' | 'config'>,
+  kind: string,
+  { round, stopped }: ValueMap,
+): Omit<PlayResult, 'files'> | undefined {
+  if (kind !== 'model-received' && kind !== 'round-evaluated') return undefined;
+
+  // Without sites, a learner shows its last model only by evaluating it.
+  const key = role.protocols.find(({ outcome }) => outcome !== undefined)?.section?.key ?? '';
+  const { rounds, sites } = (config[key] ?? {}) as ValueMap;
+  if (kind === 'round-evaluated' && (sites !== undefined || round !== rounds)) return undefined;
+
+  const reason = stopped === undefined ? null : String(stopped);
+  return { how: reason === null ? 'finished' : 'stopped', round: Number(round), reason };
+}
+
+/** The result of a learner or parameter server that has shown no last model. */
+export const withoutModel: PlayResult = {
+  how: 'stopped',
+  round: null,
+  reason: 'the node has ended without the last model: see its log',
+  files: [],
+};
