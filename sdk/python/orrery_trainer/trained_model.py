@@ -5,7 +5,7 @@ import os
 
 import numpy as np
 
-from .table_command import command_inputs
+from .table_command import command_inputs, image_inputs
 from .tables import table_inputs
 from .torch_state import load_weights, named_as
 
@@ -41,7 +41,8 @@ class TrainedModel:
 
     `rows` are the path of a CSV or Parquet file or of a folder of them, a DataFrame or a list of dicts; for other data
     than tables, an array with one sample per row. Images have values from 0 to 255, and their channels come first.
-    Orrery's own reader reads the files where it is installed, and Python reads plain ones without it.
+    They may also be a PNG or JPEG file, a list of such files, or a folder, which is read in the order of its paths.
+    Orrery's own reader reads the files where it is installed, and Python reads plain tables without it.
 
     `decimal`, "point" or "comma", is for a CSV file whose numbers leave that open. A gap, an unknown category or a
     text among numbers is filled by the model's rule. Without one it is an error, or with `missing="skip"` its row gets
@@ -83,12 +84,13 @@ class TrainedModel:
     def _table(self, rows):
         options = (self._decimal, self._missing, self._version)
         is_path = isinstance(rows, (str, os.PathLike)) and os.path.exists(rows)
-        values = command_inputs(self._encoding, rows, *options) if is_path else None
+        values = command_inputs(self._encoding, [rows], *options) if is_path else None
         return table_inputs(rows, self._encoding, *options) if values is None else values
 
     def _samples(self, rows):
-        if isinstance(rows, (str, os.PathLike)):
-            raise ValueError(f"only tables are read from files: load {rows} into an array with one sample per row")
+        paths = rows if isinstance(rows, (list, tuple)) else [rows]
+        if paths and all(isinstance(path, (str, os.PathLike)) for path in paths):
+            return image_inputs(self._encoding, paths, self._missing)
         values, shape = np.asarray(rows, dtype=np.float64), self._encoding["shape"]
         sides = [side for side in values.shape[1:] if side != 1]
         if sides not in ([side for side in shape if side != 1], [math.prod(shape)]):

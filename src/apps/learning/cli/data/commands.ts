@@ -101,13 +101,16 @@ function addShow(data: Command, surroundings: Surroundings, end: (exitCode: numb
 function addPredict(data: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   data
     .command('predict')
-    .description("print a trained model's prediction for each row of a table, as CSV")
-    .argument('<model>', 'a model.safetensors that was trained on a table')
-    .argument('<table>', 'a CSV or Parquet file, or a folder of them')
+    .description("print a trained model's prediction for each row of a table or each image, as CSV")
+    .argument('<model>', 'a model.safetensors that was trained on a table or on images')
+    .argument('<data...>', 'a CSV or Parquet file, or a folder of them; or images, or folders of them')
     .option('--keep <column>', 'a column to copy into the result, such as an id; may be repeated', collected, [])
     .addOption(new Option('--decimal <mark>', 'CSV: the decimal separator').choices(['point', 'comma']))
     .addOption(
-      new Option('--missing <way>', 'for a gap that the model does not fill: leave the prediction empty, or refuse')
+      new Option(
+        '--missing <way>',
+        'for a gap that is not filled, or a damaged image: leave the prediction empty, or refuse',
+      )
         .choices(['skip', 'refuse'])
         .default('skip'),
     )
@@ -119,9 +122,9 @@ function addPredict(data: Command, surroundings: Surroundings, end: (exitCode: n
         ['keep the ids of a partitioned table', 'orrery data predict model.safetensors visits --keep patient_id'],
       ),
     )
-    .action(async (model: string, table: string, flags: DataPredictFlags) => {
+    .action(async (model: string, paths: readonly string[], flags: DataPredictFlags) => {
       const { predictTable } = await import('./data-predict.ts');
-      end(await predictTable(model, table, flags, surroundings));
+      end(await predictTable(model, paths, flags, surroundings));
     });
 }
 

@@ -1,4 +1,4 @@
-/** `orrery data predict MODEL TABLE`: a CSV file with a line for each row of the table, in the same order. */
+/** `orrery data predict MODEL DATA`: a CSV file with a line for each row of a table or each image, in the same order. */
 import { printable } from '../../../../kernel/plain-words.ts';
 import { DatasetRefused } from '../../../../ml/data/dataset.ts';
 import { inputsOf, type Encoding } from '../../../../ml/data/encoding.ts';
@@ -11,7 +11,7 @@ import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { DataPredictFlags } from './flags.ts';
 import { readGivenTables } from './given-tables.ts';
-import { predictorOf, readTableModel, type TableModel } from './table-model.ts';
+import { predictorOf, readTableModel, takesImages, type TableModel } from './table-model.ts';
 
 /** The columns of the result after the place of a row, and their fields for a row with all inputs. */
 interface Result {
@@ -33,10 +33,11 @@ function predictionsOf(model: TableModel): Result {
   return { names: ['prediction', ...outputs.map((name) => `p(${name})`)], fieldsOf };
 }
 
-function encodedOf({ columns }: Encoding): Result {
-  const names = columns!.flatMap(({ column, kind, texts }) =>
-    kind === 'number' ? [column] : (kind === 'texts' ? texts : [texts[1]]).map((text) => `${column}=${text}`),
-  );
+function encodedOf(encoding: Encoding): Result {
+  const names =
+    encoding.columns?.flatMap(({ column, kind, texts }) =>
+      kind === 'number' ? [column] : (kind === 'texts' ? texts : [texts[1]]).map((text) => `${column}=${text}`),
+    ) ?? Array.from({ length: inputsOf(encoding) }, (_, at) => `pixel ${at}`);
   return { names, fieldsOf: (inputs) => [...inputs] };
 }
 
@@ -66,23 +67,37 @@ function* resultPieces(
   yield Buffer.from(text);
 }
 
+async function readInputs(
+  { encoding, metadata }: TableModel,
+  paths: readonly string[],
+  flags: DataPredictFlags,
+): Promise<ModelInputs> {
+  if (takesImages(encoding)) {
+    const { readGivenImages } = await import('./given-images.ts');
+    return readGivenImages(paths, encoding, flags);
+  }
+  if (paths.length > 1) throw new CommandRefused('a table is one file or folder: put its files into a folder');
+
+  const given = await readGivenTables(paths[0]!, { columns: encoding.columns!.map(({ column }) => column) });
+  const { entries, notes } = withoutOtherTables(given.entries);
+  const files = entries.map((entry) => ({ ...entry, isTest: false, keys: partitionKeysOf(entry.name) }));
+  const table = readModelInputs(files, encoding, { ...flags, hasVersion: 'orrery.version' in metadata }, gunzipData);
+  return { ...table, notes: [...given.notes, ...notes, ...table.notes] };
+}
+
 /** Throws `CommandRefused`. */
 export async function predictTable(
   modelPath: string,
-  tablePath: string,
+  paths: readonly string[],
   flags: DataPredictFlags,
   { terminal }: Surroundings,
 ): Promise<number> {
   const model = readTableModel(modelPath);
   const result = flags.encode === true ? encodedOf(model.encoding) : predictionsOf(model);
-  const given = await readGivenTables(tablePath, { columns: model.encoding.columns!.map(({ column }) => column) });
-  const { entries, notes } = withoutOtherTables(given.entries);
-  const files = entries.map((entry) => ({ ...entry, isTest: false, keys: partitionKeysOf(entry.name) }));
 
   try {
-    const options = { ...flags, hasVersion: 'orrery.version' in model.metadata };
-    const table = readModelInputs(files, model.encoding, options, gunzipData);
-    for (const note of [...given.notes, ...notes, ...table.notes]) terminal.words(printable(note));
+    const table = await readInputs(model, paths, flags);
+    for (const note of table.notes) terminal.words(printable(note));
     await terminal.bytes(resultPieces(table, inputsOf(model.encoding), flags.keep, result));
     return exitCodes.pass;
   } catch (error) {

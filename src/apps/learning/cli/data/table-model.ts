@@ -1,21 +1,32 @@
-/** A model file that was trained on a table, and the predictions of the built-in networks for one row at a time. */
+/** A model file that was trained on a table or on images, and the predictions of the built-in networks for one row at a time. */
 import { readFileSync } from 'node:fs';
 import { inputsOf, type Encoding } from '../../../../ml/data/encoding.ts';
 import { scalesOf } from '../../../../ml/data/recoding.ts';
+import { parametersOfFile } from '../../../../ml/models/model-file.ts';
+import { ModelRefused } from '../../../../ml/models/model-refused.ts';
+import { fittedTo } from '../../../../ml/models/models.ts';
 import { readSafetensors, SafetensorsRefused, type SafetensorsFile } from '../../../../ml/models/safetensors-reader.ts';
+import { loadLayers } from '../../../../ml/training/layer-network.ts';
 import { encodingIn, provenanceMarks } from '../../../../protocols/learning/training/provenance.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 
 export interface TableModel extends SafetensorsFile {
   readonly path: string;
+  readonly bytes: Uint8Array;
   readonly encoding: Encoding;
 }
 
+/** Whether a model's samples have the shape of a grey or a colour image. */
+export const takesImages = ({ kind, shape: [channels] }: Encoding): boolean =>
+  (kind === 'pixels' || kind === 'planes') && (channels === 1 || channels === 3);
+
 /** Throws `CommandRefused`. */
 export function readTableModel(path: string): TableModel {
+  let bytes: Uint8Array;
   let file: SafetensorsFile;
   try {
-    file = readSafetensors(readFileSync(path));
+    bytes = readFileSync(path);
+    file = readSafetensors(bytes);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (error instanceof SafetensorsRefused) throw new CommandRefused(`${path} is no model file: ${message}`);
@@ -23,8 +34,12 @@ export function readTableModel(path: string): TableModel {
   }
 
   const encoding = encodingIn(file.metadata);
-  if (encoding?.columns?.[0] !== undefined) return { ...file, path, encoding };
-  throw new CommandRefused(`${path} does not name the columns of a table: predict with TrainedModel of the Python SDK`);
+  if (encoding !== undefined && (encoding.columns?.[0] !== undefined || takesImages(encoding))) {
+    return { ...file, path, bytes, encoding };
+  }
+  throw new CommandRefused(
+    `${path} does not name the columns of a table or the size of an image: give arrays to TrainedModel of the Python SDK`,
+  );
 }
 
 interface Layer {
@@ -32,12 +47,17 @@ interface Layer {
   readonly biases: Float32Array;
 }
 
+/** Computes a model's outputs from its scaled inputs. */
+type Forward = (inputs: Float64Array) => Float64Array;
+
+const layerWordsIn = (kind: string): string[] => /^layers \((.*)\) with /u.exec(kind)?.[1]?.split(', ') ?? [];
+
 /** The names of the layers of a network that has ReLU between dense layers and nothing else; none for any other. */
 function denseLayerNames(kind: string): string[] {
   if (kind === 'softmax') return ['layer1'];
   if (kind.startsWith('mlp ')) return ['layer1', 'layer2'];
 
-  const layers = /^layers \((.*)\) with /u.exec(kind)?.[1]?.split(', ') ?? [];
+  const layers = layerWordsIn(kind);
   const alternates = layers.every((layer, at) => (at % 2 === 0 ? /^dense(?: \d+)?$/u.test(layer) : layer === 'relu'));
   return alternates && layers.length % 2 === 1 ? [...layers.keys()].filter((at) => at % 2 === 0).map(String) : [];
 }
@@ -68,6 +88,43 @@ function applyLayer({ weights, biases }: Layer, inputs: Float64Array, outputs: F
   }
 }
 
+function denseForwardOf(model: TableModel): Forward {
+  const layers = layersOf(model);
+  const outputs = layers.map(({ biases }) => new Float64Array(biases.length));
+  return (inputs) => {
+    for (const [at, layer] of layers.entries()) {
+      applyLayer(layer, outputs[at - 1] ?? inputs, outputs[at]!, at < layers.length - 1);
+    }
+    return outputs.at(-1)!;
+  };
+}
+
+/** Runs layers on the kernels of a training, over a data set whose one sample is overwritten for each image. */
+function imageForwardOf({ path, bytes, encoding }: TableModel, layers: readonly string[]): Forward {
+  const [channels, height, width] = encoding.shape;
+  const classes = encoding.outputs.length;
+  const data = {
+    channels,
+    height,
+    width,
+    classes,
+    labels: Uint8Array.of(0),
+    values: new Float32Array(inputsOf(encoding)),
+  };
+  const model = { name: 'layers', layers, loss: 'cross-entropy', ...fittedTo(data) } as const;
+  try {
+    const network = loadLayers(model, parametersOfFile(model, bytes), data, 1);
+    return (inputs) => {
+      data.values.set(inputs);
+      const scores = network.outputsOf(Uint32Array.of(0));
+      return Float64Array.from({ length: classes }, (_, output) => scores[(output * scores.length) / classes]!);
+    };
+  } catch (error) {
+    if (!(error instanceof ModelRefused || error instanceof SafetensorsRefused)) throw error;
+    throw new CommandRefused(`${path} does not fit the layers that it names: ${error.message}`);
+  }
+}
+
 function softmax(logits: Float64Array): Float64Array {
   const largest = logits.reduce((most, logit) => Math.max(most, logit));
   const odds = logits.map((logit) => Math.exp(logit - largest));
@@ -80,19 +137,20 @@ function softmax(logits: Float64Array): Float64Array {
  * `CommandRefused`.
  */
 export function predictorOf(model: TableModel): (inputs: Float64Array) => Float64Array {
-  const layers = layersOf(model);
+  const layers = layerWordsIn(model.metadata[provenanceMarks.model] ?? '');
+  const forward =
+    takesImages(model.encoding) && layers.length > 0 ? imageForwardOf(model, layers) : denseForwardOf(model);
   const { features, targets } = scalesOf(model.encoding);
-  const values = [inputsOf(model.encoding), ...layers.map(({ biases }) => biases.length)].map(
-    (width) => new Float64Array(width),
-  );
+  const hasPixels = model.encoding.kind === 'pixels';
+  const scaled = new Float64Array(inputsOf(model.encoding));
   return (inputs) => {
     for (const [at, value] of inputs.entries()) {
-      const deviation = features?.deviations[at] ?? 1;
-      values[0]![at] = deviation === 0 ? 0 : (value - (features?.means[at] ?? 0)) / deviation;
+      const pair = hasPixels ? 0 : at;
+      const deviation = features?.deviations[pair] ?? (hasPixels ? 255 : 1);
+      scaled[at] = deviation === 0 ? 0 : (value - (features?.means[pair] ?? 0)) / deviation;
     }
-    for (const [at, layer] of layers.entries()) applyLayer(layer, values[at]!, values[at + 1]!, at < layers.length - 1);
 
-    const outputs = values.at(-1)!;
+    const outputs = forward(scaled);
     if (model.encoding.predicts === 'classes') return softmax(outputs);
     return outputs.map((value, at) => value * (targets?.deviations[at] ?? 1) + (targets?.means[at] ?? 0));
   };
