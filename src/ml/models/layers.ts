@@ -129,7 +129,7 @@ function embedding(words: LayerWords, input: Shape, index: number, vocabulary: n
 }
 
 /** The fields in which a layer differs from the default, which keeps the shape and has no tensors. */
-function particulars(words: LayerWords, input: Shape, index: number, model: LayersModel): Partial<Layer> {
+function particulars(words: LayerWords, input: Shape, index: number, vocabulary: number | undefined): Partial<Layer> {
   switch (words.kind) {
     case 'dense':
       return weighted(words, [words.count('outputs'), sizeOf(input)], [words.count('outputs')]);
@@ -143,7 +143,7 @@ function particulars(words: LayerWords, input: Shape, index: number, model: Laye
       return normalisation(words, input);
     case 'embedding':
     case 'embeddingbag':
-      return embedding(words, input, index, model.vocabulary);
+      return embedding(words, input, index, vocabulary);
     case 'dropout':
       return { fraction: words.fraction('share', 0.5) };
     case 'leakyrelu':
@@ -165,12 +165,16 @@ function particulars(words: LayerWords, input: Shape, index: number, model: Laye
   }
 }
 
+/** The layer that some words describe, at its place in a model. Throws `ModelRefused` if it does not fit its input. */
+export function shapeLayer(words: LayerWords, input: Shape, index: number, vocabulary?: number): Layer {
+  const plain = { kind: words.kind, input, output: input, tensors: [], operations: sizeOf(input) };
+  return { ...plain, ...particulars(words, input, index, vocabulary) };
+}
+
 function layerAt(model: LayersModel, index: number, input: Shape): Layer {
   const text = model.layers[index]!;
   try {
-    const words = new LayerWords(text);
-    const plain = { kind: words.kind, input, output: input, tensors: [], operations: sizeOf(input) };
-    const layer = { ...plain, ...particulars(words, input, index, model) };
+    const layer = shapeLayer(new LayerWords(text), input, index, model.vocabulary);
     if (index === model.layers.length - 1 && sizeOf(layer.output) !== model.classes) {
       const wanted =
         model.loss === 'cross-entropy' ? `${model.classes} classes` : `${counted(model.classes, 'number')} to predict`;

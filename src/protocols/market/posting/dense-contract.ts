@@ -1,19 +1,35 @@
 /**
- * Generates the contract that trains a stack of dense layers.
+ * Generates the contract that trains a stack of layers.
  *
  * A step is one of SGD on the mean loss of a batch. The norm of the gradient is clipped to 1 (Pascanu, Mikolov and
  * Bengio, "On the difficulty of training recurrent neural networks", 2013), and the rate falls linearly to 0.
  *
- * Values are in fixed point. Before a matrix product, each operand is shifted by what its own peak demands, so no
- * depth, width or outlier overflows. The code has no branch, so its gas depends only on the size of the batch.
+ * Values are in fixed point. No branch depends on them, so the gas depends only on the size of the batch.
  */
 import { exp } from '../../../kernel/arithmetic.ts';
+import { sizeOf, type Shape } from '../../../ml/models/layers.ts';
 import { fractionBits, sourceOf } from '../work-proof/contracts.ts';
-import { activated, parametersOf, weightCountOf, type Dense, type Layer } from './dense-layers.ts';
+import {
+  convolutionBackward,
+  convolutionForward,
+  convolutionGradients,
+  type PlacedConvolution,
+} from './convolution.ts';
+import {
+  activated,
+  hasWeights,
+  hasWindow,
+  parametersOf,
+  weightCountOf,
+  type Convolution,
+  type Dense,
+  type Layer,
+  type WindowLayer,
+} from './dense-layers.ts';
+import { clamped, digitsOf, errorDigitsOf, product, shifted, valueBits, type Operand } from './fixed-point.ts';
+import { poolingBackward, poolingForward } from './pooling.ts';
 
-/** Bits behind the binary point, of activations, targets, errors and gradients. */
-export const valueBits = 20;
-/** The same of weights, by the type in which the state holds them. */
+/** Bits behind the binary point of weights, by the type in which the state holds them. */
 export const weightBits = { i32: valueBits, i16: fractionBits.weight } as const;
 export const rateBounds = { minimum: 0.0001, maximum: 2 } as const;
 
@@ -23,6 +39,8 @@ export type DenseTraining = {
   readonly predicts: 'classes' | 'numbers';
   readonly weightType: keyof typeof weightBits;
   readonly inputBits: number;
+  /** Where batches hold pixels as bytes: the input, with `inputBits`, that each of the 256 stands for. */
+  readonly pixelInputs?: readonly number[];
   /** The rows of the largest batch. */
   readonly batch: number;
   readonly rate: number;
@@ -30,8 +48,6 @@ export type DenseTraining = {
 };
 
 const one = 1 << valueBits;
-/** A product has at most this many binary digits, which leaves room for a bias and a target. */
-const productDigits = 29;
 /** Up to this magnitude, a float32 holds a weight exactly. */
 const weightMax = 16 * one;
 /** The table of a curve covers ±8 in steps of 1/8. */
@@ -40,36 +56,14 @@ const curve = { reach: 8, stepBits: 3 } as const;
 const decay = { entries: 356, stepBits: 5, bits: 15 } as const;
 
 const fixed = (value: number): number => Math.round(value * one);
-/** ⌈log₂ count⌉ */
-const digitsOf = (count: number): number => 32 - Math.clz32(count - 1);
-const clamped = (most: number): string => `push ${most}, min, push ${-most}, max`;
 const localOf = (parameter: string): string => `layer${parameter.replace('.', '_')}`;
 
-/** Divides by 2 to the power of the local `shift`, which may be negative. */
-const shifted = 'load shift, relu, rescale i32, load shift, neg, relu, shl';
-
-type Operand = { readonly local: string; readonly bits: number };
-
-/** Leaves the product, with `valueBits`. One of more than `digitsMax` digits is scaled down to that many. */
-function product(a: Operand, b: Operand, form: string, inner: number, digitsMax: number = productDigits): string[] {
-  const digits = Math.min(14, (30 - digitsOf(inner)) >> 1);
-  const narrowed = ({ local }: Operand, shift: string): string =>
-    `load ${local}, dup, peak, bits, push ${digits}, sub, relu, dup, store ${shift}, rescale i16`;
-  return [
-    narrowed(a, 'shiftA'),
-    narrowed(b, 'shiftB'),
-    `matmul ${form}, dup, peak, bits, push ${digitsMax}, sub`,
-    `push ${a.bits + b.bits - valueBits}, load shiftA, sub, load shiftB, sub, max, store shift`,
-    shifted,
-  ];
-}
-
-const firstDenseOf = ({ layers }: DenseTraining): number => layers.findIndex(({ kind }) => kind === 'dense');
+const firstWeightedOf = ({ layers }: DenseTraining): number => layers.findIndex(hasWeights);
 
 /** The local `valuesN` holds what enters layer N. */
 const inputOf = (training: DenseTraining, index: number): Operand => ({
   local: `values${index}`,
-  bits: index === firstDenseOf(training) ? training.inputBits : valueBits,
+  bits: index === firstWeightedOf(training) ? training.inputBits : valueBits,
 });
 
 const weightsOf = ({ weightType }: DenseTraining, index: number): Operand => ({
@@ -95,8 +89,54 @@ function interpolated(table: string): string[] {
   ];
 }
 
+function placeConvolution(training: DenseTraining, layer: Convolution, index: number): PlacedConvolution {
+  const inputBits = inputOf(training, index).bits;
+  const weights = weightsOf(training, index);
+  return { layer, index, inputBits, weights, bias: localOf(`${index}.bias`), batch: training.batch };
+}
+
+/**
+ * Whether the values that enter a layer are the planes of window-indices.ts. They are from one convolution or pooling
+ * to the next. Anywhere else they have a row for each sample, and their transpose has the order of planes.
+ */
+function entersAsPlanes({ layers }: DenseTraining, index: number): boolean {
+  const needsLayout = (layer: Layer): boolean => hasWeights(layer) || hasWindow(layer);
+  const neighbours = [layers.slice(0, index).findLast(needsLayout), layers.slice(index).find(needsLayout)];
+  return neighbours.every((layer) => layer !== undefined && hasWindow(layer));
+}
+
+const planesToRows = (sample: Shape): string => `push ${sizeOf(sample)}, load samples, reshape 2, transpose`;
+
+function windowForward(training: DenseTraining, layer: WindowLayer, index: number): string[] {
+  return [
+    `load labels, dim 0, store samples, load values${index}`,
+    ...(entersAsPlanes(training, index) ? [] : ['transpose']),
+    ...(layer.kind === 'conv'
+      ? convolutionForward(placeConvolution(training, layer, index))
+      : poolingForward(layer, index)),
+    ...(entersAsPlanes(training, index + 1) ? [] : [planesToRows(layer.output)]),
+  ];
+}
+
+function windowBackward(training: DenseTraining, layer: WindowLayer, index: number): string[] {
+  const errors = entersAsPlanes(training, index + 1) ? 'load errors' : 'load errors, transpose';
+  const shapedAsInput = entersAsPlanes(training, index)
+    ? `load values${index}, dim 0, load values${index}, dim 1, reshape 2`
+    : planesToRows(layer.input);
+  if (layer.kind !== 'conv') {
+    return [errors, ...poolingBackward(layer, index, training.batch), shapedAsInput, 'store errors'];
+  }
+
+  const convolution = placeConvolution(training, layer, index);
+  const gradients = [errors, ...convolutionGradients(convolution)];
+  if (index === firstWeightedOf(training)) return gradients;
+  return [...gradients, ...convolutionBackward(convolution), shapedAsInput, 'store errors'];
+}
+
 /** Leaves the output of a layer. */
 function forward(training: DenseTraining, layer: Layer, index: number): string[] {
+  if (hasWindow(layer)) return windowForward(training, layer, index);
+
   const input = `load values${index}`;
   switch (layer.kind) {
     case 'dense': {
@@ -109,6 +149,7 @@ function forward(training: DenseTraining, layer: Layer, index: number): string[]
     case 'leakyrelu':
       return [input, `dup, push ${fixed(layer.slope)}, mulfix ${valueBits}, max`];
     case 'flatten':
+    case 'reshape':
       return [input];
     default:
       return [input, ...interpolated(layer.kind)];
@@ -137,14 +178,15 @@ function denseBackward(training: DenseTraining, layer: Dense, index: number): st
   const weights = weightsOf(training, index);
   const lines = [...product(inputOf(training, index), errors, 'tn', training.batch), `store ${weights.local}_gradient`];
   if (layer.hasBias) lines.push(`load errors, sum columns, store ${localOf(`${index}.bias`)}_gradient`);
-  if (index === firstDenseOf(training)) return lines;
-  // The sum of the errors over the batch has to fit too.
-  const digitsMax = productDigits - digitsOf(training.batch);
-  return [...lines, ...product(errors, weights, 'nt', layer.outputs, digitsMax), 'store errors'];
+  if (index === firstWeightedOf(training)) return lines;
+  return [...lines, ...product(errors, weights, 'nt', layer.outputs, errorDigitsOf(training.batch)), 'store errors'];
 }
 
 /** Stores the gradients of a layer, and passes `errors` on to the layer before it. */
 function backward(training: DenseTraining, layer: Layer, index: number): string[] {
+  if (index < firstWeightedOf(training)) return [];
+  if (hasWindow(layer)) return windowBackward(training, layer, index);
+
   const output = `load values${index + 1}`;
   const times = `mulfix ${valueBits}`;
   switch (layer.kind) {
@@ -162,6 +204,7 @@ function backward(training: DenseTraining, layer: Layer, index: number): string[
     case 'sigmoid':
       return [`push ${one}, ${output}, sub, ${output}, ${times}, load errors, ${times}, store errors`];
     case 'flatten':
+    case 'reshape':
       return [];
   }
 }
@@ -197,11 +240,13 @@ function descent(training: DenseTraining, locals: readonly string[]): string[] {
 
 /** The state is `parametersOf` the layers. A batch is inputs, and a column of classes or a matrix of targets. */
 export function denseSource(training: DenseTraining): string {
-  const { layers } = training;
+  const { layers, pixelInputs } = training;
   const locals = parametersOf(layers).map(({ name }) => localOf(name));
   const curves = (['tanh', 'sigmoid'] as const).filter((kind) => layers.some((layer) => layer.kind === kind));
   return sourceOf([
-    'store step, store labels, store values0',
+    'store step, store labels',
+    ...(pixelInputs === undefined ? [] : [`table ${pixelInputs.join(' ')}, swap, gather`]),
+    'store values0',
     ...locals.toReversed().map((local) => `store ${local}`),
     ...curves.map(curveTable),
     ...layers.flatMap((layer, index) => [...forward(training, layer, index), `store values${index + 1}`]),

@@ -1,24 +1,28 @@
-/** Makes a job from a table and dense layers: its contract, its batches and its first state. */
+/** Makes a job from samples and layers: its contract, its batches and its first state. */
 import { childKey, seedKey } from '../../../kernel/draws.ts';
-import { featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
+import { featuresPerSample, normalisedPixels, type Dataset } from '../../../ml/data/dataset.ts';
+import type { Shape } from '../../../ml/models/layers.ts';
+import { fittedTo } from '../../../ml/models/models.ts';
 import { between, permutation, streamOf, type Stream } from '../../../ml/streams.ts';
 import { assembled } from '../vm/assembler.ts';
 import { dimensionMax } from '../vm/limits.ts';
 import { encodeTensors } from '../vm/tensor-bytes.ts';
 import type { Tensor } from '../vm/tensors.ts';
 import { JobRefused } from '../work-proof/kinds.ts';
-import { witnessBytesMax } from '../work-proof/referee.ts';
 import type { Bundle } from '../work-proof/terms.ts';
-import { denseSource, valueBits, weightBits, type DenseTraining } from './dense-contract.ts';
+import { sizesOf } from './batch-size.ts';
+import { denseSource, weightBits, type DenseTraining } from './dense-contract.ts';
 import {
   defaultHiddenWidth,
   isBias,
+  isPooling,
+  isSpatial,
   layersOf,
   parametersOf,
   spelledOut,
-  weightCountOf,
-  type Layer,
+  withFlattening,
 } from './dense-layers.ts';
+import { valueBits } from './fixed-point.ts';
 
 /** What is left out follows from the table. */
 export type DenseSettings = {
@@ -33,11 +37,15 @@ export type DenseJob = Bundle & {
   readonly state: Uint8Array;
   readonly steps: number;
   readonly layers: readonly string[];
+  /** The shape of a sample, if it matters to the layers. */
+  readonly shape?: Shape;
 };
 
+type Features = Float32Array | Uint8Array;
+type Inputs = Pick<DenseTraining, 'inputBits' | 'pixelInputs'> & { readonly features: Features };
+
 const usualRate = 0.2;
-const usualSteps = { least: 500, most: 20_000, epochs: 60 } as const;
-const usualBatch = { least: 32, most: 256, perEpoch: 200 } as const;
+const usualSteps = { least: 500, most: 20_000, epochs: 60, spatialEpochs: 8 } as const;
 const inputBitsBounds = { least: 4, most: 12 } as const;
 const targetMax = 511;
 
@@ -61,26 +69,16 @@ function inputBitsOf(features: Float32Array): number {
   throw new JobRefused(`a feature has the magnitude ${peak}, and a job takes 2047: let the features be standardised`);
 }
 
-/** Weights have 32 bits where a referee can take that, and 16 otherwise. A batch that was not stated shrinks to fit. */
-function sizesOf(
-  data: Dataset,
-  layers: readonly Layer[],
-  stated: number | undefined,
-): Pick<DenseTraining, 'weightType' | 'batch'> {
-  const rows = data.labels.length;
-  const weights = weightCountOf(layers);
-  const rowBytes = 2 * featuresPerSample(data) + 4 * (data.targets === undefined ? 1 : data.classes);
-  // The rest of a witness is for the code, the headers of the tensors and the proof of the batch.
-  const roomBytes = witnessBytesMax - 4_096 - 512 * layers.length;
-  const wanted = Math.min(rows, stated ?? within(Math.floor(rows / usualBatch.perEpoch), usualBatch));
-  if (4 * weights + wanted * rowBytes <= roomBytes) return { weightType: 'i32', batch: wanted };
-  const batch = Math.min(wanted, Math.floor((roomBytes - 2 * weights) / rowBytes));
-  const least = stated === undefined ? Math.min(wanted, 8) : wanted;
-  if (batch >= least) return { weightType: 'i16', batch };
-  throw new JobRefused(
-    `${weights} weights and a batch of ${least} rows have ${2 * weights + least * rowBytes} bytes, and the witness ` +
-      `of a step has room for ${roomBytes}: choose narrower layers, fewer columns or a smaller batch`,
-  );
+/** What batches are cut from. Pixels stay bytes for spatial layers, which halves the data that travel. */
+function inputsOf(data: Dataset, keepsBytes: boolean): Inputs {
+  if (!keepsBytes || 'values' in data) {
+    const features = featuresOf(data);
+    return { features, inputBits: inputBitsOf(features) };
+  }
+  const levels = normalisedPixels(data);
+  const inputBits = inputBitsOf(levels);
+  const pixelInputs = Array.from(levels, (level) => Math.round(level * (1 << inputBits)));
+  return { features: data.pixels, inputBits, pixelInputs };
 }
 
 /** Hidden layers keep the variance of their inputs (He et al., "Delving deep into rectifiers", 2015). */
@@ -91,7 +89,7 @@ function firstState({ layers, weightType }: DenseTraining, stream: Stream): Tens
     if (Math.max(rows, columns) > dimensionMax) {
       throw new JobRefused(`a layer is wider than ${dimensionMax}: narrow it`);
     }
-    const next = layers[layer + 1]?.kind;
+    const next = layers.slice(layer + 1).find((one) => !isPooling(one))?.kind;
     const gain = next === undefined ? 1 : next === 'relu' || next === 'leakyrelu' ? 6 : 3;
     const reach = unit * (isBias(parameter) ? 0.1 : Math.sqrt(gain / rows));
     const drawn = Array.from({ length: rows * columns }, () => Math.round(between(stream, -reach, reach)));
@@ -109,9 +107,13 @@ function fixedRows(all: ArrayLike<number>, width: number, rows: Uint32Array, bit
   return values;
 }
 
-function batchOf(data: Dataset, features: Float32Array, rows: Uint32Array, inputBits: number): Uint8Array {
+function batchOf(data: Dataset, features: Features, rows: Uint32Array, inputBits: number): Uint8Array {
   const width = featuresPerSample(data);
-  const inputs = { shape: [rows.length, width], values: new Int16Array(fixedRows(features, width, rows, inputBits)) };
+  const values =
+    features instanceof Uint8Array
+      ? new Uint8Array(fixedRows(features, width, rows, 0))
+      : new Int16Array(fixedRows(features, width, rows, inputBits));
+  const inputs = { shape: [rows.length, width], values };
   const labels =
     data.targets === undefined
       ? { shape: [rows.length, 1], values: fixedRows(data.labels, 1, rows, 0) }
@@ -121,29 +123,28 @@ function batchOf(data: Dataset, features: Float32Array, rows: Uint32Array, input
 
 /** Every row is in exactly one batch. Their sizes differ by one at most, and none exceeds the first. Throws `JobRefused`. */
 export function denseJob(data: Dataset, settings: DenseSettings): DenseJob {
-  if ('vocabulary' in data) throw new JobRefused('dense layers take numbers, and these features are tokens');
+  if ('vocabulary' in data) throw new JobRefused('the layers of a job take numbers, and these features are tokens');
   if (data.targets !== undefined && peakOf(data.targets) > targetMax) {
     throw new JobRefused(`a number to predict is beyond ±${targetMax}: let the targets be standardised`);
   }
   const outputs = data.classes;
-  const words = spelledOut(settings.layers ?? [defaultHiddenWidth], outputs, data.channels * data.height === 1);
-  const layers = layersOf(words, featuresPerSample(data), outputs);
-  const sizes = sizesOf(data, layers, settings.batch);
+  const { shape } = fittedTo(data);
+  const given = spelledOut(settings.layers ?? [defaultHiddenWidth], outputs, data.channels * data.height === 1);
+  const givenLayers = layersOf(given, shape, outputs);
+  const spatial = isSpatial(givenLayers);
+  const words = spatial ? withFlattening(given, givenLayers) : given;
+
+  const { features, ...scale } = inputsOf(data, spatial);
+  const predicts = data.targets === undefined ? 'classes' : 'numbers';
+  const model = { layers: layersOf(words, shape, outputs), outputs, predicts, ...scale } as const;
+  const sizes = sizesOf(model, data.labels.length, settings.batch);
+  const epochs = spatial ? usualSteps.spatialEpochs : usualSteps.epochs;
   const rows = data.labels.length;
   const count = Math.ceil(rows / sizes.batch);
-  const predicts = data.targets === undefined ? 'classes' : 'numbers';
   const { rate = usualRate, seed = 1 } = settings;
-  const steps = settings.steps ?? Math.max(count, within(usualSteps.epochs * count, usualSteps));
-  const features = featuresOf(data);
-  const training: DenseTraining = {
-    layers,
-    outputs,
-    predicts,
-    ...sizes,
-    inputBits: inputBitsOf(features),
-    rate,
-    steps,
-  };
+  const steps = settings.steps ?? Math.max(count, within(epochs * count, usualSteps));
+  const training: DenseTraining = { ...model, ...sizes, rate, steps };
+
   const stream = streamOf(childKey(seedKey(seed, 0), 'dense job'));
   const state = encodeTensors(firstState(training, stream));
   const order = permutation(rows, stream);
@@ -151,5 +152,5 @@ export function denseJob(data: Dataset, settings: DenseSettings): DenseJob {
   const batches = Array.from({ length: count }, (_, index) =>
     batchOf(data, features, order.subarray(startOf(index), startOf(index + 1)), training.inputBits),
   );
-  return { code: assembled(denseSource(training)), batches, state, steps, layers: words };
+  return { code: assembled(denseSource(training)), batches, state, steps, layers: words, ...(spatial && { shape }) };
 }

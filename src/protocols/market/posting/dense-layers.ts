@@ -1,29 +1,46 @@
-/** The networks for which a contract can be generated: dense layers, with activations between them. */
+/** The networks for which a contract can be generated: dense layers, convolution, pooling and activations. */
 import { exp } from '../../../kernel/arithmetic.ts';
 import { LayerWords } from '../../../ml/models/layer-words.ts';
+import { shapeLayer, sizeOf, type Shape, type Sliding } from '../../../ml/models/layers.ts';
 import { ModelRefused } from '../../../ml/models/model-refused.ts';
+import { elementsMax } from '../vm/limits.ts';
 import { JobRefused } from '../work-proof/kinds.ts';
 
 /** A dense layer takes five of the machine's locals, and an activation takes one. */
 export const layersMax = 40;
+/** A convolution takes seven locals. */
+const windowLayersMax = 12;
 export const defaultHiddenWidth = 64;
 
-export type Dense = {
-  readonly kind: 'dense';
-  readonly inputs: number;
-  readonly outputs: number;
-  readonly hasBias: boolean;
-};
+/** The shapes of one sample before and after a layer. */
+type Shaped = { readonly input: Shape; readonly output: Shape };
+type Weighted = Shaped & { readonly inputs: number; readonly outputs: number; readonly hasBias: boolean };
+
+export type Dense = Weighted & { readonly kind: 'dense' };
+/** Its `inputs` are the values under one window, and its `outputs` are the filters. */
+export type Convolution = Weighted & { readonly kind: 'conv'; readonly sliding: Sliding };
+export type Pooling = Shaped & { readonly kind: 'maxpool' | 'avgpool'; readonly sliding: Sliding };
+export type WindowLayer = Convolution | Pooling;
 
 export type Activation =
-  | { readonly kind: 'relu' | 'tanh' | 'sigmoid' | 'flatten' }
+  | { readonly kind: 'relu' | 'tanh' | 'sigmoid' | 'flatten' | 'reshape' }
   | { readonly kind: 'leakyrelu'; readonly slope: number };
 
-export type Layer = Dense | Activation;
+export type Layer = Dense | WindowLayer | (Activation & Shaped);
 
-/** One tensor of a state, with its name in PyTorch. Weights are inputs × outputs, and a bias is one row. */
+export const hasWeights = (layer: Layer): layer is Dense | Convolution => 'hasBias' in layer;
+export const hasWindow = (layer: Layer): layer is WindowLayer => 'sliding' in layer;
+export const isPooling = (layer: Layer): layer is Pooling => hasWindow(layer) && !hasWeights(layer);
+const keepsValues = ({ kind }: Layer): boolean => kind === 'flatten' || kind === 'reshape';
+
+/** Whether the shape of a sample matters to the layers, and not only its size. */
+export const isSpatial = (layers: readonly Layer[]): boolean =>
+  layers.some((layer) => hasWindow(layer) || layer.kind === 'reshape');
+
+/** One tensor of a state, with its name and shape in PyTorch. Weights are inputs × outputs, and a bias is one row. */
 export type Parameter = {
   readonly name: string;
+  readonly shape: Shape;
   readonly rows: number;
   readonly columns: number;
   readonly layer: number;
@@ -31,9 +48,11 @@ export type Parameter = {
 
 export function parametersOf(layers: readonly Layer[]): Parameter[] {
   return layers.flatMap((one, layer) => {
-    if (one.kind !== 'dense') return [];
-    const weight = { name: `${layer}.weight`, rows: one.inputs, columns: one.outputs, layer };
-    return one.hasBias ? [weight, { ...weight, name: `${layer}.bias`, rows: 1 }] : [weight];
+    if (!hasWeights(one)) return [];
+    const shape =
+      one.kind === 'dense' ? [one.outputs, one.inputs] : [one.outputs, one.input[0]!, ...one.sliding.kernel];
+    const weight = { name: `${layer}.weight`, shape, rows: one.inputs, columns: one.outputs, layer };
+    return one.hasBias ? [weight, { ...weight, name: `${layer}.bias`, shape: [one.outputs], rows: 1 }] : [weight];
   });
 }
 
@@ -55,6 +74,7 @@ export function activated(activation: Activation, value: number): number {
     case 'sigmoid':
       return sigmoid(value);
     case 'flatten':
+    case 'reshape':
       return value;
   }
 }
@@ -67,39 +87,103 @@ export function spelledOut(given: readonly (string | number)[], outputs: number,
   return [...(isFlat ? [] : ['flatten']), ...hidden, `dense ${outputs}`];
 }
 
-function layerOf(text: string, inputs: number): Layer {
+/**
+ * Adds `flatten` where PyTorch needs it: before `dense` and `reshape`, and at the end. A sequence is reshaped first,
+ * because the Python SDK gives it as an image of one line.
+ */
+export function withFlattening(texts: readonly string[], layers: readonly Layer[]): string[] {
+  const sample = layers[0]!.input;
+  const needsFlatten = ({ kind, input }: Layer): boolean =>
+    (kind === 'dense' || kind === 'reshape') && input.length > 1;
+  return [
+    ...(sample.length === 2 && hasWindow(layers[0]!) ? ['flatten', `reshape ${sample.join('x')}`] : []),
+    ...texts.flatMap((text, index) => (needsFlatten(layers[index]!) ? ['flatten', text] : [text])),
+    ...(layers.at(-1)!.output.length > 1 ? ['flatten'] : []),
+  ];
+}
+
+const jobKinds = [
+  'dense',
+  'conv',
+  'maxpool',
+  'avgpool',
+  'relu',
+  'leakyrelu',
+  'tanh',
+  'sigmoid',
+  'flatten',
+  'reshape',
+] as const;
+
+function layerOf(text: string, input: Shape, index: number): Layer {
   const words = new LayerWords(text);
-  const { kind } = words;
-  if (kind === 'dense') return { kind, inputs, outputs: words.count('outputs'), hasBias: words.hasBias() };
-  if (kind === 'leakyrelu') return { kind, slope: words.fraction('slope', 0.01) };
-  if (kind === 'relu' || kind === 'tanh' || kind === 'sigmoid' || kind === 'flatten') return { kind };
+  const kind = jobKinds.find((one) => one === words.kind);
+  if (kind === undefined) throw new ModelRefused(`a job takes ${jobKinds.join(', ')}; others need your own contract`);
+
+  const { output, tensors, sliding, fraction } = shapeLayer(words, input, index);
+  const weighted = (): Weighted => ({
+    input,
+    output,
+    inputs: tensors[0]!.fanIn,
+    outputs: output[0]!,
+    hasBias: words.hasBias(),
+  });
+  switch (kind) {
+    case 'dense':
+      return { kind, ...weighted() };
+    case 'conv':
+      return checkWindow({ kind, ...weighted(), sliding: sliding! });
+    case 'maxpool':
+    case 'avgpool':
+      return checkWindow({ kind, input, output, sliding: sliding! });
+    case 'leakyrelu':
+      return { kind, input, output, slope: fraction! };
+    default:
+      return { kind, input, output };
+  }
+}
+
+/** Refuses a layer for which no batch is small enough. The indices of all others fit the machine's integers. */
+function checkWindow(layer: WindowLayer): WindowLayer {
+  const { input, output, sliding } = layer;
+  const paddedArea = sizeOf(sliding.padding.map((padding, side) => input[side + 1]! + 2 * padding));
+  const values = input[0]! * Math.max(paddedArea, sizeOf(sliding.kernel) * sizeOf(output.slice(1)));
+  if (values <= elementsMax) return layer;
   throw new ModelRefused(
-    'a job takes dense, relu, leakyrelu, tanh, sigmoid and flatten; others need your own contract',
+    `it reads ${values} values of each sample, and a job takes ${elementsMax}: use smaller images, kernels or padding`,
   );
 }
 
-/** Reads layers as `training.model.layers` has them. Throws `JobRefused`. */
-export function layersOf(texts: readonly string[], inputs: number, outputs: number): Layer[] {
-  if (texts.length > layersMax) throw new JobRefused(`there are ${texts.length} layers, and a job takes ${layersMax}`);
-  const layers: Layer[] = [];
-  let width = inputs;
-  for (const text of texts) {
-    try {
-      const layer = layerOf(text, width);
-      if (layer.kind === 'dense') width = layer.outputs;
-      layers.push(layer);
-    } catch (error) {
-      if (!(error instanceof ModelRefused)) throw error;
-      throw new JobRefused(`layer ${layers.length + 1}, "${text}": ${error.message}`);
-    }
-  }
-  if (layers.at(-1)?.kind !== 'dense' || width !== outputs) {
+function checkOrder(layers: readonly Layer[], outputs: number): void {
+  const computing = layers.filter((layer) => !keepsValues(layer) && !isPooling(layer));
+  const last = computing.at(-1);
+  if (last === undefined || !hasWeights(last) || sizeOf(layers.at(-1)!.output) !== outputs) {
     throw new JobRefused(
       `the last layer gives one value for each class or number to predict: end with "dense ${outputs}"`,
     );
   }
-  if (layers.find(({ kind }) => kind !== 'flatten')?.kind !== 'dense') {
-    throw new JobRefused('an activation comes before the first dense layer: remove it');
+  if (!hasWeights(computing[0]!)) {
+    throw new JobRefused('an activation comes before the first dense layer or convolution: remove it');
   }
+}
+
+/** Reads layers as `training.model.layers` has them, for samples of a shape. Throws `JobRefused`. */
+export function layersOf(texts: readonly string[], sample: Shape, outputs: number): Layer[] {
+  if (texts.length > layersMax) throw new JobRefused(`there are ${texts.length} layers, and a job takes ${layersMax}`);
+  const layers: Layer[] = [];
+  for (const [index, text] of texts.entries()) {
+    try {
+      layers.push(layerOf(text, layers.at(-1)?.output ?? sample, index));
+    } catch (error) {
+      if (!(error instanceof ModelRefused)) throw error;
+      throw new JobRefused(`layer ${index + 1}, "${text}": ${error.message}`);
+    }
+  }
+
+  const windowLayers = layers.filter(hasWindow).length;
+  if (windowLayers > windowLayersMax) {
+    throw new JobRefused(`there are ${windowLayers} convolutions and poolings, and a job takes ${windowLayersMax}`);
+  }
+  checkOrder(layers, outputs);
   return layers;
 }

@@ -1,15 +1,25 @@
-/** The state of a job of dense layers as a model in floats, with PyTorch's names and shapes. */
+/** The state of a job of layers as a model in floats, with PyTorch's names and shapes. */
+import { assert } from '../../../kernel/assert.ts';
 import { featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
+import { fittedTo, tensorsOf } from '../../../ml/models/models.ts';
 import type { NamedTensor } from '../../../ml/models/safetensors.ts';
+import { evaluationBatch, loadLayers } from '../../../ml/training/layer-network.ts';
+import { defaultLoss } from '../../../ml/training/losses.ts';
 import { decodeTensors } from '../vm/tensor-bytes.ts';
 import { weightBits } from './dense-contract.ts';
 import { featuresOf } from './dense-job.ts';
-import { activated, isBias, layersOf, parametersOf, type Layer } from './dense-layers.ts';
+import { activated, hasWindow, layersOf, parametersOf, type Layer } from './dense-layers.ts';
 
-/** What gives a state its meaning. */
-export type Network = { readonly layers: readonly string[]; readonly inputs: number; readonly outputs: number };
+/** What gives a state its meaning. `shape` is that of a sample, if it matters to the layers. */
+export type Network = {
+  readonly layers: readonly string[];
+  readonly inputs: number;
+  readonly outputs: number;
+  readonly shape?: readonly number[];
+};
 
-export const layersIn = ({ layers, inputs, outputs }: Network): Layer[] => layersOf(layers, inputs, outputs);
+export const layersIn = ({ layers, inputs, outputs, shape = [inputs] }: Network): Layer[] =>
+  layersOf(layers, shape, outputs);
 
 /** Undefined for a state of other shapes, as a cheater may leave it. */
 export function weightsIn(state: Uint8Array, network: Network): NamedTensor[] | undefined {
@@ -17,22 +27,20 @@ export function weightsIn(state: Uint8Array, network: Network): NamedTensor[] | 
   const parameters = parametersOf(layersIn(network));
   if (tensors?.length !== parameters.length) return undefined;
   if (parameters.some(({ rows, columns }, at) => tensors[at]!.shape.join() !== `${rows},${columns}`)) return undefined;
-  return parameters.map((parameter, at) => {
-    const { name, rows, columns } = parameter;
+  return parameters.map(({ name, shape, rows, columns }, at) => {
     const stored = tensors[at]!.values;
     const unit = 1 << weightBits[stored instanceof Int16Array ? 'i16' : 'i32'];
     const transposed = (place: number): number => stored[(place % rows) * columns + Math.floor(place / rows)]!;
     const values = Float32Array.from(stored, (_, place) => transposed(place) / unit);
-    return { name, shape: isBias(parameter) ? [columns] : [columns, rows], values };
+    return { name, shape, values };
   });
 }
 
-function outputsOf(
-  layers: readonly Layer[],
-  weights: ReadonlyMap<string, Float32Array>,
-  row: Float32Array,
-): Float32Array {
+type Weights = ReadonlyMap<string, Float32Array>;
+
+function outputsOf(layers: readonly Layer[], weights: Weights, row: Float32Array): Float32Array {
   return layers.reduce((values, layer, index) => {
+    assert(!hasWindow(layer), 'a network without a shape has no window');
     if (layer.kind !== 'dense') return values.map((value) => activated(layer, value));
     const matrix = weights.get(`${index}.weight`)!;
     const biases = weights.get(`${index}.bias`) ?? new Float32Array(layer.outputs);
@@ -44,6 +52,39 @@ function outputsOf(
       return sum;
     });
   }, row);
+}
+
+/** The outputs for each sample, from sums of 64 bits. Traces hold the R² that follows from them. */
+function predictDense(test: Dataset, weights: Weights, network: Network): Float32Array[] {
+  const layers = layersIn(network);
+  const features = featuresOf(test);
+  const width = featuresPerSample(test);
+  return Array.from(test.labels, (_, row) =>
+    outputsOf(layers, weights, features.subarray(row * width, (row + 1) * width)),
+  );
+}
+
+/** The outputs for each sample, from the kernels of a training. */
+function predictSpatial(test: Dataset, weights: Weights, { layers, outputs }: Network): Float32Array[] {
+  if (test.labels.length === 0) return [];
+  const model = { name: 'layers', layers, loss: defaultLoss(test), ...fittedTo(test) } as const;
+  const parameters = Float32Array.from(tensorsOf(model).flatMap(({ name }) => [...weights.get(name)!]));
+  const loaded = loadLayers(model, parameters, test, evaluationBatch);
+  try {
+    const rows = Uint32Array.from(test.labels.keys());
+    const predicted: Float32Array[] = [];
+    for (let first = 0; first < rows.length; first += evaluationBatch) {
+      const samples = rows.subarray(first, first + evaluationBatch);
+      const scores = loaded.outputsOf(samples);
+      const columns = scores.length / outputs;
+      for (const sample of samples.keys()) {
+        predicted.push(Float32Array.from({ length: outputs }, (_, output) => scores[output * columns + sample]!));
+      }
+    }
+    return predicted;
+  } finally {
+    loaded.memory.free();
+  }
 }
 
 function explainedShare(predicted: readonly Float32Array[], targets: Float32Array, width: number): number {
@@ -66,12 +107,7 @@ export function accuracyOn(test: Dataset, state: Uint8Array, network: Network): 
   const tensors = weightsIn(state, network);
   if (tensors === undefined) return null;
   const weights = new Map(tensors.map(({ name, values }) => [name, values]));
-  const layers = layersIn(network);
-  const features = featuresOf(test);
-  const width = featuresPerSample(test);
-  const predicted = Array.from(test.labels, (_, row) =>
-    outputsOf(layers, weights, features.subarray(row * width, (row + 1) * width)),
-  );
+  const predicted = (network.shape === undefined ? predictDense : predictSpatial)(test, weights, network);
   const isCorrect = (scores: Float32Array, row: number): boolean =>
     scores.indexOf(Math.max(...scores)) === test.labels[row];
   const accuracy =

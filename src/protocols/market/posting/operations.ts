@@ -73,6 +73,8 @@ export const FormSchema = struct({
   layers: Schema.Array(Text),
   inputs: CountSchema,
   outputs: CountSchema,
+  /** The shape of a sample, if it matters to the layers. */
+  shape: optional(Schema.Array(CountSchema)),
   encoding: orNull(Text),
 });
 

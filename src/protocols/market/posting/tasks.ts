@@ -40,8 +40,14 @@ function fromTable({ train, test, encoding }: TableMaterial, input: PostInput, c
   const heldOut = test.slice();
   decodeDataset(heldOut, 'the test rows');
   const job = denseJob(data, input);
-  const { layers } = job;
-  const form: Form = { layers, inputs: featuresPerSample(data), outputs: data.classes, encoding };
+  const { layers, shape } = job;
+  const form: Form = {
+    layers,
+    inputs: featuresPerSample(data),
+    outputs: data.classes,
+    encoding,
+    ...(shape && { shape }),
+  };
   const made = written(job, triedStepGas(job, 1, input.stepGas), context);
   return { ...made, dense: { layers, form: context.write(encode(form)), test: context.write(heldOut) } };
 }

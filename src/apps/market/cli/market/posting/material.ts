@@ -1,4 +1,4 @@
-/** Reads the files of `orrery market post`: a table, or a contract with its state and batches. */
+/** Reads the files of `orrery market post`: a table, images, or a contract with its state and batches. */
 import { existsSync } from 'node:fs';
 import { counted, printable } from '../../../../../kernel/plain-words.ts';
 import { featuresPerSample } from '../../../../../ml/data/dataset.ts';
@@ -27,7 +27,10 @@ import { loadProgram, readBytes, textOf } from '../../vm/files.ts';
 import { inputsIn, tensorIn } from '../../vm/tensor-words.ts';
 
 export type MaterialFlags = Partial<
-  Pick<DataShowFlags, 'label' | 'predict' | 'ignore' | 'categories' | 'decimal' | 'missing' | 'testData'>
+  Pick<
+    DataShowFlags,
+    'label' | 'predict' | 'ignore' | 'categories' | 'decimal' | 'missing' | 'testData' | 'imageSize' | 'colour'
+  >
 > & {
   readonly state?: readonly string[];
   readonly batches?: readonly string[];
@@ -36,15 +39,22 @@ export type MaterialFlags = Partial<
 /** The reader of tables names the keys of a scenario. */
 const withFlags = (text: string): string =>
   text
-    .replaceAll(/training\.(label|predict|ignore|categories|decimal|missing)\b:?/gu, '--$1')
+    .replaceAll(/training\.(label|predict|ignore|categories|decimal|missing|colour)\b:?/gu, '--$1')
+    .replaceAll(/training\.imageSize: \[(\d+), (\d+)\]/gu, '--image-size $1x$2')
+    .replaceAll('training.imageSize', '--image-size')
+    .replace(/ If these are clients .*/u, '')
+    .replaceAll('training.dataset', 'the data set')
     .replaceAll('training.testData', '--test-data')
     .replace(/; training\.targets: raw.*/u, '.');
 
 function tableWords({ train, test, encoding }: LoadedParts): string {
   const outputs = counted(train.classes, train.targets === undefined ? 'label' : 'number');
   const names = encoding === undefined ? '' : `: ${fewOf(encoding.outputs)}`;
-  const rows = `${train.labels.length} rows train the model, and ${test.labels.length} stay here to measure it`;
-  return `${rows}. It has ${counted(featuresPerSample(train), 'input')}, and predicts ${outputs}${names}.`;
+  const { channels, height, width } = train;
+  const inputs = height > 1 ? `${channels} × ${height} × ${width} inputs` : counted(featuresPerSample(train), 'input');
+  const samples = `${train.labels.length} ${height > 1 ? 'images' : 'rows'}`;
+  const rows = `${samples} train the model, and ${test.labels.length} stay here to measure it`;
+  return `${rows}. It has ${inputs}, and predicts ${outputs}${names}.`;
 }
 
 const numberedClassesMax = 20;
@@ -69,11 +79,11 @@ async function readTable({ flags, terminal }: Call<MaterialFlags>, file: string,
   const words = { ...reading, partition: 'iid', alpha: 1, gamma: 1, model: null, seed } as const;
   const places = { named: folder, beside: folder, folders: dataFoldersOf(terminal.environment) };
   const { files, problems, notes } = await readNamedFiles(dataFiles(words), places);
-  if (problems.length > 0) throw new CommandRefused(`${words.dataset} needs the data file ${problems[0]}`);
+  if (problems.length > 0) throw new CommandRefused(`${words.dataset} needs the data file ${withFlags(problems[0]!)}`);
   const input = { files, gunzip: gunzipData };
   try {
     const parts = loadParts(words, input);
-    if (flags.predict === undefined) refuseLikelyNumbers(parts);
+    if (flags.predict === undefined && !words.dataset.startsWith('images:')) refuseLikelyNumbers(parts);
     for (const note of [...notes, ...notesOnData(words, input), ...tableAdvice(words)]) terminal.words(withFlags(note));
     terminal.words(printable(tableWords(parts)));
     return packTable(parts);

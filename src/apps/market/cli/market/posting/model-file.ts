@@ -1,9 +1,10 @@
-import { parseEncoding } from '../../../../../ml/data/encoding.ts';
 /** The state of a job as a safetensors file. */
+import { parseEncoding } from '../../../../../ml/data/encoding.ts';
+import type { Shape } from '../../../../../ml/models/layers.ts';
 import { modelFileMarks } from '../../../../../ml/models/model-file.ts';
 import { writeSafetensors, type Metadata } from '../../../../../ml/models/safetensors.ts';
 import { provenanceMarks } from '../../../../../protocols/learning/training/provenance.ts';
-import type { Layer } from '../../../../../protocols/market/posting/dense-layers.ts';
+import { hasWindow, type Layer, type WindowLayer } from '../../../../../protocols/market/posting/dense-layers.ts';
 import { layersIn, weightsIn } from '../../../../../protocols/market/posting/dense-model.ts';
 import type { Form } from '../../../../../protocols/market/posting/operations.ts';
 import { decodeTensors } from '../../../../../protocols/market/vm/tensor-bytes.ts';
@@ -14,7 +15,7 @@ export const predictsNumbers = ({ encoding }: Form): boolean =>
   parseEncoding(encoding ?? undefined)?.predicts === 'numbers';
 
 /**
- * Dense layers get floats under PyTorch's names. Any other state keeps its integers, as the tensors 0, 1 and so on.
+ * Layers get floats under PyTorch's names. Any other state keeps its integers, as the tensors 0, 1 and so on.
  * Undefined for a state that does not have its form.
  */
 export function fileOfState(state: Uint8Array, form: Form | null, marks: Metadata): Uint8Array | undefined {
@@ -37,7 +38,27 @@ export function fileOfState(state: Uint8Array, form: Form | null, marks: Metadat
   return weights && writeSafetensors(weights, metadata);
 }
 
+const torchSize = (sides: Shape): string => (new Set(sides).size === 1 ? String(sides[0]) : `(${sides.join(', ')})`);
+
+function torchWindowLayer(layer: WindowLayer): string {
+  const { kernel, stride, padding } = layer.sliding;
+  const isConvolution = layer.kind === 'conv';
+  const unlessDefault = (name: string, sides: Shape, usual: Shape): string[] =>
+    torchSize(sides) === torchSize(usual) ? [] : [`${name}=${torchSize(sides)}`];
+  const settings = [
+    ...(isConvolution ? [layer.input[0], layer.outputs] : []),
+    torchSize(kernel),
+    ...unlessDefault('stride', stride, isConvolution ? [1] : kernel),
+    ...unlessDefault('padding', padding, [0]),
+    ...(isConvolution && !layer.hasBias ? ['bias=False'] : []),
+  ];
+  const name = { conv: 'Conv', maxpool: 'MaxPool', avgpool: 'AvgPool' }[layer.kind];
+  return `nn.${name}${kernel.length}d(${settings.join(', ')})`;
+}
+
 function torchLayer(layer: Layer): string {
+  if (hasWindow(layer)) return torchWindowLayer(layer);
+  if (layer.kind === 'reshape') return `nn.Unflatten(1, [${layer.output.join(', ')}])`;
   if (layer.kind === 'dense') {
     return `nn.Linear(${layer.inputs}, ${layer.outputs}${layer.hasBias ? '' : ', bias=False'})`;
   }

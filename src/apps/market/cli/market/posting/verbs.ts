@@ -7,15 +7,17 @@ const tableFlags = (): Option[] => [
   repeated('--label <column>', 'the column to predict, or each of them for numbers'),
   new Option(
     '--layers <layers>',
-    'hidden widths, such as 64,32, or all layers: "dense 8, tanh, dense 3" (default: 64)',
+    'hidden widths, such as 64,32, or all layers: "conv 8 5, relu, maxpool 2, dense 3" (default: 64)',
   ),
   new Option('--predict <what>', 'classification or regression').choices(['classes', 'numbers']),
   repeated('--ignore <column>', 'a column to exclude from the features'),
   repeated('--categories <column>', 'a column of names that look like numbers'),
   new Option('--decimal <mark>', 'the decimal separator').choices(['point', 'comma']),
-  new Option('--missing <way>', 'how to handle incomplete rows').choices(['skip', 'refuse', 'fill']),
+  new Option('--missing <way>', 'how to handle incomplete rows and damaged images').choices(['skip', 'refuse', 'fill']),
+  new Option('--image-size <size>', 'images: resize to this side length, or to HEIGHTxWIDTH'),
+  new Option('--colour <mode>', 'images: one channel or three').choices(['grey', 'rgb']),
   new Option('--test-data <file>', 'rows on which the model is measured (default: a fifth of the table)'),
-  new Option('--batch <rows>', 'the rows of a step (default: 32, or more for a large table)'),
+  new Option('--batch <rows>', 'the rows of a step (default: 32; more for a large table, fewer for a large model)'),
   new Option('--rate <number>', 'the first learning rate (default: 0.2)'),
   new Option('--seed <n>', 'decides the test rows, the batches and the first weights (default: 1)'),
 ];
@@ -37,7 +39,7 @@ const postFlags = (): Option[] => [
   ...contractFlags(),
   new Option(
     '--steps <n>',
-    'training steps (default: 60 passes over a table, within 500 to 20000; one for a contract)',
+    'training steps (default: 60 passes over the data, or 8 for a CNN, within 500 to 20000; one for a contract)',
   ),
   new Option('--reward <amount>', 'the pay for the whole job (default: by market.price, at least one token a step)'),
   new Option('--base-fee-max <amount>', 'the highest base fee at which it is funded (default: market.baseFeeMax)'),
@@ -62,7 +64,7 @@ const modelFlags = (): Option[] => [
 export const postingVerbs = (): Verb[] => [
   [
     'post <file>',
-    'pay for the training of dense layers on a table, or for the steps of your own contract',
+    'pay for the training of layers on a table or a folder of images, or for the steps of your own contract',
     'fruit.csv --label kind --layers 32',
     postFlags,
     async () => (await import('./post.ts')).post,
