@@ -3,7 +3,7 @@
 #   kind      file: in the node's folder; record: in records.sqlite; vault: in the file vault; log: on standard error
 #   names     `*` stands for any text
 #   roles     left out for all roles
-#   when      the entry applies only to a scenario that has this setting
+#   when      the entry applies only to a scenario that has this setting; `training` stands for each way of training
 #   personal  yes, no, or derived: it is personal data if the training data is
 format: 1
 entries:
@@ -66,7 +66,7 @@ entries:
     deletion: Remove the file. The node makes it again from the scenario's data set.
   - kind: file
     names: [model.safetensors, model.safetensors.unfinished]
-    roles: [aggregator, parameter-server, swarm-peer, gossip-learner, worker, client]
+    roles: [aggregator, parameter-server, swarm-peer, gossip-learner, worker, async-worker, client]
     holds: The trained model
     personal: derived
     purpose: It is the result of the training.
@@ -91,7 +91,7 @@ entries:
     deletion: Empty the folder of a training. A deleted folder is fetched again.
   - kind: file
     names: [metrics.json*, artifact.json*, statistics.json*, statistics.txt*]
-    roles: [worker, client]
+    roles: [worker, async-worker, swarm-peer, gossip-learner, parameter-server, client]
     holds: The pooled metrics and the privacy statement of a finished model
     personal: derived
     purpose: They describe the model that a site received.
@@ -99,7 +99,7 @@ entries:
     deletion: Remove the files.
   - kind: file
     names: [releases.jsonl, approval*.json*]
-    roles: [worker]
+    roles: [worker, async-worker, swarm-peer, gossip-learner]
     holds: The log of what has left a site, with its metrics, and the training that waits for its owner's approval
     personal: derived
     purpose: The site's owner decides on trainings, and can see what they were given.
@@ -115,7 +115,7 @@ entries:
     inNotices: false
   - kind: file
     names: [best-model.safetensors*, earlier-models/*]
-    roles: [aggregator, parameter-server, swarm-peer, gossip-learner, worker, client]
+    roles: [aggregator, parameter-server, swarm-peer, gossip-learner, worker, async-worker, client]
     holds: The model of the best round, and the models of earlier trainings
     personal: derived
     purpose: They are results of trainings.
@@ -173,7 +173,7 @@ entries:
     deletion: Run orrery privacy reset.
   - kind: record
     names: [personal-rows]
-    roles: [worker]
+    roles: [worker, async-worker, swarm-peer, gossip-learner]
     when: training.consent
     holds: The rows that each person gave, encrypted under that person's key
     personal: yes
@@ -182,7 +182,7 @@ entries:
     deletion: Run orrery privacy delete.
   - kind: vault
     names: [personal/key/*]
-    roles: [worker]
+    roles: [worker, async-worker, swarm-peer, gossip-learner]
     when: training.consent
     holds: The key of each person's rows
     personal: yes
@@ -191,7 +191,7 @@ entries:
     deletion: Run orrery privacy delete.
   - kind: vault
     names: [personal/consent/*, personal/revoked/*, personal/budget/*, personal/format, personal/restored]
-    roles: [worker]
+    roles: [worker, async-worker, swarm-peer, gossip-learner]
     when: training.consent
     holds: Each person's pseudonym, consents and spent privacy budget
     personal: yes
@@ -199,8 +199,8 @@ entries:
     retention: As long as the worker's folder exists, also after a deletion.
     deletion: Remove the worker's folder.
   - kind: vault
-    names: [site/account]
-    roles: [worker]
+    names: [site/account, site/steps]
+    roles: [worker, async-worker, swarm-peer, gossip-learner]
     holds: A site's privacy limit, what its trainings have spent, and whether one had no noise
     personal: no
     purpose: No later training refunds the budget, or raises its limit.
@@ -466,10 +466,12 @@ disclosures:
   - says: Nodes see the network addresses of the nodes and callers that connect to them.
   - roles: [worker]
     says: Workers send updates of a model to aggregators. An update, and the trained model, can reveal something about the training data.
-  - roles: [worker]
+  - roles: [worker, async-worker, swarm-peer, gossip-learner]
     when: training.privacy
     says: The training adds noise, and a privacy budget bounds what it reveals about one person.
-  - roles: [async-worker, swarm-peer, gossip-learner, contributor]
+  - roles: [async-worker, swarm-peer, gossip-learner]
+    says: Other nodes see the updates of each node without masks. An update, and the trained model, can reveal something about the training data.
+  - roles: [contributor]
     says: Nodes exchange updates and models without noise. These can reveal the training data.
   - roles: [validator]
     says: Transactions are public and permanent. Anyone can link those of one account.

@@ -1,4 +1,5 @@
 /** Learning without rounds: FedBuff, and a parameter server that applies each update as it comes. */
+import { privacyGauges } from '../learning/privacy-gauges.ts';
 import type { SystemDefinition } from '../system.ts';
 import { asynchronousAdversaries } from './adversaries.ts';
 import { asynchronousOutline } from './outline.ts';
@@ -8,5 +9,6 @@ import { asyncWorker } from './worker.ts';
 export const asynchronous: SystemDefinition = {
   ...asynchronousOutline,
   roles: [parameterServer, asyncWorker],
+  gauges: privacyGauges,
   adversaries: asynchronousAdversaries,
 };

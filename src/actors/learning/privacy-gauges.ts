@@ -1,20 +1,20 @@
+import { hostSettingsOf } from '../../protocols/learning/learner/site.ts';
 /** The privacy budget among the metrics of a live worker. They name no person. */
 import type { PrivateOptions } from '../../protocols/learning/private-training/options.ts';
 import { siteAccountHandle, type SiteAccount } from '../../protocols/learning/private-training/site-budget.ts';
-import { trainingOptionsOf } from '../../protocols/learning/training/options.ts';
+import { findWayOfRole } from '../../protocols/learning/training/site-options.ts';
 import { epsilonOf, type Budget } from '../../protocols/personal-data/budget.ts';
 import type { GaugeDefinition, NodeAtRest } from '../system.ts';
-import { hostSettingsOf } from './worker/context.ts';
 
 const optionsOf = ({ role, config }: NodeAtRest): PrivateOptions =>
-  role === 'worker' && 'training' in config ? trainingOptionsOf(config) : {};
+  (config[findWayOfRole(role)?.key ?? ''] ?? {}) as PrivateOptions;
 
 function mostSpent(node: NodeAtRest): number | undefined {
   const { privacy, consent } = optionsOf(node);
   if (privacy === undefined) return undefined;
   if (consent === undefined) {
     const account = node.vault().find(({ handle }) => handle === siteAccountHandle)?.value as SiteAccount | undefined;
-    const { trainingNumber = 1 } = hostSettingsOf(node.config);
+    const { trainingNumber = 1 } = hostSettingsOf(node.config, {});
     return account?.training === trainingNumber ? epsilonOf(account.chargesOfTraining, privacy.delta) : 0;
   }
   const budgets = node

@@ -1,4 +1,5 @@
 /** Learning without a server: peers average what they have learned, in groups or by gossip. */
+import { privacyGauges } from '../learning/privacy-gauges.ts';
 import type { SystemDefinition } from '../system.ts';
 import { allReduceAdversaries } from './adversaries/all-reduce.ts';
 import { falseShares } from './checkpoints-adversary.ts';
@@ -11,5 +12,6 @@ import { swarmPeer } from './peer.ts';
 export const swarm: SystemDefinition = {
   ...swarmOutline,
   roles: [swarmPeer, gossipLearner],
+  gauges: privacyGauges,
   adversaries: [negatedModel, falseShares, falseState, ...allReduceAdversaries],
 };

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import * as Schema from 'effect/Schema';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { printableJson } from '../../kernel/plain-words.ts';
+import { trainingWays } from '../../protocols/learning/training/site-options.ts';
 import { decodeSource } from '../../scenario/decode-source.ts';
 import { loadScenario, readText } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
@@ -72,7 +73,8 @@ export function inventoryOf({ format, entries, disclosures }: Inventory, scenari
     item: Item,
   ): Item[] => {
     const [section = '', key = ''] = item.when?.split('.') ?? [];
-    if (item.when !== undefined && scenario.sections[section]?.[key] === undefined) return [];
+    const sections = section === 'training' ? trainingWays.map((way) => way.key) : [section];
+    if (item.when !== undefined && sections.every((one) => scenario.sections[one]?.[key] === undefined)) return [];
     const roles = item.roles?.filter((role) => present.includes(role));
     return roles === undefined ? [item] : roles.length === 0 ? [] : [{ ...item, roles }];
   };

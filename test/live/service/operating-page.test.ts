@@ -25,7 +25,7 @@ function tableOf(column: string): string[] {
 
 const gauges = [
   ...Object.entries(trainingWork.gauges).map(([name, { about }]) => ({ name, about })),
-  ...systems.flatMap((system) => system.gauges ?? []),
+  ...new Set(systems.flatMap((system) => system.gauges ?? [])),
 ];
 const metrics = Object.entries(metricTable) as [MetricName, MetricRow][];
 

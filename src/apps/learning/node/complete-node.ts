@@ -6,7 +6,8 @@ import { specificationOf } from '../../../live/service/live-network.ts';
 import type { LoadedNode, NodeLoaded } from '../../../live/service/load-node.ts';
 import type { NodeConfiguration } from '../../../live/service/node-configuration.ts';
 import type { LoadedScenario } from '../../../live/service/node-needs.ts';
-import { withSite } from './site.ts';
+import { federatedRounds } from '../../../protocols/learning/training/site-options.ts';
+import { withSite, type WithSite } from './site.ts';
 
 const limitsOf = ({ epsilonMax, masks }: NodeConfiguration): NodeSpecification['config'] => ({
   ...(epsilonMax !== undefined && { epsilonMax }),
@@ -29,18 +30,38 @@ export async function completeNode(
 ): Promise<NodeLoaded> {
   const site = await withSite(scenario, configuration, node.network, node.program);
   if ('message' in site) return { kind: 'refused', problems: [site] };
+  try {
+    return applySite(node, configuration, site);
+  } catch (error) {
+    if (error instanceof NodeFolderRefused) return refusedBy(configuration, error.message);
+    throw error;
+  }
+}
 
+const refusedBy = ({ scenario: file }: NodeConfiguration, message: string): NodeLoaded => ({
+  kind: 'refused',
+  problems: [{ at: { file }, path: '', message }],
+});
+
+/** Throws `NodeFolderRefused`. */
+function applySite(node: LoadedNode, configuration: NodeConfiguration, site: WithSite): NodeLoaded {
   const network = { ...node.network, sections: site.sections };
   const withData = site.sections === node.network.sections ? {} : specificationOf(network, configuration.id).config;
   const config = { ...node.specification.config, ...withData, ...limitsOf(configuration) };
   const specification = { ...node.specification, config };
-  const message = whyUnwilling(specification, configuration);
+  const isSubmitted = 'trainingRun' in config;
+
+  // Without a committee or a queue of trainings, only the site itself can tell the others not to wait for it.
+  const tellsOthers = !isSubmitted && specification.role.name !== federatedRounds.role;
+  const message = tellsOthers && site.refused !== undefined ? null : whyUnwilling(specification, configuration);
   if (message !== null) {
-    return { kind: 'refused', problems: [{ at: { file: configuration.scenario }, path: '', message }] };
+    if (!tellsOthers || site.refusing === undefined) return refusedBy(configuration, message);
+    // Further sentences are about the owner's settings.
+    const [refused = message, ...notes] = message.split('. ');
+    return applySite(node, configuration, site.refusing({ refused, notes }));
   }
 
   const notes = [...node.notes, ...site.notes];
-  const isSubmitted = 'trainingRun' in config;
   if (!isSubmitted && site.needsApproval === true) {
     notes.push('warning: approval has no effect, because this node runs only the scenario that its owner starts.');
   }
@@ -53,17 +74,12 @@ export async function completeNode(
   return { kind: 'loaded', node: completed };
 }
 
-/** Why the node must not run its scenario; null if it may. */
+/** Why the node must not run its scenario; null if it may. Throws `NodeFolderRefused`. */
 function whyUnwilling({ id, role, config }: NodeSpecification, configuration: NodeConfiguration): string | null {
   if (role.whyUnwilling === undefined) {
     const [key] = Object.keys(limitsOf(configuration));
     return key === undefined ? null : `${key} limits a site, and ${id} is none: leave it out`;
   }
-  try {
-    const entries = peekVaultFile(configuration.data);
-    return role.whyUnwilling(config, new Map(entries.map(({ handle, value }) => [handle, value])));
-  } catch (error) {
-    if (error instanceof NodeFolderRefused) return error.message;
-    throw error;
-  }
+  const entries = peekVaultFile(configuration.data);
+  return role.whyUnwilling(config, new Map(entries.map(({ handle, value }) => [handle, value])));
 }

@@ -21,13 +21,15 @@ import { findPolicyFile, readPolicyFile } from '../../../scenario/site-policy-fi
 
 type Sections = Readonly<Record<string, ValueMap>>;
 
-interface WithSite {
+export interface WithSite {
   readonly sections: Sections;
   readonly notes: readonly string[];
   /** Why the node takes no part. It quotes nothing of the site, so it may be passed on; the notes may not. */
   readonly refused?: string;
   /** Whether the site's policy has its owner approve each training. */
   readonly needsApproval?: boolean;
+  /** Set for a site that is not refused: the same node without its data, so that it only tells the others this reason. */
+  readonly refusing?: (refusal: Refusal) => WithSite;
 }
 
 type Refusal = Extract<SiteRead, { readonly refused: string }>;
@@ -64,19 +66,23 @@ export async function withSite(
     const section = sections[key]!;
     const owner = { written: owners?.policy, installed };
     const read = await readSite(definition, { site, owner, section, shared, program });
-    const options = 'refused' in read ? definition.refusing(read.refused) : read.options;
-    const own = { ...sections, [key]: { ...section, ofNodes: { [id]: options } } };
+    const withOwn = (options: ValueMap): Sections => ({
+      ...sections,
+      [key]: { ...section, ofNodes: { [id]: options } },
+    });
     // Even a refusal tells the coordinator something of the data.
     const needsApproval = owner.written?.['approval'] === 'required';
-    if ('refused' in read) {
-      const lines = [`${id} is refused: ${read.refused}.`, ...read.notes].filter((line) => line !== '');
+    const refusing = ({ refused, notes: details }: Refusal): WithSite => {
+      const lines = [`${id} is refused: ${refused}.`, ...details].filter((line) => line !== '');
       const notes = lines.map((line) => printable(`warning: ${line}`));
-      return { sections: own, notes, refused: read.refused, needsApproval };
-    }
+      return { sections: withOwn(definition.refusing(refused)), notes, refused, needsApproval };
+    };
+    if ('refused' in read) return refusing(read);
+
     const ofPolicy =
       policyFile === undefined ? 'This site has the default policy.' : `This site follows ${policyFile}.`;
     const notes = [ofPolicy, ...read.notes].map((note) => printable(note));
-    return { sections: own, notes, needsApproval };
+    return { sections: withOwn(read.options), notes, needsApproval, refusing };
   }
 
   // A trainer could read the site's data in such a scenario too, past the policy.

@@ -1,3 +1,7 @@
+/**
+ * The keys that all ways of training in local steps share, and their preparation. They have the names and meanings of
+ * `training`.
+ */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
@@ -5,10 +9,6 @@ import { limits } from '../../../kernel/limits.ts';
 import type { Compression } from '../../../ml/compression/compression.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
-/**
- * The keys that all ways of training in local steps share, and their preparation. They have the names and meanings of
- * `training`.
- */
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { faultOfSchedule } from '../../../ml/strategies/schedules.ts';
 import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
@@ -104,6 +104,8 @@ interface Prepared extends LearningOptions, PrivateOptions, Pick<LocalWords, 'si
   readonly compression: Compression | null;
   /** The nodes of this role share the training set. */
   readonly learners: Learners;
+  /** With `privacy`: how often a node is expected to train. */
+  readonly plannedTrainings?: number;
 }
 
 /** A prepared section with these words. */
@@ -155,6 +157,7 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
       ...options,
       ...prepareWeighing(words, prepared, { ...input, way }),
       ...prepareProtection(words, options, { rowsPerWorker, trainings }),
+      ...(options.privacy && { plannedTrainings: trainings }),
     };
   }
 
@@ -263,6 +266,7 @@ function summaryUseOf(words: LocalWords, isSite: boolean): SummaryUse | undefine
     contradictedKey(section) {
       const prepared = section as ValueMap & LearnerOptions;
       if (prepared.localSteps > words.localSteps) return 'localSteps';
+      if (prepared.sites === undefined) return 'sites';
       // Neither figure matters once the noise is known.
       const plan = { rowsPerWorker: 0, trainings: 1 };
       return contradictedProtection(words, prepared, (own) => prepareProtection(own, prepared, plan));
@@ -276,7 +280,8 @@ function prepareLearner(
   input: PrepareInput,
 ): { readonly prepared: Prepared; readonly rowsPerWorker: number } {
   const { role } = way;
-  const count = input.counts[role] ?? 0;
+  // Unlike the counts, the indices include nodes that are invited later.
+  const count = input.indices?.[role]?.length ?? input.counts[role] ?? 0;
   if (count === 0) throw new SectionRefused(`a training needs at least one ${role}, and the scenario has none`, []);
   const fault = faultOfSchedule(words.rateSchedule ?? 'constant');
   if (fault !== undefined) throw new SectionRefused(fault, ['rateSchedule']);

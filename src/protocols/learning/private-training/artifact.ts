@@ -1,8 +1,8 @@
+/** The artifact of a private training: which model, which mechanism, and which ε against whom. Version 1 is frozen. */
 import * as Schema from 'effect/Schema';
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { capitalized, counted, printable } from '../../../kernel/plain-words.ts';
-/** The artifact of a private training: which model, which mechanism, and which ε against whom. Version 1 is frozen. */
 import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
 import { CountSchema, DigestSchema, type ArtifactDefinition, type RunWithModel } from '../../define.ts';
 import { boundWords, Delta, Epsilon, epsilonOf, type Charge } from '../../personal-data/budget.ts';
@@ -218,8 +218,10 @@ function whyNotPrivate({ privacy, isEnrolled, isAtSites, origin }: PrivateTerms,
 }
 
 export function artifactOf(options: PrivateTraining, finished: FinishedTraining): Artifact {
-  const doubt = 'nodes had different privacy settings, for which only `orrery privacy artifact` accounts';
-  return artifactUnder(privateTermsOf(options), options.model.name, finished, finished.hasOtherSettings ? [doubt] : []);
+  const terms = privateTermsOf(options);
+  const remedy = terms.countsSteps ? '' : ', for which only `orrery privacy artifact` accounts';
+  const doubt = `nodes had different privacy settings${remedy}`;
+  return artifactUnder(terms, options.model.name, finished, finished.hasOtherSettings ? [doubt] : []);
 }
 
 /** A count may come from a Byzantine node, and no honest one pays for more rounds than the budget allows. */

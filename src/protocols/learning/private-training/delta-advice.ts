@@ -16,11 +16,16 @@ const enrolledDeltaMax = 1e-4;
 /** No built-in data set has more training rows, so none is loaded for a δ that suits so many. */
 const builtInRowsMax = 60_000;
 
-export function largeDelta(delta: number, count: number, unit: 'person' | 'worker'): string[] {
+export function largeDelta(
+  delta: number,
+  count: number,
+  unit: 'person' | 'worker',
+  sectionKey: string = 'training',
+): string[] {
   if (delta < 1 / count) return [];
   const danger = `it would allow publishing a ${unit}'s whole data`;
   return [
-    `training.privacy.delta ${delta} is too large for ${counted(count, unit)}: ${danger}. Choose it well below 1/${count}.`,
+    `${sectionKey}.privacy.delta ${delta} is too large for ${counted(count, unit)}: ${danger}. Choose it well below 1/${count}.`,
   ];
 }
 

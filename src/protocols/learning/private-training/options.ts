@@ -1,3 +1,6 @@
+/**
+ * The keys `secureAggregation`, `privacy` and `consent` of every way of training, and which combinations they refuse.
+ */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
@@ -9,7 +12,7 @@ import { whyNotPrivate } from '../../../ml/privacy/dp-sgd.ts';
 import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
 import { refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { SectionRefused, type SectionDefinition } from '../../define.ts';
-import { Delta, Epsilon, isWithin, type Charge } from '../../personal-data/budget.ts';
+import { Delta, Epsilon, isWithin, type Charge, type Limit } from '../../personal-data/budget.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { personsMax } from '../../personal-data/store.ts';
 import { described, DurationUs, Share, switchable, withDefault } from '../../quantities.ts';
@@ -17,9 +20,6 @@ import { rememberedByText } from '../../remembered.ts';
 import { prepareSecureSum, SecureSumWords, type SecureSumOptions } from '../secure-sum/options.ts';
 import { workersPerRound, type SelectionOptions } from '../training/participation.ts';
 import { whyMetricsLeak } from '../training/site-metrics.ts';
-/**
- * The keys `secureAggregation`, `privacy` and `consent` of every way of training, and which combinations they refuse.
- */
 import type { TrainingWay } from '../training/site-options.ts';
 import type { EnrolledWeights } from './enrolled-weights.ts';
 
@@ -255,6 +255,19 @@ export const leastNoise = rememberedByText(
   (text) => noiseFor(...(JSON.parse(text) as Parameters<typeof noiseFor>)) ?? 0,
 );
 
+/**
+ * The least noise multiplier in `noiseRange` with which these steps keep a limit; undefined if there is none. `share` is
+ * the part of the multiplier that a charge counts.
+ */
+export function planNoise(
+  { samplingRate, steps }: Omit<Charge, 'noiseMultiplier'>,
+  { epsilon, delta }: Limit,
+  share: number = 1,
+): number | undefined {
+  const least = leastNoise(JSON.stringify([{ samplingRate, steps }, { epsilon, delta }, 'pld'])) / share;
+  return least === 0 || least > noiseRange[1] ? undefined : Math.max(least, noiseRange[0]);
+}
+
 /** The rounds that a budget is planned for. A worker that is sampled more often than mean + 2σ sits out the rest. */
 function roundsOfWorker({ rounds }: Words, share: number): number {
   return Math.min(rounds, Math.ceil(rounds * share + 2 * Math.sqrt(rounds * share * (1 - share))));
@@ -313,16 +326,15 @@ function preparePrivacy(
       'privacy',
     );
   }
-  const planned = [{ samplingRate: unit.samplingRate, steps }, { epsilon, delta }, 'pld'];
-  const least = given.noiseMultiplier ?? leastNoise(JSON.stringify(planned)) / unit.noiseMultiplier;
-  if (least === 0 || least > noiseRange[1]) {
+  const noiseMultiplier = given.noiseMultiplier ?? planNoise({ ...unit, steps }, given, unit.noiseMultiplier);
+  if (noiseMultiplier === undefined) {
     refuse(
       `no noise multiplier up to ${noiseRange[1]} keeps this budget: raise it, or train fewer rounds`,
       'privacy',
       'epsilon',
     );
   }
-  const privacy = { ...given, ...sampling, noiseMultiplier: Math.max(least, noiseRange[0]) };
+  const privacy = { ...given, ...sampling, noiseMultiplier };
   if (given.mock !== true && !isWithin([chargeOf(privacy)], { epsilon, delta })) {
     refuse(
       `one round costs more than ε = ${epsilon}, so nothing could be released: raise or remove noiseMultiplier`,

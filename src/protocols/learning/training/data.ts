@@ -1,3 +1,4 @@
+/** Loads the data of a training, in the encoding of the model that it starts from (docs/learning/data.md). */
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { printable } from '../../../kernel/plain-words.ts';
@@ -19,7 +20,6 @@ import {
   type SectionProvenance,
   type StartWords,
 } from './provenance.ts';
-/** Loads the data of a training, in the encoding of the model that it starts from (docs/learning/data.md). */
 import type { WithWay } from './site-options.ts';
 import { hasSites } from './site-shape.ts';
 import { dealSites, fittedShape, notesOnSites, sitesOf } from './sites.ts';

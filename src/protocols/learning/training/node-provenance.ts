@@ -14,6 +14,7 @@ import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import type { Hearing, NodeProvenance } from '../../provenance.ts';
 import { noiseDifference, RecordedTerms } from '../private-training/terms.ts';
 import { marksIn } from './provenance.ts';
+import { findWayOfRole } from './site-options.ts';
 import {
   areEqual,
   Period,
@@ -36,11 +37,19 @@ function digestsOf({ columns, outputs, features, targets }: Encoding): Statement
   return { names: digest(names), order: digest([columns, outputs]), scaling: digest([features, targets]) };
 }
 
+/** Outside of federated rounds, each node's artifact states its own terms for the work of all. */
+function whyTermsDiffer(stated: RecordedTerms, own: RecordedTerms): string | undefined {
+  const noise = noiseDifference(stated?.privacy ?? null, own?.privacy ?? null);
+  const origin = stated?.origin.isPersonal === own?.origin.isPersonal ? undefined : 'other first weights';
+  const difference = noise ?? origin;
+  return difference && `it has ${difference}: give all nodes the same scenario`;
+}
+
 export interface ProvenanceParts {
   readonly role: string;
   readonly section: ValueMap;
   readonly warnings: readonly string[];
-  /** Null outside of federated rounds. */
+  /** Null for a training in local steps that adds no noise. */
   readonly terms: RecordedTerms;
   /** Whether the node continues a training from its records. */
   readonly hasState: boolean;
@@ -91,6 +100,8 @@ export class TrainingProvenance implements NodeProvenance {
       const differs = ({ terms }: Period): boolean => !areEqual(terms?.privacy ?? null, own.privacy);
       this.hasOtherSettings ||= (statement?.periods ?? [unrecorded]).some(differs);
     }
+    // A peer of an earlier Orrery states nothing, and adds no noise outside of federated rounds.
+    if (own?.countsSteps && statement === undefined && findWayOfRole(peerRole)) this.hasOtherSettings = true;
     const isContributor = peerRole === 'worker' || peerRole === 'aggregator';
     if (role !== 'aggregator' || own === null || !isContributor) return { isAccepted: true, warnings };
     if (statement === undefined && own.privacy !== null) {
@@ -121,6 +132,9 @@ export class TrainingProvenance implements NodeProvenance {
     if (data !== null && data.names === this.#data?.names && data.order !== this.#data.order) {
       return `its columns or classes are in another order than this node's: ${this.#dataRemedy}`;
     }
+    const own = this.#parts.terms;
+    if (own?.countsSteps || terms?.countsSteps) return whyTermsDiffer(terms, own);
+
     const noises = new Map([
       [this.#parts.role, this.#parts.terms?.privacy],
       [parseNodeId(peer)?.role, terms?.privacy],

@@ -1,3 +1,9 @@
+/**
+ * What a scenario may set under `training`, and how it becomes what actors are configured with.
+ *
+ * Durations decode to microseconds, `off` to null. Data and model options are in learning.ts, how updates are merged in
+ * aggregation.ts. The training seed decides data and initial weights and is separate from the seed of the run.
+ */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -55,12 +61,6 @@ import { notesOnResume, resumeFiles, resumeWords, withResumed } from './resume.t
 import { withoutResumedWorkers, type ResumeOptions } from './resumed.ts';
 import { quorumOf } from './rules.ts';
 import { refuseUnmeasurable, siteMetricsAdvice, siteMetricsWords } from './site-metrics.ts';
-/**
- * What a scenario may set under `training`, and how it becomes what actors are configured with.
- *
- * Durations decode to microseconds, `off` to null. Data and model options are in learning.ts, how updates are merged in
- * aggregation.ts. The training seed decides data and initial weights and is separate from the seed of the run.
- */
 import { federatedRounds } from './site-options.ts';
 import { hasSites, siteWords, withPrediction } from './site-shape.ts';
 import { policyFiles, refuseBesideSites, siteHooks } from './sites.ts';

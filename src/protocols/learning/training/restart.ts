@@ -10,12 +10,15 @@ import { recoded } from '../../../ml/data/recoding.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { personalRowsKey, readRowEncodings } from '../../personal-data/store.ts';
 import type { NodeAtStart, OpenProvenance } from '../../provenance.ts';
+import { guardsRows } from '../learner/site.ts';
 import { noiseDifference, termsOf, type Terms } from '../private-training/terms.ts';
 import { blobsIn } from './checkpoint-file.ts';
 import { TrainingProvenance } from './node-provenance.ts';
 import type { TrainingOptions } from './options.ts';
 import { marksOf, provenanceMarks, trainedOf } from './provenance.ts';
+import { findWayOfRole, type SiteOptions } from './site-options.ts';
 import {
+  areEqual,
   distinct,
   haveSameTensors,
   newestModelIn,
@@ -35,6 +38,10 @@ interface Progress {
   readonly model: BlobRef | null;
 }
 
+/** The records without the enrolled rows, which outlive a training. */
+const recordsOfTraining = (records: ValueMap): ValueMap =>
+  Object.fromEntries(Object.entries(records).filter(([key]) => key !== personalRowsKey));
+
 function progressOf({ role, records }: NodeAtStart, earlier: StoredProvenance | undefined): Progress {
   if (role === 'aggregator') {
     const { round, model } = newestModelIn(records);
@@ -43,14 +50,15 @@ function progressOf({ role, records }: NodeAtStart, earlier: StoredProvenance | 
   const hasWeights = ({ bytes }: BlobRef): boolean =>
     earlier === undefined || bytes >= 4 * parameterCount(earlier.model);
   return {
-    hasState: role === 'worker' ? 'trained' in records : blobsIn(records).some(hasWeights),
+    hasState: role === 'worker' ? 'trained' in records : blobsIn(recordsOfTraining(records)).some(hasWeights),
     round: 0,
     model: null,
   };
 }
 
-function refusal({ role }: NodeAtStart, difference: string): string {
-  const remedy = role === 'worker' ? 'run `orrery privacy reset` on it' : 'move its records.sqlite and journal away';
+function refusal({ role, section }: NodeAtStart, difference: string): string {
+  const mayHaveBudget = role === 'worker' || (findWayOfRole(role) !== undefined && guardsRows(section));
+  const remedy = mayHaveBudget ? 'run `orrery privacy reset` on it' : 'move its records.sqlite and journal away';
   return `${difference}. Nothing was changed: restore the scenario and its data, or ${remedy} to begin a new training`;
 }
 
@@ -73,7 +81,10 @@ function inEncoding({ section, shared }: NodeAtStart, text: string | undefined, 
   const { modelProvenance, consent } = trainedOf(section);
   const [own, earlier] = [parseEncoding(modelProvenance?.encoding), parseEncoding(text)];
   if (own === undefined || earlier === undefined || isSame(own, earlier)) return section;
-  if ('sites' in section) return 'training.sites has other columns, classes or scaling than when it began';
+  const { sites }: SiteOptions = section;
+  if (sites !== undefined) {
+    return `${sites.sectionKey ?? 'training'}.sites has other columns, classes or scaling than when it began`;
+  }
   const fit = fitTo(own, earlier);
   if (typeof fit === 'string') return fit;
   // Enrolled rows stay as they were encoded, so their scaling cannot follow the scenario.
@@ -146,6 +157,25 @@ function periodsOf(
   return { terms, periods: distinct([...before.map((past) => ({ terms: past, since: '' })), { terms, since }]) };
 }
 
+/** Outside of federated rounds no node hears of all others' terms, so a training keeps its first ones. */
+function lastingTermsOf({ section }: NodeAtStart): { readonly terms: Terms | null; readonly periods: Period[] } {
+  if (section['privacy'] === undefined) return { terms: null, periods: [] };
+  const terms = termsOf(section as ValueMap & TrainingOptions);
+  return { terms, periods: [{ terms, since: '' }] };
+}
+
+/** Any record counts here, because a share of a checkpoint or a compressed update is smaller than the model. */
+function whyOtherTerms(
+  node: NodeAtStart,
+  stored: StoredProvenance | undefined,
+  terms: Terms | null,
+): string | undefined {
+  const first = stored?.periods[0]?.terms ?? null;
+  if (areEqual(first, terms) || Object.keys(recordsOfTraining(node.records)).length === 0) return undefined;
+  const difference = noiseDifference(first?.privacy ?? null, terms?.privacy ?? null) ?? 'other first weights or data';
+  return `its training began with ${difference}, and an artifact could not account for both`;
+}
+
 function open(node: NodeAtStart, isFederated: boolean): ReturnType<OpenProvenance> {
   const { role, stored } = node;
   if (stored !== undefined && !Schema.is(StoredProvenance)(stored)) {
@@ -158,7 +188,10 @@ function open(node: NodeAtStart, isFederated: boolean): ReturnType<OpenProvenanc
   if (typeof section === 'string') return refusal(node, `its model does not fit the scenario's data: ${section}`);
   const otherModel = whyOtherModel(node, earlier, progress.model);
   if (otherModel !== undefined) return refusal(node, otherModel);
-  const { terms = null, periods = [] } = isFederated ? periodsOf(node, earlier, progress, warnings) : {};
+  const { terms, periods } = isFederated ? periodsOf(node, earlier, progress, warnings) : lastingTermsOf(node);
+  const otherTerms = isFederated ? undefined : whyOtherTerms(node, stored, terms);
+  if (otherTerms !== undefined) return refusal(node, otherTerms);
+
   const trained = trainedOf(section);
   const wasPersonal = earlier !== undefined && provenanceMarks.personal in earlier.marks;
   const marks = { ...marksOf(trained), ...(wasPersonal && { [provenanceMarks.personal]: 'true' }) };
@@ -171,7 +204,7 @@ function open(node: NodeAtStart, isFederated: boolean): ReturnType<OpenProvenanc
     terms,
     hasState: progress.hasState,
     latest: { round: progress.round, model: periods.at(-1)?.since ?? '' },
-    encoding: parseEncoding(usesOwnData ? trained.modelProvenance?.encoding : enrolledEncoding(node)),
+    encoding: parseEncoding(enrolledEncoding(node) ?? (usesOwnData ? trained.modelProvenance?.encoding : undefined)),
     stored: { format: 1, model: trained.model, marks, periods },
   });
 }

@@ -1,3 +1,4 @@
+/** What is observed of the sites' errands, and the files and properties of a delivered model. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import {
@@ -14,7 +15,6 @@ import type { DeliveryDefinition } from '../../delivery.ts';
 import { shownEvaluation } from './site-figures.ts';
 import type { FinishedModel } from './site-messages.ts';
 import { sharesMetrics } from './site-metrics.ts';
-/** What is observed of the sites' errands, and the files and properties of a delivered model. */
 import { findWayOfRole } from './site-options.ts';
 
 export const siteRecords = {

@@ -56,7 +56,7 @@ import { learningModelOf, wantedStatistics, type StatisticsWords } from './stati
 type Words = SiteWords &
   StartWords &
   JudgedWords &
-  StatisticsWords & { readonly seed: number; readonly batch?: number };
+  StatisticsWords & { readonly seed: number; readonly batch?: number; readonly localSteps?: number };
 type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>>;
 
 /** A round can weigh at least this many sites of the largest count, or four times those of the scenario. */
@@ -292,14 +292,23 @@ export function dealSites(
 }
 
 /** Goes on from "has". */
-function describeParts(parts: ReadSite, { batch, privacy }: Words, policy: SitePolicy): string {
+function describeParts(parts: ReadSite, words: Words, policy: SitePolicy): string {
   if ('packed' in parts) return parts.description;
   const { train, test, notes } = parts;
   const rows = train.labels.length;
   const sizes = `${counted(rows, 'sample')} for training and ${test.labels.length} for testing.`;
-  const used = batch === undefined || privacy?.mechanism === 'dp-sgd' ? batch : batchAtSite(batch, rows, policy);
-  const ofBatch = used === batch ? [] : [`It takes batches of ${used}, so that none has fewer rows than its groupMin.`];
-  return [sizes, ...notes, ...ofBatch].join(' ');
+  return [sizes, ...notes, ...notesOnBatch(words, rows, policy)].join(' ');
+}
+
+function notesOnBatch({ batch, privacy, localSteps }: Words, rows: number, policy: SitePolicy): string[] {
+  if (batch === undefined || privacy?.mechanism === 'dp-sgd') return [];
+  if (localSteps !== undefined) {
+    const { groupMin, personsMin } = policy;
+    const note = `It raises the batch until a step has ${counted(groupMin, 'row')}, and an update ${personsMin}.`;
+    return batch < Math.max(groupMin, personsMin) ? [note] : [];
+  }
+  const used = batchAtSite(batch, rows, policy);
+  return used === batch ? [] : [`It takes batches of ${used}, so that none has fewer rows than its groupMin.`];
 }
 
 /** Beyond so many sites, only warnings are shown. */

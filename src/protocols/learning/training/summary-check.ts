@@ -8,7 +8,13 @@ import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { equalBytes } from '../../../kernel/bytes.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
-import { isAtSites, preparePrivate, type PrivateOptions, type PrivateWords } from '../private-training/options.ts';
+import {
+  isAtSites,
+  noiseRange,
+  preparePrivate,
+  type PrivateOptions,
+  type PrivateWords,
+} from '../private-training/options.ts';
 import { flowerStrategy, flowerStrategyName, type FlowerWords } from './flower.ts';
 import type { TrainingOptions } from './options.ts';
 import { sharesMetrics } from './site-metrics.ts';
@@ -64,8 +70,11 @@ export function contradictedProtection<Written extends PrivateWords & Parameters
   if (isAtSites(words) !== isAtSites(prepared)) return 'dataset';
   if (!isAtSites(words)) return undefined;
 
+  const { noiseMultiplier = 1 } = prepared.privacy ?? {};
+  if (noiseMultiplier < noiseRange[0] || noiseMultiplier > noiseRange[1]) return 'privacy';
+
   // Finding the least noise takes seconds, and a site's budget is charged for whichever it adds.
-  const noise = prepared.privacy && { noiseMultiplier: prepared.privacy.noiseMultiplier };
+  const noise = prepared.privacy && { noiseMultiplier };
   const expected = prepare({ ...words, ...(words.privacy && { privacy: { ...noise, ...words.privacy } }) });
   return firstUnkept({
     privacy: isSame(prepared.privacy, expected.privacy),

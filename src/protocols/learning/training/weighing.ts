@@ -1,12 +1,12 @@
+/**
+ * How a training weighs updates whose samples the aggregators did not deal, and what its strategy is told about them.
+ */
 import { builtInStrategies } from '../../../ml/strategies/built-in.ts';
 import type { PrepareInput } from '../../define.ts';
 import { prepareEnrolledWeights, totalWeightOf } from '../private-training/enrolled-weights.ts';
 import type { PrivateOptions, PrivateWords } from '../private-training/options.ts';
 import type { LearningOptions } from './learning.ts';
 import { workersPerRound } from './participation.ts';
-/**
- * How a training weighs updates whose samples the aggregators did not deal, and what its strategy is told about them.
- */
 import { federatedRounds, type WithWay } from './site-options.ts';
 import { hasSites, type SiteWords } from './site-shape.ts';
 import { choiceOf, type StrategyOptions, type StrategyWords } from './strategy.ts';

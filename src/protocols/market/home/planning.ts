@@ -18,7 +18,7 @@ import { whyNotPrivate } from '../../../ml/privacy/dp-sgd.ts';
 import { initializedModel, initializeRequest } from '../../../ml/training/trainer-calls.ts';
 import { unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { SectionRefused } from '../../define.ts';
-import { leastNoise, noiseRange } from '../../learning/private-training/options.ts';
+import { planNoise } from '../../learning/private-training/options.ts';
 import { workOfDpSgd } from '../../learning/private-training/tasks.ts';
 import type { Noise, PrivateTerms } from '../../learning/private-training/terms.ts';
 import { modelFor } from '../../learning/training/model.ts';
@@ -82,9 +82,7 @@ function modelOf(planning: Planning, probe: Dataset): { readonly model: Model; r
 function noiseOf(training: LeaseTraining): Noise {
   const { epsilon, delta, clip, samplingRate, rounds } = training;
   const steps = stepsOfRound(training);
-  const least = leastNoise(JSON.stringify([{ samplingRate, steps: steps * rounds }, { epsilon, delta }, 'pld']));
-  if (least === 0 || least > noiseRange[1]) refuse('epsilonTooLow');
-  const noiseMultiplier = Math.max(least, noiseRange[0]);
+  const noiseMultiplier = planNoise({ samplingRate, steps: steps * rounds }, training) ?? refuse('epsilonTooLow');
   return { mechanism: 'dp-sgd', epsilon, delta, clip, noiseMultiplier, samplingRate, steps, colluders: 0, mock: false };
 }
 

@@ -41,7 +41,7 @@ import {
 } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
 import { compareWithRecord, recordedClaim, refuseUnnoised } from './recorded-claim.ts';
-import { loadTraining, withoutPrivacy } from './training-scenario.ts';
+import { requireAggregators, loadTraining, withoutPrivacy } from './training-scenario.ts';
 
 export interface ArtifactFlags {
   readonly model: string;
@@ -60,7 +60,8 @@ const unnamedWriter = 'It names no version, like every artifact of Orrery 0.1.0,
 export async function artifact(name: string, flags: ArtifactFlags, surroundings: Surroundings): Promise<number> {
   const model = readBytes(flags.model, modelMebibytesMax);
   refuseUnnoised(flags.model, model);
-  const { file, scenario, options } = await loadTraining(name, flags.set, 'deployed', surroundings);
+  const { file, scenario, way, options } = await loadTraining(name, flags.set, 'deployed', surroundings);
+  requireAggregators(file, way);
   const { model: shape } = trainedOf(options);
   try {
     parametersOfFile(shape, model);
@@ -76,7 +77,7 @@ export async function artifact(name: string, flags: ArtifactFlags, surroundings:
   const round = Number(metadata[deployedMarks.round]);
   const planned = hasPrivacy(options) ? privateTermsOf(options) : undefined;
   const claim = recordedClaim(flags.model, metadata, round, planned);
-  if (claim === undefined) throw withoutPrivacy(file);
+  if (claim === undefined) throw withoutPrivacy(file, way);
   const { terms, doubts, notes } = claim;
   const roundsMax = provenanceMarks.privacy in metadata ? Infinity : Number(options['rounds']);
   if (!Number.isInteger(round) || round <= terms.origin.earlierRounds || round > roundsMax) {

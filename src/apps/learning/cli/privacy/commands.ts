@@ -49,7 +49,7 @@ function addPlan(privacy: Command, surroundings: Surroundings, end: End): void {
   privacy
     .command('plan')
     .description('compute the ε of a planned training, or the noise that keeps it within a budget')
-    .argument('[scenario]', 'a scenario with training.privacy, in place of the flags from --samples to --accountant')
+    .argument('[scenario]', 'a scenario with privacy, in place of the flags from --samples to --accountant')
     .addOption(setOption())
     .option('--samples <n>', 'number of records in the data set')
     .option('--batch <n>', 'expected number of records in a step')

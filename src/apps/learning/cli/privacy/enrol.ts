@@ -4,7 +4,6 @@
  */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { shardKey } from '../../../../actors/learning/worker/context.ts';
 import { ActRefused, type ActContext } from '../../../../crypto/acts.ts';
 import { equalBytes } from '../../../../kernel/bytes.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../../../kernel/ids.ts';
@@ -36,7 +35,7 @@ import { checkedConsent, now, readBytes, readDocuments } from './document-files.
 import { inOneEncoding } from './enrolled-encoding.ts';
 import { numberOf } from './flag-values.ts';
 import { loadTraining, rowFormIn, type LoadedTraining } from './training-scenario.ts';
-import { blobOfRows, findWorkerFolder, StoppedWorker, workerOf } from './worker-folder.ts';
+import { blobOfRows, findWorkerFolder, isOfTraining, StoppedWorker, workerOf } from './worker-folder.ts';
 
 export interface EnrolFlags {
   readonly consent: string;
@@ -195,7 +194,7 @@ function enrolAll(vault: ActContext, before: Enrolled, enrolment: Enrolment, not
     {
       current: enrolment.encoding,
       stored: before.encodings.get(dataProduct),
-      isTraining: before.keys.includes(shardKey),
+      isTraining: before.keys.some((key) => isOfTraining(node, key)),
     },
   );
   if (typeof all === 'string') {
@@ -211,7 +210,7 @@ function enrolAll(vault: ActContext, before: Enrolled, enrolment: Enrolment, not
 }
 
 /** What the owner might not expect of the persons that were just enrolled. */
-function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrolment): string[] {
+function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrolment, key: string): string[] {
   const own = accounts.filter(({ subject, dataProduct }) => dataProduct === use.dataProduct && consents.has(subject));
   const remark = (words: string, applies: (account: Account) => boolean): string[] => {
     const subjects = own.filter(applies).map(({ subject }) => subject);
@@ -220,7 +219,7 @@ function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrol
   const faults = limit === null ? [] : (['missingBudget', 'damagedBudget', 'foreignBudget'] as const);
   const persons = accounts.filter(({ dataProduct }) => dataProduct === use.dataProduct).length;
   return [
-    ...largeDelta(limit?.delta ?? 0, persons, 'person').map((sentence) => `warning: ${sentence}`),
+    ...largeDelta(limit?.delta ?? 0, persons, 'person', key).map((sentence) => `warning: ${sentence}`),
     ...remark(consentFaults.notYetValid, ({ consent }) => consent === 'notYetValid'),
     ...remark(
       'the budget keeps its earlier limit and all its charges',
@@ -238,10 +237,10 @@ function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrol
 }
 
 /** Tells of a limited weight while the scenario can still be changed. */
-function weightWarnings(weights: EnrolledWeights | undefined, node: NodeId, rows: number): string[] {
+function weightWarnings(weights: EnrolledWeights | undefined, node: NodeId, rows: number, key: string): string[] {
   const rowsMax = weights === undefined ? Infinity : rowsMaxOf(weights, node);
   if (rows <= rowsMax) return [];
-  const remedy = "give each worker's rows in training.consent.rowsAt, in the scenario of every node";
+  const remedy = `give each worker's rows in ${key}.consent.rowsAt, in the scenario of every node`;
   return [`warning: ${node} will weigh as if it had only ${counted(rowsMax, 'row')}: ${remedy}.`];
 }
 
@@ -265,16 +264,18 @@ export async function enrol(
   const folder = findWorkerFolder(given, flags.id, true);
   const node = workerOf(folder, flags.id);
   const training = await loadTraining(name, flags.set, 'deployed', surroundings);
-  const { file, scenario } = training;
+  const { file, scenario, way } = training;
   const { consent: terms, privacy, modelProvenance, enrolledWeights } = training.options as unknown as TrainingOptions;
-  if (terms === undefined) refuse(`the workers of ${file} train on dealt rows: set training.consent.rows to enrolled`);
+  if (terms === undefined) {
+    refuse(`the workers of ${file} train on dealt rows: set ${way.key}.consent.rows to enrolled`);
+  }
   // An owner of the market takes only the data set, the purpose and the budget from the scenario.
-  const isWorker = parseNodeId(node)?.role === 'worker';
-  if (isWorker && !scenario.nodes['worker']?.some((index) => makeNodeId('worker', index) === node)) {
+  const isWorker = parseNodeId(node)?.role !== 'owner';
+  if (isWorker && !scenario.nodes[way.role]?.some((index) => makeNodeId(way.role, index) === node)) {
     refuse(`${file} has no ${node}: correct --id`);
   }
   if (privacy === undefined && flags.epsilon !== undefined) {
-    refuse(`${file} has no training.privacy: leave --epsilon out`);
+    refuse(`${file} has no ${way.key}.privacy: leave --epsilon out`);
   }
   const own = flags.epsilon === undefined ? undefined : numberOf('--epsilon', flags.epsilon, [0.001, 1e6]);
   const limit = privacy === undefined ? null : { epsilon: own ?? privacy.epsilon, delta: privacy.delta };
@@ -296,8 +297,8 @@ export async function enrol(
       0,
     );
     terminal.result(`Enrolled ${counted(consents.size, 'person')} with ${counted(rows, 'new row')} at ${node}.`);
-    if (isWorker) notes.push(...weightWarnings(enrolledWeights, node, rows));
-    for (const remark of [...notes, ...remarksOn(accounts, enrolment)]) terminal.words(remark);
+    if (isWorker) notes.push(...weightWarnings(enrolledWeights, node, rows, way.key));
+    for (const remark of [...notes, ...remarksOn(accounts, enrolment, way.key)]) terminal.words(remark);
     if (flags.rows !== undefined) {
       terminal.words(`${flags.rows} still has the rows in the clear, and no deletion reaches it.`);
     }

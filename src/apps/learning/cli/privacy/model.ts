@@ -23,7 +23,7 @@ import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { readAllRecords, type AllRecords } from '../../node/model-records.ts';
-import { loadTraining } from './training-scenario.ts';
+import { requireAggregators, loadTraining } from './training-scenario.ts';
 
 export interface ModelFlags {
   readonly out: string;
@@ -53,7 +53,8 @@ export async function model(
   flags: ModelFlags,
   surroundings: Surroundings,
 ): Promise<number> {
-  const { file, scenario, options } = await loadTraining(name, flags.set, 'planned', surroundings);
+  const { file, scenario, way, options } = await loadTraining(name, flags.set, 'planned', surroundings);
+  requireAggregators(file, way);
   const [folder = given, ...others] = memberFoldersIn(given, ['aggregator']);
   if (others.length > 0) throw new CommandRefused(`${given} has several aggregators: name one, such as ${folder}`);
 

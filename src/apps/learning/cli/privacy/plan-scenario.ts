@@ -43,14 +43,18 @@ export async function planScenario(
   if (idle !== undefined) {
     throw new CommandRefused(`${idle} does not go with a scenario: use --set training.privacy.KEY=VALUE`);
   }
-  const { file, options } = await loadTraining(name, flags.set, 'planned', surroundings);
-  if (!hasPrivacy(options)) throw withoutPrivacy(file);
+  const { file, way, options } = await loadTraining(name, flags.set, 'planned', surroundings);
+  if (!hasPrivacy(options)) throw withoutPrivacy(file, way);
   const { privacy, resumed } = options;
   const { mechanism, epsilon: budget, delta, clip, noiseMultiplier, samplingRate, steps, mock } = privacy;
   if (mock === true) {
-    throw new CommandRefused(`${file} sets training.privacy.mock, which adds no noise and has no ε: remove it to plan`);
+    throw new CommandRefused(
+      `${file} sets ${way.key}.privacy.mock, which adds no noise and has no ε: remove it to plan`,
+    );
   }
-  const rounds = options.rounds - (resumed?.round ?? 0);
+  const planned = options['plannedTrainings'] as number | undefined;
+  const observer = planned === undefined ? 'aggregators' : 'everyone';
+  const rounds = planned ?? options.rounds - (resumed?.round ?? 0);
   const budgets = holdersOf(options).map(({ of, persons }) => ({
     of,
     lastsRounds: roundsWithinBudget(privacy, persons, rounds),
@@ -66,7 +70,7 @@ export async function planScenario(
             `noise multiplier ${noiseMultiplier}, clip ${clip}`,
           ...guarantees.map((guarantee) => guaranteeWords(guarantee, delta)),
           ...budgets.map(({ of, lastsRounds, allRoundsEpsilon }) => {
-            const short = `${counted(lastsRounds, 'round')}; all ${rounds} would cost ${boundWords(allRoundsEpsilon)} against aggregators`;
+            const short = `${counted(lastsRounds, 'round')}; all ${rounds} would cost ${boundWords(allRoundsEpsilon)} against ${observer}`;
             return `The budget ε = ${budget} of ${of} lasts for ${lastsRounds === rounds ? 'all rounds' : short}.`;
           }),
           ...(mechanism === 'dp-fedavg' && samplingRate < 1
@@ -77,6 +81,9 @@ export async function planScenario(
           ...(resumed === undefined
             ? []
             : [`The ${counted(resumed.round, 'round')} of the earlier run are not counted.`]),
+          ...(planned === undefined
+            ? []
+            : [`A round is one training of one ${way.role}. One that is repeated after a crash is charged again.`]),
           'This assumes:',
           ...assumptionLines(guarantees),
         ];

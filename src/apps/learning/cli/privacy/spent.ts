@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { TraceRefused } from '../../../../judge/trace-format.ts';
-import { compareText } from '../../../../kernel/ids.ts';
+import { compareText, parseNodeId } from '../../../../kernel/ids.ts';
 import { counted, printable, printableJson } from '../../../../kernel/plain-words.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
 import {
@@ -10,6 +10,7 @@ import {
   siteDelta,
   type SiteAccount,
 } from '../../../../protocols/learning/private-training/site-budget.ts';
+import { federatedRounds, findWayOfRole } from '../../../../protocols/learning/training/site-options.ts';
 import { boundWords, budgetFaults, epsilonOf } from '../../../../protocols/personal-data/budget.ts';
 import { accountsOf, type Account } from '../../../../protocols/personal-data/store.ts';
 import { numberIn, observationsIn } from '../../../../report/run-tables/reading.ts';
@@ -29,8 +30,13 @@ export interface SpentFlags {
 
 type Told = { readonly json: object; readonly lines: readonly string[] };
 
-const observer = 'aggregators';
-const observerWords = 'Each ε is against aggregators, who see which workers take part.';
+/** Against whom a node's ε holds. Without aggregators there is only DP-SGD. */
+function observerOf(node: string): { readonly observer: string; readonly words: string } {
+  const way = findWayOfRole(parseNodeId(node)?.role) ?? federatedRounds;
+  return way === federatedRounds
+    ? { observer: 'aggregators', words: 'Each ε is against aggregators, who see which workers take part.' }
+    : { observer: 'everyone', words: 'Each ε is against everyone, the nodes that see the updates included.' };
+}
 
 function aligned(rows: readonly (readonly string[])[]): string[] {
   const cells = rows.map((row) => row.map(printable));
@@ -77,6 +83,7 @@ function ofSite({ limit, charges, hasUnnoised }: SiteAccount): Told | undefined 
 function ofWorker(given: string, id: string | undefined): Told {
   const folder = findWorkerFolder(given, id);
   const worker = workerOf(folder, id);
+  const { observer, words: observerWords } = observerOf(worker);
   const persons = peek(folder, (vault) => accountsOf(vault, worker, now()));
   const faulty = persons.filter(({ budget }) => budget !== 'intact').length;
   const lines =
@@ -129,8 +136,9 @@ function ofRun(folder: string): Told {
     run.close();
   }
   const workers = [...accounts.values()].sort((a, b) => compareText(a.worker, b.worker));
+  const { observer, words: observerWords } = observerOf(workers[0]?.worker ?? '');
   if (!workers.some(({ charges }) => charges > 0)) {
-    const why = 'it has no training.privacy, was a mock, or ended before a round. That gives no guarantee';
+    const why = 'it has no key privacy, was a mock, or ended before a round. That gives no guarantee';
     return { json: { observer, workers: [] }, lines: [`No worker of this run charged a budget: ${why}.`] };
   }
   const rows = workers.map(({ worker, charges, spent: epsilon, limit, refusal }) => [

@@ -7,12 +7,18 @@ import { SectionRefused } from '../../../../protocols/define.ts';
 import { isAtSites } from '../../../../protocols/learning/private-training/options.ts';
 import { rowFormOf, type RowForm } from '../../../../protocols/learning/private-training/personal-rows.ts';
 import { trainingSection } from '../../../../protocols/learning/training/options.ts';
+import {
+  federatedRounds,
+  trainingWays,
+  type TrainingWay,
+} from '../../../../protocols/learning/training/site-options.ts';
 import { readDataFiles } from '../../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
 import { deploymentProblems } from '../../../../scenario/live-refusals.ts';
 import { loadScenario } from '../../../../scenario/load.ts';
 import { prepareSections } from '../../../../scenario/prepare.ts';
 import { problemText, type Problem } from '../../../../scenario/problems.ts';
+import type { Registry } from '../../../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../../../scenario/resolved.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { scenarioFile } from '../../../../terminal/scenario-names.ts';
@@ -21,6 +27,7 @@ import type { Surroundings } from '../../../../terminal/surroundings.ts';
 export interface LoadedTraining {
   readonly file: string;
   readonly scenario: ResolvedScenario;
+  readonly way: TrainingWay;
   readonly files: ReadonlyMap<string, Uint8Array>;
   /** The section as it was decoded, and as it was prepared. */
   readonly words: ValueMap;
@@ -29,6 +36,19 @@ export interface LoadedTraining {
 
 const refused = (problems: readonly Problem[]): CommandRefused =>
   new CommandRefused(problems.map(problemText).join('\n'));
+
+function findWay({ sections }: ResolvedScenario, registry: Registry): TrainingWay | undefined {
+  const key = Object.keys(sections).find((one) => registry.sections.get(one)?.schema === trainingSection.schema);
+  if (key !== undefined) return { ...federatedRounds, key };
+  return trainingWays.find((way) => way.key in sections && registry.sections.get(way.key)?.siteOf !== undefined);
+}
+
+/** For verbs that read an aggregator's records. Throws `CommandRefused`. */
+export function requireAggregators(file: string, { key, role }: TrainingWay): void {
+  if (role === federatedRounds.role) return;
+  const remedy = 'take model.safetensors, and with privacy artifact.json, from the folder of a node that has finished';
+  throw new CommandRefused(`the nodes of ${key} in ${file} write their results themselves: ${remedy}`);
+}
 
 /** With `deployed` it also refuses what `orrery node` would. Throws `CommandRefused`. */
 export async function loadTraining(
@@ -41,16 +61,18 @@ export async function loadTraining(
   const loaded = await loadScenario({ file, overrides, systems });
   if (loaded.kind === 'refused') throw refused(loaded.problems);
   const { scenario, registry, place } = loaded;
-  const key = Object.keys(scenario.sections).find(
-    (one) => registry.sections.get(one)?.schema === trainingSection.schema,
-  );
-  if (key === undefined) {
-    throw new CommandRefused(`${file} has no training: name a scenario with workers and aggregators`);
+  const way = findWay(scenario, registry);
+  if (way === undefined) {
+    throw new CommandRefused(
+      `${file} has no training: name a scenario with workers and aggregators, or with other learners`,
+    );
   }
+  const { key } = way;
   const problems = use === 'deployed' ? deploymentProblems(loaded) : [];
   if (problems.length > 0) throw refused(problems);
-  // An aggregator needs the data of no site.
-  const reader = isAtSites(scenario.sections[key]!) ? { node: 'aggregator-00' } : {};
+  // A deployed node's scenario names the data of no site.
+  const node = way.role === federatedRounds.role ? 'aggregator-00' : `${way.role}-00`;
+  const reader = isAtSites(scenario.sections[key]!) ? { node } : {};
   const data = await readDataFiles(scenario, registry, place, dataFoldersOf(terminal.environment), reader);
   if (data.kind === 'refused') throw refused(data.problems);
   for (const note of [...loaded.notes, ...data.notes]) if (note.startsWith('warning: ')) terminal.words(note);
@@ -61,7 +83,7 @@ export async function loadTraining(
       { files: data.files, gunzip: gunzipData },
       new BlobStore(sha256Node),
     );
-    return { file, scenario, files: data.files, words: scenario.sections[key]!, options: sections[key]! };
+    return { file, scenario, way, files: data.files, words: scenario.sections[key]!, options: sections[key]! };
   } catch (error) {
     throw error instanceof SectionRefused ? refused([{ ...place(error.path), message: error.message }]) : error;
   }
@@ -70,7 +92,7 @@ export async function loadTraining(
 export const rowFormIn = ({ words, files }: LoadedTraining): RowForm =>
   rowFormOf(words as unknown as Parameters<typeof rowFormOf>[0], { files, gunzip: gunzipData });
 
-export const withoutPrivacy = (file: string): CommandRefused =>
+export const withoutPrivacy = (file: string, { key }: TrainingWay): CommandRefused =>
   new CommandRefused(
-    `${file} has no training.privacy, so its training adds no noise and has no ε: add one, such as { mechanism: dp-sgd, epsilon: 4 }`,
+    `${file} has no ${key}.privacy, so its training adds no noise and has no ε: add one, such as { mechanism: dp-sgd, epsilon: 4 }`,
   );

@@ -1,5 +1,4 @@
 /** `orrery privacy revoke`, `delete` and `reset`. */
-import { shardKey, trainedKey } from '../../../../actors/learning/worker/context.ts';
 import { resetSiteAccount } from '../../../../protocols/learning/private-training/site-budget.ts';
 import { forgetRounds } from '../../../../protocols/learning/secure-sum/client.ts';
 import { revokeConsents, type Revocation } from '../../../../protocols/personal-data/revocation.ts';
@@ -13,6 +12,7 @@ import { revokeAtRunning, type ControlFlags } from './running-node.ts';
 import {
   blobOfRows,
   findWorkerFolder,
+  isOfTraining,
   StoppedWorker,
   workerFoldersIn,
   workerOf,
@@ -125,7 +125,7 @@ export async function reset(given: string, { terminal }: Surroundings): Promise<
   const id = workerOf(folder, undefined);
   const worker = new StoppedWorker(folder);
   try {
-    await worker.removeRecords([trainedKey, shardKey]);
+    await worker.removeRecords((key) => isOfTraining(id, key));
     worker.change(forgetRounds);
     if (worker.change(resetSiteAccount)) {
       terminal.words("warning: a site's account lacks what it spent after its backup: lower epsilonMax by that much.");

@@ -13,6 +13,7 @@ import { toHex } from '../../../../kernel/bytes.ts';
 import { parseNodeId, type NodeId } from '../../../../kernel/ids.ts';
 import { limits } from '../../../../kernel/limits.ts';
 import { printableJson } from '../../../../kernel/plain-words.ts';
+import { isHostRecord } from '../../../../live/node/storage/host-records.ts';
 import { identityFileName } from '../../../../live/node/storage/identity.ts';
 import { readJournal } from '../../../../live/node/storage/journal-reader.ts';
 import { countLives, journalPath } from '../../../../live/node/storage/journals.ts';
@@ -34,6 +35,7 @@ import { primitivesNode } from '../../../../platform/primitives.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
 import { siteRefusals } from '../../../../protocols/learning/private-training/site-budget.ts';
+import { trainingWays } from '../../../../protocols/learning/training/site-options.ts';
 import {
   hasPersonalData,
   personalRowsKey,
@@ -51,7 +53,11 @@ type StoredRecord = { readonly revision?: number; readonly value?: Partial<BlobR
 const recordsName = 'records.sqlite';
 const tellingNames = new Set([identityFileName, recordsName, 'vault', 'node.lock']);
 
-const personalRoles = ['worker', 'owner'];
+const personalRoles = [...trainingWays.map(({ role }) => role), 'owner'];
+
+/** Whether a node's record belongs to its present training. An owner's records belong to the market. */
+export const isOfTraining = (node: NodeId, key: string): boolean =>
+  parseNodeId(node)?.role !== 'owner' && key !== personalRowsKey && !isHostRecord(key);
 
 /** The folders of a machine's workers, or else the folder itself. */
 export function workerFoldersIn(folder: string): string[] {
@@ -254,10 +260,11 @@ export class StoppedWorker {
     }
   }
 
-  async removeRecords(keys: readonly string[]): Promise<void> {
+  async removeRecords(isRemoved: (key: string) => boolean): Promise<void> {
     if (!this.hasRecords) return;
     await this.#save(async (store) => {
-      store.restore(() => {});
+      const { records, damaged } = store.restore(() => {});
+      const keys = [...Object.keys(records), ...damaged].filter(isRemoved);
       for (const key of keys) await store.save(key, null, () => new Uint8Array(0));
     });
     this.compact();
