@@ -3,7 +3,6 @@ import * as Schema from 'effect/Schema';
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { capitalized, counted, printable } from '../../../kernel/plain-words.ts';
-import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
 import { CountSchema, DigestSchema, type ArtifactDefinition, type RunWithModel } from '../../define.ts';
 import { boundWords, Delta, Epsilon, epsilonOf, type Charge } from '../../personal-data/budget.ts';
 import { hasOwnHash, Timestamp, timestampOf, withHash } from '../../personal-data/documents.ts';
@@ -227,7 +226,11 @@ export function artifactOf(options: PrivateTraining, finished: FinishedTraining)
 /** A count may come from a Byzantine node, and no honest one pays for more rounds than the budget allows. */
 function payableRounds({ privacy }: PrivateTerms, claimed: number): number {
   if (privacy.mock) return claimed;
-  return roundsWithinBudget(privacy, 1, Math.min(claimed, Math.floor(accountingRanges.steps[1] / privacy.steps)));
+
+  // Accounting for an absurd count would take seconds, so the search begins at small ones.
+  let bound = 16;
+  while (bound < claimed && epsilonOfRounds(chargeOf(privacy), bound, privacy.delta) <= privacy.epsilon) bound *= 4;
+  return roundsWithinBudget(privacy, 1, Math.min(claimed, bound));
 }
 
 /** `doubts` are further reasons why the model is not private. */

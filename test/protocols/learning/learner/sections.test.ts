@@ -46,7 +46,7 @@ describe.for([
 
   test('refuses what needs federated rounds, with a remedy', () => {
     const remedy = 'use the section training';
-    expect(() => prepare({ ...atSites, secureAggregation: true })).toThrow(remedy);
+    expect(() => prepare({ ...atSites, secureAggregation: {} })).toThrow(remedy);
     expect(() => prepare({ ...atSites, privacy: { ...privacy, mechanism: 'dp-fedavg' } })).toThrow(remedy);
     const flower = section.program!(decode({ trainer: 'flower:app:app' }))!;
     expect(() => flower.opening({ files: new Map(), gunzip: (bytes) => bytes })).toThrow(remedy);
@@ -122,8 +122,9 @@ describe('a deployed node', () => {
     const accepts = (own: object, other: object) =>
       start(own).hear('swarm-peer-01', start(other).statement()).isAccepted;
     expect(accepts({ privacy }, { privacy })).toBe(true);
-    for (const other of others)
+    for (const other of others) {
       expect([accepts({ privacy }, other), accepts(other, { privacy })]).toEqual([false, false]);
+    }
   });
 
   test('continues its records only under the noise that made them', () => {
