@@ -25,7 +25,7 @@ export const stacks = [
   ['1x11x13', 'conv 2 1, conv 3 2 stride=3 padding=3, avgpool 1x2 stride=3, dense 3'],
   ['3x10x10', 'avgpool 2, maxpool 2 stride=1, conv 4 all, dense 3'],
   ['1x6x6', 'maxpool 2, dense 3'],
-  ['1x6x6', 'conv 2 3, conv 2 2 stride=1000000, dense 3'],
+  ['1x6x6', 'conv 2 3, conv 2 2 stride=9, dense 3'],
   ['3x1x17', 'conv 4 3 padding=1, relu, maxpool 2, conv 2 3 stride=2, avgpool 2, dense 3'],
   ['1x1x10', 'dense 24, tanh, reshape 2x3x4, conv 4 2, relu, reshape 2x12, conv 2 3, dense 3'],
 ] as const;

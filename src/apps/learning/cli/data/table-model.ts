@@ -6,7 +6,7 @@ import { parametersOfFile } from '../../../../ml/models/model-file.ts';
 import { ModelRefused } from '../../../../ml/models/model-refused.ts';
 import { fittedTo } from '../../../../ml/models/models.ts';
 import { readSafetensors, SafetensorsRefused, type SafetensorsFile } from '../../../../ml/models/safetensors-reader.ts';
-import { loadLayers } from '../../../../ml/training/layer-network.ts';
+import { loadLayers, requireFit } from '../../../../ml/training/layer-network.ts';
 import { encodingIn, provenanceMarks } from '../../../../protocols/learning/training/provenance.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 
@@ -113,10 +113,14 @@ function imageForwardOf({ path, bytes, encoding }: TableModel, layers: readonly 
   };
   const model = { name: 'layers', layers, loss: 'cross-entropy', ...fittedTo(data) } as const;
   try {
-    const network = loadLayers(model, parametersOfFile(model, bytes), data, 1);
+    requireFit(model, data, 1);
+    const parameters = parametersOfFile(model, bytes);
     return (inputs) => {
       data.values.set(inputs);
-      const scores = network.outputsOf(Uint32Array.of(0));
+      // A thread holds one network at a time, so none stays loaded while the caller waits for its output.
+      const network = loadLayers(model, parameters, data, 1);
+      const scores = network.outputsOf(Uint32Array.of(0)).slice();
+      network.memory.free();
       return Float64Array.from({ length: classes }, (_, output) => scores[(output * scores.length) / classes]!);
     };
   } catch (error) {
