@@ -50,6 +50,7 @@ const covering = [
   'test/actors/chain/client/',
   'test/actors/market/owner.test.ts',
   'test/actors/market/posts.test.ts',
+  'test/actors/market/shards.test.ts',
   // So are the options and rules of trainings at sites.
   'test/actors/learning/site',
   'test/faults/members/roster.test.ts',

@@ -16,6 +16,7 @@ import {
   type Sponsor,
 } from '../../protocols/market/entries.ts';
 import { requesterOptionsOf, requestersSection } from '../../protocols/market/exchange/options.ts';
+import { averageTask, cutPieceTask } from '../../protocols/market/posting/shard-tasks.ts';
 import { evaluateTask, prepareTask, showModel, storePiece } from '../../protocols/market/posting/tasks.ts';
 import { arrivalsOf, jobCountOf } from '../../protocols/market/workload.ts';
 import { nodesOf } from '../chain/client/job.ts';
@@ -27,7 +28,7 @@ import { leasing } from './leasing/part.ts';
 import { bundleLabel } from './party/exchange.ts';
 import { dropFolder, eraOf, putItem, stateLabel } from './party/folders.ts';
 import { folderAt, followJobs, partyRole } from './party/role.ts';
-import { applicationProved, preparationEnded, tendApplications } from './requester/applications.ts';
+import { advanceApplications, collectProof, takePreparation } from './requester/applications.ts';
 import { deletedLabel, newestStateIn, outcomeProved, restorePosts, tendPost } from './requester/endings.ts';
 import { answerCancellations, jobOperations, saveEnded, vaultAnswered } from './requester/operations.ts';
 import {
@@ -41,13 +42,19 @@ import {
 } from './requester/posting.ts';
 import { noPosts } from './requester/posts.ts';
 import { conclude, concludeEnded, nextPartIn, partLabel, reviewOf } from './requester/reviews.ts';
+import { advanceShardedJob } from './requester/rounds.ts';
+import { planIn, shardedIds } from './requester/sharded-posts.ts';
 import { isOwners, madeJobOf, numberIn, numberLabel, type State } from './requester/state.ts';
+
+/** The folders of the ledger's jobs. Of a sharded job, the ledger has only the pieces. */
+const ledgerIds = ({ folders }: State): Digest[] =>
+  Object.keys(folders).filter((id) => planIn(folders[id]) === undefined);
 
 /** A requester that has lost records finds the numbers of its jobs by their ids. */
 function takeSponsor(step: Step, own: Own<State>, sponsor: Sponsor): void {
   own.set({ sponsor, sponsorAt: step.height });
   followJobs(step, own, sponsor.jobs);
-  let unknown = Object.keys(own.state.folders).filter((id) => numberIn(own.state, id) === undefined);
+  let unknown = ledgerIds(own.state).filter((id) => numberIn(own.state, id) === undefined);
   for (let number = sponsor.drafted - 1; number >= 0 && unknown.length > 0; number -= 1) {
     const id = jobIdOf(own.state.account, number);
     if (unknown.includes(id)) putItem(own, id, numberLabel, 0, number);
@@ -58,7 +65,7 @@ function takeSponsor(step: Step, own: Own<State>, sponsor: Sponsor): void {
 /** The ledger has no such job: it is not drafted yet, or its entry is deleted. */
 function takeAbsence(step: Step, own: Own<State>, id: Digest): void {
   const [{ sponsor, folders }, number] = [own.state, numberIn(own.state, id)];
-  if (sponsor === null || sponsor.jobs.includes(id)) return;
+  if (sponsor === null || sponsor.jobs.includes(id) || planIn(folders[id]) !== undefined) return;
   if (isOwners(own.state, id)) return number! < sponsor.drafted ? putItem(own, id, deletedLabel, 0, true) : undefined;
   if (number === undefined || (number >= sponsor.drafted && revokes(step, own.state))) return dropFolder(step, own, id);
   if (number >= sponsor.drafted) return;
@@ -71,7 +78,7 @@ function takeAbsence(step: Step, own: Own<State>, id: Digest): void {
 
 function proved(step: Step, own: Own<State>, key: string, value: Value): void {
   const [{ account, consents, folders }, id] = [own.state, folderAt(own.state, key)];
-  applicationProved(own, key, value);
+  collectProof(own, key, value);
   outcomeProved(own, key, value);
   if (key === sponsorKey(account)) return takeSponsor(step, own, (value as Sponsor | null) ?? { drafted: 0, jobs: [] });
   if (key === pricesKey) return own.set({ prices: value as Prices, pricesAt: step.height });
@@ -89,7 +96,8 @@ function proved(step: Step, own: Own<State>, key: string, value: Value): void {
 }
 
 function tendJobs(step: Step, own: Own<State>): void {
-  for (const id of Object.keys(own.state.folders).sort()) {
+  for (const id of shardedIds(own.state)) advanceShardedJob(step, own, id);
+  for (const id of ledgerIds(own.state).sort()) {
     if (isOwners(own.state, id)) {
       tendPost(step, own, id);
       continue;
@@ -99,8 +107,8 @@ function tendJobs(step: Step, own: Own<State>): void {
     if (!(bundleLabel in items)) madeJobOf(step, own, id, number);
     if (hasEnded(job.status)) concludeEnded({ step, own, job });
   }
-  const { sponsor, arrivals, folders, requesters, isFinished } = own.state;
-  if (isFinished || sponsor === null || Object.keys(folders).some((id) => !isOwners(own.state, id))) return;
+  const { sponsor, arrivals, requesters, isFinished } = own.state;
+  if (isFinished || sponsor === null || ledgerIds(own.state).some((id) => !isOwners(own.state, id))) return;
   if (sponsor.drafted < arrivals.length && !revokes(step, own.state)) return;
   own.set({ isFinished: true });
   if (jobCountOf(own.state.workload) > 0 && own.state.index >= 0) {
@@ -143,13 +151,13 @@ const requesting = partyRole<State>(
     wishes(step, own) {
       tendJobs(step, own);
       answerCancellations(step, own);
-      tendApplications(step, own);
+      advanceApplications(step, own);
       return [...revocationsOf(step, own), postingOf(step, own)];
     },
     operations: jobOperations,
     ended: (_, own, wish, reason) => postingEnded(own, wish, reason),
     saved: saveEnded,
-    computed: preparationEnded,
+    computed: takePreparation,
     answered: vaultAnswered,
     wishFor: (at, duty) => (duty === 'fund' ? fundingOf(at) : reviewOf(at)),
     overtakenAt: ({ prices, pricesAt }, call) =>
@@ -160,6 +168,6 @@ const requesting = partyRole<State>(
 export const requester = defineRole({
   ...requesting,
   section: requestersSection,
-  tasks: [...requesting.tasks, prepareTask, evaluateTask],
+  tasks: [...requesting.tasks, prepareTask, evaluateTask, cutPieceTask, averageTask],
   acts: [...requesting.acts!, storePiece, showModel],
 });

@@ -124,11 +124,8 @@ function freeRecord({ folders }: Party): number {
 
 const ticketOf = (id: Digest, label: string): string => `${id}/${label}`;
 
-/**
- * Saves these items, and says whether all are on the disk. Each has a record of its own, so a torn write loses no
- * other.
- */
-export function areKept(step: Step, own: Own<Party>, id: Digest, ...labels: readonly string[]): boolean {
+/** Begins to save those of these items that have no record. Each gets its own, so a torn write loses no other. */
+export function saveItems(step: Step, own: Own<Party>, id: Digest, ...labels: readonly string[]): void {
   for (const label of labels) {
     const item = own.state.folders[id]!.items[label]!;
     if (item.record !== null) continue;
@@ -136,6 +133,11 @@ export function areKept(step: Step, own: Own<Party>, id: Digest, ...labels: read
     setItem(own, id, label, { ...item, record });
     step.save(`${recordPrefix}${record}`, { job: id, label, era: item.era, value: item.value }, ticketOf(id, label));
   }
+}
+
+/** Saves these items, and says whether all are on the disk. */
+export function areKept(step: Step, own: Own<Party>, id: Digest, ...labels: readonly string[]): boolean {
+  saveItems(step, own, id, ...labels);
   return labels.every((label) => own.state.folders[id]!.items[label]!.isSaved);
 }
 

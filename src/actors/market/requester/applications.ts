@@ -1,186 +1,223 @@
 /**
  * How a requester takes a post: it makes the job, judges it by proofs of the market, and saves it. Only then does it
- * answer and sign. It takes one at a time, so that no two count on the same tokens or the same number.
+ * answer and sign. Until then the post is an *application*. The requester works only on the oldest, the *current* one,
+ * so that no two count on the same tokens or the same number.
  */
+import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
 import { accountKey, type Key } from '../../../protocols/chain/ledger/entries.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
-import {
-  jobIdOf,
-  memberKey,
-  pricesKey,
-  rosterKey,
-  sponsorKey,
-  type MarketJob,
-} from '../../../protocols/market/entries.ts';
+import { memberKey, pricesKey, rosterKey, sponsorKey } from '../../../protocols/market/entries.ts';
 import { lifeBlocksMax } from '../../../protocols/market/jobs.ts';
-import { judgeBid, type MarketView } from '../../../protocols/market/posting/judging.ts';
+import { hasRules2 } from '../../../protocols/market/parameters.ts';
+import { judgeBid, rewardAtPrice, type MarketView } from '../../../protocols/market/posting/judging.ts';
+import { isRefusal, parseRefusal, type Refusal } from '../../../protocols/market/posting/refusals.ts';
+import type { Sharding } from '../../../protocols/market/posting/shards.ts';
 import { prepareTask, type Prepared } from '../../../protocols/market/posting/tasks.ts';
-import { rewardOf } from '../../../protocols/market/workload.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { areKept, dropItems, putItem } from '../party/folders.ts';
+import { dropItems, putItem, saveItems } from '../party/folders.ts';
+import { findLostJob, forgetUndrafted, isPosting, savePost } from './new-posts.ts';
 import { manifestOf, revokes } from './posting.ts';
-import { openSummary, postIn, postLabel, stopIn, type Application, type Post } from './posts.ts';
-import { isOwners, numberIn, numberLabel, type State } from './state.ts';
+import { openSummary, postIn, postLabel, type Application } from './posts.ts';
+import { planIn, planLabel, reservedTokens, shardedIdOf, shardedSummary, type Plan } from './sharded-posts.ts';
+import type { State } from './state.ts';
 
 /** A post that has not been asked for in this time is given up, so that it cannot surprise its owner later. */
 const patienceUs = 120_000_000;
 
-function change(own: Own<State>, changes: Partial<Application>): void {
-  const [first, ...others] = own.state.applications;
-  own.set({ applications: [{ ...first!, ...changes }, ...others] });
+const currentOf = ({ applications }: State): Application => present(applications[0], 'the current application');
+
+function updateCurrent(own: Own<State>, changes: Partial<Application>): void {
+  own.set({ applications: own.state.applications.with(0, { ...currentOf(own.state), ...changes }) });
 }
 
-/** Ends the first application, and returns its calls. */
-function finished(own: Own<State>): readonly string[] {
-  const [first, ...applications] = own.state.applications;
-  own.set({ applications });
-  return first!.calls;
+/** Returns the calls that wait for the removed application. */
+function removeCurrent(own: Own<State>): readonly string[] {
+  const { calls } = currentOf(own.state);
+  own.set({ applications: own.state.applications.slice(1) });
+  return calls;
 }
 
-function decline(step: Step, own: Own<State>, reason: string): void {
-  for (const call of finished(own)) step.decline(call, reason);
+function declineCurrent(step: Step, own: Own<State>, { code, message }: Refusal): void {
+  for (const call of removeCurrent(own)) step.decline(call, `${code}: ${message}`);
 }
 
 /** Frees an upload that has become a job, or whose wrong pieces would keep the right ones out. */
-function dropUpload(own: Own<State>, digest: Digest | undefined): void {
-  own.set({ materials: own.state.materials.filter(({ upload }) => upload !== digest) });
+function dropCurrentUpload(own: Own<State>): void {
+  const { input } = currentOf(own.state);
+  own.set({ materials: own.state.materials.filter(({ upload }) => upload !== input.upload) });
 }
 
-export function preparationEnded(step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
+/** Takes the result of the task that makes the job of the current application. */
+export function takePreparation(step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
   if (event.task !== prepareTask.name) return;
-  if (event.type === 'computed') change(own, { prepared: event.result as Prepared, pieces: [] });
-  else if (event.reason === deviceFailed) change(own, { prepared: null });
-  else {
-    if (event.reason.startsWith('noUpload')) dropUpload(own, own.state.applications[0]!.input.upload);
-    decline(step, own, event.reason);
-  }
+  if (event.type === 'computed') return updateCurrent(own, { prepared: event.result as Prepared, pieces: [] });
+  if (event.reason === deviceFailed) return updateCurrent(own, { prepared: null });
+
+  const refusal = parseRefusal(event.reason) ?? { code: 'taskFailed', message: event.reason };
+  if (refusal.code === 'noUpload') dropCurrentUpload(own);
+  declineCurrent(step, own, refusal);
 }
 
-export function applicationProved(own: Own<State>, key: string, value: Value): void {
+/** Keeps a proved entry of the ledger, if the current application is being judged. */
+export function collectProof(own: Own<State>, key: string, value: Value): void {
   const entries = own.state.applications[0]?.entries ?? null;
-  if (entries !== null) change(own, { entries: { ...entries, [key]: value } });
+  if (entries !== null) updateCurrent(own, { entries: { ...entries, [key]: value } });
 }
 
-/** Undefined while a proof is missing. */
-function viewOf(step: Step, { account, applications }: State): MarketView | undefined {
-  const entries = applications[0]!.entries!;
-  let isWhole = true;
-  const entry = <Entry extends Value>(key: Key<Entry>): Entry | null => {
+/** The market as the collected proofs show it. While some are missing, it asks for them and returns undefined. */
+function readMarket(step: Step, state: State): MarketView | undefined {
+  const { account } = state;
+  const entries = present(currentOf(state).entries, 'the collection of proofs');
+  let isComplete = true;
+  const readEntry = <Entry extends Value>(key: Key<Entry>): Entry | null => {
     if (key in entries) return entries[key] as Entry | null;
     read(step, key);
-    isWhole = false;
+    isComplete = false;
     return null;
   };
+
   const view = {
-    balance: entry(accountKey(account))?.balance ?? 0,
+    balance: readEntry(accountKey(account))?.balance ?? 0,
+    reserved: reservedTokens(state),
     fee: step.context.fee,
-    baseFee: entry(pricesKey)?.baseFee ?? 0,
-    openJobs: entry(sponsorKey(account))?.jobs.length ?? 0,
-    auditors: entry(rosterKey('auditor'))?.length ?? 0,
-    workers: (entry(rosterKey('worker')) ?? [])
+    baseFee: readEntry(pricesKey)?.baseFee ?? 0,
+    openJobs: readEntry(sponsorKey(account))?.jobs.length ?? 0,
+    auditors: readEntry(rosterKey('auditor'))?.length ?? 0,
+    workers: (readEntry(rosterKey('worker')) ?? [])
       .filter((worker) => worker !== account)
-      .flatMap((worker) => entry(memberKey(worker)) ?? []),
+      .flatMap((worker) => readEntry(memberKey(worker)) ?? []),
   };
-  return isWhole ? view : undefined;
+  return isComplete ? view : undefined;
 }
 
-/** The open job of these terms whose post the requester has lost, as after the restoration of a backup. */
-function lostJobOf(state: State, { terms, steps, state: first }: Prepared): MarketJob | undefined {
-  const isSame = (job: MarketJob): boolean =>
-    job.terms.contract === terms.contract &&
-    job.terms.data === terms.data &&
-    job.steps === steps &&
-    (job.done > 0 || job.artifact === first.blob);
-  return state
-    .sponsor!.jobs.flatMap((id) => (isOwners(state, id) ? state.folders[id]! : []))
-    .filter((folder) => postIn(folder) === undefined && stopIn(folder) === undefined)
-    .flatMap(({ job }) => job ?? [])
-    .find(isSame);
-}
-
-type Placed = Pick<Post, 'number' | 'consent' | 'order'>;
-
-function placeOf(step: Step, state: State, prepared: Prepared, view: MarketView): Placed | string {
-  const { sponsor, arrivals, workload, parameters, applications } = state;
-  const { input } = applications[0]!;
-  const number = sponsor!.drafted;
-  if (revokes(step, state)) return 'revoked: requesters.revokeAt has passed, so this requester posts no more';
-  if (number < arrivals.length) {
-    return `scenarioFirst: the requester has posted ${number} of the ${arrivals.length} jobs of market.jobs: wait for the rest`;
+/** Why the requester cannot post this job at any price. */
+function findObstacle(step: Step, state: State, { sharding }: Prepared): Refusal | undefined {
+  const { drafted } = state.sponsor!;
+  const scheduled = state.arrivals.length;
+  if (revokes(step, state)) {
+    return { code: 'revoked', message: 'requesters.revokeAt has passed, so this requester posts no more' };
   }
-  const lost = lostJobOf(state, prepared);
-  if (lost !== undefined) return { number: numberIn(state, lost.id)!, consent: lost.consent, order: null };
-  const { steps, terms, dense } = prepared;
-  const { stepGas, batches, data } = terms;
-  const { reward = rewardOf({ ...workload, steps }, stepGas, parameters), baseFeeMax = workload.baseFeeMax } = input;
-  const bid = { steps, stepGas, reward, baseFeeMax, speedMin: workload.speedMin, mayQueue: input.queue === true };
-  const accepted = judgeBid(bid, view, parameters);
-  if (typeof accepted === 'string') return accepted;
-  const { escrow, burned, workBlocks } = accepted;
-  // Each job has a consent of its own, because a cancellation revokes it.
-  const manifest = manifestOf(step, state, digestOf('market-post-data', [number, data]));
+  if (drafted < scheduled) {
+    const message = `the requester has posted ${drafted} of the ${scheduled} jobs of market.jobs: wait for the rest`;
+    return { code: 'scenarioFirst', message };
+  }
+  if (sharding !== undefined && !hasRules2(state.parameters)) {
+    const message = 'a market of rules 1 does not keep the results of shards: take one provider';
+    return { code: 'notOnThisChain', message };
+  }
+  return undefined;
+}
+
+/** What the job offers and costs, if the market can do it and the requester can pay. */
+function priceJob(state: State, prepared: Prepared, view: MarketView): Plan['order'] | Refusal {
+  const { workload, parameters } = state;
+  const { input } = currentOf(state);
+  const { steps, dense, sharding } = prepared;
+  const { stepGas, batches } = prepared.terms;
+  const size = { steps, stepGas, ...(sharding && { sharding }) };
+  const reward = input.reward ?? rewardAtPrice(size, workload.price, parameters);
+  const baseFeeMax = input.baseFeeMax ?? workload.baseFeeMax;
+
+  const bid = { ...size, reward, baseFeeMax, speedMin: workload.speedMin, mayQueue: input.queue === true };
+  const verdict = judgeBid(bid, view, parameters);
+  if (isRefusal(verdict)) return verdict;
+
+  const { escrow, burned, workBlocks } = verdict;
   const lifeBlocks = input.lifeBlocks ?? Math.min(lifeBlocksMax, workload.lifeBlocks + workBlocks);
-  const quote = { layers: dense?.layers ?? null, batches, stepGas, escrow, burned };
-  return { number, consent: manifest.hash, order: { manifest, reward, baseFeeMax, lifeBlocks, quote } };
+  return { reward, baseFeeMax, lifeBlocks, quote: { layers: dense?.layers ?? null, batches, stepGas, escrow, burned } };
 }
 
-/** Whether an earlier job of the owner may still take tokens or a number. */
-const isPosting = (state: State): boolean =>
-  Object.entries(state.folders).some(
-    ([id, { job }]) =>
-      numberIn(state, id) === undefined || (isOwners(state, id) && (job === null || job.status === 'draft')),
+/** A priced job, with the number of the requester's next ledger job. */
+type Priced = Omit<Plan, 'sharding' | 'manifests'>;
+
+function saveWholeJob(step: Step, own: Own<State>, job: Priced): Digest {
+  // Each job has a consent of its own, because a cancellation revokes it.
+  const manifest = manifestOf(step, own.state, digestOf('market-post-data', [job.number, job.terms.data]));
+  return savePost(step, own, { ...job, consent: manifest.hash, order: { ...job.order, manifest } });
+}
+
+function saveShardedJob(step: Step, own: Own<State>, job: Priced, sharding: Sharding): Digest {
+  const id = shardedIdOf(own.state.account, job.name, job.asked);
+  const manifests = Array.from({ length: sharding.shards }, (_, shard) =>
+    manifestOf(step, own.state, digestOf('market-post-data', [job.number, id, shard])),
   );
+  putItem(own, id, planLabel, 0, { ...job, sharding, manifests } satisfies Plan);
+  saveItems(step, own, id, planLabel);
+  forgetUndrafted(own, id);
+  return id;
+}
 
-function judge(step: Step, own: Own<State>, prepared: Prepared): void {
-  const { name, asked, entries, input } = own.state.applications[0]!;
+function awaitSave(own: Own<State>, job: Digest): void {
+  updateCurrent(own, { job, entries: null });
+  dropCurrentUpload(own);
+}
+
+function saveOrDecline(step: Step, own: Own<State>, prepared: Prepared, view: MarketView): void {
+  const { name, asked } = currentOf(own.state);
+  const { sharding } = prepared;
+  const obstacle = findObstacle(step, own.state, prepared);
+  if (obstacle !== undefined) return declineCurrent(step, own, obstacle);
+
+  const lost = sharding === undefined ? findLostJob(own.state, prepared) : undefined;
+  if (lost !== undefined) return awaitSave(own, savePost(step, own, { ...prepared, name, asked, ...lost }));
+
+  const order = priceJob(own.state, prepared, view);
+  if (isRefusal(order)) return declineCurrent(step, own, order);
+
+  const job = { ...prepared, name, asked, number: own.state.sponsor!.drafted, order };
+  awaitSave(own, sharding === undefined ? saveWholeJob(step, own, job) : saveShardedJob(step, own, job, sharding));
+}
+
+function judgeCurrent(step: Step, own: Own<State>, prepared: Prepared): void {
   if (step.follower.expired) {
-    return decline(step, own, 'expired: the requester was away for an unbonding period, and needs a new checkpoint');
+    const message = 'the requester was away for an unbonding period, and needs a new checkpoint';
+    return declineCurrent(step, own, { code: 'expired', message });
   }
-  if (isPosting(own.state)) return change(own, { entries: null });
-  if (entries === null) change(own, { entries: {} });
-  const view = viewOf(step, own.state);
-  if (view === undefined) return;
-  const placed = placeOf(step, own.state, prepared, view);
-  if (typeof placed === 'string') return decline(step, own, placed);
-  const job = jobIdOf(own.state.account, placed.number);
-  const post: Post = { ...prepared, name, asked, ...placed };
-  putItem(own, job, postLabel, 0, post);
-  putItem(own, job, numberLabel, 0, post.number);
-  areKept(step, own, job, postLabel);
-  change(own, { job, entries: null });
-  dropUpload(own, input.upload);
-  // A job that never reached the ledger has left its number free.
-  own.set({ ended: own.state.ended.filter(({ summary }) => summary.job !== job) });
+
+  // A proof from before the funding of an earlier post would show too high a balance.
+  if (isPosting(own.state)) return updateCurrent(own, { entries: null });
+  if (currentOf(own.state).entries === null) updateCurrent(own, { entries: {} });
+
+  const view = readMarket(step, own.state);
+  if (view !== undefined) saveOrDecline(step, own, prepared, view);
 }
 
-export function postSaved(step: Step, own: Own<State>, id: Digest, isSaved: boolean): void {
-  if (own.state.applications[0]?.job !== id) return;
+/** Answers the current application, once the write of its job `id` has ended. */
+export function answerCurrent(step: Step, own: Own<State>, id: Digest, isSaved: boolean): void {
   if (!isSaved) {
-    dropItems(step, own, id, (label) => label === postLabel);
-    return decline(step, own, 'saveFailed: the requester cannot write the job to its disk: make room there');
+    dropItems(step, own, id, (label) => label === postLabel || label === planLabel);
+    const message = 'the requester cannot write the job to its disk: make room there';
+    return declineCurrent(step, own, { code: 'saveFailed', message });
   }
+
   const folder = own.state.folders[id]!;
-  const { name, number, order } = postIn(folder)!;
-  const result = { ...openSummary(id, number, folder), isNew: order !== null, quote: order?.quote ?? null };
+  const plan = planIn(folder);
+  const { name, number, order } = present(plan ?? postIn(folder), 'the saved post');
+  const summary = plan === undefined ? openSummary(id, number, folder) : shardedSummary(own.state, id);
+  const result = { ...summary, isNew: order !== null, quote: order?.quote ?? null };
   step.observe('post-accepted', { job: id, name });
-  for (const call of finished(own)) step.answer(call, result);
+  for (const call of removeCurrent(own)) step.answer(call, result);
 }
 
-export function tendApplications(step: Step, own: Own<State>): void {
-  const [first] = own.state.applications;
-  if (first === undefined || first.job !== null) return;
-  const { prepared, pieces, input, calledAt } = first;
-  if (prepared === 'underWay') return;
+/** Prepares, judges or gives up the current application, unless it waits for a task or the disk. */
+export function advanceApplications(step: Step, own: Own<State>): void {
+  if (own.state.applications.length === 0) return;
+  const { job, prepared, pieces, input, calledAt } = currentOf(own.state);
+  if (job !== null || prepared === 'underWay') return;
+
   if (step.now > calledAt + patienceUs) {
-    return decline(step, own, 'timedOut: the chain has not answered in time, and nothing was posted: post again');
+    const message = 'the chain has not answered in time, and nothing was posted: post again';
+    return declineCurrent(step, own, { code: 'timedOut', message });
   }
-  if (prepared !== null) return judge(step, own, prepared);
-  if (own.state.failedIn === step.context.ticks) return;
-  change(own, { prepared: 'underWay' });
+  if (prepared !== null) return judgeCurrent(step, own, prepared);
+
+  const hasDeviceJustFailed = own.state.failedIn === step.context.ticks;
+  if (hasDeviceJustFailed) return;
+  updateCurrent(own, { prepared: 'underWay' });
   step.compute(prepareTask.name, postLabel, { pieces, input });
 }

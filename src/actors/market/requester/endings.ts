@@ -12,9 +12,20 @@ import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf, isIdle } from '../../chain/client/wallet.ts';
 import { bundleLabel, fetchedState } from '../party/exchange.ts';
-import { areKept, dropFolder, dropItems, madeIn, putItem, stateLabel } from '../party/folders.ts';
+import { dropFolder, dropItems, madeIn, putItem, saveItems, stateLabel } from '../party/folders.ts';
 import type { Folder } from '../party/state.ts';
-import { blankSummary, bySponsor, openSummary, postIn, postLabel, stopIn, stopLabel, type Ended } from './posts.ts';
+import {
+  blankSummary,
+  bySponsor,
+  openSummary,
+  postIn,
+  postLabel,
+  stopIn,
+  stopLabel,
+  type Ended,
+  type Post,
+} from './posts.ts';
+import { isFiledPiece, isLostPiece, pieceLabel, planIn, type Piece } from './sharded-posts.ts';
 import { numberIn, numberLabel, type State } from './state.ts';
 
 /** Ended jobs stay on the disk with their models, under this prefix and their numbers modulo `endedKept`. */
@@ -131,8 +142,20 @@ function endOf(step: Step, own: Own<State>, id: Digest, number: number): Ended |
   const summary = endedSummary(id, number, folder, outcome);
   const state =
     summary.model === null ? (newestStateIn(folder) ?? null) : obtained(step, own, id, summary.model, summary.done!);
-  if (state === undefined) return undefined;
-  const { asked = null, dense = null } = postIn(folder) ?? {};
+  return state === undefined ? undefined : evaluateEnd(step, own, postIn(folder), summary, state);
+}
+
+/** The record of a job that has ended with this state. Undefined while its accuracy is measured. */
+export function evaluateEnd(
+  step: Step,
+  own: Own<State>,
+  post: Pick<Post, 'asked' | 'dense'> | undefined,
+  summary: JobSummary,
+  state: BlobRef | null,
+): Ended | undefined {
+  const id = summary.job;
+  const folder = own.state.folders[id]!;
+  const { asked = null, dense = null } = post ?? {};
   if (state === null || dense === null) return { summary, asked, model: state && { state, form: null } };
   const { form, test } = dense;
   const accuracy =
@@ -142,16 +165,46 @@ function endOf(step: Step, own: Own<State>, id: Digest, number: number): Ended |
     : undefined;
 }
 
-function file(step: Step, own: Own<State>, id: Digest, number: number): void {
-  if (own.state.filing !== null || own.state.filingFailedIn === step.context.ticks) return;
-  const filing = endOf(step, own, id, number);
-  if (filing === undefined) return;
+/** Whether no end of a job is being written, and no write has just failed. */
+export const mayFile = (step: Step, { filing, filingFailedIn }: State): boolean =>
+  filing === null && filingFailedIn !== step.context.ticks;
+
+/** Begins to write the record of an ended job. The caller has asked `mayFile`. */
+export function saveEnd(step: Step, own: Own<State>, filing: Ended): void {
   own.set({ filing });
-  step.save(`${endedPrefix}${number % endedKept}`, filing);
+  step.save(`${endedPrefix}${filing.summary.number % endedKept}`, filing);
+}
+
+/** The end of a piece goes into the folder of its sharded job. */
+function file(step: Step, own: Own<State>, id: Digest, number: number): void {
+  if (!mayFile(step, own.state) || isLostPiece(own.state, own.state.folders[id]!)) return;
+  const end = endOf(step, own, id, number);
+  if (end === undefined) return;
+
+  const folder = own.state.folders[id]!;
+  const { piece, order } = postIn(folder) ?? {};
+  if (piece === undefined || planIn(own.state.folders[piece.of]) === undefined) return saveEnd(step, own, end);
+
+  const { summary, model } = end;
+  const isOtherJob = order === null && folder.job === null && model === null;
+  if (isOtherJob) return dropItems(step, own, id, (label) => label === postLabel);
+
+  // The ledger keeps no outcome of a draft.
+  const wasFunded = folder.items[outcomeLabel]!.value !== false || (summary.done ?? 0) > 0;
+  const state = wasFunded ? (model?.state ?? null) : null;
+  putItem(own, piece.of, pieceLabel(id), 0, { ...piece.place, summary, state } satisfies Piece);
+  saveItems(step, own, piece.of, pieceLabel(id));
+}
+
+/** The folder stays until the sponsor's entry lacks the piece, since that would open it again. */
+function concludePiece(step: Step, own: Own<State>, piece: Digest): void {
+  if (own.state.sponsor!.jobs.includes(piece)) return;
+  step.observe('piece-concluded', { piece });
+  dropFolder(step, own, piece);
 }
 
 /** After a crash it may conclude a job again. */
-function conclude(step: Step, own: Own<State>, { summary, model }: Ended): void {
+export function conclude(step: Step, own: Own<State>, { summary, model }: Ended): void {
   const { job, number, name, status, done, accuracy } = summary;
   const state = model?.state.blob ?? null;
   if (status === 'settled' && accuracy !== null) step.observe('job-evaluated', { job, state, accuracy });
@@ -164,31 +217,38 @@ export function endSaved(step: Step, own: Own<State>, isSaved: boolean): void {
   own.set({ filing: null, ...(!isSaved && { filingFailedIn: step.context.ticks }) });
 }
 
+/** Ends a stopped job that never reached the ledger. It leaves no record, and its name is free again. */
+export function concludeUndrafted(step: Step, own: Own<State>, open: JobSummary): void {
+  const status = open.reason === bySponsor ? 'cancelled' : 'refused';
+  const summary = { ...open, status, isOpen: false, isCancelling: false, done: 0, spent: 0 };
+  const end = { summary, asked: null, model: null };
+  own.set({ ended: [...own.state.ended, end] });
+  conclude(step, own, end);
+}
+
 /** A stopped post ends without the ledger, once a proof shows that no draft of it was executed. */
 function tendUndrafted(step: Step, own: Own<State>, id: Digest, number: number): void {
-  const { folders, sponsorAt, endedAt, ended } = own.state;
+  const { folders, sponsorAt, endedAt } = own.state;
   const folder = folders[id]!;
   if (postIn(folder) === undefined) return dropFolder(step, own, id);
   const reason = stopIn(folder);
   if (reason === undefined || sponsorAt < endedAt || !isIdle(accountOf(step, step.profile.self))) return;
-  const status = reason === bySponsor ? 'cancelled' : 'refused';
-  const summary = { ...openSummary(id, number, folder), status, isOpen: false, isCancelling: false, done: 0, spent: 0 };
-  const end = { summary, asked: null, model: null };
-  own.set({ ended: [...ended, end] });
-  conclude(step, own, end);
+  if (postIn(folder)!.piece === undefined) concludeUndrafted(step, own, openSummary(id, number, folder));
+  else dropFolder(step, own, id);
 }
 
 /** Offers the post's data to the job's workers. A draft without its post is never funded. */
 function unpack(step: Step, own: Own<State>, id: Digest): void {
   const folder = own.state.folders[id]!;
   const post = postIn(folder);
-  // A draft that had been given up has taken the number.
-  if (post !== undefined && folder.job !== null && folder.job.consent !== post.consent) {
+  const { job } = folder;
+  // Another job has the number, such as a draft that had been given up.
+  if (post && job && (job.consent !== post.consent || job.terms.contract !== post.terms.contract)) {
     dropItems(step, own, id, (label) => label === postLabel || label === bundleLabel);
     return unpack(step, own, id);
   }
   if (post === undefined) {
-    return folder.job?.status === 'draft' ? putItem(own, id, stopLabel, 0, 'postLost') : undefined;
+    return job?.status === 'draft' ? putItem(own, id, stopLabel, 0, 'postLost') : undefined;
   }
   putItem(own, id, bundleLabel, 0, post.bundle);
   putItem(own, id, stateLabel(post.state.blob), 0, post.state);
@@ -197,6 +257,7 @@ function unpack(step: Step, own: Own<State>, id: Digest): void {
 export function tendPost(step: Step, own: Own<State>, id: Digest): void {
   const { sponsor, ended, folders, applications } = own.state;
   if (sponsor === null || applications[0]?.job === id) return;
+  if (isFiledPiece(own.state, id)) return concludePiece(step, own, id);
   const filed = ended.find(({ summary }) => summary.job === id);
   if (filed !== undefined && !sponsor.jobs.includes(id)) return conclude(step, own, filed);
   if (filed?.summary.endedAt === null) own.set({ ended: ended.filter((one) => one !== filed) });
@@ -208,5 +269,5 @@ export function tendPost(step: Step, own: Own<State>, id: Digest): void {
   if (deletedLabel in items || (job !== null && hasEnded(job.status))) return file(step, own, id, number);
   if (job === null || job.done === 0) return;
   // A lease may have been paid while the requester was away.
-  if (obtained(step, own, id, job.artifact, job.done)) areKept(step, own, id, stateLabel(job.artifact));
+  if (obtained(step, own, id, job.artifact, job.done)) saveItems(step, own, id, stateLabel(job.artifact));
 }

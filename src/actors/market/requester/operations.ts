@@ -14,10 +14,11 @@ import {
 import { showModel, storePiece } from '../../../protocols/market/posting/tasks.ts';
 import { askVault, serving, type Happened, type Own, type ServedOperations } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { areKept, putItem } from '../party/folders.ts';
-import { postSaved } from './applications.ts';
+import { areKept, dropItems, putItem } from '../party/folders.ts';
+import { answerCurrent } from './applications.ts';
 import { endedPrefix, endSaved } from './endings.ts';
 import { bySponsor, openSummary, postIn, postLabel, stopLabel } from './posts.ts';
+import { isFiledPiece, pieceLabel, planIn, planLabel, shardedSummary } from './sharded-posts.ts';
 import { numberIn, type State } from './state.ts';
 
 const materialsMax = 16;
@@ -30,8 +31,12 @@ type Piece = { readonly upload: Digest; readonly offset: number; readonly piece:
 function summariesOf(state: State): JobSummary[] {
   const ended = state.ended.map(({ summary }) => summary);
   const open = Object.entries(state.folders).flatMap(([id, folder]) => {
+    if (ended.some(({ job }) => job === id)) return [];
+    if (planIn(folder) !== undefined) return [shardedSummary(state, id)];
+
     const number = numberIn(state, id);
-    return number === undefined || ended.some(({ job }) => job === id) ? [] : [openSummary(id, number, folder)];
+    const isPiece = postIn(folder)?.piece !== undefined || isFiledPiece(state, id);
+    return number === undefined || isPiece ? [] : [openSummary(id, number, folder)];
   });
   return [...ended, ...open].sort((a, b) => a.number - b.number);
 }
@@ -79,7 +84,7 @@ function post(step: Step, own: Own<State>, call: string, input: PostInput): void
   const { applications, folders, ended } = own.state;
   const waiting = applications.find((one) => one.name === name);
   const open = Object.values(folders)
-    .map(postIn)
+    .map((folder) => planIn(folder) ?? postIn(folder))
     .find((one) => one?.name === name);
   const earlier = waiting ?? open ?? ended.find((one) => one.summary.name === name && one.asked !== null);
   if (earlier !== undefined && earlier.asked !== asked) {
@@ -128,14 +133,22 @@ export function answerCancellations(step: Step, own: Own<State>): void {
   }
 }
 
-function giveModel(step: Step, { state }: Own<State>, call: string, { job: text }: OfJob): void {
+function giveModel(
+  step: Step,
+  { state }: Own<State>,
+  call: string,
+  { job: text, piece }: OfJob & { readonly piece?: Digest },
+): void {
   const found = jobOf(step, state, call, text);
   if (found === undefined) return;
   const { job, status, isOpen } = found;
   if (isOpen) return step.decline(call, `notEnded: the job is ${status}: wait for its end`);
-  const { model } = state.ended.find(({ summary }) => summary.job === job)!;
+  const { model, averaged } = state.ended.find(({ summary }) => summary.job === job)!;
   if (model === null) return step.decline(call, `noModel: the job is ${status}, and the requester got no model of it`);
-  askVault(step, `model ${job} ${call}`, showModel.call({ ...model, call }));
+
+  const shown = piece === undefined ? model.state : averaged?.[found.sharding!.averaged.indexOf(piece)];
+  if (shown === undefined) return step.decline(call, 'unknownPiece: name one of sharding.averaged of the job');
+  askVault(step, `model ${job} ${call}`, showModel.call({ ...model, state: shown, call }));
 }
 
 export function vaultAnswered(step: Step, own: Own<State>, about: string, result: Value): void {
@@ -147,9 +160,17 @@ export function vaultAnswered(step: Step, own: Own<State>, about: string, result
 }
 
 export function saveEnded(step: Step, own: Own<State>, { type, key, ticket }: Happened<'saved' | 'saveFailed'>): void {
-  const [id = '', label] = ticket.split('/');
+  const [id = '', label = ''] = ticket.split('/');
   if (key.startsWith(endedPrefix)) endSaved(step, own, type === 'saved');
-  if (label === postLabel) postSaved(step, own, id, type === 'saved');
+  const isPost = label === postLabel || label === planLabel;
+  if (isPost && own.state.applications[0]?.job === id) return answerCurrent(step, own, id, type === 'saved');
+
+  // A piece that a restart forgets would be paid twice. So its post or end is made again, until the disk takes it.
+  const isOfPiece = isPost || label.startsWith(pieceLabel(''));
+  if (type === 'saveFailed' && isOfPiece && id in own.state.folders) {
+    dropItems(step, own, id, (one) => one === label);
+    own.set({ filingFailedIn: step.context.ticks });
+  }
 }
 
 export const jobOperations: ServedOperations<State> = {

@@ -10,6 +10,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { hasEnded } from '../../../protocols/market/entries.ts';
 import type { JobSummary, PostInput, Quote } from '../../../protocols/market/posting/operations.ts';
+import type { Place } from '../../../protocols/market/posting/shards.ts';
 import type { KeptModel, Prepared } from '../../../protocols/market/posting/tasks.ts';
 import type { Consent } from '../../../protocols/personal-data/consent.ts';
 import type { Folder } from '../party/state.ts';
@@ -19,6 +20,15 @@ export const postLabel = 'post';
 export const stopLabel = 'stop';
 export const bySponsor = 'bySponsor';
 
+/** What a job is drafted and funded with. */
+export type Order = {
+  readonly manifest: Consent;
+  readonly reward: number;
+  readonly baseFeeMax: number;
+  readonly lifeBlocks: number;
+  readonly quote: Quote;
+};
+
 /** `order` is null for a job that the ledger had already. */
 export type Post = Prepared & {
   readonly name: string;
@@ -26,16 +36,18 @@ export type Post = Prepared & {
   readonly asked: Digest;
   readonly number: number;
   readonly consent: Digest;
-  readonly order: {
-    readonly manifest: Consent;
-    readonly reward: number;
-    readonly baseFeeMax: number;
-    readonly lifeBlocks: number;
-    readonly quote: Quote;
-  } | null;
+  readonly order: Order | null;
+  /** Set for a piece of the sharded job `of`. Its name and quote are then that job's. */
+  readonly piece?: { readonly of: Digest; readonly place: Place };
 };
 
-export type Ended = { readonly summary: JobSummary; readonly asked: Digest | null; readonly model: KeptModel | null };
+export type Ended = {
+  readonly summary: JobSummary;
+  readonly asked: Digest | null;
+  readonly model: KeptModel | null;
+  /** The states of `summary.sharding.averaged`, by which the model is proved. */
+  readonly averaged?: readonly BlobRef[];
+};
 
 /** A post that is not on the disk yet. `calls` wait for it, and the last of them came at `calledAt`. */
 export type Application = Pick<Post, 'name' | 'asked'> & {

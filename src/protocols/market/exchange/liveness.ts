@@ -19,7 +19,7 @@ type Memory = {
 function judgeJobs({ jobs, isDown }: Memory): Outcome {
   const owed = Object.keys(jobs)
     .sort()
-    .filter((id) => isDown[jobs[id]!.requester] !== true && jobs[id]!.status !== 'cancelled');
+    .filter((id) => isDown[jobs[id]!.requester] !== true && !['cancelled', 'piece'].includes(jobs[id]!.status));
   if (owed.length === 0) return { ...unmet, because: 'no present requester has a job' };
 
   const unsettled = owed.find((id) => jobs[id]!.status !== 'settled');
@@ -38,6 +38,7 @@ export const presentRequestersAreServed: Property<Memory> = property({
     'post-accepted',
     'job-drafted',
     'job-concluded',
+    'piece-concluded',
     'world-killed',
     'world-left',
     'world-restored',
@@ -59,6 +60,9 @@ export const presentRequestersAreServed: Property<Memory> = property({
     } else if (kind === 'job-concluded') {
       const lacksModel = data.status === 'settled' && data.state === null;
       jobs[data.job] = { requester: node, status: lacksModel ? 'without its model' : data.status };
+    } else if (kind === 'piece-concluded') {
+      // The sharded job is owed, and it may post a piece again.
+      jobs[data.piece] = { requester: node, status: 'piece' };
     } else {
       isDown[node] = kind !== 'world-restored';
     }

@@ -11,6 +11,7 @@ import type { MarketEvents } from '../events.ts';
 import type { MarketData } from '../observations.ts';
 import { presentRequestersAreServed } from './liveness.ts';
 import { exchangeMessages } from './messages.ts';
+import { roundsAverageSettledPieces } from './shard-properties.ts';
 
 const { property } = observing<MarketData & MarketEvents>();
 
@@ -86,6 +87,9 @@ export const exchangeProtocol = defineProtocol({
     'deadline-claimed': 'a proof showed a party that its claim of an overdue job was executed',
     'funding-deferred': 'a requester holds a job back, because the base fee is above its limit',
     'post-accepted': 'a requester has saved a job of `market.post`, and will draft and fund it',
+    'piece-posted': 'a requester made a ledger job, the `piece`, for one shard and round of a job on several providers',
+    'piece-concluded': 'a requester has saved the end of a piece',
+    'round-averaged': 'a requester took the mean of the results of a round of a job on several providers',
     'job-concluded': 'a requester saw one of its jobs end; `state` names the last model, if it has it',
     'job-evaluated': 'a requester measured the accuracy of the model of a settled job',
     'requester-finished': 'a requester has no job left of the `jobs` that the scenario gives it',
@@ -102,6 +106,7 @@ export const exchangeProtocol = defineProtocol({
       observe: (_, { data }) => (bringsModel(data) ? satisfied : unmet),
     },
     fundedOnce,
+    roundsAverageSettledPieces,
     ticketsHarden,
     sometimes('a party claimed an overdue job', 'deadline-claimed'),
     sometimes('a provider declined an offer', 'offer-declined'),

@@ -74,7 +74,8 @@ type OfBundle = { readonly bundle: BlobRef };
 type OfWork = OfBundle & { readonly stepGas: number; readonly span: Span };
 type OfState = { readonly state: BlobRef };
 
-function workOf({ bundle, stepGas = 0 }: OfBundle & Partial<OfWork>, { read }: TaskContext): Work {
+/** Reads a bundle's blob. */
+export function workOf({ bundle, stepGas = 0 }: OfBundle & Partial<OfWork>, { read }: TaskContext): Work {
   const work = workIn(read(bundle), stepGas);
   if (work === undefined) throw new TaskRefused('malformedBundle');
   return work;

@@ -1,5 +1,5 @@
 /** Decides whether the market can do a job and its sponsor can pay for it, before any token is spent. */
-import { toBigInt, type Unsigned } from '../../../kernel/integers.ts';
+import { checkedScale, toBigInt, type Unsigned } from '../../../kernel/integers.ts';
 import { isLess } from '../../chain/ledger/amounts.ts';
 import type { Member } from '../entries.ts';
 import { estimateOf, type EstimateRefusal } from '../estimates.ts';
@@ -7,10 +7,12 @@ import { jobsPerSponsorMax, lifeBlocksMax } from '../jobs.ts';
 import type { MarketParameters } from '../parameters.ts';
 import { stakeFor, unitsOf } from '../prices.ts';
 import { tokensOf } from '../profits.ts';
+import { isRefusal, type Refusal } from './refusals.ts';
+import { placesOf, stepsOfPiece, type Sharding } from './shards.ts';
 
-export type Bid = {
-  readonly steps: number;
-  readonly stepGas: number;
+type Size = { readonly steps: number; readonly stepGas: number; readonly sharding?: Sharding };
+
+export type Bid = Size & {
   readonly reward: number;
   readonly baseFeeMax: number;
   readonly speedMin: number;
@@ -22,6 +24,8 @@ type Worker = Pick<Member, 'priceMin' | 'stake' | 'speed'>;
 /** What proofs have shown. Busy and paused members count, since they return. */
 export type MarketView = {
   readonly balance: Unsigned;
+  /** The part of the balance that the later rounds of other jobs need. */
+  readonly reserved: bigint;
   readonly fee: Unsigned;
   readonly baseFee: Unsigned;
   readonly openJobs: number;
@@ -35,6 +39,22 @@ export type Accepted = { readonly escrow: Unsigned; readonly burned: Unsigned; r
 /** A consent, a draft and its funding; a revocation and a cancellation. Each lease adds an approval. */
 const transactionsOfJob = 5;
 
+const refuse = (code: string, message: string): Refusal => ({ code, message });
+
+/** The steps of each ledger job that the work is posted as. */
+const stepsOfPieces = ({ steps, sharding }: Size): number[] =>
+  sharding === undefined ? [steps] : placesOf(sharding).map((place) => stepsOfPiece(sharding, place));
+
+/** The units that a reward has to pay for. Pieces share it by their steps, and the ledger rounds up the units of each. */
+function pricedUnits(size: Size, parameters: MarketParameters): number {
+  const scaled = (steps: number): number => Math.ceil((unitsOf(steps, size.stepGas, parameters) * size.steps) / steps);
+  return Math.max(...stepsOfPieces(size).map(scaled));
+}
+
+/** The reward that pays `price` for each unit, and at least one token for each step. */
+export const rewardAtPrice = (size: Size, price: number, parameters: MarketParameters): number =>
+  Math.min(Number.MAX_SAFE_INTEGER, Math.max(size.steps, price * pricedUnits(size, parameters)));
+
 function ledgerWords(refusal: EstimateRefusal, { steps, stepGas }: Bid, parameters: MarketParameters): string {
   const units = unitsOf(steps, stepGas, parameters);
   return {
@@ -46,45 +66,67 @@ function ledgerWords(refusal: EstimateRefusal, { steps, stepGas }: Bid, paramete
 }
 
 /** The most steps that the stake of a fitting worker covers, or why none fits. */
-function coveredSteps(bid: Bid, { workers, auditors }: MarketView, parameters: MarketParameters): number | string {
-  const { steps, stepGas, reward, speedMin } = bid;
-  const units = BigInt(unitsOf(steps, stepGas, parameters));
-  if (workers.length === 0) return 'noProvider: no provider has joined the market';
+function coveredSteps(
+  bid: Bid,
+  { workers, auditors }: MarketView,
+  parameters: MarketParameters,
+): { readonly steps: number } | Refusal {
+  const { steps, reward, speedMin } = bid;
+  const units = BigInt(pricedUnits(bid, parameters));
+  if (workers.length === 0) return refuse('noProvider', 'no provider has joined the market');
   if (auditors < parameters.panel) {
-    return `tooFewAuditors: a lease needs ${parameters.panel} auditors, and the market has ${auditors}`;
+    return refuse('tooFewAuditors', `a lease needs ${parameters.panel} auditors, and the market has ${auditors}`);
   }
   const fast = workers.filter(({ speed }) => speed >= speedMin);
-  if (fast.length === 0) return `tooSlow: no provider does ${speedMin} gas in a block: lower market.speedMin`;
+  if (fast.length === 0) return refuse('tooSlow', `no provider does ${speedMin} gas in a block: lower market.speedMin`);
   const askOf = ({ priceMin }: Worker): bigint => toBigInt(priceMin) * units;
   const willing = fast.filter((worker) => askOf(worker) <= BigInt(reward));
   if (willing.length === 0) {
     const ask = fast.map(askOf).reduce((least, one) => (one < least ? one : least));
-    return `priceTooLow: the reward is ${reward}, and the cheapest provider asks ${ask}: raise it`;
+    return refuse('priceTooLow', `the reward is ${reward}, and the cheapest provider asks ${ask}: raise it`);
   }
   const locked = tokensOf(stakeFor(Math.ceil(reward / steps), parameters)!);
   const most = Math.max(...willing.map(({ stake }) => tokensOf(stake)));
-  if (most >= locked) return locked === 0 ? steps : Math.floor(most / locked);
-  return `stakeTooLow: a step locks a stake of ${locked}, and no provider at this price has more than ${most}: lower the reward`;
+  if (most >= locked) return { steps: locked === 0 ? steps : Math.floor(most / locked) };
+  return refuse(
+    'stakeTooLow',
+    `a step locks a stake of ${locked}, and no provider at this price has more than ${most}: lower the reward`,
+  );
 }
 
-/** A refusal is a word, a colon and a sentence. */
-export function judgeBid(bid: Bid, view: MarketView, parameters: MarketParameters): Accepted | string {
-  const { baseFee, balance, fee, openJobs } = view;
+/** What a bid costs with all its pieces, or why it is refused. */
+export function judgeBid(bid: Bid, view: MarketView, parameters: MarketParameters): Accepted | Refusal {
+  const { baseFee, balance, reserved, fee, openJobs } = view;
   const estimate = estimateOf({ ...bid, baseFee, waitBlocks: 0, speed: parameters.newcomerSpeed }, parameters);
-  if (typeof estimate === 'string') return `${estimate}: ${ledgerWords(estimate, bid, parameters)}`;
-  if (openJobs >= jobsPerSponsorMax) return `tooManyJobs: the requester has ${openJobs} open jobs: let one end first`;
+  if (typeof estimate === 'string') return refuse(estimate, ledgerWords(estimate, bid, parameters));
+  if (openJobs >= jobsPerSponsorMax) {
+    return refuse('tooManyJobs', `the requester has ${openJobs} open jobs: let one end first`);
+  }
   if (isLess(bid.baseFeeMax, baseFee)) {
-    return `baseFeeTooHigh: the base fee is ${toBigInt(baseFee)}, and the job allows ${bid.baseFeeMax}: wait, or allow more`;
+    return refuse(
+      'baseFeeTooHigh',
+      `the base fee is ${toBigInt(baseFee)}, and the job allows ${bid.baseFeeMax}: wait, or allow more`,
+    );
   }
+
+  const pieces = stepsOfPieces(bid);
+  const units = pieces.reduce((sum, steps) => sum + unitsOf(steps, bid.stepGas, parameters), 0);
+  const burned = checkedScale(estimate.now.baseFee, units);
+  if (burned === undefined) return refuse('overflow', ledgerWords('overflow', bid, parameters));
+
+  // The ledger halves a lease until the stake covers it, and no lease spans two pieces.
   const covered = coveredSteps(bid, view, parameters);
-  // The ledger halves a lease until the stake covers it.
-  const byStake = typeof covered === 'number' && covered < bid.steps ? Math.ceil((2 * bid.steps) / covered) : 1;
-  const leases = Math.min(bid.steps, Math.max(estimate.leases, byStake));
-  const needed = toBigInt(estimate.now.total) + toBigInt(fee) * BigInt(transactionsOfJob + leases);
-  if (toBigInt(balance) < needed) {
-    return `insufficientFunds: escrow and fees are ${needed}, and the requester has ${toBigInt(balance)}: send it tokens`;
+  const byStake = !isRefusal(covered) && covered.steps < bid.steps ? Math.ceil((2 * bid.steps) / covered.steps) : 1;
+  const leases = Math.min(bid.steps, Math.max(estimate.leases, byStake) + pieces.length - 1);
+
+  const fees = toBigInt(fee) * BigInt(transactionsOfJob * pieces.length + leases);
+  const needed = toBigInt(estimate.escrow) + toBigInt(burned) + fees;
+  if (toBigInt(balance) < needed + reserved) {
+    const held = `${toBigInt(balance)}${reserved > 0n ? `, of which its open jobs need ${reserved}` : ''}`;
+    return refuse('insufficientFunds', `escrow and fees are ${needed}, and the requester has ${held}: send it tokens`);
   }
-  if (typeof covered === 'string' && !bid.mayQueue) return covered;
+  if (isRefusal(covered) && !bid.mayQueue) return covered;
+
   const workBlocks = Math.min(lifeBlocksMax, leases * (parameters.leaseBlocks + parameters.reviewBlocks));
-  return { escrow: estimate.escrow, burned: estimate.now.burned, workBlocks };
+  return { escrow: estimate.escrow, burned, workBlocks };
 }

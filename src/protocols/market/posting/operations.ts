@@ -8,6 +8,7 @@ import { lifeBlocksMax } from '../jobs.ts';
 import { gasMax } from '../parameters.ts';
 import { networkLimits } from '../work-proof/contracts.ts';
 import { rateBounds } from './dense-contract.ts';
+import { roundsMax, shardsMax } from './shards.ts';
 
 const { NullOr: orNull, optionalKey: optional, String: Text, Struct: struct } = Schema;
 
@@ -27,6 +28,9 @@ const PostSchema = struct({
   rate: optional(Schema.Finite.check(Schema.isBetween(rateBounds))),
   seed: optional(between(0, 0xffff_ffff)),
   steps: optional(between(1, stepsMax)),
+  /** The shards that are trained side by side, and how often their states are averaged. */
+  providers: optional(between(1, shardsMax)),
+  rounds: optional(between(1, roundsMax)),
   stepGas: optional(between(1, gasMax)),
   reward: optional(between(1, Number.MAX_SAFE_INTEGER)),
   baseFeeMax: optional(CountSchema),
@@ -55,6 +59,15 @@ const JobSummarySchema = struct({
   model: orNull(DigestSchema),
   endedAt: orNull(CountSchema),
   accuracy: orNull(Schema.Finite),
+  /** Of a job on several providers. `pieces` are its ledger jobs so far, and its model is the mean of the `averaged`. */
+  sharding: optional(
+    struct({
+      shards: CountSchema,
+      rounds: CountSchema,
+      pieces: Schema.Array(struct({ job: DigestSchema, round: CountSchema, shard: CountSchema })),
+      averaged: Schema.Array(DigestSchema),
+    }),
+  ),
 });
 
 /** What a post was accepted with. `layers` is null for a contract of the owner's. */
@@ -113,15 +126,19 @@ export const requesterOperations = {
     result: JobSummarySchema,
   },
   'market.model': {
-    about: "The last state of an ended job, and its layers. It needs the owner's token.",
+    about:
+      "The last state of an ended job or of an averaged `piece` of it, and its layers. It needs the owner's token.",
     changes: true,
-    input: ofJob,
+    input: struct({ ...ofJob.fields, piece: optional(DigestSchema) }),
     result: struct({ ...JobSummarySchema.fields, state: Schema.Uint8Array, form: orNull(FormSchema) }),
   },
 } as const;
 
-/** The jobs that a name, an id or the beginning of an id stands for. */
+/** The jobs that a name, an id or the beginning of an id stands for. The id of a piece stands for its job. */
 export function jobsCalled(text: string, jobs: readonly JobSummary[]): JobSummary[] {
   const named = jobs.filter(({ name }) => name === text);
-  return named.length > 0 || text.length < 6 ? named : jobs.filter(({ job }) => job.startsWith(text.toLowerCase()));
+  if (named.length > 0 || text.length < 6) return named;
+
+  const isMeant = ({ job }: { readonly job: string }): boolean => job.startsWith(text.toLowerCase());
+  return jobs.filter((job) => isMeant(job) || job.sharding?.pieces.some(isMeant));
 }

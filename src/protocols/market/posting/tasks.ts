@@ -16,11 +16,15 @@ import { spelledOut } from './dense-layers.ts';
 import { accuracyOn } from './dense-model.ts';
 import { materialIn, type ContractMaterial, type TableMaterial } from './material.ts';
 import { FormSchema, type Form, type PostInput } from './operations.ts';
+import { divideJob } from './shard-tasks.ts';
+import { prologueGas, type Sharding } from './shards.ts';
 import { triedStepGas, type Tried } from './trial.ts';
 
 /** `dense` is null for a contract of the owner's. */
 export type Prepared = MadeJob & {
   readonly steps: number;
+  /** Only a job on several providers has it. */
+  readonly sharding?: Sharding;
   readonly dense: { readonly layers: readonly string[]; readonly form: BlobRef; readonly test: BlobRef } | null;
 };
 
@@ -29,10 +33,23 @@ type Preparation = { readonly pieces: readonly BlobRef[]; readonly input: PostIn
 /** The trial of an owner's contract takes each batch once, and at least so many steps. */
 const triedStepsMin = 64;
 
-function written(job: Tried, stepGas: number, { write, sha256 }: TaskContext): Omit<Prepared, 'dense'> {
+function written(
+  job: Tried,
+  contractGas: number,
+  input: PostInput,
+  { write, sha256 }: TaskContext,
+): Omit<Prepared, 'dense'> {
   const { code, batches, state, steps } = job;
+  const sharding = divideJob(job, input);
+  const stepGas = contractGas + (sharding === undefined ? 0 : prologueGas);
   const terms = termsOf({ code, batches, stepGas }, sha256);
-  return { bundle: write(encode([code, ...batches])), state: write(state.slice()), terms, steps };
+  return {
+    bundle: write(encode([code, ...batches])),
+    state: write(state.slice()),
+    terms,
+    steps,
+    ...(sharding && { sharding }),
+  };
 }
 
 function fromTable({ train, test, encoding }: TableMaterial, input: PostInput, context: TaskContext): Prepared {
@@ -48,7 +65,7 @@ function fromTable({ train, test, encoding }: TableMaterial, input: PostInput, c
     encoding,
     ...(shape && { shape }),
   };
-  const made = written(job, triedStepGas(job, 1, input.stepGas), context);
+  const made = written(job, triedStepGas(job, 1, input.stepGas), input, context);
   return { ...made, dense: { layers, form: context.write(encode(form)), test: context.write(heldOut) } };
 }
 
@@ -57,7 +74,7 @@ function fromContract(contract: ContractMaterial, input: PostInput, context: Tas
   if (idle !== undefined) throw new JobRefused(`${idle} applies to a table, and this is a contract: leave it out`);
   const job = { ...contract, steps: input.steps ?? contract.batches.length };
   const stepGas = triedStepGas(job, Math.max(triedStepsMin, job.batches.length), input.stepGas);
-  return { ...written(job, stepGas, context), dense: null };
+  return { ...written(job, stepGas, input, context), dense: null };
 }
 
 /** Even a small contract may have a long trial, which must not run on the node's own thread. */

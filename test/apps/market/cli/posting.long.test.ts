@@ -45,7 +45,7 @@ function accuracyInPython(file: string, module: string): number {
   const program = `import csv, sys, numpy as np
 from orrery_trainer import TrainedModel
 file, table = sys.argv[1:]
-model = TrainedModel(file)${byNumPy}${hasModule('torch') ? byPyTorch(module) : ''}
+model = TrainedModel(file)${byNumPy}${hasModule('torch') && hasModule('safetensors') ? byPyTorch(module) : ''}
 print(np.mean([row["kind"] == kind for row, kind in zip(csv.DictReader(open(table)), found)]))`;
   return Number(execFileSync(python, ['-B', '-c', program, file, table], { cwd: join(repositoryRoot, 'sdk/python') }));
 }
@@ -67,6 +67,22 @@ async function postContract(network: DeployedChain): Promise<void> {
   expect(fetched.exitCode, fetched.words).toBe(0);
   expect(readFileSync(network.file('own.safetensors'), 'latin1')).toContain(`"orrery.version":"${version()}"`);
   expect([...decodeTensors(new Uint8Array(readFileSync(state)))![0]!.values]).toEqual([2, -2, -3, 3]);
+}
+
+async function postShards(network: DeployedChain): Promise<void> {
+  const market = marketOf(network);
+  const post = ['post', table, '--label', 'kind', '--layers', '8', '--providers', '2'];
+  const posted = await market(...post, '--rounds', '2', '--name', 'shards');
+  const { json, words } = await market('model', 'shards', '--out', network.file('shards.safetensors'));
+  expect(json, words).toMatchObject({ job: posted.json['job'], status: 'settled', verified: { against: 'node' } });
+  expect(json['accuracy']).toBeGreaterThan(0.9);
+  expect((await market('jobs')).json['jobs']).toHaveLength(4);
+  expect((await market('jobs', 'shards')).json['pieces']).toHaveLength(4);
+
+  await market(...post, '--rounds', '8', '--name', 'stopped');
+  expect((await market('cancel', 'stopped')).json).toMatchObject({ status: 'cancelled' });
+  const unfinished = await market('model', 'stopped', '--unfinished', '--out', network.file('stopped.safetensors'));
+  expect(unfinished.json, unfinished.words).toMatchObject({ verified: { against: 'node' } });
 }
 
 async function cancelJob(network: DeployedChain): Promise<void> {
@@ -102,6 +118,7 @@ test.skipIf(!hasModule('numpy'))('a posted table becomes a proved model that pre
     const first = await market('model', job.slice(0, 8), '--out', file);
     await postContract(network);
     await cancelJob(network);
+    await postShards(network);
     await network.kill('requester-00');
     network.start('requester-00');
     await untilStarts(2);

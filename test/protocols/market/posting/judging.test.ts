@@ -10,7 +10,15 @@ import { TestMarket } from '../test-market.ts';
 
 const bid: Bid = { steps: 16, stepGas: 1_000_000, reward: 1_600, baseFeeMax: 8, speedMin: 0, mayQueue: false };
 const worker = { priceMin: 100, stake: 500, speed: 5 };
-const view: MarketView = { balance: 10_000, fee: 1, baseFee: 8, openJobs: 0, auditors: 2, workers: [worker] };
+const view: MarketView = {
+  balance: 10_000,
+  reserved: 0n,
+  fee: 1,
+  baseFee: 8,
+  openJobs: 0,
+  auditors: 2,
+  workers: [worker],
+};
 
 test('a bid at each limit is accepted, for what the ledger then takes', () => {
   const market = new TestMarket();
@@ -21,6 +29,7 @@ test('a bid at each limit is accepted, for what the ledger then takes', () => {
 
 test.each<[string, Partial<Bid>, Partial<MarketView>, boolean]>([
   ['insufficientFunds', {}, { balance: 1_890 }, false],
+  ['insufficientFunds', {}, { reserved: 8_110n }, false],
   ['stepTooLarge', { stepGas: 20_000_001 }, {}, false],
   ['jobTooLarge', { steps: 200_001 }, {}, false],
   ['rewardTooLow', { reward: 15 }, {}, false],
@@ -44,8 +53,8 @@ test.each<[string, Partial<Bid>, Partial<MarketView>, boolean]>([
 ])('a bid is refused as %s', (reason, ofBid, ofView, mayWait) => {
   const parameters = new TestMarket().entry(marketKey)!;
   const judged = (mayQueue: boolean) => judgeBid({ ...bid, ...ofBid, mayQueue }, { ...view, ...ofView }, parameters);
-  expect(judged(false)).toMatch(new RegExp(`^${reason}: `, 'u'));
-  expect(typeof judged(true)).toBe(mayWait ? 'object' : 'string');
+  expect(judged(false)).toMatchObject({ code: reason });
+  expect(judged(true)).toHaveProperty(mayWait ? 'escrow' : 'code');
 });
 
 const scalars = (...values: readonly number[]) => values.map((value) => encodeTensors([scalar(value)]));

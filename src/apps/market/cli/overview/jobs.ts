@@ -34,23 +34,35 @@ function productJson({ id, price, ...listing }: Product): ValueMap {
   return { product: id, ...listing, price: decimal(price) };
 }
 
+/** The proved jobs in their order, without the pieces of the user's own sharded jobs. */
+function wholeJobsOf({ overview, own }: Known): Overview['jobs'] {
+  const pieces = new Set(own.flatMap(({ sharding }) => sharding?.pieces.map(({ job }) => job) ?? []));
+  return overview.jobs.filter(({ job }) => !pieces.has(job)).toSorted(compareJobs);
+}
+
 function jobLines(known: Known, endedMax: number): string[] {
   const { overview, unproved } = known;
-  const open = overview.jobs.filter(isOpenJob).length;
+  const proved = wholeJobsOf(known);
+  const open = proved.filter(isOpenJob).length;
   const label = (id: string): string => `${shortId(id)} ${nameOf(known, id) ?? ''}`.trimEnd();
-  const listed = overview.jobs.toSorted(compareJobs).slice(0, open + endedMax);
+  const listed = proved.slice(0, open + endedMax);
   const table = jobsTable(listed, { ...namingOf(overview), job: label });
-  const rows = [...table.rows, ...unproved.slice(0, endedMax).map((record) => recordRow(record, label(record.job)))];
-  const omitted = overview.jobs.length + unproved.length - rows.length;
+  const running = unproved.filter(({ sharding, endedAt }) => sharding?.pieces[0] !== undefined && endedAt === null);
+  const others = unproved.filter((record) => !running.includes(record)).slice(0, endedMax);
+  const rowOf = (record: OwnJob): string[] => recordRow(record, label(record.job));
+  const rows = [...running.map(rowOf), ...table.rows, ...others.map(rowOf)];
+  const omitted = proved.length + unproved.length - rows.length;
   if (rows.length === 0) return ['The chain has no job.'];
   return [...linesOf({ ...table, rows }), ...(omitted === 0 ? [] : [`--all adds ${counted(omitted, 'older job')}.`])];
 }
 
 function shownList(known: Known, endedMax: number): Shown {
   const { reader, state, overview, unproved } = known;
-  const proved = overview.jobs
-    .toSorted(compareJobs)
-    .map((job) => ({ ...summaryJson(job), name: nameOf(known, job.job), isProved: true }));
+  const proved = wholeJobsOf(known).map((job) => ({
+    ...summaryJson(job),
+    name: nameOf(known, job.job),
+    isProved: true,
+  }));
   const json = { jobs: [...proved, ...unproved.map(recordJson)], products: productsOnOffer(state).map(productJson) };
   const offers = linesOf(productsTable(overview, overview.products));
   return reader.shown(json, [...jobLines(known, endedMax), ...(offers.length === 0 ? [] : ['', ...offers])]);
@@ -76,6 +88,19 @@ function shownRecord(record: OwnJob): Shown {
   return { json: recordJson(record), lines: tableLines(rows.filter(([, text]) => text !== '')) };
 }
 
+/** The requester's record of a sharded job, and those of its pieces that the state proves. */
+function shownSharded({ reader, overview }: Known, record: OwnJob): Shown {
+  const places = new Map(
+    record.sharding!.pieces.map(({ job, round, shard }) => [job, `round ${round + 1}, shard ${shard + 1}`]),
+  );
+  const pieces = [...places.keys()].flatMap((id) => overview.jobs.find(({ job }) => job === id) ?? []);
+  const { json, lines } = shownRecord(record);
+  if (pieces.length === 0) return { json: { ...json, pieces: [] }, lines };
+
+  const table = jobsTable(pieces, { ...namingOf(overview), job: (id) => `${shortId(id)} ${places.get(id)}` });
+  return reader.shown({ ...json, pieces: pieces.map(summaryJson) }, [...lines, '', ...linesOf(table)]);
+}
+
 /** A name of the user's own jobs goes first, then an id, and then the name of a product, which any stranger chooses. */
 function idCalled({ state, overview, own }: Known, text: string): string {
   const products = state.under(productKey(''));
@@ -97,6 +122,7 @@ async function shownOne(call: Call, known: Known, id: string): Promise<Shown> {
   const product = known.state.entry(productKey(id));
   if (product !== null) return shownProduct(known.reader, product);
   const record = known.unproved.find(({ job }) => job === id);
+  if (record?.sharding !== undefined) return shownSharded(known, record);
   if (record !== undefined) return shownRecord(record);
   const { json, lines } = await shownJob(call, known.reader, id);
   return { json: { ...json, name: nameOf(known, id), isProved: true }, lines };

@@ -70,7 +70,8 @@ export async function ownJobsOf(call: Call): Promise<OwnJob[]> {
 }
 
 /** The fields of a proved job. Those that the record lacks are null. */
-export function recordJson({ job, name, kind, status, done, steps, endedAt, reason, model, reward, spent }: OwnJob) {
+export function recordJson(record: OwnJob) {
+  const { job, name, kind, status, done, steps, endedAt, reason, model, reward, spent, sharding } = record;
   return {
     job,
     name,
@@ -89,7 +90,14 @@ export function recordJson({ job, name, kind, status, done, steps, endedAt, reas
     totalReward: reward === null ? null : decimal(reward),
     escrow: null,
     spent: spent === null ? null : decimal(spent),
+    ...(sharding && { sharding }),
   };
+}
+
+function describeSource({ sharding }: OwnJob): string {
+  if (sharding === undefined) return 'not verified: only your node has it';
+  const round = (sharding.pieces.at(-1)?.round ?? 0) + 1;
+  return `${sharding.shards} shards, round ${round} of ${sharding.rounds}, as your node says`;
 }
 
 /** A row below the columns of `jobsTable`, with `id` as its first cell. */
@@ -97,6 +105,6 @@ export function recordRow(record: OwnJob, id: string): string[] {
   const { status, done, total, endedAt, kind, spent, reason } = recordJson(record);
   const progress = done === null || total === null ? '' : `${done} of ${total}`;
   const deadline = endedAt === null ? '' : `ended in block ${endedAt}`;
-  const note = `not verified: only your node has it${reason === null ? '' : ` (${reason})`}`;
+  const note = `${describeSource(record)}${reason === null ? '' : ` (${reason})`}`;
   return [id, status, progress, deadline, kind, record.node, '', spent ?? '', note];
 }

@@ -8,6 +8,7 @@ import { replaceFile } from '../../../../../platform/whole-file.ts';
 import { hasEnded, marketJobKey } from '../../../../../protocols/market/entries.ts';
 import { outcomeKey } from '../../../../../protocols/market/outcomes.ts';
 import type { Form, JobSummary } from '../../../../../protocols/market/posting/operations.ts';
+import { averageStates } from '../../../../../protocols/market/posting/shards.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import type { Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outcomes.ts';
@@ -33,19 +34,43 @@ function refuseOtherFile(file: string, job: string): void {
 
 type Proved = { readonly artifact: string; readonly shown: Verified };
 
-/** The job's last model by a fresh proof, or why there is none. */
-async function provedModel(call: Call, requester: Requester, job: string): Promise<Proved | string> {
+/** The digest of the mean of these pieces' states. The requester has the states, and `proved` their digests. */
+async function averageProved(requester: Requester, job: string, proved: ReadonlyMap<string, string>): Promise<string> {
+  const states = [];
+  for (const [piece, artifact] of proved) {
+    const { state } = await requester.ask('market.model', { job, piece });
+    if (digestOf(state) !== artifact) {
+      throw notVerified(
+        'otherModel',
+        `piece ${piece} ended with ${artifact}, and the requester gave ${digestOf(state)}`,
+      );
+    }
+    states.push(state);
+  }
+  const mean = averageStates(states);
+  if (mean === undefined) throw notVerified('notModel', "the states of the job's pieces have no mean");
+  return digestOf(mean);
+}
+
+/** The job's last model by fresh proofs, or why there are none. */
+async function provedModel(call: Call, requester: Requester, { job, sharding }: JobSummary): Promise<Proved | string> {
   try {
     const reader = await readerOf(call);
-    let entry = await reader.entry(marketJobKey(job));
-    // The requester may follow a validator that is a block ahead of this one.
-    while (entry !== null && !hasEnded(entry.status)) {
-      if (!(await requester.pause())) return `${reader.validator.name} is behind`;
-      entry = await reader.entry(marketJobKey(job));
+    const proved = new Map<string, string>();
+    for (const id of sharding?.averaged ?? [job]) {
+      let entry = await reader.entry(marketJobKey(id));
+      // The requester may follow a validator that is a block ahead of this one.
+      while (entry !== null && !hasEnded(entry.status)) {
+        if (!(await requester.pause())) return `${reader.validator.name} is behind`;
+        entry = await reader.entry(marketJobKey(id));
+      }
+      const end = entry ?? (await reader.entry(outcomeKey(id)));
+      if (end === null) return 'the ledger has deleted the job';
+      proved.set(id, end.artifact);
     }
-    const end = entry ?? (await reader.entry(outcomeKey(job)));
-    if (end === null) return 'the ledger has deleted the job';
-    return { artifact: end.artifact, shown: (json, lines) => reader.shown(json, lines) };
+
+    const artifact = sharding === undefined ? proved.get(job)! : await averageProved(requester, job, proved);
+    return { artifact, shown: (json, lines) => reader.shown(json, lines) };
   } catch (error) {
     if (error instanceof ChainFailed && error.kind === 'unavailable') return error.message;
     throw error;
@@ -53,7 +78,8 @@ async function provedModel(call: Call, requester: Requester, job: string): Promi
 }
 
 /** Without a fresh proof, the one counts that the requester, a light client, checked at the job's end. */
-async function verify(call: Call, requester: Requester, { job, model }: JobSummary, digest: string): Promise<Verified> {
+async function verify(call: Call, requester: Requester, job: JobSummary, digest: string): Promise<Verified> {
+  const { model } = job;
   const proved = await provedModel(call, requester, job);
   const expected = typeof proved === 'string' ? model : proved.artifact;
   if (expected !== null && expected !== digest) {
@@ -112,6 +138,8 @@ export async function fetchModel(call: Call<ModelFlags>, text: string): Promise<
     file: out,
     ...(form && { layers: form.layers, module: torchModule(form) }),
   };
-  const rows = [['file', out], ['state', digest], ...(form === null ? [] : formRows(form, job.accuracy))];
+  const origin =
+    job.sharding === undefined ? '' : `, the mean of ${job.sharding.averaged.length} of ${job.sharding.shards} shards`;
+  const rows = [['file', out], ['state', `${digest}${origin}`], ...(form === null ? [] : formRows(form, job.accuracy))];
   return verified(json, [`${standingWords(job)}.`, ...tableLines(rows)]);
 }

@@ -1,5 +1,5 @@
 /** `orrery market post`: hands a job to the requester's node, and waits until it is funded. */
-import { printable } from '../../../../../kernel/plain-words.ts';
+import { counted, printable } from '../../../../../kernel/plain-words.ts';
 import { stepsMax } from '../../../../../protocols/market/calls.ts';
 import { lifeBlocksMax } from '../../../../../protocols/market/jobs.ts';
 import { gasMax } from '../../../../../protocols/market/parameters.ts';
@@ -11,6 +11,7 @@ import {
   type PostInput,
   type Quote,
 } from '../../../../../protocols/market/posting/operations.ts';
+import { roundsMax, shardsMax } from '../../../../../protocols/market/posting/shards.ts';
 import { networkLimits } from '../../../../../protocols/market/work-proof/contracts.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { countOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
@@ -20,7 +21,7 @@ import { modelCommandOf } from '../party.ts';
 import { readMaterial, type MaterialFlags } from './material.ts';
 import { jobJson, Requester, standingWords, titleOf } from './requester.ts';
 
-type Counts = 'batch' | 'seed' | 'steps' | 'stepGas' | 'reward' | 'baseFeeMax' | 'lifeBlocks';
+type Counts = 'batch' | 'seed' | 'steps' | 'providers' | 'rounds' | 'stepGas' | 'reward' | 'baseFeeMax' | 'lifeBlocks';
 type PostFlags = MaterialFlags & { readonly [Flag in Counts | 'layers' | 'rate' | 'name']?: string } & {
   readonly queue?: boolean;
 };
@@ -57,6 +58,8 @@ function settingsOf(flags: PostFlags): PostInput {
     ...count('batch', '--batch', 1, networkLimits.batch),
     ...count('seed', '--seed', 0, 0xffff_ffff),
     ...count('steps', '--steps', 1, stepsMax),
+    ...count('providers', '--providers', 1, shardsMax),
+    ...count('rounds', '--rounds', 1, roundsMax),
     ...count('stepGas', '--step-gas', 1, gasMax),
     ...count('reward', '--reward', 1),
     ...count('baseFeeMax', '--base-fee-max', 0),
@@ -95,10 +98,21 @@ async function accepted({ terminal }: Call, requester: Requester, settings: Post
   }
 }
 
-function quoteRows({ steps, reward }: JobSummary, { layers, batches, stepGas, escrow, burned }: Quote): string[][] {
+function quoteRows(
+  { steps, reward, sharding }: JobSummary,
+  { layers, batches, stepGas, escrow, burned }: Quote,
+): string[][] {
   return [
     ...(layers === null ? [] : [['layers', printable(layers.join(', '))]]),
     ['steps', `${steps} of ${stepGas} gas, over ${batches} batches`],
+    ...(sharding === undefined
+      ? []
+      : [
+          [
+            'shards',
+            `${sharding.shards}, in ${counted(sharding.rounds, 'round')}. Each round is funded when it begins`,
+          ],
+        ]),
     [
       'escrow',
       `${decimal(escrow)}: a reward of ${decimal(reward ?? 0)}, and pay for audits. What is not spent returns`,

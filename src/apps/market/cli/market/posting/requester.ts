@@ -8,6 +8,7 @@ import {
   requesterOperations,
   type JobSummary,
 } from '../../../../../protocols/market/posting/operations.ts';
+import { parseRefusal } from '../../../../../protocols/market/posting/refusals.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { countOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed } from '../../../../chain/cli/outcomes.ts';
@@ -21,9 +22,10 @@ const startingMs = 20_000;
 
 /** The requester declines with a word, a colon and a sentence. */
 function explained(error: ChainFailed): Error {
-  const [, reason, sentence = ''] = /^(\w+): (.*)$/su.exec(error.reason) ?? [];
-  if (reason === undefined) return error;
-  return reason === 'badJob' ? new CommandRefused(sentence) : new ChainFailed(error.kind, reason, sentence);
+  const refusal = parseRefusal(error.reason);
+  if (refusal === undefined) return error;
+  const { code, message } = refusal;
+  return code === 'badJob' ? new CommandRefused(message) : new ChainFailed(error.kind, code, message);
 }
 
 export class Requester {

@@ -1,0 +1,195 @@
+/** Leads a job on several providers through its rounds: it posts their pieces, and averages the results. */
+import { assert } from '../../../kernel/assert.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { jobIdOf } from '../../../protocols/market/entries.ts';
+import { jobsPerSponsorMax } from '../../../protocols/market/jobs.ts';
+import type { JobSummary } from '../../../protocols/market/posting/operations.ts';
+import { averageTask, cutPieceTask } from '../../../protocols/market/posting/shard-tasks.ts';
+import { placesIn, placesOf, stepsOfPiece, type Place } from '../../../protocols/market/posting/shards.ts';
+import { payOf } from '../../../protocols/market/prices.ts';
+import { tokensOf } from '../../../protocols/market/profits.ts';
+import type { Own } from '../../chain/client/part.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { dropItems, madeIn, putItem, saveItems } from '../party/folders.ts';
+import { conclude, concludeUndrafted, evaluateEnd, mayFile, saveEnd } from './endings.ts';
+import { findLostJob, findUnrecordedJob, isPosting, savePost } from './new-posts.ts';
+import { revokes } from './posting.ts';
+import { stopIn, stopLabel } from './posts.ts';
+import {
+  isFiledPiece,
+  isVacant,
+  piecesOf,
+  planIn,
+  shardedSummary,
+  wasNeverFunded,
+  type Piece,
+  type Plan,
+} from './sharded-posts.ts';
+import type { State } from './state.ts';
+
+/** A job ends when this many of its drafts have expired, as they do under a base fee that stays too high. */
+const expiredDraftsMax = 16;
+const noMean = 'noMean';
+
+/** One sharded job during a step. */
+type At = {
+  readonly step: Step;
+  readonly own: Own<State>;
+  readonly id: Digest;
+  readonly plan: Plan;
+  readonly pieces: readonly Piece[];
+};
+
+const isSettled = ({ summary, state }: Piece): boolean => summary.status === 'settled' && state !== null;
+const hasFailed = (piece: Piece): boolean => !piece.summary.isOpen && !isSettled(piece) && !wasNeverFunded(piece);
+
+const resultsOf = ({ pieces }: At, round: number): Piece[] =>
+  pieces.filter((piece) => piece.round === round && piece.state !== null);
+
+/** The mean of a round whose pieces have ended. Undefined while it is computed, and null if there is none. */
+function averageRound(at: At, round: number): BlobRef | null | undefined {
+  const { step, own, id, plan } = at;
+  const results = resultsOf(at, round);
+  const states = results.map(({ state }) => state!);
+  const label = `mean ${round}`;
+  const mean = madeIn(step, own, { job: id, label, era: 0 }, averageTask, { states }) ?? undefined;
+  const { items } = own.state.folders[id]!;
+  if (mean === undefined) return label in items ? null : undefined;
+
+  // The last round of a stopped job may lack pieces.
+  if (!(stopLabel in items) && !(`observed ${label}` in items)) {
+    putItem(own, id, `observed ${label}`, 0, true);
+    step.observe('round-averaged', {
+      job: id,
+      round,
+      shards: plan.sharding.shards,
+      pieces: results.map(({ summary }) => summary.job),
+      states: states.map(({ blob }) => blob),
+      state: mean.blob,
+    });
+  }
+  return mean;
+}
+
+/** The rewards of all pieces add up to the job's. */
+function rewardOfPiece({ sharding, order, steps }: Plan, place: Place): number {
+  const earlier = placesOf(sharding).slice(0, place.round * sharding.shards + place.shard);
+  const first = earlier.reduce((sum, one) => sum + stepsOfPiece(sharding, one), 0);
+  return tokensOf(payOf({ reward: order.reward, steps }, { first, steps: stepsOfPiece(sharding, place) }));
+}
+
+/** Whether the ledger has room for the requester's next job, and the proof of its number is not outdated. */
+function mayTakeNumber(state: State): boolean {
+  const { drafted, jobs } = state.sponsor!;
+  const next = jobIdOf(state.account, drafted);
+  const isProofFresh = state.sponsorAt >= state.endedAt && !(next in state.folders) && !isFiledPiece(state, next);
+  return isProofFresh && jobs.length < jobsPerSponsorMax;
+}
+
+function postPiece({ step, own, id, plan }: At, place: Place, state: BlobRef): void {
+  const { name, asked, bundle, terms, sharding } = plan;
+  const label = `cut ${place.round} ${place.shard}`;
+  const input = { bundle, stepGas: terms.stepGas, sharding, place };
+  const cut = madeIn(step, own, { job: id, label, era: 0 }, cutPieceTask, input);
+  if (cut === undefined || isPosting(own.state) || !mayFile(step, own.state)) return;
+
+  const steps = stepsOfPiece(sharding, place);
+  const piece = { ...cut, state, steps, dense: null, name, asked, piece: { of: id, place } };
+  const manifest = plan.manifests[place.shard]!;
+  const lost = findLostJob(own.state, piece) ?? findUnrecordedJob(own.state, plan.number, manifest.hash);
+  if (lost === undefined && !mayTakeNumber(own.state)) return;
+
+  const order = { ...plan.order, manifest, reward: rewardOfPiece(plan, place) };
+  const placement = lost ?? { number: own.state.sponsor!.drafted, consent: manifest.hash, order };
+  const job = savePost(step, own, { ...piece, ...placement });
+  dropItems(step, own, id, (one) => one === label);
+  step.observe('piece-posted', { job: id, piece: job, ...place });
+}
+
+/** Posts the next piece of a round, if it lacks one. */
+function fillRound(at: At, round: number): void {
+  const { own, id, plan, pieces } = at;
+  const place = placesIn(plan.sharding, round).find((one) => isVacant(pieces, one));
+  if (place === undefined) return;
+
+  const state = round === 0 ? plan.state : averageRound(at, round - 1);
+  if (state === null) putItem(own, id, stopLabel, 0, noMean);
+  else if (state !== undefined) postPiece(at, place, state);
+}
+
+/** Why the job cannot go on, apart from its owner's cancellation. */
+function findStopReason({ step, own, pieces }: At): string | undefined {
+  const failed = pieces.find(hasFailed)?.summary;
+  if (failed !== undefined) return failed.status === 'settled' ? 'resultLost' : (failed.reason ?? failed.status);
+  if (pieces.filter(wasNeverFunded).length >= expiredDraftsMax) return 'notFunded';
+  if (revokes(step, own.state)) return 'consentRevoked';
+
+  // An open piece has a reason if the ledger has refused it.
+  return pieces.find(({ summary }) => summary.isCancelling)?.summary.reason ?? undefined;
+}
+
+function endStatusOf({ own, id, plan, pieces }: At, hasModel: boolean): Pick<JobSummary, 'status' | 'reason'> {
+  const { shards, rounds } = plan.sharding;
+  const isComplete = pieces.filter(isSettled).length === shards * rounds;
+  if (isComplete && hasModel) return { status: 'settled', reason: 'done' };
+
+  const reason = stopIn(own.state.folders[id]!);
+  if (isComplete || reason === noMean) return { status: 'failed', reason: noMean };
+  assert(reason !== undefined, 'an incomplete job ends only after it was stopped');
+
+  const cause = pieces.find((piece) => hasFailed(piece) && piece.summary.status !== 'cancelled');
+  if (cause === undefined) return { status: 'cancelled', reason };
+  return { status: cause.summary.status === 'expired' ? 'expired' : 'failed', reason };
+}
+
+/** Ends a job that has no open piece. Its model is the mean of the last round that has results. */
+function endJob(at: At): void {
+  const { step, own, id, plan, pieces } = at;
+  if (pieces.length === 0) return concludeUndrafted(step, own, shardedSummary(own.state, id));
+  if (!mayFile(step, own.state)) return;
+
+  const round = pieces.findLast(({ state }) => state !== null)?.round;
+  const state = round === undefined ? null : averageRound(at, round);
+  if (state === undefined) return;
+
+  const averaged = state === null ? [] : resultsOf(at, round!);
+  const summary = {
+    ...shardedSummary(own.state, id, averaged),
+    ...endStatusOf(at, state !== null),
+    isOpen: false,
+    isCancelling: false,
+    model: state?.blob ?? null,
+    endedAt: Math.max(...pieces.map((piece) => piece.summary.endedAt ?? 0)) || step.height,
+  };
+  const end = evaluateEnd(step, own, plan, summary, state);
+  if (end !== undefined) saveEnd(step, own, { ...end, averaged: averaged.map((piece) => piece.state!) });
+}
+
+function stopJob(at: At, reason: string): void {
+  const { step, own, id, pieces } = at;
+  putItem(own, id, stopLabel, 0, reason);
+  saveItems(step, own, id, stopLabel);
+
+  const open = pieces.filter(({ summary }) => summary.isOpen);
+  for (const { summary } of open) putItem(own, summary.job, stopLabel, 0, reason);
+  if (open.length === 0) endJob(at);
+}
+
+/** Does what is due in the sharded job `id`. */
+export function advanceShardedJob(step: Step, own: Own<State>, id: Digest): void {
+  const { sponsor, applications, ended, folders } = own.state;
+  if (sponsor === null || applications[0]?.job === id) return;
+  const filed = ended.find(({ summary }) => summary.job === id);
+  if (filed !== undefined) return conclude(step, own, filed);
+
+  const at = { step, own, id, plan: planIn(folders[id])!, pieces: piecesOf(own.state, id) };
+  const reason = stopIn(folders[id]!) ?? findStopReason(at);
+  if (reason !== undefined) return stopJob(at, reason);
+
+  const { shards, rounds } = at.plan.sharding;
+  const settled = at.pieces.filter(isSettled).length;
+  assert(settled <= shards * rounds, 'no piece is settled twice');
+  if (settled === shards * rounds) endJob(at);
+  else fillRound(at, Math.floor(settled / shards));
+}

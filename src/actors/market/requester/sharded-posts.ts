@@ -1,0 +1,133 @@
+/**
+ * What a requester records of a job on several providers; protocols/market/posting/shards has the method.
+ *
+ * The ledger knows only the pieces, and each open one has the folder of an ordinary post. The job itself has a folder
+ * with its plan, and with the end of each piece. Its progress follows from those.
+ */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { toBigInt, type Unsigned } from '../../../kernel/integers.ts';
+import { plus, shareOf } from '../../../protocols/chain/ledger/amounts.ts';
+import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import type { JobSummary } from '../../../protocols/market/posting/operations.ts';
+import { placesOf, stepsOfPiece, type Place, type Sharding } from '../../../protocols/market/posting/shards.ts';
+import type { Prepared } from '../../../protocols/market/posting/tasks.ts';
+import type { Consent } from '../../../protocols/personal-data/consent.ts';
+import type { Folder } from '../party/state.ts';
+import { blankSummary, openSummary, postIn, stopIn, type Order, type Post } from './posts.ts';
+import type { State } from './state.ts';
+
+export const planLabel = 'plan';
+/** A folder is erased in the order of its labels. This one sorts after the plan's, so no plan outlives an end. */
+export const pieceLabel = (piece: Digest): string => `result ${piece}`;
+
+/** The post of a sharded job. `number` is that of the requester's next ledger job at the time. */
+export type Plan = Prepared &
+  Pick<Post, 'name' | 'asked' | 'number'> & {
+    readonly sharding: Sharding;
+    /** One for each shard, for all its rounds. */
+    readonly manifests: readonly Consent[];
+    readonly order: Omit<Order, 'manifest'>;
+  };
+
+/** A piece that has been posted. `state` is its last one, and is null unless it was funded and has ended. */
+export type Piece = Place & { readonly summary: JobSummary; readonly state: BlobRef | null };
+
+export const shardedIdOf = (account: string, name: string, asked: Digest): Digest =>
+  digestOf('market-sharded-job', [account, name, asked]);
+
+export const planIn = (folder: Folder | undefined): Plan | undefined =>
+  folder?.items[planLabel]?.value as Plan | undefined;
+
+/** The open sharded jobs. */
+export const shardedIds = ({ folders }: State): Digest[] =>
+  Object.keys(folders)
+    .filter((id) => planIn(folders[id]) !== undefined)
+    .sort();
+
+/** Whether the disk has the end of this ledger job as that of a piece. */
+export function isFiledPiece({ folders, ended }: State, id: Digest): boolean {
+  const label = pieceLabel(id);
+  if (Object.values(folders).some(({ items }) => items[label]?.isSaved === true)) return true;
+  return ended.some(({ summary }) => summary.sharding?.pieces.some(({ job }) => job === id));
+}
+
+/** Whether a folder without a post is that of a piece, which its sharded job will take up again. */
+export function isLostPiece({ folders }: State, folder: Folder): boolean {
+  if (postIn(folder) !== undefined) return false;
+  const manifests = Object.values(folders).flatMap((one) => planIn(one)?.manifests ?? []);
+  return manifests.some(({ hash }) => hash === folder.job?.consent);
+}
+
+/** The pieces of an open sharded job, oldest first. One counts as open until its end is on the disk. */
+export function piecesOf({ folders }: State, id: Digest): Piece[] {
+  const { items } = folders[id]!;
+  const ended = Object.entries(items)
+    .filter(([label, { isSaved }]) => isSaved && label.startsWith(pieceLabel('')))
+    .map(([, { value }]) => value as Piece);
+
+  const open = Object.entries(folders).flatMap(([job, folder]): Piece[] => {
+    const post = postIn(folder);
+    if (post?.piece?.of !== id || items[pieceLabel(job)]?.isSaved === true) return [];
+    return [{ ...post.piece.place, summary: openSummary(job, post.number, folder), state: null }];
+  });
+  return [...ended, ...open].sort((a, b) => a.summary.number - b.summary.number);
+}
+
+/** Whether a piece ended as a draft, as it does while the requester is away. It has then cost only a fee. */
+export const wasNeverFunded = ({ summary, state }: Piece): boolean =>
+  !summary.isOpen && state === null && (summary.done ?? 0) === 0;
+
+/** Whether the piece of a place has yet to be posted. */
+export const isVacant = (pieces: readonly Piece[], { round, shard }: Place): boolean =>
+  pieces.every((piece) => piece.round !== round || piece.shard !== shard || wasNeverFunded(piece));
+
+/** The tokens that open sharded jobs need for the pieces that they have yet to post. */
+export function reservedTokens(state: State): bigint {
+  let reserved = 0n;
+  for (const id of shardedIds(state)) {
+    if (stopIn(state.folders[id]!) !== undefined) continue;
+
+    const { sharding, order } = planIn(state.folders[id])!;
+    const pieces = piecesOf(state, id);
+    const vacant = placesOf(sharding).filter((place) => isVacant(pieces, place));
+    const steps = vacant.reduce((sum, place) => sum + stepsOfPiece(sharding, place), 0);
+    reserved += toBigInt(shareOf(plus(order.quote.escrow, order.quote.burned), steps, sharding.steps));
+  }
+  return reserved;
+}
+
+const leaseStatuses: ReadonlySet<string> = new Set(['assigned', 'committed', 'revealed', 'disputed', 'resolved']);
+
+/** That of the oldest piece with a lease. Without one, the job is `funded` from its first funded piece on. */
+function openStatusOf(pieces: readonly Piece[]): string {
+  const statuses = pieces.map(({ summary }) => summary.status);
+  const hasBegun = pieces.some(({ summary, state }) => summary.status === 'funded' || state !== null || summary.done);
+  return statuses.find((status) => leaseStatuses.has(status)) ?? (hasBegun ? 'funded' : 'posting');
+}
+
+/** An open sharded job as one job. `averaged` are the pieces of which its model is the mean. */
+export function shardedSummary(state: State, id: Digest, averaged: readonly Piece[] = []): JobSummary {
+  const folder = state.folders[id]!;
+  const { name, number, steps, order, sharding } = planIn(folder)!;
+  const pieces = piecesOf(state, id);
+  const reason = stopIn(folder) ?? null;
+  return {
+    ...blankSummary(id, pieces[0]?.summary.number ?? number),
+    name,
+    status: openStatusOf(pieces),
+    reason,
+    isOpen: true,
+    isCancelling: reason !== null,
+    done: pieces.reduce((sum, { summary }) => sum + (summary.done ?? 0), 0),
+    steps,
+    reward: order.reward,
+    spent: pieces.reduce<Unsigned>((sum, { summary }) => plus(sum, summary.spent ?? 0), 0),
+    sharding: {
+      shards: sharding.shards,
+      rounds: sharding.rounds,
+      pieces: pieces.map(({ summary, round, shard }) => ({ job: summary.job, round, shard })),
+      averaged: averaged.map(({ summary }) => summary.job),
+    },
+  };
+}
