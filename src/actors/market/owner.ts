@@ -17,7 +17,7 @@ import { enrolPersons } from '../../protocols/market/home/enrolment.ts';
 import { ownerInvariants, ownerRecords } from '../../protocols/market/home/invariants.ts';
 import { ownerOperations } from '../../protocols/market/home/operations.ts';
 import { ownerOptionsOf, ownerSection } from '../../protocols/market/home/options.ts';
-import { planLeaseTask } from '../../protocols/market/home/planning.ts';
+import { checkCommonModelTask, planLeaseTask } from '../../protocols/market/home/planning.ts';
 import { homeProtocol } from '../../protocols/market/home/protocol.ts';
 import { trainRoundTask } from '../../protocols/market/home/round.ts';
 import { marketRoles } from '../../protocols/market/options.ts';
@@ -30,6 +30,7 @@ import { read } from '../chain/client/reader.ts';
 import type { Step } from '../chain/client/step.ts';
 import { accountOf, mayOrder, pendingOf, placeAction, withdrawLate } from '../chain/client/wallet.ts';
 import { defineRole } from '../define.ts';
+import { giveShape, takeCommonModel } from './owner/joint.ts';
 import { advanceLease, handleTaskEnd, takeLease } from './owner/leases.ts';
 import { enrol, enrolled, renewSurvey, revoke, revoked, surveyEnded } from './owner/persons.ts';
 import { dueOfProduct, isFollowed, productProved, showOffers, takeOffer } from './owner/products.ts';
@@ -135,7 +136,12 @@ export const owning = definePart<State>({
     const [word = ''] = about.split(' ', 1);
     vaultAnswers.get(word)?.(step, own, about.slice(word.length + 1), result, refusal);
   },
-  on: { TrainingGiven: takeTraining, ResultWanted: giveResult },
+  on: {
+    TrainingGiven: takeTraining,
+    ResultWanted: giveResult,
+    ShapeWanted: giveShape,
+    CommonModelGiven: takeCommonModel,
+  },
   operations: {
     'market.enrol': serving(ownerOperations['market.enrol'], enrol),
     'market.offer': serving(ownerOperations['market.offer'], takeOffer),
@@ -162,7 +168,7 @@ export const owner = defineRole({
       "Offers its persons' rows as data products, and trains requesters' models on them with differential privacy.",
     protocols: [dataLeasesProtocol, homeProtocol],
     knows: marketRoles,
-    tasks: [planLeaseTask, trainRoundTask],
+    tasks: [planLeaseTask, checkCommonModelTask, trainRoundTask],
     parts: [owning, { ...payments, initial: (start) => owning.initial(start) && payments.initial(start) }],
   }),
   section: ownerSection,

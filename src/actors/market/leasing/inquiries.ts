@@ -4,7 +4,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import { toBigInt } from '../../../kernel/integers.ts';
 import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
 import { accountKey, type AccountEntry, type Key } from '../../../protocols/chain/ledger/entries.ts';
-import { keepWeightsTask, type KeptWeights } from '../../../protocols/market/data-leases/delivery.ts';
+import { isPersonalStart, keepWeightsTask, type KeptWeights } from '../../../protocols/market/data-leases/delivery.ts';
 import {
   dataLeaseIdOf,
   lesseeKey,
@@ -15,20 +15,22 @@ import {
   type Product,
 } from '../../../protocols/market/data-leases/entries.ts';
 import { dataLeaseLimits } from '../../../protocols/market/data-leases/fields.ts';
-import type { LeaseInput } from '../../../protocols/market/data-leases/operations.ts';
+import { isProductNamed, type LeaseInput, type LeaseReport } from '../../../protocols/market/data-leases/operations.ts';
 import { trainingDefaults, trainingDigest, type LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
+import { reportOfJoint } from './joint-reports.ts';
+import { beginJoint, findRepeatedJoint, makeRoomForJoint } from './joint-requests.ts';
+import { isActive, leaveOut, needsProduct, type Joint, type Member } from './joint-state.ts';
 import {
   allHeld,
-  hasEnded,
+  endedWithoutCost,
   hold,
   isOnDisk,
   reportOf,
   unansweredRequest,
-  type Held,
   type Inquiry,
   type Kept,
   type Leasing,
@@ -36,16 +38,24 @@ import {
 
 /** Less than a caller waits, so that no lease begins after its caller has given up. */
 const patienceUs = 7_000_000;
+/** With this much of that time left, a joint lease goes on without the products that it has not found. */
+const reserveUs = 4_000_000;
 
 export function inquire(step: Step, own: Own<Leasing>, call: string, input: LeaseInput): void {
   const { inquiries } = own.state;
   if (inquiries.length >= dataLeaseLimits.openOfRequester) return step.decline(call, 'tooManyLeases');
+  if (input.requirePrivate === true && input.start !== undefined && isPersonalStart(input.start)) {
+    return step.decline(call, 'personalStart');
+  }
+
+  const { moreProducts = [] } = input;
   const requester = accountOf(step, step.profile.self).key;
   if (input.start !== undefined) step.compute(keepWeightsTask.name, call, { bytes: input.start, requester });
   const inquiry: Inquiry = {
     call,
     until: step.now + patienceUs,
     product: input.product,
+    ...(moreProducts.length > 0 && { moreProducts }),
     name: input.name ?? null,
     missedIn: null,
     priceMax: input.priceMax ?? null,
@@ -56,10 +66,30 @@ export function inquire(step: Step, own: Own<Leasing>, call: string, input: Leas
   own.set({ inquiries: [...inquiries, inquiry] });
 }
 
+/** Begins to request the lease of a member, unless that of another is being requested. */
+export function inquireForMember(step: Step, own: Own<Leasing>, joint: Joint, product: Product): void {
+  const { inquiries } = own.state;
+  const { id: call, training, start, possession } = joint;
+  if (inquiries.some((one) => one.call === call)) return;
+
+  const wanted = { product: product.id, priceMax: product.price, training, start, ...(possession && { possession }) };
+  const inquiry = { ...wanted, call, until: step.now + patienceUs, name: null, missedIn: null, entries: {} };
+  own.set({ inquiries: [...inquiries, inquiry] });
+}
+
+function dropInquiry(own: Own<Leasing>, call: string): void {
+  own.set({ inquiries: own.state.inquiries.filter((one) => one.call !== call) });
+}
+
+/** The inquiry for a member leaves that member out, or is repeated if only proofs were lacking. */
 export function declineInquiry(step: Step, own: Own<Leasing>, call: string, reason: string): void {
-  const inquiries = own.state.inquiries.filter((one) => one.call !== call);
-  if (inquiries.length < own.state.inquiries.length) step.decline(call, reason);
-  own.set({ inquiries });
+  const inquiry = own.state.inquiries.find((one) => one.call === call);
+  if (inquiry === undefined) return;
+
+  dropInquiry(own, call);
+  const { joint } = inquiry.training;
+  if (joint === undefined) step.decline(call, reason);
+  else if (reason !== 'chainUnavailable') leaveOut(own, joint.id, inquiry.product, reason);
 }
 
 export function weightsKept(step: Step, own: Own<Leasing>, call: string, weights: KeptWeights | null): void {
@@ -95,14 +125,16 @@ function entryFor<Entry extends Value>(step: Step, { entries }: Inquiry, key: Ke
   return entries[key] as Entry | null | undefined;
 }
 
-/** The offered products with the id or the name that was asked for. */
-function productsFor(step: Step, inquiry: Inquiry): Product[] | undefined {
-  const isId = isDigest(inquiry.product);
-  const ids = isId ? [inquiry.product] : entryFor(step, inquiry, productsKey);
+/** The offered products that `written` names. */
+function productsFor(step: Step, inquiry: Inquiry, written: string): Product[] | undefined {
+  const isId = isDigest(written);
+  const ids = isId ? [written] : entryFor(step, inquiry, productsKey);
   const products = (ids ?? []).map((id) => entryFor(step, inquiry, productKey(id)));
   if (ids === undefined || products.includes(undefined)) return undefined;
+
   const offered = products.flatMap((product) => (product?.isOffered === true ? [product] : []));
-  return offered.filter(({ name }) => isId || name === inquiry.product);
+  if (inquiry.moreProducts !== undefined) return offered.filter((product) => isProductNamed(product, written));
+  return offered.filter(({ name }) => isId || name === written);
 }
 
 function objectionTo({ training, priceMax }: Inquiry, product: Product, lessee: Lessee): string | undefined {
@@ -114,8 +146,9 @@ function objectionTo({ training, priceMax }: Inquiry, product: Product, lessee: 
 }
 
 /** The fees count too: a round that the requester cannot confirm would end the lease. */
-function canAfford(step: Step, account: AccountEntry | null, { price }: Product, rounds: number): boolean {
-  const cost = toBigInt(price) * BigInt(rounds) + toBigInt(step.context.fee) * BigInt(rounds + 1);
+function canAfford(step: Step, account: AccountEntry | null, products: readonly Product[], rounds: number): boolean {
+  const fees = toBigInt(step.context.fee) * BigInt(rounds + 1);
+  const cost = products.reduce((sum, { price }) => sum + toBigInt(price) * BigInt(rounds) + fees, 0n);
   return cost <= toBigInt(account?.balance ?? 0);
 }
 
@@ -124,39 +157,44 @@ const trainingOf = ({ training }: Inquiry, start: BlobRef | null): LeaseTraining
   start: start?.blob ?? null,
 });
 
-/** A lease that the ledger deleted unseen may have cost anything. */
-const endedWithoutCost = (kept: Kept): boolean =>
-  hasEnded(kept) && kept.absence?.status !== 'unknown' && (kept.lease?.spent ?? 0) === 0;
+type Repeated = { readonly report: LeaseReport; readonly isStored: boolean };
 
 /** The lease that an inquiry repeats. Its product need not be offered any more. */
-function repeatedBy(inquiry: Inquiry, state: Leasing): Held | undefined {
+function repeatedBy(inquiry: Inquiry, state: Leasing): Repeated | undefined {
   const { product, start } = inquiry;
-  if (start === 'awaited') return undefined;
+  if (start === 'awaited' || inquiry.training.joint !== undefined) return undefined;
+  if (inquiry.moreProducts !== undefined) {
+    const held = findRepeatedJoint(state, inquiry, trainingOf(inquiry, start));
+    return held && { report: reportOfJoint(state, held.saved ?? held.joint), isStored: held.saved !== null };
+  }
+
   const terms = trainingDigest(trainingOf(inquiry, start));
   const isOfProduct = ({ request, lease }: Kept): boolean =>
     product === (isDigest(product) ? request.product : lease?.name);
   const isSame = (kept: Kept): boolean =>
     isOfProduct(kept) && kept.request.terms === terms && (kept.name ?? null) === inquiry.name;
-  return allHeld(state).findLast(({ kept }) => isSame(kept) && !endedWithoutCost(kept));
+  const held = allHeld(state).findLast(({ kept }) => isSame(kept) && !endedWithoutCost(kept));
+  return held && { report: reportOf(held.kept), isStored: isOnDisk(held) };
 }
 
 function decide(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
   const { call, name, start, possession } = inquiry;
   const { self: node } = step.profile;
   const requester = accountOf(step, node).key;
-  const products = productsFor(step, inquiry);
+  const products = productsFor(step, inquiry, inquiry.product);
   const account = entryFor(step, inquiry, accountKey(requester));
   const lessee = entryFor(step, inquiry, lesseeKey(requester));
   if (products === undefined || account === undefined || lessee === undefined || start === 'awaited') return;
 
   const decline = (reason: string): void => declineInquiry(step, own, call, reason);
   const [product] = products;
+  if (product === undefined && inquiry.training.joint !== undefined) return decline('unknownProduct');
   if (product === undefined) return changeFirst(own, { missedIn: inquiry.missedIn ?? step.context.ticks });
   if (products.length > 1) return decline('ambiguousProduct');
   const objection = objectionTo(inquiry, product, lessee ?? noLessee);
   if (objection !== undefined) return decline(objection);
   const training = trainingOf(inquiry, start);
-  if (!canAfford(step, account, product, training.rounds)) return decline('insufficientFunds');
+  if (!canAfford(step, account, [product], training.rounds)) return decline('insufficientFunds');
 
   const number = lessee?.count ?? 0;
   const id = dataLeaseIdOf(requester, number);
@@ -171,18 +209,55 @@ function decide(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
   hold(step, own, call, { ...unbegun, ...given, id, request, training, start });
 }
 
+/** A product that cannot be leased is left out. What is wrong with the call as a whole declines it. */
+function decideJoint(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
+  const { call, start, until } = inquiry;
+  const requester = accountOf(step, step.profile.self).key;
+  const names = [inquiry.product, ...inquiry.moreProducts!];
+  const found = names.map((written) => productsFor(step, inquiry, written));
+  const account = entryFor(step, inquiry, accountKey(requester));
+  const lessee = entryFor(step, inquiry, lesseeKey(requester));
+  if (!found.every((one) => one !== undefined)) return;
+  if (account === undefined || lessee === undefined || start === 'awaited') return;
+
+  const decline = (reason: string): void => declineInquiry(step, own, call, reason);
+  const ids = found.flat().map(({ id }) => id);
+  if (found.some(({ length }) => length > 1)) return decline('ambiguousProduct');
+  if (new Set(ids).size < ids.length) return decline('repeatedProduct');
+  if (ids.length === 0 || (ids.length < names.length && step.now < until - reserveUs)) {
+    return changeFirst(own, { missedIn: inquiry.missedIn ?? step.context.ticks });
+  }
+
+  const members = found.map(([product = null], place): Member => {
+    const objection = product === null ? 'unknownProduct' : objectionTo(inquiry, product, noLessee);
+    return { written: names[place]!, product, leftBecause: objection ?? null, parts: [], last: null };
+  });
+  const products = members.filter(isActive).map(({ product }) => product!);
+  if (!canAfford(step, account, products, inquiry.training.rounds)) return decline('insufficientFunds');
+  const open = (lessee ?? noLessee).leases.length + products.length;
+  if (open > dataLeaseLimits.openOfRequester || !makeRoomForJoint(step, own)) return decline('tooManyLeases');
+
+  dropInquiry(own, call);
+  beginJoint(step, own, inquiry, { members, start, training: trainingOf(inquiry, start) });
+}
+
 function answerRepetition(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
   const earlier = repeatedBy(inquiry, own.state);
-  if (earlier === undefined || !isOnDisk(earlier)) return;
-  step.answer(inquiry.call, { ...reportOf(earlier.kept), isNew: false });
-  own.set({ inquiries: own.state.inquiries.filter(({ call }) => call !== inquiry.call) });
+  if (earlier === undefined || !earlier.isStored) return;
+  step.answer(inquiry.call, { ...earlier.report, isNew: false });
+  dropInquiry(own, inquiry.call);
 }
 
 export function advanceInquiries(step: Step, own: Own<Leasing>): void {
+  for (const { call, training, product } of own.state.inquiries) {
+    if (training.joint && !needsProduct(own.state.joints?.[training.joint.id]?.joint, product)) dropInquiry(own, call);
+  }
   for (const inquiry of own.state.inquiries) answerRepetition(step, own, inquiry);
   for (const { call, until, missedIn } of own.state.inquiries) {
     if (step.now >= until) declineInquiry(step, own, call, missedIn === null ? 'chainUnavailable' : 'unknownProduct');
   }
   const first = inquiryOnTurn(own.state);
-  if (first !== undefined && repeatedBy(first, own.state) === undefined) decide(step, own, first);
+  if (first === undefined || repeatedBy(first, own.state) !== undefined) return;
+  if (first.moreProducts === undefined) decide(step, own, first);
+  else decideJoint(step, own, first);
 }

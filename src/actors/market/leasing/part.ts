@@ -2,7 +2,6 @@
  * The part of a requester that leases data products. Its calls follow from the newest proofs and its records, so a
  * restart needs no code of its own. It pays for a round only when the files and their proof are on its disk.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { backOff } from '../../../kernel/time.ts';
 import { genesisPlanOf } from '../../../protocols/chain/ledger/genesis.ts';
 import type { Order } from '../../../protocols/chain/light-client/wallet-acts.ts';
@@ -16,15 +15,25 @@ import {
   type KeptWeights,
 } from '../../../protocols/market/data-leases/delivery.ts';
 import { dataLeaseKey } from '../../../protocols/market/data-leases/entries.ts';
-import { leaseOperations } from '../../../protocols/market/data-leases/operations.ts';
 import { dataLeasesProtocol } from '../../../protocols/market/data-leases/protocol.ts';
 import { hasDataLeases } from '../../../protocols/market/data-leases/rules.ts';
 import { homeProtocol } from '../../../protocols/market/home/protocol.ts';
-import { definePart, serving, type Happened, type Own, type ServedOperations } from '../../chain/client/part.ts';
+import { definePart, type Happened, type Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf, mayOrder, outcomeUnknown, placeAction } from '../../chain/client/wallet.ts';
-import { advanceInquiries, declineInquiry, inquire, lookAgain, noteEntry, weightsKept } from './inquiries.ts';
+import { advanceInquiries, declineInquiry, lookAgain, noteEntry, weightsKept } from './inquiries.ts';
+import {
+  advanceJoints,
+  cancelIfUnneeded,
+  giveCommonModel,
+  jointTaskEnded,
+  jointTasks,
+  mayConfirm,
+} from './joint-rounds.ts';
+import { takeShape } from './joint-shapes.ts';
+import { allJoints, jointSaveEnded, restoreJoints, saveJoint } from './joint-state.ts';
+import { operations } from './operations.ts';
 import { askForRound, giveTraining, lackingRound, roundChecked, takeLease, takeRound } from './rounds.ts';
 import {
   allHeld,
@@ -32,8 +41,6 @@ import {
   hasEnded,
   idle,
   isOnDisk,
-  keep,
-  reportOf,
   restoreLeases,
   saveChanges,
   saveEnded,
@@ -76,6 +83,7 @@ function order(step: Step, { state }: Own<Leasing>): void {
   for (const held of allHeld(state).sort((a, b) => deadlineOf(a) - deadlineOf(b))) {
     const call = dueCall(held, state.endedAt);
     if (call === undefined) continue;
+    if (call.type === 'confirm-round' && !mayConfirm(step, state, held.kept, held.kept.lease!)) continue;
     // The purse remembers every label, so none names a lease.
     const label = `${labelWord} ${call.type}`;
     return placeAction(step, account.name, { number: account.purse.taken, label }, { type: 'market', call });
@@ -96,6 +104,7 @@ function ended(step: Step, own: Own<Leasing>, { label }: Order, reason: string |
 
 function computed(step: Step, own: Own<Leasing>, event: Happened<'computed' | 'computeFailed'>): void {
   const { task, key } = event;
+  jointTaskEnded(step, own, event);
   if (event.type === 'computed') {
     if (task === checkDeliveryTask.name) roundChecked(step, own, key, event.result as Checked);
     if (task === keepWeightsTask.name) weightsKept(step, own, key, event.result as KeptWeights | null);
@@ -107,44 +116,13 @@ function computed(step: Step, own: Own<Leasing>, event: Happened<'computed' | 'c
   if (task === readPieceTask.name) step.decline(key, event.reason);
 }
 
-const heldAs = (state: Leasing, lease: string | number): Held | undefined =>
-  allHeld(state).find(({ kept }) => kept.id === lease || kept.request.number === lease);
-
-const fileOf = ({ blob, bytes }: BlobRef) => ({ sha256: blob, size: bytes });
-
-const operations: ServedOperations<Leasing> = {
-  'market.lease': serving(leaseOperations['market.lease'], inquire),
-  'market.leases': serving(leaseOperations['market.leases'], (step, { state }, call) =>
-    step.answer(call, { leases: allHeld(state).map(({ kept }) => reportOf(kept)) }),
-  ),
-  'market.cancelLease': serving(leaseOperations['market.cancelLease'], (step, own, call, { lease }) => {
-    const held = heldAs(own.state, lease);
-    if (held === undefined) return step.decline(call, 'unknownLease');
-    const { kept, calls } = held;
-    if (hasEnded(kept)) return step.decline(call, 'leaseEnded');
-    keep(own, kept.id, { cancelling: kept.cancelling ?? 'byRequester' });
-    change(own, kept.id, { calls: [...calls, { call, isRequest: false }] });
-  }),
-  'market.leaseResult': serving(leaseOperations['market.leaseResult'], (step, { state }, call, { lease }) => {
-    const kept = heldAs(state, lease)?.kept;
-    if (kept === undefined) return step.decline(call, 'unknownLease');
-    if (kept.result === null) return step.decline(call, 'noModel');
-    const { proved, model, artifact, manifests } = kept.result;
-    const files = { model: fileOf(model), artifact: fileOf(artifact), manifests: fileOf(manifests) };
-    step.answer(call, { ...files, chain: step.profile.chain, proved, terms: kept.training });
-  }),
-  'market.leaseFile': serving(leaseOperations['market.leaseFile'], (step, { state }, call, input) => {
-    const result = heldAs(state, input.lease)?.kept.result;
-    const file = [result?.model, result?.artifact, result?.manifests].find((one) => one?.blob === input.sha256);
-    if (file === undefined) return step.decline(call, 'unknownFile');
-    step.compute(readPieceTask.name, call, { file, offset: input.offset });
-  }),
-};
-
 const part = definePart<Leasing>({
   name: 'leasing',
   initial: ({ config }) => (hasDataLeases(genesisPlanOf(config).market) ? idle : null),
-  start: (_, own, __, records) => restoreLeases(own, records),
+  start(step, own, _, records) {
+    restoreLeases(own, records);
+    restoreJoints(step, own, records);
+  },
   poll,
   proved(_, own, key, value, { header, certificate, proof }) {
     noteEntry(own, key, value);
@@ -152,7 +130,10 @@ const part = definePart<Leasing>({
     if (held !== undefined) takeLease(own, held, { header, certificate, key, value, proof });
   },
   advance(step, own) {
+    advanceJoints(step, own);
     advanceInquiries(step, own);
+    for (const held of allJoints(own.state)) saveJoint(step, own, held);
+    for (const held of allHeld(own.state)) cancelIfUnneeded(own, held);
     for (const held of allHeld(own.state)) {
       saveChanges(step, own, held);
       askForRound(step, own, held);
@@ -161,9 +142,21 @@ const part = definePart<Leasing>({
   },
   ended: (step, own, _, one, reason) => ended(step, own, one, reason),
   computed,
-  saved: saveEnded,
+  saved(step, own, event) {
+    saveEnded(step, own, event);
+    jointSaveEnded(step, own, event);
+  },
   operations,
-  on: { TrainingWanted: giveTraining, ResultGiven: takeRound },
+  on: {
+    TrainingWanted: giveTraining,
+    ResultGiven: takeRound,
+    ShapeGiven: takeShape,
+    CommonModelWanted: giveCommonModel,
+  },
 });
 
-export const leasing = { parts: [part], protocols: [dataLeasesProtocol, homeProtocol], tasks: leasingTasks };
+export const leasing = {
+  parts: [part],
+  protocols: [dataLeasesProtocol, homeProtocol],
+  tasks: [...leasingTasks, ...jointTasks],
+};

@@ -66,7 +66,9 @@ export function giveTraining(step: Step, own: Own<Leasing>, from: NodeId, { leas
   if (kept?.lease?.ownerNode !== from) return step.reject('unknownLease', { from });
   if (hasEnded(kept) || kept.cancelling !== null) return;
   const { training, start, possession } = kept;
-  step.send(from, { kind: 'TrainingGiven', lease, training, start, ...(possession !== undefined && { possession }) });
+  const encoding = training.joint && own.state.joints?.[training.joint.id]?.joint.encoding;
+  const optional = { ...(possession !== undefined && { possession }), ...(encoding && { encoding }) };
+  step.send(from, { kind: 'TrainingGiven', lease, training, start, ...optional });
 }
 
 export function takeRound(step: Step, own: Own<Leasing>, from: NodeId, given: ResultGiven): void {

@@ -13,6 +13,7 @@ import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { without } from '../party/state.ts';
+import type { HeldJoint } from './joint-state.ts';
 
 export type Proved = Omit<ProofGiven, 'kind'>;
 
@@ -59,11 +60,15 @@ export type Held = {
   readonly checking: (RoundFiles & { readonly proved: Proved }) | null;
 };
 
-/** A call of `market.lease` that waits for proofs, which `entries` collects by key. */
+/**
+ * A call of `market.lease` that waits for proofs, which `entries` collects by key. If its terms have `joint`, it
+ * requests the lease of a member, and no caller waits.
+ */
 export type Inquiry = {
   readonly call: string;
   readonly until: Micros;
   readonly product: string;
+  readonly moreProducts?: readonly string[];
   readonly name: string | null;
   /** The status period in which it found no such product. */
   readonly missedIn: number | null;
@@ -76,6 +81,7 @@ export type Inquiry = {
 
 export type Leasing = {
   readonly held: { readonly [lease: Digest]: Held };
+  readonly joints?: { readonly [id: Digest]: HeldJoint };
   readonly inquiries: readonly Inquiry[];
   /** The height at which an order last ended. An older proof may show a move that was made since. */
   readonly endedAt: number;
@@ -107,6 +113,10 @@ const untouched = { saving: null, calls: [], proved: null, refusal: null, asks: 
 export const hasEnded = ({ lease, absence }: Kept): boolean =>
   absence !== null || (lease !== null && !isOpen(lease.status));
 
+/** A lease that the ledger deleted unseen may have cost anything. */
+export const endedWithoutCost = (kept: Kept): boolean =>
+  hasEnded(kept) && kept.absence?.status !== 'unknown' && (kept.lease?.spent ?? 0) === 0;
+
 export const isOnDisk = ({ kept, saved }: Held): boolean => saved === kept.serial;
 
 /** Oldest first. */
@@ -133,7 +143,8 @@ export function keep(own: Own<Leasing>, id: Digest, changes: Partial<Kept>): voi
 
 function makeRoom(step: Step, own: Own<Leasing>): void {
   const all = allHeld(own.state);
-  const oldest = all.find((held) => hasEnded(held.kept) && isOnDisk(held) && held.checking === null);
+  const single = all.filter(({ kept }) => own.state.joints?.[kept.training.joint?.id ?? ''] === undefined);
+  const oldest = single.find((held) => hasEnded(held.kept) && isOnDisk(held) && held.checking === null);
   if (all.length < heldMax || oldest === undefined) return;
   for (const turn of [0, 1]) step.save(recordOf(oldest.kept.id, turn), null);
   own.set({ held: without(own.state.held, oldest.kept.id) });
@@ -145,7 +156,8 @@ export function hold(step: Step, own: Own<Leasing>, call: string, fresh: Omit<Ke
   if (before === undefined) makeRoom(step, own);
   const { saved = 0, saving = null, turn = 0, calls = [] } = before ?? {};
   const kept = { ...fresh, serial: (before?.kept.serial ?? 0) + 1 };
-  put(own, { ...untouched, kept, saved, saving, turn, calls: [...calls, { call, isRequest: true }] });
+  const waiting = fresh.training.joint === undefined ? [...calls, { call, isRequest: true }] : calls;
+  put(own, { ...untouched, kept, saved, saving, turn, calls: waiting });
 }
 
 export function reportOf(kept: Kept): LeaseReport {

@@ -2,12 +2,18 @@
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { isOpen, type DataLease } from '../../../protocols/market/data-leases/entries.ts';
-import { planLeaseTask, type Plan } from '../../../protocols/market/home/planning.ts';
+import {
+  checkCommonModelTask,
+  planLeaseTask,
+  type CommonStart,
+  type Plan,
+} from '../../../protocols/market/home/planning.ts';
 import { parseTaskFailure } from '../../../protocols/market/home/reasons.ts';
 import type { RoundResult } from '../../../protocols/market/home/round.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { without } from '../party/state.ts';
+import { storeCommonModel } from './joint.ts';
 import { answerRequest } from './requests.ts';
 import { runRound, storeResult, undoLastRound } from './rounds.ts';
 import { forgetLease, giveUp, provedLease, storeRun } from './runs.ts';
@@ -83,5 +89,6 @@ export function handleTaskEnd(step: Step, own: Own<State>, event: Happened<'comp
 
   if (event.type === 'computeFailed') handleTaskFailure(step, own, event);
   else if (run.plan === null) storeRun(own, id, { ...run, plan: event.result as Plan });
+  else if (event.task === checkCommonModelTask.name) storeCommonModel(own, id, run, event.result as CommonStart);
   else storeResult(step, own, id, run, event.result as RoundResult);
 }

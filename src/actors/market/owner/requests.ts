@@ -31,33 +31,42 @@ const isFromTrainer = ({ runs }: State, file: string): boolean =>
   );
 
 /** A trainer may fail on a single row, and crafted weights could make that failure answer a question about the rows. */
-const hasForeignStart = (state: State, { model, start }: LeaseTraining): boolean =>
-  model === trainerModel && start !== null && !isFromTrainer(state, start);
+function refusesWeights(state: State, { model, start, joint }: LeaseTraining): boolean {
+  if (model !== trainerModel || state.options.foreignWeights === true) return false;
+  return joint !== undefined || (start !== null && !isFromTrainer(state, start));
+}
 
 /** Compares the terms with the limits of the offer. The lease has passed `checkLease`. */
 function checkTerms(state: State, lease: DataLease, training: LeaseTraining): OwnerReason | undefined {
   if (training.rounds !== lease.rounds) return 'badTerms';
-  if (hasForeignStart(state, training)) return 'weightsForTrainer';
+  if (refusesWeights(state, training)) return 'weightsForTrainer';
   if (training.epsilon > state.offers[lease.product]!.epsilonMax) return 'epsilonTooHigh';
   return training.delta > stockOf(state, lease.name)!.delta ? 'deltaTooHigh' : undefined;
 }
 
 function beginPlanning(step: Step, own: Own<State>, lease: DataLease, message: TrainingGiven): void {
   const { state } = own;
-  const { training, start, possession } = message;
+  const { training, start, possession, encoding } = message;
   const stock = stockOf(state, lease.name)!;
   const code = installedCodeOf(state, training);
   storeRun(own, lease.id, { training, cohort: stock.cohort, code, plan: null, results: [] });
 
   const claimed = possession === undefined ? {} : { claim: { requester: lease.requester, possession } };
-  const planning: Planning = { training, start, ...claimed, stock, options: state.options };
+  const planning: Planning = {
+    training,
+    start,
+    ...claimed,
+    ...(encoding && { encoding }),
+    stock,
+    options: state.options,
+  };
   step.compute(planLeaseTask.name, lease.id, planning);
 }
 
 /** Takes the terms of a requested lease from its requester. */
 export function takeTraining(step: Step, own: Own<State>, from: NodeId, message: TrainingGiven): void {
   const { state } = own;
-  const { lease: id, training, start } = message;
+  const { lease: id, training, start, encoding } = message;
   const lease = state.leases[id]?.entry;
   if (lease?.node !== from) return step.reject('notAsked', { from });
 
@@ -65,7 +74,7 @@ export function takeTraining(step: Step, own: Own<State>, from: NodeId, message:
   if (isAnswered || state.survey === null) return;
 
   const matchesLedger = trainingDigest(training) === lease.terms && (start?.blob ?? null) === training.start;
-  if (!matchesLedger) return step.reject('otherTerms', { from });
+  if (!matchesLedger || encoding?.blob !== training.joint?.encoding) return step.reject('otherTerms', { from });
 
   const fault = checkLease(step, state, lease) ?? checkTerms(state, lease, training);
   if (fault === undefined) beginPlanning(step, own, lease, message);

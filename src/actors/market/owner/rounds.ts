@@ -12,6 +12,7 @@ import { trainingDigest } from '../../../protocols/market/home/terms.ts';
 import type { Charge } from '../../../protocols/personal-data/budget.ts';
 import { askVault, type Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
+import { askForCommonModel, beginJointRound, lacksCommonModel } from './joint.ts';
 import { findResult, giveUp, givingResult, installedCodeOf, provedLease, storeRun } from './runs.ts';
 import { finish, homeOf, isSaved, mayBegin, postpone, runPrefix, type Run, type State } from './state.ts';
 
@@ -36,6 +37,7 @@ export function runRound(step: Step, own: Own<State>, lease: DataLease): DataCal
   if (run.code !== installedCodeOf(own.state, run.training)) {
     return giveUp(step, own, id, 'unknownModel', "the model's code has changed");
   }
+  if (lacksCommonModel(run, lease)) return askForCommonModel(step, own, lease);
   if (!mayBegin(step, own, id)) return;
 
   const opening = { lease: id, round: done + 1, cohort: run.cohort, charge: chargeOf(run.plan) };
@@ -61,7 +63,7 @@ export function beginTraining(step: Step, own: Own<State>, lease: Digest, result
   const { first, ...plan } = run.plan;
   const files = { secrets, before: results.at(-1)?.model ?? first, encoding: cohort.encoding };
   const input: RoundInput = { lease, round, training, plan, ...files, isSimulated, atUs: step.at };
-  step.compute(trainRoundTask.name, lease, input);
+  step.compute(trainRoundTask.name, lease, { ...input, ...beginJointRound(step, run, entry, first) });
 }
 
 /** Saves a trained round beside the one before it. */

@@ -12,7 +12,7 @@ import type { Cohort, Stock, Survey } from '../../../protocols/market/home/acts.
 import type { Home } from '../../../protocols/market/home/enrolment.ts';
 import type { Offer } from '../../../protocols/market/home/operations.ts';
 import type { OwnerOptions } from '../../../protocols/market/home/options.ts';
-import type { Plan } from '../../../protocols/market/home/planning.ts';
+import type { CommonStart, Plan } from '../../../protocols/market/home/planning.ts';
 import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
 import type { RoundResult } from '../../../protocols/market/home/round.ts';
 import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
@@ -38,6 +38,8 @@ export type Run = {
   /** That of the lease's proof when this last changed. */
   readonly height: number;
   readonly plan: Plan | null;
+  /** In a joint lease, the newest model that the requester gave. */
+  readonly common?: CommonStart;
   /** Of the last two rounds. */
   readonly results: readonly RoundResult[];
 };

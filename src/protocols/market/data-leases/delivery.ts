@@ -4,6 +4,7 @@ import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetens
 import { acceptanceOf } from '../../acceptance.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 import { Artifact, contradictionIn } from '../../learning/private-training/artifact.ts';
+import { isPersonal, marksIn } from '../../learning/training/provenance.ts';
 import { hasOwnHash } from '../../personal-data/documents.ts';
 import { defineTask } from '../exchange/tasks.ts';
 import { possessionOf, trainingDigest, type LeaseTraining } from '../home/terms.ts';
@@ -84,6 +85,9 @@ export const checkDeliveryTask = defineTask<Check, Checked>(
     return isSafetensors(read(files.model)) ? { hash: artifact.hash } : { fault: 'invalidModel' };
   },
 );
+
+/** Whether first weights have learned from personal rows. The artifacts of a lease then say that it is not private. */
+export const isPersonalStart = (file: Uint8Array): boolean => isPersonal(marksIn(file) ?? {});
 
 export type KeptWeights = { readonly start: BlobRef; readonly possession: Digest };
 

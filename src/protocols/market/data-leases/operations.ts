@@ -1,15 +1,17 @@
 /** What a requester's node does with data leases when it is asked. */
 import * as Schema from 'effect/Schema';
+import { isDigest } from '../../../kernel/blobs.ts';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
 import { chainOperations } from '../../chain/operations.ts';
-import { CountSchema, DigestSchema } from '../../define.ts';
+import { CountSchema, DigestSchema, listOf } from '../../define.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { described } from '../../quantities.ts';
-import { LeaseTraining } from '../home/terms.ts';
+import { jointProductsMax, LeaseTraining } from '../home/terms.ts';
+import type { Product } from './entries.ts';
 
 const { optionalKey } = Schema;
 
-const { start: _, ...settings } = LeaseTraining.fields;
+const { start: _, joint: __, ...settings } = LeaseTraining.fields;
 type Optional = { [Key in keyof typeof settings]: Schema.optionalKey<(typeof settings)[Key]> };
 
 /** The terms that differ from `trainingDefaults`. */
@@ -17,8 +19,13 @@ export const TrainingChanges = Schema.Struct(
   Object.fromEntries(Object.entries(settings).map(([key, field]) => [key, optionalKey(field)])) as Optional,
 );
 
-export type LeaseReport = typeof LeaseReport.Type;
-const LeaseReport = Schema.Struct({
+/** Any owner may choose any name, also one that looks like an id. So a caller must check that only one product matches. */
+export function isProductNamed({ id, name, node }: Product, written: string): boolean {
+  if (written.length >= 4 && id.startsWith(written.toLowerCase())) return true;
+  return !isDigest(written) && (written === name || written === `${name}@${node}`);
+}
+
+const SingleReport = Schema.Struct({
   lease: DigestSchema,
   product: DigestSchema,
   status: described(
@@ -32,6 +39,22 @@ const LeaseReport = Schema.Struct({
   price: AmountSchema,
   spent: AmountSchema,
   modelRound: described(Schema.NullOr(CountSchema), 'The round whose model the node has.'),
+});
+
+const MemberReport = Schema.Struct({
+  name: described(Schema.String, 'PRODUCT@NODE, or as it was written if no such product is offered.'),
+  leftBecause: described(Schema.NullOr(Schema.String), 'Why the others go on without it.'),
+  merged: described(CountSchema, 'Its rounds that are in the model.'),
+  lease: Schema.NullOr(SingleReport),
+});
+
+export type LeaseReport = typeof LeaseReport.Type;
+const LeaseReport = Schema.Struct({
+  ...SingleReport.fields,
+  members: described(
+    optionalKey(Schema.Array(MemberReport)),
+    'Of a joint lease, whose `price` and `spent` are their sums.',
+  ),
 });
 
 const lease = described(
@@ -48,9 +71,17 @@ export const leaseOperations = {
     changes: true,
     input: Schema.Struct({
       product: described(Name, 'Its id, or its name if only one owner offers that name.'),
+      moreProducts: described(
+        optionalKey(listOf(Name, jointProductsMax - 1)),
+        'Makes a joint lease, in which all products train one model. Each may also be written as NAME@NODE.',
+      ),
       name: described(optionalKey(Name), 'A new one leases the same product on the same terms once more.'),
       training: optionalKey(TrainingChanges),
       start: described(optionalKey(Schema.Uint8Array), 'A safetensors file with the first weights.'),
+      requirePrivate: described(
+        optionalKey(Schema.Boolean),
+        'Declines as `personalStart` if the first weights have learned from personal rows, which no ε accounts for.',
+      ),
       priceMax: described(optionalKey(AmountSchema), 'The most that a round may cost.'),
     }),
     result: Schema.Struct({ ...LeaseReport.fields, isNew: described(Schema.Boolean, 'False for a repetition.') }),
@@ -58,14 +89,19 @@ export const leaseOperations = {
   'market.leases': {
     about: "The node's data leases, oldest first.",
     changes: false,
-    input: Schema.Struct({}),
-    result: Schema.Struct({ leases: Schema.Array(LeaseReport) }),
+    input: Schema.Struct({
+      name: described(optionalKey(Name), "Only those of this name. A lease without one has its product's."),
+    }),
+    result: Schema.Struct({ leases: Schema.Array(SingleReport), joint: optionalKey(Schema.Array(LeaseReport)) }),
   },
   'market.cancelLease': {
     about:
       'Ends a data lease. A delivered round costs its price, and one in training half. Declined as `unknownLease` or `leaseEnded`.',
     changes: true,
-    input: Schema.Struct({ lease }),
+    input: Schema.Struct({
+      lease,
+      joint: described(optionalKey(Schema.Boolean), 'Ends the whole joint lease of which it is a member.'),
+    }),
     result: LeaseReport,
   },
   'market.leaseResult': {
@@ -82,9 +118,29 @@ export const leaseOperations = {
       manifests: File,
     }),
   },
+  'market.jointResult': {
+    about:
+      "The merged model of a joint lease, which a member's lease may name, and each member's files. Declined as `unknownLease` or `noModel`.",
+    changes: true,
+    input: Schema.Struct({ lease }),
+    result: Schema.Struct({
+      chain: DigestSchema,
+      terms: described(Schema.Unknown, 'All settings of the training.'),
+      model: File,
+      members: Schema.Array(
+        Schema.Struct({
+          proved: chainOperations['chain.prove'].result,
+          model: File,
+          artifact: File,
+          manifests: File,
+          earlier: described(Schema.Array(File), 'Its models of the rounds before.'),
+        }),
+      ),
+    }),
+  },
   'market.leaseFile': {
     about:
-      'Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.',
+      'Up to 4 MiB of a file of `market.leaseResult` or `jointResult`. Declined as `unknownFile` once a later round has replaced it.',
     changes: true,
     input: Schema.Struct({ lease, sha256: DigestSchema, offset: CountSchema }),
     result: Schema.Struct({ bytes: Schema.Uint8Array }),

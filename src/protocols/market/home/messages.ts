@@ -3,11 +3,13 @@
  * and verifies the answer against the digests of the lease.
  */
 import * as Schema from 'effect/Schema';
-import { BlobRefSchema, defineMessage, DigestSchema } from '../../define.ts';
+import { BlobRefSchema, CountSchema, defineMessage, DigestSchema } from '../../define.ts';
+import { ReasonSchema } from '../data-leases/fields.ts';
 import { LeaseTraining } from './terms.ts';
 
 /** Of the first weights, and of the trained model. */
 export const modelFileBytesMax = 64 * 1024 * 1024;
+const encodingBytesMax = 4 * 1024 * 1024;
 
 const lease = DigestSchema;
 const inline = { exact: true, blobsMax: 0 };
@@ -19,7 +21,13 @@ const trainingWanted = defineMessage('TrainingWanted', { lease }, [], inline);
 export type TrainingGiven = typeof trainingGiven.Type;
 const trainingGiven = defineMessage(
   'TrainingGiven',
-  { lease, training: LeaseTraining, start: Schema.NullOr(BlobRefSchema), possession: Schema.optionalKey(DigestSchema) },
+  {
+    lease,
+    training: LeaseTraining,
+    start: Schema.NullOr(BlobRefSchema),
+    possession: Schema.optionalKey(DigestSchema),
+    encoding: Schema.optionalKey(BlobRefSchema),
+  },
   [],
   withFiles,
 );
@@ -36,4 +44,48 @@ const resultGiven = defineMessage(
   withFiles,
 );
 
-export const homeMessages = [trainingWanted, trainingGiven, resultWanted, resultGiven];
+/** Asked before a joint lease is requested. */
+export type ShapeWanted = typeof shapeWanted.Type;
+const shapeWanted = defineMessage(
+  'ShapeWanted',
+  { joint: DigestSchema, product: DigestSchema, training: LeaseTraining },
+  [],
+  inline,
+);
+
+/** The product's encoding, or why its owner would refuse the lease. */
+export type ShapeGiven = typeof shapeGiven.Type;
+const shapeGiven = defineMessage(
+  'ShapeGiven',
+  {
+    joint: DigestSchema,
+    product: DigestSchema,
+    encoding: Schema.NullOr(BlobRefSchema),
+    refusal: Schema.NullOr(ReasonSchema),
+  },
+  [],
+  { exact: true, largestBlob: () => encodingBytesMax },
+);
+
+export type CommonModelWanted = typeof commonModelWanted.Type;
+const commonModelWanted = defineMessage('CommonModelWanted', { lease, round: CountSchema }, [], inline);
+
+/** The merged model of `round`, from which the owner of a joint lease trains the next. */
+export type CommonModelGiven = typeof commonModelGiven.Type;
+const commonModelGiven = defineMessage(
+  'CommonModelGiven',
+  { lease, round: CountSchema, model: BlobRefSchema, possession: DigestSchema },
+  [],
+  withFiles,
+);
+
+export const homeMessages = [
+  trainingWanted,
+  trainingGiven,
+  resultWanted,
+  resultGiven,
+  shapeWanted,
+  shapeGiven,
+  commonModelWanted,
+  commonModelGiven,
+];

@@ -21,6 +21,10 @@ const Words = Schema.Struct({
     trainerWords.trainer,
     `The command of a trainer that adds noise. Its model is named ${trainerModel}.`,
   ),
+  foreignWeights: described(
+    Schema.optionalKey(Schema.Boolean),
+    'Lets the trainer start from weights that a requester chose, as a joint lease needs. It must then fail on no row.',
+  ),
   roundGflopMax: described(
     withDefault(between(1, 1_000_000_000), 100),
     'Billions of floating-point operations of one round. A larger lease is refused.',
@@ -68,3 +72,7 @@ export const installedModels = ({ models, trainer }: OwnerOptions): string[] => 
   ...Object.keys(models).sort(),
   ...(trainer === undefined ? [] : [trainerModel]),
 ];
+
+/** Whether an owner can train the model that a lease names, or gives as layers. */
+export const hasModel = (options: OwnerOptions, model: string | object): boolean =>
+  typeof model !== 'string' || [...builtInModels, ...installedModels(options)].includes(model);

@@ -7,7 +7,7 @@ import { moduleOf, pathOfModule } from '../../../kernel/modules.ts';
 import { askProgram } from '../../../kernel/programs.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
-import { isSame, parseEncoding, type Encoding } from '../../../ml/data/encoding.ts';
+import { inputsOf, isSame, type Encoding } from '../../../ml/data/encoding.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { firstWeights } from '../../../ml/models/first-weights.ts';
 import { modelFileOf, parametersOfFile } from '../../../ml/models/model-file.ts';
@@ -22,11 +22,14 @@ import { planNoise } from '../../learning/private-training/options.ts';
 import { workOfDpSgd } from '../../learning/private-training/tasks.ts';
 import type { Noise, PrivateTerms } from '../../learning/private-training/terms.ts';
 import { modelFor } from '../../learning/training/model.ts';
-import { encodingIn, isPersonal, marksIn } from '../../learning/training/provenance.ts';
+import { encodingIn, marksIn } from '../../learning/training/provenance.ts';
 import { probeOf } from '../../learning/training/site-shape.ts';
 import { askingForNoise } from '../../learning/training/trainer.ts';
+import { isPersonalStart } from '../data-leases/delivery.ts';
+import { defineTask } from '../exchange/tasks.ts';
+import { isConvertible, readEncoding } from '../joint-leases/encodings.ts';
 import type { Stock } from './acts.ts';
-import { builtInModels, installedModels, trainerModel, type OwnerOptions } from './options.ts';
+import { builtInModels, hasModel, trainerModel, type OwnerOptions } from './options.ts';
 import type { OwnerReason } from './reasons.ts';
 import { possessionOf, stepsOfRound, type LeaseTraining } from './terms.ts';
 
@@ -35,6 +38,8 @@ export type Planning = {
   readonly start: BlobRef | null;
   /** With `start`: the account of the requester, and what it gave as `possessionOf` that file. */
   readonly claim?: { readonly requester: string; readonly possession: string };
+  /** In a joint lease, the encoding of all owners. */
+  readonly encoding?: BlobRef;
   readonly stock: Stock;
   readonly options: OwnerOptions;
 };
@@ -45,10 +50,16 @@ export type Plan = {
   readonly first: BlobRef;
   readonly terms: PrivateTerms;
   readonly work: number;
+  /** In a joint lease: the common encoding, and the number of the owner's rows. */
+  readonly joint?: { readonly encoding: BlobRef; readonly rows: number };
 };
 
 /** Their file fits into a message. */
 const parametersMax = 16_000_000;
+/** The requester of a joint lease keeps every owner's model of every round. */
+const partsBytesMax = 512 * 1024 * 1024;
+/** Further categories widen an owner's rows. */
+const convertedValuesMax = 128 * 1024 * 1024;
 /** What the search for the noise costs, about. */
 const planningOperations = 100_000_000;
 /** Allowances, in operations, for drawing one person in one step, and for a step itself. */
@@ -72,7 +83,7 @@ function modelOf(planning: Planning, probe: Dataset): { readonly model: Model; r
   const { training, options } = planning;
   const { model: wanted } = training;
   const isInstalled = typeof wanted === 'string' && !builtInModels.some((name) => name === wanted);
-  if (isInstalled && !installedModels(options).includes(wanted)) refuse('unknownModel', wanted);
+  if (isInstalled && !hasModel(options, wanted)) refuse('unknownModel', wanted);
   if (wanted === trainerModel) return modelOfTrainer(planning, probe);
   const id = isInstalled ? options.models[wanted]! : '';
   const words = { ...training, model: isInstalled ? pathOfModule(id) : wanted, privacy: {} };
@@ -101,16 +112,26 @@ function overheadOf({ training, stock }: Planning, model: Model): number {
   return stepsOfRound(training) * (overhead.draw * stock.shape.persons + ofStep);
 }
 
-function checkPossession({ start, claim }: Planning, { read }: TaskContext): void {
+function checkPossession({ start, claim }: Pick<Planning, 'start' | 'claim'>, { read }: TaskContext): void {
   if (start === null) return;
   if (claim === undefined || claim.possession !== possessionOf(claim.requester, read(start))) refuse('weightsNotHeld');
+}
+
+/** The product's own encoding, or that of a joint lease. */
+function encodingOf({ stock, encoding }: Planning, { read }: TaskContext): Encoding {
+  const own = present(readEncoding(read(stock.cohort.encoding)), 'the encoding of a product');
+  if (encoding === undefined) return own;
+
+  const common = readEncoding(read(encoding));
+  if (common === undefined || !isConvertible(own, common)) refuse('otherColumns');
+  if (stock.shape.rows * inputsOf(common) > convertedValuesMax) refuse('tooMuchWork', 'too many categories');
+  return common;
 }
 
 function planOf(planning: Planning, context: TaskContext): Plan {
   const { training, start, stock, options } = planning;
   checkPossession(planning, context);
-  const text = new TextDecoder().decode(context.read(stock.cohort.encoding));
-  const encoding = present(parseEncoding(text), 'the encoding of a product');
+  const encoding = encodingOf(planning, context);
   const { model, weights } = modelOf(planning, probeOf(encoding, stock.vocabulary ?? undefined));
   const unfit = whyNotPrivate(model);
   if (unfit !== undefined) refuse('modelNotPrivate', unfit);
@@ -122,15 +143,17 @@ function planOf(planning: Planning, context: TaskContext): Plan {
   if (start !== null) checkStart(context.read(start), model, encoding);
   const first =
     start ?? context.write(modelFileOf(model, bytesOfFloats(weights ?? firstWeights(model, training.seed))));
+  if (first.bytes * training.rounds * (training.joint?.products.length ?? 0) > partsBytesMax) refuse('tooManyParts');
   const isDrawn = start === null && weights === undefined;
   const origin = {
     firstWeights: isDrawn ? 'drawn' : 'given',
     seedDigest: isDrawn ? toHex(sha256Pure(new TextEncoder().encode(String(training.seed)))) : first.blob,
     earlierRounds: 0,
-    isPersonal: start !== null && isPersonal(marksIn(context.read(start)) ?? {}),
+    isPersonal: start !== null && isPersonalStart(context.read(start)),
   } as const;
   const terms = { privacy: noiseOf(training), isEnrolled: true, sharesPersons: true, hasDataset: false, origin };
-  return { model, first, work, terms: { ...terms, trustsTrainer: model.name === 'process' } };
+  const joint = planning.encoding && { joint: { encoding: planning.encoding, rows: stock.shape.rows } };
+  return { model, first, work, ...joint, terms: { ...terms, trustsTrainer: model.name === 'process' } };
 }
 
 export const planLeaseTask: TaskDefinition = {
@@ -149,3 +172,23 @@ export const planLeaseTask: TaskDefinition = {
     }
   },
 };
+
+/** The merged model of a joint lease after `round`. */
+export type CommonStart = { readonly round: number; readonly model: BlobRef };
+type CommonCheck = Required<Pick<Planning, 'claim'>> & { readonly common: CommonStart; readonly model: Model };
+
+/** Checks a common model as first weights are checked, and returns it. */
+export const checkCommonModelTask = defineTask<CommonCheck, CommonStart>(
+  'check-common-model',
+  ({ common }) => common.model.bytes,
+  ({ common, claim, model }, context) => {
+    checkPossession({ start: common.model, claim }, context);
+    try {
+      parametersOfFile(model, context.read(common.model));
+    } catch (error) {
+      if (error instanceof SafetensorsRefused) refuse('unfitWeights', error.message);
+      throw error;
+    }
+    return common;
+  },
+);

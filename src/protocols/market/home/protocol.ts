@@ -1,5 +1,6 @@
 /** A training on data that stays at home. The ledger has the lease; this protocol moves its terms and its result. */
 import { defineProtocol } from '../../define.ts';
+import { jointInvariants, jointPhrases, jointRecords } from '../joint-leases/properties.ts';
 import { homeMessages } from './messages.ts';
 
 export const homeProtocol = defineProtocol({
@@ -13,8 +14,8 @@ export const homeProtocol = defineProtocol({
     liars: ['requester'],
   },
   messages: homeMessages,
-  records: {},
-  invariants: [],
-  phrases: [],
+  records: jointRecords,
+  invariants: jointInvariants,
+  phrases: jointPhrases,
   measures: [],
 });

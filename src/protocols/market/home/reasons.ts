@@ -14,7 +14,11 @@ export const ownerReasons = {
   unfitWeights: 'the first weights are not those of this model and product',
   weightsNotHeld: 'the requester named first weights that it does not have',
   weightsForTrainer:
-    "the owner's trainer starts only from a model of one of its last leases: leave out the first weights",
+    "the owner's trainer starts only from a model of one of its last leases: lease it alone and without first weights, or ask the owner for --foreign-weights",
+  otherColumns: 'its columns, label or classes are not those of the other products, or of the first weights',
+  tooManyParts:
+    'the models of all owners and rounds would take more than 512 MiB: take fewer rounds or a smaller model',
+  noCommonModel: 'the requester did not give the common model in time',
   tooMuchWork: 'the model or a round is larger than the owner computes: take a smaller model or fewer epochs',
   consentRevoked:
     'a person revoked or replaced a consent: lease the product again under a new name, with the remaining ones',

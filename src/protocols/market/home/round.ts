@@ -3,6 +3,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import { decode } from '../../../kernel/codec.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import { decodeDataset, encodeDataset } from '../../../ml/data/dataset.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
@@ -15,6 +16,8 @@ import { termsText } from '../../learning/private-training/terms.ts';
 import { provenanceMarks, trainedModelFile } from '../../learning/training/provenance.ts';
 import { withHash } from '../../personal-data/documents.ts';
 import { artifactChunks } from '../data-leases/stated-artifact.ts';
+import { convertRows, readEncoding } from '../joint-leases/encodings.ts';
+import { lineageMark, type Lineage } from '../joint-leases/merge.ts';
 import type { OpenedRound, RoundSecrets } from './acts.ts';
 import type { Plan } from './planning.ts';
 import type { LeaseTraining } from './terms.ts';
@@ -26,6 +29,8 @@ export type RoundInput = Pick<OpenedRound, 'secrets' | 'isSimulated'> & {
   readonly plan: Omit<Plan, 'first'>;
   /** The file of the model before this round. */
   readonly before: BlobRef;
+  /** In a joint lease, the SHA-256 of the owner's own model of the round before. */
+  readonly previous?: string | null;
   readonly encoding: BlobRef;
   readonly atUs: Micros;
 };
@@ -44,9 +49,23 @@ const leaseAssumptions = [
   "the product's columns, classes and scaling are public, and so is the time that a round takes",
 ];
 
-function trainedWeights({ secrets, training, plan, before, round }: RoundInput, context: TaskContext): Float32Array {
+const jointAssumption =
+  "later rounds began from the requester's merged models: a person who is also at another owner pays that lease's ε too";
+
+/** Each person is converted alone, so that no person's rows affect those of another. */
+function inCommonEncoding(rows: RoundSecrets['rows'], input: RoundInput, { read }: TaskContext): RoundSecrets['rows'] {
+  const { joint } = input.plan;
+  if (joint === undefined || joint.encoding.blob === input.encoding.blob) return rows;
+
+  const own = readEncoding(read(input.encoding))!;
+  const common = readEncoding(read(joint.encoding))!;
+  return rows.map((bytes) => encodeDataset(convertRows(decodeDataset(bytes, 'rows'), own, common)));
+}
+
+function trainedWeights(input: RoundInput, context: TaskContext): Float32Array {
+  const { secrets, training, plan, before, round } = input;
   const { seed: secret, rows } = decode(context.read(secrets)) as RoundSecrets;
-  const { data, rowsOfPersons } = joinPersons(rows);
+  const { data, rowsOfPersons } = joinPersons(inCommonEncoding(rows, input, context));
   const samples = data.labels.length;
   const { seed, rate, momentum, optimizer, localEpochs: epochs, samplingRate } = training;
   const batch = Math.ceil(samplingRate * samples);
@@ -80,7 +99,7 @@ function artifactOf({ lease, round, plan, isSimulated, atUs }: RoundInput, model
   };
   const guarantees = artifact.guarantees.map((guarantee) => ({
     ...guarantee,
-    assumes: [...guarantee.assumes.filter(isNeeded), ...leaseAssumptions],
+    assumes: [...guarantee.assumes.filter(isNeeded), ...leaseAssumptions, ...(plan.joint ? [jointAssumption] : [])],
   }));
   return withHash({ ...artifact, guarantees });
 }
@@ -92,11 +111,13 @@ export const trainRoundTask: TaskDefinition = {
   work: ({ plan }: RoundInput) => plan.work,
   asksProgram: ({ plan }: RoundInput) => plan.model.name === 'process',
   run(input: RoundInput, context: TaskContext): RoundResult {
-    const { plan, round } = input;
+    const { plan, round, before, previous = null } = input;
+    const lineage: Lineage | undefined = plan.joint && { rows: plan.joint.rows, from: before.blob, previous };
     const marks = {
-      [provenanceMarks.encoding]: new TextDecoder().decode(context.read(input.encoding)),
+      [provenanceMarks.encoding]: new TextDecoder().decode(context.read(plan.joint?.encoding ?? input.encoding)),
       [provenanceMarks.personal]: 'true',
       [provenanceMarks.privacy]: termsText([plan.terms]),
+      ...(lineage && { [lineageMark]: JSON.stringify(lineage) }),
     };
     const model = context.write(trainedModelFile(plan, bytesOfFloats(checkedWeights(input, context)), marks));
     const document = artifactOf(input, model);

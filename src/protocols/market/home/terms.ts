@@ -6,7 +6,7 @@ import { encode } from '../../../kernel/codec.ts';
 import { LayersModel } from '../../../ml/models/models.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
 import { optimizerNames } from '../../../ml/training/optimizer.ts';
-import { between, DigestSchema } from '../../define.ts';
+import { between, DigestSchema, listOf } from '../../define.ts';
 import { Delta, Epsilon } from '../../personal-data/budget.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { described } from '../../quantities.ts';
@@ -15,6 +15,16 @@ const number = (minimum: number, maximum: number): Schema.Finite =>
   Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 
 const Layers = Schema.Struct({ layers: LayersModel.fields.layers, loss: Schema.optionalKey(LayersModel.fields.loss) });
+
+/** The most products of one joint lease. */
+export const jointProductsMax = 8;
+
+/** `encoding` is the SHA-256 of the common encoding. The models of `products` are merged in that order. */
+const JointTerms = Schema.Struct({
+  id: DigestSchema,
+  encoding: DigestSchema,
+  products: listOf(DigestSchema, jointProductsMax),
+});
 
 /** No field holds code: a name stands for a model that the owner has. */
 export const LeaseTraining = Schema.Struct({
@@ -31,6 +41,7 @@ export const LeaseTraining = Schema.Struct({
   clip: described(number(clipRange.minimum, clipRange.maximum), "The largest norm of a row's gradient."),
   samplingRate: described(number(0.001, 1), 'Each step takes each person with this probability.'),
   start: described(Schema.NullOr(DigestSchema), 'The SHA-256 of a .safetensors file with the first weights.'),
+  joint: described(Schema.optionalKey(JointTerms), 'Present if several owners train one model.'),
 });
 
 export type LeaseTraining = typeof LeaseTraining.Type;

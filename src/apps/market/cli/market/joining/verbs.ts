@@ -17,6 +17,7 @@ export type JoinCall = Call<{
   readonly trust?: string;
   readonly model?: readonly string[];
   readonly trainer?: string;
+  readonly foreignWeights?: boolean;
 }>;
 
 const joining = (): Option[] => [
@@ -28,6 +29,7 @@ const joining = (): Option[] => [
   new Option('--trainer <command>', 'a trainer that an owner runs for leases of the model "trainer"'),
   repeated('--listen <address>', 'where the node listens (default: a free port)'),
   repeated('--announce <address>', 'the address at which others reach the node'),
+  new Option('--foreign-weights', "let that trainer start from a requester's weights, as a joint lease needs"),
   new Option('--relay <mode>', '"use" where others cannot dial this machine').choices(['use', 'off']),
   new Option('--trust <validator>', "take this validator's word for a checkpoint once the genesis has expired"),
   new Option('--timeout <seconds>', 'how long to try to reach the chain').default('30'),

@@ -1,15 +1,21 @@
 /** `orrery market lease`. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { toBigInt } from '../../../../../kernel/integers.ts';
 import { counted, printable } from '../../../../../kernel/plain-words.ts';
+import { isPersonalStart } from '../../../../../protocols/market/data-leases/delivery.ts';
 import { productKey, type Product } from '../../../../../protocols/market/data-leases/entries.ts';
-import { TrainingChanges } from '../../../../../protocols/market/data-leases/operations.ts';
+import {
+  isProductNamed,
+  TrainingChanges,
+  type LeaseInput,
+} from '../../../../../protocols/market/data-leases/operations.ts';
 import { hasDataLeases } from '../../../../../protocols/market/data-leases/rules.ts';
 import { marketKey } from '../../../../../protocols/market/entries.ts';
-import { trainingDefaults } from '../../../../../protocols/market/home/terms.ts';
+import { jointProductsMax, trainingDefaults } from '../../../../../protocols/market/home/terms.ts';
 import { Name } from '../../../../../protocols/personal-data/documents.ts';
 import { decodeStrictly } from '../../../../../scenario/schema-problems.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
-import { amountOf, decimal, isDigest, type Call } from '../../../../chain/cli/flags.ts';
+import { amountOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, type Shown } from '../../../../chain/cli/outcomes.ts';
 import { readerOf } from '../../../../chain/cli/reader.ts';
 import { readState } from '../../../../chain/cli/state.ts';
@@ -23,10 +29,11 @@ const realFlags = ['rate', 'momentum', 'epsilon', 'delta', 'clip', 'samplingRate
 
 type NumberFlag = (typeof wholeFlags | typeof realFlags)[number];
 type TextFlag = 'model' | 'layers' | 'loss' | 'optimizer' | 'start' | 'priceMax' | 'name';
-type LeaseFlags = { readonly [Flag in NumberFlag | TextFlag]?: string };
+type LeaseFlags = { readonly [Flag in NumberFlag | TextFlag]?: string } & { readonly requirePrivate?: boolean };
 
 /** The largest value of an operation's input. */
 const startMebibytesMax = 16;
+const warningSeconds = 10;
 
 const flagOf = (key: string): string => `--${key.replace(/[A-Z]/gu, (letter) => `-${letter.toLowerCase()}`)}`;
 
@@ -65,34 +72,39 @@ function trainingOf(flags: LeaseFlags): typeof TrainingChanges.Type {
   throw new CommandRefused(printable(`${flagOf(String(path[1] ?? path[0]))}: ${message}`));
 }
 
-/** Any owner may choose any name, also one that looks like an id. So only one product may match. */
-async function productNamed(call: Call, written: string): Promise<Product> {
+async function readOffered(call: Call): Promise<Product[]> {
   const state = await readState(await readerOf(call));
   if (!hasDataLeases(state.entry(marketKey) ?? undefined)) {
     throw new ChainFailed('declined', 'noDataLeases', reasonWords['notOnThisChain']!);
   }
-  const offered = state.under(productKey('')).flatMap(([, product]) => (product.isOffered ? [product] : []));
-  const isMeant = ({ id, name }: Product): boolean =>
-    (name === written && !isDigest(written)) || (written.length >= 4 && id.startsWith(written.toLowerCase()));
-  const [product, ...others] = offered.filter(isMeant);
+  return state.under(productKey('')).flatMap(([, product]) => (product.isOffered ? [product] : []));
+}
+
+function productNamed(offered: readonly Product[], written: string): Product {
+  const [product, ...others] = offered.filter((one) => isProductNamed(one, written));
   if (product === undefined) {
     const names = offered.map(({ name }) => name).join(', ') || 'none';
     const words = `no product is "${printable(written)}"; offered are: ${names}`;
     throw new ChainFailed('declined', 'unknownProduct', `${words}. \`orrery market jobs\` lists your earlier leases`);
   }
   if (others.length === 0) return product;
-  const choices = [product, ...others].map(({ id, owner }) => `${id} of account ${shortId(owner)}`).join(', ');
+  const choices = [product, ...others]
+    .map(({ id, owner, name, node }) => `${id} of account ${shortId(owner)} (${name}@${node})`)
+    .join(', ');
   throw new CommandRefused(`several products are "${printable(written)}": name one of ${choices}`);
 }
 
+const fundingAdvice = (escrow: bigint, rounds: number): string =>
+  `the escrow for ${counted(rounds, 'round')} is ${escrow}, and each round has a fee. Nothing is locked: fund the ` +
+  'requester, or lower --rounds';
+
 function adviceFor({ name, price, roundsMin, epsilonMaxMilli }: Product, rounds: number): Record<string, string> {
-  const cost = `the escrow for ${counted(rounds, 'round')} is ${toBigInt(price) * BigInt(rounds)}`;
   return {
     ...reasonWords,
     priceTooHigh: `a round of ${name} costs ${decimal(price)}, or its price has just risen: see --price-max`,
     tooFewRounds: `${name} is leased for at least ${counted(roundsMin, 'round')}: raise --rounds`,
     epsilonTooLarge: `${name} allows at most ε = ${epsilonMaxMilli / 1_000} for a lease: lower --epsilon`,
-    insufficientFunds: `${cost}, and each round has a fee. Nothing is locked: fund the requester, or lower --rounds`,
+    insufficientFunds: fundingAdvice(toBigInt(price) * BigInt(rounds), rounds),
   };
 }
 
@@ -106,7 +118,58 @@ function adviseRepeating(error: unknown): never {
   );
 }
 
-export async function lease(call: Call<LeaseFlags>, written: string): Promise<Shown> {
+/** What differs between the calls for one product and for several. `awaited` names the owners. */
+type Choice = {
+  readonly input: Pick<LeaseInput, 'product' | 'moreProducts' | 'priceMax'>;
+  readonly advice: Readonly<Record<string, string>>;
+  readonly awaited: string;
+};
+
+function chooseOne(offered: readonly Product[], written: string, rounds: number): Choice {
+  const product = productNamed(offered, written);
+  const awaited = `the owner of ${product.name}, for ${product.purpose}`;
+  return { input: { product: product.id, priceMax: product.price }, advice: adviceFor(product, rounds), awaited };
+}
+
+/** A product that is not offered is passed on: the node leaves it out, or knows it from the lease that is repeated. */
+function chooseSeveral(offered: readonly Product[], written: readonly string[], rounds: number): Choice {
+  if (written.length > jointProductsMax) throw new CommandRefused(`name at most ${jointProductsMax} products`);
+  const isPassedOn = (name: string): boolean =>
+    decodeStrictly(Name, name).kind === 'decoded' && !offered.some((one) => isProductNamed(one, name));
+  const products = written.filter((name) => !isPassedOn(name)).map((name) => productNamed(offered, name));
+
+  const escrow = products.reduce((sum, { price }) => sum + toBigInt(price) * BigInt(rounds), 0n);
+  const purposes = [...new Set(products.map(({ purpose }) => purpose))].join(' and ');
+  return {
+    input: { product: written[0]!, moreProducts: written.slice(1) },
+    advice: { ...reasonWords, insufficientFunds: fundingAdvice(escrow, rounds) },
+    awaited: `${counted(products.length, 'owner')}, for ${purposes}. A person pays its ε at each owner that has them`,
+  };
+}
+
+/** Says what `privacy verify` will say, before anything is paid. Returns the reasons. */
+async function warnIfNotPrivate(
+  { flags, terminal }: Call<LeaseFlags>,
+  start: Uint8Array | undefined,
+): Promise<string[]> {
+  if (start === undefined || !isPersonalStart(start)) return [];
+
+  const reason = `${printable(flags.start!)} has learned from personal rows, which the ε of this lease does not account for`;
+  const words = `the model will not be private: ${reason}. For a private one, leave out --start`;
+  if (flags.requirePrivate === true) throw new ChainFailed('declined', 'personalStart', `${words}. Nothing is leased`);
+  terminal.words(`Warning: ${words}. --require-private refuses such a lease.`);
+
+  // Scripts must go on without an answer, and a person at a terminal needs time to react.
+  if (terminal.screen !== undefined) {
+    terminal.words(`The lease begins in ${warningSeconds} seconds, unless you press Ctrl-C.`);
+    await sleep(1_000 * warningSeconds, undefined, { signal: terminal.interrupted }).catch(() => {
+      throw new ChainFailed('declined', 'personalStart', 'nothing is leased');
+    });
+  }
+  return [reason];
+}
+
+export async function lease(call: Call<LeaseFlags>, written: readonly string[]): Promise<Shown> {
   const { flags, terminal } = call;
   const training = trainingOf(flags);
   const name = nameOf(flags);
@@ -114,14 +177,16 @@ export async function lease(call: Call<LeaseFlags>, written: string): Promise<Sh
   const priceMax = flags.priceMax === undefined ? undefined : amountOf(flags.priceMax, '--price-max');
   // A wrong --timeout must be refused before any money is locked.
   timeoutMsOf(call);
+  const notPrivateBecause = await warnIfNotPrivate(call, start.start);
   const node = leasingNodeOf(call);
-  const product = await productNamed(call, written);
+  const offered = await readOffered(call);
+  const { rounds = trainingDefaults.rounds } = training;
+  const choice =
+    written.length === 1 ? chooseOne(offered, written[0]!, rounds) : chooseSeveral(offered, written, rounds);
 
-  const input = { product: product.id, training, priceMax: priceMax ?? product.price, ...name, ...start };
-  const advice = adviceFor(product, training.rounds ?? trainingDefaults.rounds);
-  const { isNew, ...sent } = await node.ask('market.lease', input, advice).catch(adviseRepeating);
-  const waiting = `Lease ${shortId(sent.lease)} waits for the owner of ${product.name}, for ${product.purpose}.`;
-  if (isNew) terminal.words(waiting);
+  const input = { ...choice.input, training, ...(priceMax !== undefined && { priceMax }), ...name, ...start };
+  const { isNew, ...sent } = await node.ask('market.lease', input, choice.advice).catch(adviseRepeating);
+  if (isNew) terminal.words(`Lease ${shortId(sent.lease)} waits for ${choice.awaited}.`);
   const report = await awaitLease(call, sent, ({ status }) => status !== 'sending' && status !== 'requested');
   if (report.hasEnded && report.status !== 'settled' && !isNew) {
     const fetching = `${modelCommandOf(call, shortId(report.lease))} with --unfinished takes its last model, and `;
@@ -132,7 +197,7 @@ export async function lease(call: Call<LeaseFlags>, written: string): Promise<Sh
   const { json, lines } = shownLease(report);
   const repeated = isNew ? [] : ['This lease was made before, and is not paid again. A new --name leases once more.'];
   return {
-    json: { ...json, isNew },
+    json: { ...json, isNew, notPrivateBecause },
     lines: [...lines, ...repeated, `${modelCommandOf(call, shortId(report.lease))} waits for its model.`],
   };
 }

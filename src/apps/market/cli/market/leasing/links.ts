@@ -33,11 +33,22 @@ import {
 import { leaseFiles } from './folder.ts';
 import { shortId, statusWords } from './reports.ts';
 
-type Given = { readonly checkpoint: string; readonly model?: string; readonly consent?: string };
+export type Given = { readonly checkpoint: string; readonly model?: string; readonly consent?: readonly string[] };
+
+/** A model whose links hold, up to the list of consents. `height` is that of the proof. */
+export type Linked = {
+  readonly artifact: Artifact;
+  readonly artifactLines: readonly string[];
+  readonly lease: DataLease;
+  readonly height: number;
+  readonly round: number;
+  readonly terms: LeaseTraining;
+  readonly listed: ReadonlySet<string>;
+};
 
 const manifestsMebibytesMax = 64;
 
-function onlyDocumentOf(file: string): Found {
+export function onlyDocumentOf(file: string): Found {
   const [found, ...others] = readDocuments(file);
   if (others.length > 0) throw new CommandRefused(`${file} holds several documents: expected one`);
   return found!;
@@ -68,7 +79,12 @@ function hashesOf(file: string): string[] {
 }
 
 /** Returns the hash that the consent had before any revocation. One after the training does not undo that. */
-function checkConsent({ where, value }: Found<Consent>, lease: DataLease, listed: Set<string>, at: string): string {
+function checkConsent(
+  { where, value }: Found<Consent>,
+  lease: DataLease,
+  listed: Linked['listed'],
+  at: string,
+): string {
   const granted = withHash({ ...value, revocation: null });
   const asItWas = value.revocation !== null && value.revocation.at < at ? value : granted;
   const fault = faultOfConsent(asItWas, value.subject, { dataProduct: lease.name, purpose: lease.purpose, at });
@@ -80,17 +96,32 @@ function checkConsent({ where, value }: Found<Consent>, lease: DataLease, listed
   throw new CommandRefused(`${where} is not among the consents of lease ${shortId(lease.id)}: ${causes}`);
 }
 
-function consentWords(file: string | undefined, lease: DataLease, listed: Set<string>, at: string): string {
+export const readConsents = ({ consent = [] }: Given): Found<Consent>[] =>
+  consent.flatMap((file) => readDocuments(file).map((one) => checkedConsent(one)));
+
+/** Checks that these consents cover a lease, and says how many of its list they are. */
+export function checkConsents(consents: readonly Found<Consent>[], linked: Linked, { consent: files }: Given): string {
+  const { lease, listed } = linked;
   const named = `it names ${counted(listed.size, 'consent')} to ${lease.purpose} on ${lease.name}`;
-  if (file === undefined) return `${named}; none was read, which --consent FILE does`;
-  const found = new Set(readDocuments(file).map((one) => checkConsent(checkedConsent(one), lease, listed, at)));
-  return `${named}; ${file} has ${found.size === listed.size ? 'all' : found.size} of them, valid at ${at}`;
+  if (files === undefined) return `${named}; none was read, which --consent FILE does`;
+  if (consents.length === 0) return `${named}; none of them was given`;
+
+  const at = linked.artifact.createdAt;
+  const found = new Set(consents.map((one) => checkConsent(one, lease, listed, at)));
+  const source = files.length === 1 ? `${files[0]} has` : 'the files have';
+  return `${named}; ${source} ${found.size === listed.size ? 'all' : found.size} of them, valid at ${at}`;
 }
 
+export const trustLines = (owner: string, checkpoint: string): string[] => [
+  'Trusted:',
+  `  ${owner}: that the persons exist and gave these consents, that it heeded their revocations, and its clock.`,
+  `  ${owner}: that it trained on their rows alone, as the terms say, and added the noise.`,
+  `  ${checkpoint}: that it is of the true chain, whose validators signed no other history.`,
+];
+
 /** Throws `CommandRefused` at the first link that does not hold. */
-export async function followLinks(artifactFile: string, given: Given): Promise<string[]> {
+export async function checkLinks(artifactFile: string, modelFile: string, checkpoint: string): Promise<Linked> {
   const beside = (name: keyof typeof leaseFiles): string => join(dirname(artifactFile), leaseFiles[name]);
-  const { checkpoint, consent, model: modelFile = beside('model') } = given;
   const found = onlyDocumentOf(artifactFile);
   const artifactLines = verifyArtifact(found, { model: modelFile });
   const artifact = checked<Artifact>(found, artifactSchemaId, Artifact, 'an artifact');
@@ -98,19 +129,30 @@ export async function followLinks(artifactFile: string, given: Given): Promise<s
   const hashes = hashesOf(beside('manifests'));
   const model = artifact.model.sha256;
   const manifests = toHex(sha256Node(manifestsFile(hashes)));
-  const fault = faultOfDelivery(lease, termsIn(beside('terms')), { artifact, model, manifests });
+  const terms = termsIn(beside('terms'));
+  const fault = faultOfDelivery(lease, terms, { artifact, model, manifests });
   if (fault !== null) {
     const what = `${artifactFile} does not lead to lease ${shortId(lease.id)} of ${beside('proof')}`;
     throw new CommandRefused(`${what}: ${deliveryFaults[fault]}. Get an unchanged copy of the folder`);
   }
 
   const round = roundOfArtifact(lease, artifact.hash)!;
+  return { artifact, artifactLines, lease, height, round, terms, listed: new Set(hashes) };
+}
+
+/** Checks the links of a single lease and the given consents, and says what they prove. */
+export async function followLinks(artifactFile: string, given: Given): Promise<string[]> {
+  const beside = (name: keyof typeof leaseFiles): string => join(dirname(artifactFile), leaseFiles[name]);
+  const { checkpoint, model: modelFile = beside('model') } = given;
+  const linked = await checkLinks(artifactFile, modelFile, checkpoint);
+  const { artifact, artifactLines, lease, height, round } = linked;
+
   const place = `round ${round} of ${lease.rounds}${round > lease.done ? ', which the requester had not confirmed' : ''}`;
   const links = tableLines([
-    ['  model → artifact', `the artifact names the SHA-256 of ${modelFile}, ${shortId(model)}`],
+    ['  model → artifact', `the artifact names the SHA-256 of ${modelFile}, ${shortId(artifact.model.sha256)}`],
     ['  artifact → lease', `final block ${height} has its hash, ${shortId(artifact.hash)}, for ${place}`],
     ['  lease → terms', `the lease commits to the values in ${beside('terms')}, and the artifact agrees with them`],
-    ['  lease → consent', consentWords(consent, lease, new Set(hashes), artifact.createdAt)],
+    ['  lease → consent', checkConsents(readConsents(given), linked, given)],
   ]);
   return [
     ...artifactLines,
@@ -118,9 +160,6 @@ export async function followLinks(artifactFile: string, given: Given): Promise<s
     `The owner ${lease.owner} had got ${decimal(lease.spent)} from ${shortId(lease.requester)}.`,
     'Proved:',
     ...links,
-    'Trusted:',
-    '  The owner: that the persons exist and gave these consents, that it heeded their revocations, and its clock.',
-    '  The owner: that it trained on their rows alone, as the terms say, and added the noise.',
-    `  ${checkpoint}: that it is of the true chain, whose validators signed no other history.`,
+    ...trustLines('The owner', checkpoint),
   ];
 }

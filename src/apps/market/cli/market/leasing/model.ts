@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { concatBytes, toHex } from '../../../../../kernel/bytes.ts';
 import { sha256Node } from '../../../../../platform/sha256.ts';
 import { replaceFolder } from '../../../../../platform/whole-file.ts';
-import type { LeaseReport } from '../../../../../protocols/market/data-leases/operations.ts';
+import type { leaseOperations, LeaseReport } from '../../../../../protocols/market/data-leases/operations.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { textOfFile } from '../../../../chain/cli/files.ts';
 import { folderOf, type Call } from '../../../../chain/cli/flags.ts';
@@ -12,7 +12,8 @@ import type { Shown } from '../../../../chain/cli/outcomes.ts';
 import { readerOf } from '../../../../chain/cli/reader.ts';
 import { handoversBefore } from '../../../../chain/cli/trusting.ts';
 import { notVerified } from '../../../../chain/cli/verifier.ts';
-import { leaseFiles } from './folder.ts';
+import { jointFiles, jointFormat, leaseFiles } from './folder.ts';
+import { followJointLinks } from './joint-links.ts';
 import { followLinks } from './links.ts';
 import { awaitLease, leaseFailed, leasingNodeOf, shortId, shownLease, type LeasingNode } from './reports.ts';
 
@@ -31,6 +32,48 @@ async function fetchFile(node: LeasingNode, lease: string, { sha256, size }: Fil
   const file = concatBytes(...pieces);
   if (toHex(sha256Node(file)) !== sha256) throw notVerified('damagedFile', `${node.name} gave a damaged file`);
   return file;
+}
+
+type LeaseResult = (typeof leaseOperations)['market.leaseResult']['result']['Type'];
+type Files = [name: string, content: string | Uint8Array][];
+type Fetched = { readonly files: Files; readonly model: File };
+
+const jsonText = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
+
+async function fetchRound(call: Call, node: LeasingNode, lease: string, result: LeaseResult): Promise<Files> {
+  const { chain, proved, terms, model, artifact, manifests } = result;
+  const handovers = proved.header.epoch === 0 ? [] : await handoversBefore(proved.header, await readerOf(call));
+  return [
+    [leaseFiles.model, await fetchFile(node, lease, model)],
+    [leaseFiles.artifact, await fetchFile(node, lease, artifact)],
+    [leaseFiles.manifests, await fetchFile(node, lease, manifests)],
+    [leaseFiles.terms, jsonText(terms)],
+    [leaseFiles.proof, textOfFile('proof', { chain, ...proved, handovers })],
+  ];
+}
+
+async function fetchSingle(call: Call, lease: string): Promise<Fetched> {
+  const node = leasingNodeOf(call);
+  const result = await node.ask('market.leaseResult', { lease });
+  return { files: await fetchRound(call, node, lease, result), model: result.model };
+}
+
+async function fetchJoint(call: Call, lease: string): Promise<Fetched> {
+  const node = leasingNodeOf(call);
+  const { chain, terms, model, members } = await node.ask('market.jointResult', { lease });
+  const files: Files = [
+    [leaseFiles.model, await fetchFile(node, lease, model)],
+    [jointFiles.index, jsonText({ ...jointFormat, leases: members.length })],
+  ];
+
+  for (const [place, member] of members.entries()) {
+    const own = await fetchRound(call, node, lease, { ...member, chain, terms });
+    for (const [index, part] of member.earlier.entries()) {
+      own.push([jointFiles.earlier(index + 1), await fetchFile(node, lease, part)]);
+    }
+    for (const [name, content] of own) files.push([join(jointFiles.member(place + 1), name), content]);
+  }
+  return { files, model };
 }
 
 function refuseExisting(folder: string): void {
@@ -54,20 +97,13 @@ export async function leaseModel(call: Call<LeaseModelFlags>, first: LeaseReport
     throw leaseFailed(report, `the lease did not settle: --unfinished takes the model of round ${report.modelRound}`);
   }
 
-  const node = leasingNodeOf(call);
-  const { chain, proved, terms, model, artifact, manifests } = await node.ask('market.leaseResult', { lease });
-  const handovers = proved.header.epoch === 0 ? [] : await handoversBefore(proved.header, await readerOf(call));
-  const files: [string, string | Uint8Array][] = [
-    [leaseFiles.model, await fetchFile(node, lease, model)],
-    [leaseFiles.artifact, await fetchFile(node, lease, artifact)],
-    [leaseFiles.manifests, await fetchFile(node, lease, manifests)],
-    [leaseFiles.terms, `${JSON.stringify(terms, null, 2)}\n`],
-    [leaseFiles.proof, textOfFile('proof', { chain, ...proved, handovers })],
-  ];
+  const isJoint = report.members !== undefined;
+  const { files, model } = await (isJoint ? fetchJoint : fetchSingle)(call, lease);
   refuseExisting(folder);
   replaceFolder(folder, files);
   try {
-    if (checkpoint !== undefined) await followLinks(join(folder, leaseFiles.artifact), { checkpoint });
+    if (checkpoint !== undefined && isJoint) await followJointLinks(folder, { checkpoint });
+    else if (checkpoint !== undefined) await followLinks(join(folder, leaseFiles.artifact), { checkpoint });
   } catch (error) {
     // The folder is new, and the requester keeps its files.
     rmSync(folder, { recursive: true, force: true });

@@ -1,13 +1,15 @@
 /** The data leases of a requester's node: finding one, waiting for it, and saying where it stands. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import * as Schema from 'effect/Schema';
 import { toBigInt } from '../../../../../kernel/integers.ts';
 import { counted, printable } from '../../../../../kernel/plain-words.ts';
 import { deliveryFaults } from '../../../../../protocols/market/data-leases/delivery.ts';
 import { leaseOperations, type LeaseReport } from '../../../../../protocols/market/data-leases/operations.ts';
 import { ownerReasons } from '../../../../../protocols/market/home/reasons.ts';
+import { Name } from '../../../../../protocols/personal-data/documents.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { countOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
-import { ChainFailed, type Shown } from '../../../../chain/cli/outcomes.ts';
+import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outcomes.ts';
 import { modelCommandOf, partyOf, type PartyNode } from '../party.ts';
 
 export type LeasingNode = PartyNode<typeof leaseOperations>;
@@ -33,6 +35,15 @@ export const reasonWords: Readonly<Record<string, string>> = {
   productBusy: 'the product has as many open leases as it may: try again later',
   tooManyLeases: 'the requester has as many open leases as it may: wait for one, or cancel it',
   insufficientFunds: "the requester's balance does not cover the escrow and the fees",
+  priceTooHigh: 'a round costs more than --price-max, or its price has just risen',
+  tooFewRounds: 'the product is leased only for more --rounds',
+  epsilonTooLarge: 'the product allows only a lower --epsilon',
+  ambiguousProduct: 'several owners offer a product of that name: write NAME@NODE, or its id',
+  repeatedProduct: 'a product is named twice',
+  noAnswer: 'the owner did not tell its columns. It is away, or its Orrery has no joint leases',
+  tooLate: 'the other owners could wait no longer for its round',
+  unfitPart: 'its model does not continue the common one',
+  noProductLeft: 'every product has left',
   invalidWeights: '--start names no safetensors file',
   chainUnavailable: 'the node got no proofs in time, and leased nothing: try again',
   saveFailed: 'the node cannot write to its disk, and leased nothing',
@@ -45,7 +56,38 @@ export function statusWords({ status, reason }: Pick<LeaseReport, 'status' | 're
   return printable(`${status} (${reason}${why})`);
 }
 
+function shownJoint(report: LeaseReport, members: NonNullable<LeaseReport['members']>): Shown {
+  const shown = members.map((member) => ({ ...member, lease: member.lease && shownLease(member.lease) }));
+  const rows = shown.map(({ name, lease }, place) => [
+    `  ${printable(name)}`,
+    lease === null ? 'no lease' : `lease ${shortId(members[place]!.lease!.lease)}`,
+    lease?.lines[1] ?? '',
+  ]);
+  const departures = members.flatMap(({ name, leftBecause: reason, merged }) => {
+    const status = merged === 0 ? `${name} is left out` : `${name} left after round ${merged}`;
+    return reason === null ? [] : [`${statusWords({ status, reason })}.`];
+  });
+
+  const [price, spent] = [decimal(report.price), decimal(report.spent)];
+  const progress = `${report.done} of ${counted(report.rounds, 'round')} merged, ${spent} paid`;
+  return {
+    json: {
+      ...report,
+      price,
+      spent,
+      members: shown.map((member) => ({ ...member, lease: member.lease?.json ?? null })),
+    },
+    lines: [
+      `Joint lease ${shortId(report.lease)} is ${statusWords(report)}: ${progress}.`,
+      ...tableLines(rows),
+      ...departures,
+    ],
+  };
+}
+
 export function shownLease(report: LeaseReport): Shown {
+  if (report.members !== undefined) return shownJoint(report, report.members);
+
   const { lease, status, hasEnded, rounds, done } = report;
   const [price, spent] = [decimal(report.price), decimal(report.spent)];
   const json = { ...report, price, spent };
@@ -60,14 +102,33 @@ export function shownLease(report: LeaseReport): Shown {
   };
 }
 
-/** The requester's lease whose id begins with `written`, if it has one. */
-export async function findLease(call: Call, written: string): Promise<LeaseReport | undefined> {
+async function listLeases(call: Call, filter: { readonly name?: string }): Promise<LeaseReport[]> {
+  const { leases, joint = [] } = await leasingNodeOf(call).ask('market.leases', filter);
+  return [...leases, ...joint];
+}
+
+async function findById(call: Call, written: string): Promise<LeaseReport | undefined> {
   if (!/^[0-9a-f]{4,64}$/iu.test(written)) return undefined;
+  const found = (await listLeases(call, {})).filter(({ lease }) => lease.startsWith(written.toLowerCase()));
+  if (found.length > 1) throw new CommandRefused(`${found.length} leases begin with ${written}: write more digits`);
+  return found[0];
+}
+
+/** An attempt that ended without cost counts only if there is no other. */
+async function findByName(call: Call, name: string): Promise<LeaseReport | undefined> {
+  if (!Schema.is(Name)(name)) return undefined;
+  const named = await listLeases(call, { name });
+  const found = named.filter(({ hasEnded, spent }) => !hasEnded || toBigInt(spent) > 0n);
+  if (found.length <= 1) return found[0] ?? named.at(-1);
+
+  const choices = found.map(({ lease, status }) => `${shortId(lease)} (${printable(status)})`).join(', ');
+  throw new CommandRefused(`${found.length} leases are named ${name}: write one of ${choices}`);
+}
+
+/** The requester's lease whose id begins with `written`, or else the one of that name. */
+export async function findLease(call: Call, written: string): Promise<LeaseReport | undefined> {
   try {
-    const { leases } = await leasingNodeOf(call).ask('market.leases', {});
-    const found = leases.filter(({ lease }) => lease.startsWith(written.toLowerCase()));
-    if (found.length > 1) throw new CommandRefused(`${found.length} leases begin with ${written}: write more digits`);
-    return found[0];
+    return (await findById(call, written)) ?? (await findByName(call, written));
   } catch (error) {
     if (error instanceof ChainFailed && error.reason === 'notOnThisChain') return undefined;
     throw error;
@@ -108,7 +169,12 @@ export async function awaitLease(
 /** Fails with the lease's reason, and says where its money is. */
 export function leaseFailed(report: LeaseReport, what: string): ChainFailed {
   const { json, lines } = shownLease(report);
-  return new ChainFailed('declined', report.reason ?? 'noModel', `${what}. ${lines.join(' ')}`, json);
+  return new ChainFailed(
+    'declined',
+    report.reason ?? 'noModel',
+    `${what}. ${lines.join(report.members ? '\n' : ' ')}`,
+    json,
+  );
 }
 
 /** `orrery market cancel` for a data lease. Repeating it changes nothing. */

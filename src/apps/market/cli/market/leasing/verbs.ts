@@ -1,7 +1,7 @@
 /** Declares `orrery market lease`, and what data leases add to `orrery privacy verify`. */
 import { Option, type Command } from 'commander';
 import type { Surroundings } from '../../../../../terminal/surroundings.ts';
-import type { Verb } from '../../../../chain/cli/commands.ts';
+import { repeated, type Verb } from '../../../../chain/cli/commands.ts';
 import { partyFlags } from '../party-flags.ts';
 import type { LeaseVerifyFlags } from './verify.ts';
 
@@ -11,6 +11,7 @@ const leaseFlags = (): Option[] => [
   new Option('--loss <name>', 'with --layers: cross-entropy, mse, mae or huber (default: by the data)'),
   new Option('--hidden <n>', 'with --model mlp: the width of its hidden layer (default: 32)'),
   new Option('--start <file>', 'a .safetensors file with the first weights').conflicts('seed'),
+  new Option('--require-private', 'lease nothing if the model would not be private (default: warn)'),
   new Option('--seed <n>', 'the seed of the first weights (default: 1)'),
   new Option('--rounds <n>', 'the rounds, each of which is paid by itself (default: 10)'),
   new Option('--local-epochs <n>', 'the epochs of a round (default: 1)'),
@@ -21,16 +22,16 @@ const leaseFlags = (): Option[] => [
   new Option('--delta <delta>', 'δ of the guarantee (default: 0.00001)'),
   new Option('--clip <norm>', "the largest norm of a row's gradient (default: 1)"),
   new Option('--sampling-rate <share>', 'the chance that a step takes a person (default: 0.1)'),
-  new Option('--name <name>', 'a new one leases the same product on the same terms once more'),
-  new Option('--price-max <amount>', 'the most that a round may cost (default: any price)'),
+  new Option('--name <name>', 'a name for `model` and `cancel`; a new one leases on the same terms once more'),
+  new Option('--price-max <amount>', 'the most that a round may cost at one owner (default: any price)'),
   new Option('--timeout <seconds>', 'how long to wait until the owner accepts').default('120'),
   ...partyFlags(),
 ];
 
 export const leaseVerbs = (): Verb[] => [
   [
-    'lease <product>',
-    'have a model trained privately on data that stays with its owner',
+    'lease <products...>',
+    'have one model trained privately on data that stays with its owners',
     'vitals --rounds 10 --epsilon 2 --price-max 100',
     leaseFlags,
     async () => (await import('./lease.ts')).lease,
@@ -44,7 +45,7 @@ const subcommand = (parent: Command | undefined, name: string): Command | undefi
 export function extendVerify(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   subcommand(subcommand(program, 'privacy'), 'verify')
     ?.option('--checkpoint <file>', 'follow an artifact, or the folder of `orrery market model`, to its data lease')
-    .option('--consent <file>', 'with --checkpoint: check that these manifests are among those of the lease')
+    .addOption(repeated('--consent <file>', 'with --checkpoint: check that these manifests are among those of a lease'))
     .action(async (path: string, flags: LeaseVerifyFlags) => {
       end(await (await import('./verify.ts')).verify(path, flags, surroundings));
     });

@@ -9,6 +9,7 @@ import { folderOf, type Call } from '../../../../chain/cli/flags.ts';
 export interface InstallingFlags {
   readonly model?: readonly string[];
   readonly trainer?: string;
+  readonly foreignWeights?: boolean;
 }
 
 function modelsOf(files: readonly string[], folder: string): Record<string, string> {
@@ -27,14 +28,19 @@ function modelsOf(files: readonly string[], folder: string): Record<string, stri
 
 /** Values of the node's scenario, by their paths. A trainer runs in the folder where it was named. */
 export function installedBy(call: Call<InstallingFlags>, role: string): [path: string, value: string][] {
-  const { model, trainer } = call.flags;
+  const { model, trainer, foreignWeights = false } = call.flags;
   if (role !== 'owner' && (model ?? trainer) !== undefined) {
     throw new CommandRefused('only an owner installs models: leave out --model and --trainer');
   }
+  if (foreignWeights && trainer === undefined) throw new CommandRefused('--foreign-weights goes with --trainer');
   const folder = folderOf(call);
   const values = {
     ...(model !== undefined && { 'owner.models': modelsOf(model, folder) }),
-    ...(trainer !== undefined && { 'owner.trainer': trainer, programFolder: relative(folder, '.') || '.' }),
+    ...(trainer !== undefined && {
+      'owner.trainer': trainer,
+      'owner.foreignWeights': foreignWeights,
+      programFolder: relative(folder, '.') || '.',
+    }),
   };
   return Object.entries(values).map(([path, value]) => [path, JSON.stringify(value)]);
 }

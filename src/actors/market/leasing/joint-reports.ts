@@ -1,0 +1,66 @@
+/** What a requester tells its user of a joint lease. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Unsigned } from '../../../kernel/integers.ts';
+import { plus } from '../../../protocols/chain/ledger/amounts.ts';
+import type { LeaseReport } from '../../../protocols/market/data-leases/operations.ts';
+import {
+  isActive,
+  isComplete,
+  isTraining,
+  leaseOfMember,
+  nameOfMember,
+  type Joint,
+  type Member,
+} from './joint-state.ts';
+import { hasEnded, reportOf, type Leasing, type Result } from './state.ts';
+
+/** It ends with the leases of its active members. That of a silent owner may stay open until its deadline. */
+function standingOf(state: Leasing, joint: Joint): Pick<LeaseReport, 'status' | 'reason' | 'hasEnded'> {
+  const leases = joint.members.filter(isActive).map((member) => leaseOfMember(state, joint, member)?.kept);
+  const open = { reason: null, hasEnded: false };
+  if (isTraining(joint)) {
+    if (joint.encoding === null) return { ...open, status: 'sending' };
+    const isAwaited = leases.some((kept) => (kept?.lease?.status ?? 'requested') === 'requested');
+    const isRefused = leases.some((kept) => kept?.lease?.status === 'refused');
+    return { ...open, status: isAwaited || isRefused ? 'requested' : 'running' };
+  }
+
+  if (leases.some((kept) => kept !== undefined && !hasEnded(kept))) return { ...open, status: 'running' };
+  if (isComplete(joint)) return { status: 'settled', reason: 'allRounds', hasEnded: true };
+  if (joint.isCancelled) return { status: 'cancelled', reason: 'byRequester', hasEnded: true };
+  return { status: 'stopped', reason: 'noProductLeft', hasEnded: true };
+}
+
+export function reportOfJoint(state: Leasing, joint: Joint): LeaseReport {
+  const members = joint.members.map((member) => {
+    const kept = leaseOfMember(state, joint, member)?.kept;
+    const { leftBecause, parts } = member;
+    return { name: nameOfMember(member), leftBecause, merged: parts.length, lease: kept ? reportOf(kept) : null };
+  });
+  const total = (key: 'price' | 'spent'): Unsigned =>
+    members.reduce<Unsigned>((sum, { lease }) => plus(sum, lease?.[key] ?? 0), 0);
+
+  return {
+    ...standingOf(state, joint),
+    lease: joint.id,
+    product: joint.members.find(({ product }) => product !== null)!.product!.id,
+    rounds: joint.training.rounds,
+    done: joint.round,
+    price: total('price'),
+    spent: total('spent'),
+    modelRound: joint.round === 0 ? null : joint.round,
+    members,
+  };
+}
+
+/** A member's last merged round, with the newest proof that names it. */
+export function lastResultOf(state: Leasing, joint: Joint, member: Member): Result | null {
+  const newest = leaseOfMember(state, joint, member)?.kept.result;
+  return newest && newest.hash === member.last?.hash ? newest : member.last;
+}
+
+/** All that the folder of its model holds. */
+export const filesOfJoint = ({ common, members }: Joint): (BlobRef | undefined)[] => [
+  common?.model,
+  ...members.flatMap(({ parts, last }) => [...parts, last?.artifact, last?.manifests]),
+];

@@ -1,0 +1,173 @@
+/**
+ * What a requester knows of its joint leases, and how it keeps that on its disk. A joint lease buys one model from
+ * several products. The ledger sees only an ordinary lease of each, whose terms name the joint one.
+ */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import type { Product } from '../../../protocols/market/data-leases/entries.ts';
+import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
+import type { CommonModel } from '../../../protocols/market/joint-leases/merge.ts';
+import type { Happened, Own } from '../../chain/client/part.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { without } from '../party/state.ts';
+import { allHeld, type Held, type Leasing, type Result } from './state.ts';
+
+/** One of the products that the user named. */
+export type Member = {
+  readonly written: string;
+  /** As it was offered; null if it was not. */
+  readonly product: Product | null;
+  /** Why the others go on without it. */
+  readonly leftBecause: string | null;
+  /** Its merged models, from the first round on, and the files and proof of the last. */
+  readonly parts: readonly BlobRef[];
+  readonly last: Result | null;
+};
+
+/** The record of a joint lease. */
+export type Joint = {
+  readonly id: Digest;
+  /** Orders the requester's joint leases. */
+  readonly number: number;
+  /** Counts its changes. Of two records, the higher one holds. */
+  readonly serial: number;
+  readonly name: string | null;
+  /** It has `joint` once the encoding is chosen. */
+  readonly training: LeaseTraining;
+  readonly encoding: BlobRef | null;
+  readonly start: BlobRef | null;
+  readonly possession?: Digest;
+  readonly members: readonly Member[];
+  /** The last round that was merged, and its model. */
+  readonly round: number;
+  readonly common: CommonModel | null;
+  readonly isCancelled: boolean;
+};
+
+/** A joint lease in one incarnation. */
+export type HeldJoint = Pick<Held, 'turn' | 'calls'> & {
+  readonly joint: Joint;
+  /** The record that is on the disk, and the one that is being written. */
+  readonly saved: Joint | null;
+  readonly saving: Joint | null;
+  /** The encodings that owners have told, by product. */
+  readonly shapes: { readonly [product: Digest]: BlobRef };
+  readonly firstAsked: { readonly at: Micros; readonly height: number } | null;
+  /** The status period in which it last asked for shapes, or a task failed. */
+  readonly triedIn: number;
+  /** While a task runs: the results that it merges, by the places of their members. */
+  readonly computing: readonly { readonly place: number; readonly result: Result }[] | null;
+};
+
+const recordPrefix = 'market/joint-lease/';
+const recordOf = (id: Digest, turn: number): string => `${recordPrefix}${id}/${turn}`;
+const untouched = { saving: null, calls: [], shapes: {}, firstAsked: null, triedIn: -1, computing: null } as const;
+
+/** Oldest first. */
+export const allJoints = ({ joints = {} }: Leasing): HeldJoint[] =>
+  Object.values(joints).sort((a, b) => a.joint.number - b.joint.number);
+
+export const isJointOnDisk = ({ joint, saved }: HeldJoint): boolean => saved?.serial === joint.serial;
+export const isActive = ({ leftBecause }: Member): boolean => leftBecause === null;
+export const isComplete = ({ round, training }: Joint): boolean => round === training.rounds;
+
+/** Whether a further round will be merged. */
+export const isTraining = (joint: Joint): boolean =>
+  !isComplete(joint) && !joint.isCancelled && joint.members.some(isActive);
+
+export const needsProduct = (joint: Joint | undefined, product: Digest): boolean =>
+  joint?.isCancelled === false && joint.members.some((member) => member.product?.id === product && isActive(member));
+
+/** Owners may give their products the same name. */
+export const nameOfMember = ({ product, written }: Member): string =>
+  product === null ? written : `${product.name}@${product.node}`;
+
+/** The member's own lease, once it is requested. */
+export const leaseOfMember = (state: Leasing, { id }: Joint, { product }: Member): Held | undefined =>
+  allHeld(state).find(({ kept }) => kept.training.joint?.id === id && kept.request.product === product?.id);
+
+function put(own: Own<Leasing>, held: HeldJoint): void {
+  own.set({ joints: { ...own.state.joints, [held.joint.id]: held } });
+}
+
+/** `call` is answered once the new joint lease is on the disk. */
+export function addJoint(own: Own<Leasing>, call: string, joint: Joint): void {
+  put(own, { ...untouched, joint, saved: null, turn: 0, calls: [{ call, isRequest: true }] });
+}
+
+export function eraseJoint(step: Step, own: Own<Leasing>, id: Digest): void {
+  // The older record goes first, so that a crash cannot leave it as the newest.
+  const { turn } = own.state.joints![id]!;
+  for (const one of [turn, 1 - turn]) step.save(recordOf(id, one), null);
+  own.set({ joints: without(own.state.joints!, id) });
+}
+
+export function changeJoint(own: Own<Leasing>, id: Digest, changes: Partial<HeldJoint>): void {
+  put(own, { ...own.state.joints![id]!, ...changes });
+}
+
+/** A change that `saveJoint` takes to the disk. */
+export function keepJoint(own: Own<Leasing>, id: Digest, changes: Partial<Joint>): void {
+  const { joint } = own.state.joints![id]!;
+  changeJoint(own, id, { joint: { ...joint, ...changes, serial: joint.serial + 1 } });
+}
+
+export function leaveOut(own: Own<Leasing>, id: Digest, product: Digest, reason: string): void {
+  const { members } = own.state.joints![id]!.joint;
+  const place = members.findIndex((member) => member.product?.id === product && isActive(member));
+  if (place >= 0) keepJoint(own, id, { members: members.with(place, { ...members[place]!, leftBecause: reason }) });
+}
+
+export function saveJoint(step: Step, own: Own<Leasing>, held: HeldJoint): void {
+  const { joint, saving, turn } = held;
+  if (isJointOnDisk(held) || saving !== null || own.state.failedIn === step.context.ticks) return;
+  changeJoint(own, joint.id, { saving: joint });
+  step.save(recordOf(joint.id, turn), joint, joint.id);
+}
+
+function observeChanges(step: Step, before: Joint | null, after: Joint): void {
+  const { id: joint, round, common, members } = after;
+  if (before === null) step.observe('joint-lease-begun', { joint });
+
+  for (const [place, member] of members.entries()) {
+    if (member.leftBecause === (before?.members[place]!.leftBecause ?? null)) continue;
+    step.observe('joint-product-left', { joint, product: nameOfMember(member), reason: member.leftBecause });
+  }
+
+  if (common !== null && round !== before?.round) {
+    const merged = members.flatMap(({ parts, last }) => (parts.length === round ? [last!] : []));
+    const parts = merged.map(({ proved, model }) => ({ lease: (proved.value as ValueMap)['id']!, model: model.blob }));
+    step.observe('joint-round-merged', { joint, round, model: common.model.blob, parts });
+  }
+
+  const wasTraining = before === null || isTraining(before);
+  if (wasTraining && !isTraining(after)) step.observe('joint-training-ended', { joint, isComplete: isComplete(after) });
+}
+
+/** A request that did not reach the disk is given up. Every other change is written again. */
+export function jointSaveEnded(step: Step, own: Own<Leasing>, event: Happened<'saved' | 'saveFailed'>): void {
+  const held = event.key.startsWith(recordPrefix) ? own.state.joints?.[event.ticket] : undefined;
+  if (held === undefined || held.saving === null) return;
+  const { saved, saving, turn, calls } = held;
+  if (event.type === 'saved') {
+    changeJoint(own, saving.id, { saved: saving, saving: null, turn: 1 - turn });
+    return observeChanges(step, saved, saving);
+  }
+
+  own.set({ failedIn: step.context.ticks });
+  if (saved !== null) return changeJoint(own, saving.id, { saving: null });
+  eraseJoint(step, own, saving.id);
+  for (const { call } of calls) step.decline(call, 'saveFailed');
+}
+
+export function restoreJoints(step: Step, own: Own<Leasing>, records: ValueMap): void {
+  for (const key of Object.keys(records).sort()) {
+    if (!key.startsWith(recordPrefix) || records[key] === null) continue;
+    const joint = records[key] as Joint;
+    if (joint.serial <= (own.state.joints?.[joint.id]?.joint.serial ?? 0)) continue;
+    put(own, { ...untouched, joint, saved: joint, turn: key === recordOf(joint.id, 0) ? 1 : 0 });
+  }
+  for (const { joint } of allJoints(own.state)) observeChanges(step, null, joint);
+}

@@ -1,0 +1,79 @@
+/** What a joint lease adds at an owner: it tells its shape first, and begins each round from the common model. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { DataLease } from '../../../protocols/market/data-leases/entries.ts';
+import type { CommonModelGiven, ShapeWanted } from '../../../protocols/market/home/messages.ts';
+import { hasModel, trainerModel } from '../../../protocols/market/home/options.ts';
+import { checkCommonModelTask, type CommonStart } from '../../../protocols/market/home/planning.ts';
+import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
+import type { RoundInput } from '../../../protocols/market/home/round.ts';
+import type { Own } from '../../chain/client/part.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { askingForTerms, giveUp, storeRun } from './runs.ts';
+import { finish, mayBegin, postpone, stockOf, type Run, type State } from './state.ts';
+
+function refusalOf(state: State, { product, training }: ShapeWanted): OwnerReason | null {
+  const offer = state.offers[product];
+  const stock = offer && stockOf(state, offer.name);
+  if (!stock || offer.isWithdrawn) return 'notOffered';
+  if (!hasModel(state.options, training.model)) return 'unknownModel';
+  if (training.model === trainerModel && state.options.foreignWeights !== true) return 'weightsForTrainer';
+  return training.delta > stock.delta ? 'deltaTooHigh' : null;
+}
+
+/** Answers any requester, because the shape of an offered product is public. */
+export function giveShape(step: Step, { state }: Own<State>, from: NodeId, wanted: ShapeWanted): void {
+  if (state.survey === null) return;
+  const { joint, product } = wanted;
+  const refusal = refusalOf(state, wanted);
+  const encoding = refusal === null ? stockOf(state, state.offers[product]!.name)!.cohort.encoding : null;
+  step.send(from, { kind: 'ShapeGiven', joint, product, encoding, refusal });
+}
+
+/** Whether the round under way must wait for the requester. */
+export const lacksCommonModel = ({ training, common }: Run, { done }: DataLease): boolean =>
+  training.joint !== undefined && done > (common?.round ?? 0);
+
+/** Ends the lease when an eighth of the turn is left, so that the ledger does not blame the owner for the delay. */
+export function askForCommonModel(step: Step, own: Own<State>, lease: DataLease): void {
+  const { id, node, done, deadline, turnBlocks } = lease;
+  if (deadline - step.height <= turnBlocks / 8) return giveUp(step, own, id, 'noCommonModel');
+  if (!mayBegin(step, own, askingForTerms(id))) return;
+
+  postpone(step, own, askingForTerms(id));
+  step.send(node, { kind: 'CommonModelWanted', lease: id, round: done });
+}
+
+/** Has a common model checked, before any budget is charged for it. */
+export function takeCommonModel(step: Step, own: Own<State>, from: NodeId, given: CommonModelGiven): void {
+  const { lease: id, round, model, possession } = given;
+  const lease = own.state.leases[id]?.entry;
+  const run = own.state.runs[id];
+  if (lease?.node !== from || !run?.plan) return step.reject('notAsked', { from });
+  if (round !== lease.done || !lacksCommonModel(run, lease) || !mayBegin(step, own, id)) return;
+
+  const claim = { requester: lease.requester, possession };
+  step.compute(checkCommonModelTask.name, id, { common: { round, model }, claim, model: run.plan.model });
+}
+
+/** Stores a common model that has passed the check. */
+export function storeCommonModel(own: Own<State>, id: string, run: Run, common: CommonStart): void {
+  finish(own, id);
+  finish(own, askingForTerms(id));
+  storeRun(own, id, { ...run, common });
+}
+
+/** Observes that a round begins, and gives what its input has in a joint lease alone. */
+export function beginJointRound(step: Step, run: Run, lease: DataLease, first: BlobRef): Partial<RoundInput> {
+  const { training, common, results } = run;
+  if (training.joint === undefined) return {};
+
+  const before = common?.model ?? first;
+  step.observe('joint-round-begun', {
+    joint: training.joint.id,
+    lease: lease.id,
+    round: lease.done + 1,
+    from: before.blob,
+  });
+  return { before, previous: results.at(-1)?.model.blob ?? null };
+}
