@@ -289,6 +289,14 @@ entries:
     retention: Until later ones replace them.
     deletion: Remove the node's folder.
   - kind: record
+    names: [market/joint-lease/*]
+    roles: [requester]
+    holds: The terms and merged model of each joint lease, and every owner's noised models, last artifact and hashes of consents
+    personal: derived
+    purpose: The requester resumes after a restart, and `orrery privacy verify` merges the models again.
+    retention: Until 24 later joint leases replace them.
+    deletion: Remove the node's folder.
+  - kind: record
     names: [market/lease/*]
     roles: [requester]
     holds: The terms, model, artifact and proof of each data lease, and the hashes of its consents

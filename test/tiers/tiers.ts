@@ -48,6 +48,7 @@ const covering = [
   // The acts of a chain are tested through the roles that call them.
   'test/actors/chain/validator.test.ts',
   'test/actors/chain/client/',
+  'test/actors/market/joint-leases.test.ts',
   'test/actors/market/owner.test.ts',
   'test/actors/market/posts.test.ts',
   'test/actors/market/shards.test.ts',

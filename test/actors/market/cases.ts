@@ -16,7 +16,7 @@ export const cases: SystemCases = {
     market: `jobs kind steps stepGas price baseFeeMax speedMin lifeBlocks jobsPerBlock surge recheck cost
       checkCost worth interestPpm slots workerStake auditorStake credits strategies tactics`,
     marketplace: 'sponsors workers auditors speed speedSpread outages outageBlocks deaths control dealerJobs',
-    owner: 'models trainer roundGflopMax',
+    owner: 'models trainer foreignWeights roundGflopMax',
     requesters: `dataset label ignore categories decimal missing predict targets features testData testLabel
       inputs channels imageSize colour tables seed batch hidden rate inFlight purpose retention revokeAt`,
   },
@@ -25,6 +25,7 @@ export const cases: SystemCases = {
     'scenarios/first-job.yaml': [],
     'scenarios/lazy-workers.yaml': [],
     'scenarios/marketplace.yaml': [],
+    'scenarios/three-owners.yaml': [],
   },
   rolesWithoutMessages: ['marketplace'],
   cuts: [
