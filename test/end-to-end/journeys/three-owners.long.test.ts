@@ -83,7 +83,7 @@ async function expectTokensToAddUp(user: User, stranger: string, gains: Record<s
     if (name === 'validator-00') continue;
 
     expect(balance + stake, name).toBe((balances[name] ?? 0) + (gains[name] ?? 0) - nonce * minimumFee);
-    expect([stake > 0, locked], name).toEqual([/owner|south/u.test(name), 0]);
+    expect.soft([stake > 0, locked], name).toEqual([/owner|south/u.test(name), 0]);
   }
 
   const earned = (await entry(`account/${keys['validator-00'].account}`)).balance - balances['validator-00'];
@@ -101,7 +101,8 @@ test('market: three owners sell one model, one of them revokes, and all tokens a
   const requester = startRequester();
 
   const join = `market join chain/genesis.json ${address} --as owner --net south --listen /ip4/127.0.0.1/tcp/0`;
-  await user.start(`${join} --timeout 400`).waitFor(/Waiting for/u);
+  user.start(`${join} --timeout 400`);
+  await vi.waitFor(() => user.read('south/wallets/owner.wallet'), patiently);
   await user.run('chain transfer south/wallets/owner.wallet 5000 --from founder --timeout 400');
   for (const farm of farms) await offer(user, farm);
   await offer(user, { ...farms[0]!, name: 'west', columns: { grams, width: length } }, 'grams,width');
