@@ -34,4 +34,5 @@ limits: { virtualTime: 30m }
 expect:
   - always: repeated work is the same release, or charged again
   - always: peers finish with one state
+  - sometimes: swarm-stepped
   - eventually: every site has the model

@@ -83,8 +83,9 @@ export async function verdictOf(
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
   // Of all data files, a run needs only its language model, or the tables of its requesters or sites here.
   const { scenario, registry, place } = loaded;
+  const hasSites = Object.values(scenario.sections).some((section) => section['dataset'] === 'sites');
   const needsFiles =
-    'inference' in scenario.sections || 'requesters' in scenario.sections || scenario.invite !== undefined;
+    hasSites || 'inference' in scenario.sections || 'requesters' in scenario.sections || scenario.invite !== undefined;
   const read = needsFiles ? await readDataFiles(scenario, registry, place, undefined) : undefined;
   const files = read?.kind === 'read' ? read.files : new Map<string, Uint8Array>();
   const { verdict } = await simulateScenario(scenario, registry, {

@@ -12,9 +12,6 @@ export const missesMax = 5;
 /** Each miss of a peer doubles the waits for it, so that a slow transfer of the state still ends in a group. */
 export const doubled = (durationUs: Micros, misses: number): Micros => backOff(durationUs, misses, missesMax);
 
-/** How many times `linger` a peer waits at most: for living peers to finish, or for absent sites before it stops. */
-export const lingersMax = 20;
-
 export const speedMax = 1e15;
 
 export const speedOf = (samples: number, durationUs: Micros): number =>

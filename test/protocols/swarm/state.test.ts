@@ -123,3 +123,25 @@ describe('a state from outside', () => {
     );
   });
 });
+
+describe('the state of a private training', () => {
+  /** Format 2: round 1, 10 samples, 12 noisy steps, the weights 1, 2, 3, and moments of 0. */
+  const stored = ['02000000', '01000000', '0000000000002440', '0000000000002840', '0000803f0000004000004040'];
+  const stateOf = (fields: string[]) => blobs.put(new Uint8Array(Buffer.from(fields.join('').padEnd(96, '0'), 'hex')));
+
+  it('opens as it was stored, and never lowers its count of noisy steps', () => {
+    const input = { countsSteps: true, state: stateOf(stored) };
+    expect(run('open', input)).toMatchObject({ round: 1, samples: 10, stepsCharged: 12, weights: put([1, 2, 3]) });
+
+    const after = (stepsCharged: number) =>
+      run('step', { ...input, ...nesterov, mean: put([0, 0, 0]), samples: 1, stepsCharged }).stepsCharged;
+    expect([after(4), after(16)]).toEqual([12, 16]);
+  });
+
+  it('cannot come from a training without noise, or have a negative count', () => {
+    const { state } = run('first', { weights: put([1, 2, 3]) });
+    expect(() => run('open', { countsSteps: true, state })).toThrow('the state has 40 bytes');
+    const negative = stateOf(stored.with(3, '000000000000f0bf'));
+    expect(() => run('open', { countsSteps: true, state: negative })).toThrow('claims -1 noisy steps');
+  });
+});

@@ -11,7 +11,6 @@ import { allReduceMessages, type AllReduceMessage } from '../../../protocols/swa
 import { wakeAt } from '../../../protocols/swarm/matchmaking/matchmaking.ts';
 import { matchmakingMessages, type MatchmakingMessage } from '../../../protocols/swarm/matchmaking/messages.ts';
 import { swarmMessages, type SwarmMessage } from '../../../protocols/swarm/messages.ts';
-import { lingersMax } from '../../../protocols/swarm/rules.ts';
 import type { CheckpointMessage } from '../../../protocols/swarm/shared-checkpoints/messages.ts';
 import { observe, reject, type RoleEvent } from '../../define.ts';
 import { checkpointEvents, checkpointInputOf } from '../checkpoints.ts';
@@ -19,7 +18,7 @@ import { closePools, evaluate, pooledFiguresOf, takeEvaluation } from './evaluat
 import { announce, forget, noteStanding, othersOf, peersAhead, silentPeers } from './presence.ts';
 import { isStranded, retreatIfStranded } from './retreats.ts';
 import { match, proceed, reduce, rest, reviseSearch } from './rounds.ts';
-import { localStep, stepsChargedOf } from './site.ts';
+import { localStep, stepsChargedOf, stoppedField } from './site.ts';
 import {
   finishSaving,
   finishTask,
@@ -28,6 +27,7 @@ import {
   restore,
   resume,
   saveIfLast,
+  saveLastReports,
   stepShares,
 } from './states.ts';
 import { reviseStop } from './stopping.ts';
@@ -144,6 +144,8 @@ export function wake(turn: Turn): void {
   if (hasRested) announce(turn);
 }
 
+const lingersMax = 20;
+
 /**
  * A living peer that still computes or rests will need the last state. Peers that are stranded will repeat the round.
  */
@@ -160,8 +162,7 @@ function lingerOrClose(turn: Turn): void {
 function close(turn: Turn): void {
   enter(turn, 'closing', turn.peer.options.requestTimeout);
   evaluate(turn);
-  // A site now has the others' last figures and charges, which it could not get again after a restart.
-  if (turn.peer.site !== undefined) saveIfLast(turn);
+  saveLastReports(turn);
 }
 
 /** What follows every event. */
@@ -180,11 +181,6 @@ function closeIfDue(turn: Turn): void {
   enter(turn, 'done');
   if (peer.site !== undefined) deliverModel(turn);
   commands.push(observe('swarm-finished', { round: peer.held!.round, ...rankOf(peer.held!), ...stoppedField(peer) }));
-}
-
-/** A peer that has stopped may still have taken the state of the last round from another. */
-function stoppedField({ site, held, options }: Peer): { readonly stopped?: string } {
-  return typeof site?.stopped === 'string' && held!.round < options.rounds ? { stopped: site.stopped } : {};
 }
 
 /** A live node writes the model's files at this observation. */

@@ -12,7 +12,7 @@ import { doubled, patienceUs, stepsFactorMax } from '../../../protocols/swarm/ru
 import { observe } from '../../define.ts';
 import { warnAndLeaveOut } from './leaving.ts';
 import { announce, candidatesOf, othersOf, peersAhead } from './presence.ts';
-import { isLeftOut, localStep, stepsChargedOf } from './site.ts';
+import { areTooFewAble, isLeftOut, localStep, stepsChargedOf } from './site.ts';
 import { catchUp } from './transfers.ts';
 import { awaitKey, awaitTask, enter, isLast, stateCommand, type Peer, type Turn } from './turn.ts';
 
@@ -28,7 +28,7 @@ export function proceed(turn: Turn): void {
       0,
     );
   } else if (isLast(peer)) enter(turn, 'lingering', peer.options.linger);
-  else if (isLeftOut(peer)) enter(turn, 'following');
+  else if (isLeftOut(peer) || areTooFewAble(peer)) enter(turn, 'following');
   else if (peer.update === null) train(turn);
   else seek(turn);
 }

@@ -6,6 +6,7 @@ import { siteRefused } from '../../../protocols/learning/learner/delivery.ts';
 import type { LocalStep } from '../../../protocols/learning/learner/local-learner.ts';
 import { addReport } from '../../../protocols/learning/learner/pooling.ts';
 import { sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
+import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import type { SiteStanding } from '../../../protocols/swarm/messages.ts';
 import type { Peer, SiteState, Turn } from './turn.ts';
 
@@ -30,6 +31,18 @@ export function changeSite({ peer }: Turn, changes: Partial<SiteState>): void {
 
 /** Whether a peer, by default this one, has said that it trains no more. */
 export const isLeftOut = ({ site, self }: Peer, node: NodeId = self): boolean => site?.leftOut[node] !== undefined;
+
+/** The peers, present or not, that are not left out. */
+export const ablePeersOf = (peer: Peer): NodeId[] => peer.setup.peers.filter((node) => !isLeftOut(peer, node));
+
+/** Whether so many are left out that no group can form, even if all others come. */
+export const areTooFewAble = (peer: Peer): boolean =>
+  peer.site !== undefined && ablePeersOf(peer).length < leastMembers(peer.setup);
+
+/** A peer that has stopped may still have taken the state of the last round from another. */
+export function stoppedField({ site, held, options }: Peer): { readonly stopped?: string } {
+  return typeof site?.stopped === 'string' && held!.round < options.rounds ? { stopped: site.stopped } : {};
+}
 
 /** The most noisy steps that any site is known to have paid for, also in rounds whose state was given up. */
 export const stepsChargedOf = ({ site, local, held }: Peer): number =>

@@ -21,7 +21,7 @@ import { evaluate, openPool } from './evaluation.ts';
 import { leaveOut } from './leaving.ts';
 import { announce, isCredible, othersOf, yieldsTo } from './presence.ts';
 import { proceed } from './rounds.ts';
-import { changeSite, isLeftOut, localStep, stepsChargedOf } from './site.ts';
+import { changeSite, isLeftOut, localStep, stepsChargedOf, stoppedField } from './site.ts';
 import { openState, serveWanted } from './transfers.ts';
 import { awaitTask, enter, isLast, rankOf, stateCommand, type Awaited, type SiteState, type Turn } from './turn.ts';
 import { finishTraining } from './updates.ts';
@@ -29,13 +29,18 @@ import { finishTraining } from './updates.ts';
 /** The others may have left when a peer restarts after the last round, so it keeps that one state on its own disk. */
 export const lastStateKey = 'swarm/last-state';
 
-/** A site also saves what it delivers with the model. */
-type LastState = Held & { readonly site?: Pick<SiteState, 'stepsCharged' | 'reports' | 'stopped'> };
+type LastState = Held & { readonly stopped?: string };
+
+/** What a site delivers beside the model. It has a record of its own, so that a torn write cannot cost the model. */
+const lastReportsKey = 'swarm/last-reports/1';
+type LastReports = Pick<SiteState, 'stepsCharged' | 'reports'>;
 
 export function restore(turn: Turn, records: ValueMap): void {
   const { peer } = turn;
   const record = records[lastStateKey] as LastState | undefined;
-  if (record?.site !== undefined && peer.site !== undefined) changeSite(turn, record.site);
+  if (record !== undefined && peer.site !== undefined) {
+    changeSite(turn, { ...(records[lastReportsKey] as LastReports | undefined), stopped: record.stopped ?? null });
+  }
   if (record !== undefined && isLast({ ...peer, held: record })) peer.saved = record.state;
 
   const refusal = checkSiteFits(localStep(turn));
@@ -85,9 +90,17 @@ export function saveIfLast({ peer, commands }: Turn): void {
   const { held, site } = peer;
   if (peer.mustSave === true) peer.mustSave = false;
   if (held === null || !isLast(peer)) return;
+  // Writing it again could tear the only copy.
+  if (site !== undefined && peer.saved?.blob === held.state.blob) return;
 
-  const ofSite = site && { site: { stepsCharged: stepsChargedOf(peer), reports: site.reports, stopped: site.stopped } };
-  commands.push(save(lastStateKey, { ...held, ...ofSite } satisfies LastState, held.state.blob));
+  commands.push(save(lastStateKey, { ...held, ...stoppedField(peer) } satisfies LastState, held.state.blob));
+}
+
+/** Saves the others' last figures and charges, which a site could not get again after a restart. */
+export function saveLastReports({ peer, commands }: Turn): void {
+  if (peer.site === undefined) return;
+  const record: LastReports = { stepsCharged: stepsChargedOf(peer), reports: peer.site.reports };
+  commands.push(save(lastReportsKey, record, 'reports'));
 }
 
 /**

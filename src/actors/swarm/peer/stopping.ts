@@ -3,15 +3,17 @@
  * after the last round. Until it closes, it goes on if enough sites return.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { leastMembers, shortfallOf } from '../../../protocols/swarm/matchmaking/options.ts';
+import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import { reasonLengthMax } from '../../../protocols/swarm/messages.ts';
-import { lingersMax } from '../../../protocols/swarm/rules.ts';
-import { observe } from '../../define.ts';
+import { observe, save } from '../../define.ts';
 import { announce } from './presence.ts';
 import { proceed } from './rounds.ts';
-import { changeSite, isLeftOut } from './site.ts';
-import { keepIfLast } from './states.ts';
+import { ablePeersOf, areTooFewAble, changeSite } from './site.ts';
+import { keepIfLast, lastStateKey } from './states.ts';
 import { isIdle, type Peer, type Turn } from './turn.ts';
+
+/** How many times `linger` a peer waits for absent sites, without which it would have to stop. */
+const absenceLingers = 8;
 
 /** Stops or resumes the training, if what the peer knows of the others calls for it. */
 export function reviseStop(turn: Turn): void {
@@ -19,7 +21,7 @@ export function reviseStop(turn: Turn): void {
   const { site, setup, options, held } = peer;
   if (site === undefined || !isIdle(peer) || held!.round >= options.rounds) return;
 
-  const able = setup.peers.filter((node) => !isLeftOut(peer, node));
+  const able = ablePeersOf(peer);
   const present = able.filter((node) => node === peer.self || peer.heard.some((one) => one.peer === node));
   if (present.length >= leastMembers(setup)) return resumeIfStopped(turn);
   if (site.stopped !== null) return;
@@ -30,8 +32,8 @@ export function reviseStop(turn: Turn): void {
 
   const tooFewSince = site.tooFewSince ?? now;
   changeSite(turn, { tooFewSince });
-  if (able.length < leastMembers(setup)) stop(turn, able);
-  else if (now >= tooFewSince + lingersMax * options.linger) stop(turn, present);
+  if (areTooFewAble(peer)) stop(turn, able);
+  else if (now >= tooFewSince + absenceLingers * options.linger) stop(turn, present);
 }
 
 function stop(turn: Turn, remaining: readonly NodeId[]): void {
@@ -54,6 +56,8 @@ function resumeIfStopped(turn: Turn): void {
   if (!hasStopped) return;
 
   Object.assign(peer, { saved: null, lingers: 0 });
+  // A later start must take the newest checkpoint, and not the state at which the peer had stopped.
+  turn.commands.push(save(lastStateKey, null, 'resumed'));
   proceed(turn);
   announce(turn);
 }
@@ -63,6 +67,6 @@ function describeShortage({ setup, site }: Peer, remaining: readonly NodeId[]): 
   const byReason = Map.groupBy(lacking, (node) => site!.leftOut[node] ?? 'no answer');
   const reasons = [...byReason].map(([reason, nodes]) => `${nodes.join(', ')}: ${reason}`);
   const count = `${remaining.length} of ${setup.peers.length} sites can train`;
-  const whole = `${count}, but ${shortfallOf(setup, remaining.length)}. ${reasons.join('; ')}`;
+  const whole = `${count}, and a group needs ${leastMembers(setup)}. ${reasons.join('; ')}`;
   return whole.slice(0, reasonLengthMax).toWellFormed();
 }

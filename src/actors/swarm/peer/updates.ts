@@ -24,9 +24,7 @@ export function finishTraining(
   }
 
   const isFirst = peer.speed === 0;
-  const speed = speedOf(samples, now - since);
-  // The exact duration of DP-SGD would tell how many rows it has sampled.
-  peer.speed = peer.options.privacy === undefined ? speed : Number(speed.toPrecision(1));
+  peer.speed = speedOf(samples, now - since);
   peer.optimizerState = trained.optimizerState ?? null;
   peer.update = { vector: trained.update, samples, ...(peer.local && { rows: countedRows(peer, trained.samples) }) };
   if (peer.site !== undefined) changeSite(turn, { chargedFailures: 0 });
