@@ -266,7 +266,7 @@ entries:
     deletion: Remove the node's folder, and the wallet beside it.
   - kind: record
     names: [member/leaving]
-    roles: [provider, auditor]
+    roles: [provider, auditor, owner]
     holds: Whether its owner has told the node to leave the market
     personal: no
     purpose: The node does not stake again after a restart.
@@ -295,6 +295,14 @@ entries:
     personal: derived
     purpose: The requester resumes after a restart, and `orrery privacy verify` merges the models again.
     retention: Until 24 later joint leases replace them.
+    deletion: Remove the node's folder.
+  - kind: record
+    names: [market/disputed/*]
+    roles: [auditor]
+    holds: The noised model and the artifact of a disputed round of a data lease, and the hashes of its consents
+    personal: derived
+    purpose: The auditor passes them on to the requester after the verdict.
+    retention: Until the round is paid or refunded.
     deletion: Remove the node's folder.
   - kind: record
     names: [market/lease/*]

@@ -6,6 +6,7 @@ import { stakeOf } from '../../protocols/market/workload.ts';
 import { read } from '../chain/client/reader.ts';
 import type { Step } from '../chain/client/step.ts';
 import { prepareDefences } from './auditor/audits.ts';
+import { deliveries } from './auditor/deliveries.ts';
 import type { State } from './auditor/state.ts';
 import { auditOf } from './auditor/trials.ts';
 import { memberRole } from './party/leaving.ts';
@@ -75,6 +76,7 @@ export const auditor = memberRole<State>(
       return [secretOf(step, own.state), standingOf(step, own.state)];
     },
     wishFor: auditOf,
+    beside: deliveries,
     overtakenAt({ beacon, beaconAt, account }, call) {
       if (call.type !== 'beacon' || beacon === null) return undefined;
       return beacon.round > call.round || (beacon.round === call.round && !owesSecret(beacon, account))

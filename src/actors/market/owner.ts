@@ -1,8 +1,10 @@
 /** The role `owner`: it offers its persons' rows as data products, and trains requesters' models on them privately. */
 import type { Value } from '../../kernel/codec.ts';
+import type { StartInput } from '../../kernel/contract.ts';
 import type { RecoveryRule } from '../../kernel/recovery.ts';
 import { genesisPlanOf } from '../../protocols/chain/ledger/genesis.ts';
 import { isDataCall } from '../../protocols/market/data-leases/calls.ts';
+import { checkDeliveryTask } from '../../protocols/market/data-leases/delivery.ts';
 import {
   dataLeaseKey,
   isOpen,
@@ -12,6 +14,7 @@ import {
 } from '../../protocols/market/data-leases/entries.ts';
 import { dataLeasesProtocol } from '../../protocols/market/data-leases/protocol.ts';
 import { hasDataLeases } from '../../protocols/market/data-leases/rules.ts';
+import { memberKey, type Member } from '../../protocols/market/entries.ts';
 import { openRound, surveyPersons, undoRound } from '../../protocols/market/home/acts.ts';
 import { enrolPersons } from '../../protocols/market/home/enrolment.ts';
 import { ownerInvariants, ownerRecords } from '../../protocols/market/home/invariants.ts';
@@ -21,6 +24,7 @@ import { checkCommonModelTask, planLeaseTask } from '../../protocols/market/home
 import { homeProtocol } from '../../protocols/market/home/protocol.ts';
 import { trainRoundTask } from '../../protocols/market/home/round.ts';
 import { marketRoles } from '../../protocols/market/options.ts';
+import { hasRules4 } from '../../protocols/market/parameters.ts';
 import { timestampOf } from '../../protocols/personal-data/documents.ts';
 import { revokeSubject } from '../../protocols/personal-data/revocation.ts';
 import { entriesAfterRestore, personalRowsKey } from '../../protocols/personal-data/store.ts';
@@ -37,6 +41,7 @@ import { dueOfProduct, isFollowed, productProved, showOffers, takeOffer } from '
 import { takeTraining } from './owner/requests.ts';
 import { giveResult } from './owner/results.ts';
 import { beginTraining } from './owner/rounds.ts';
+import { dueOfLeaving, noBond, ownBond, pollBond, restoreBond, stakeOperations } from './owner/stake.ts';
 import {
   firstState,
   idsOf,
@@ -49,6 +54,7 @@ import {
   type Due,
   type State,
 } from './owner/state.ts';
+import { intentSaved, leavingRecord } from './party/leaving.ts';
 import { paymentLabel, payments } from './party/payments.ts';
 import { partyRecovery } from './party/recovery.ts';
 import { without } from './party/state.ts';
@@ -56,7 +62,14 @@ import { without } from './party/state.ts';
 /** The pause after a refused call doubles so often. */
 const doublingsMax = 6;
 
+function initial({ config }: StartInput): State | null {
+  const { market } = genesisPlanOf(config);
+  if (market === undefined || !hasDataLeases(market)) return null;
+  return { ...firstState(ownerOptionsOf(config)), ...(hasRules4(market) && { bond: noBond }) };
+}
+
 function poll(step: Step, { state }: Own<State>): void {
+  pollBond(step, state);
   for (const id of idsOf(state.offers)) if (isFollowed(state, id)) read(step, productKey(id));
   for (const id of idsOf({ ...state.runs, ...state.leases })) {
     if (isOpen(state.leases[id]?.entry.status ?? 'running')) read(step, dataLeaseKey(id));
@@ -65,6 +78,7 @@ function poll(step: Step, { state }: Own<State>): void {
 
 function proved(step: Step, own: Own<State>, key: string, value: Value): void {
   const id = key.slice(key.lastIndexOf('/') + 1);
+  if (key === memberKey(id)) ownBond(own).set({ member: value as Member | null, memberAt: step.height });
   if (key === dataLeaseKey(id)) takeLease(step, own, id, value as DataLease | null);
   if (key !== productKey(id)) return;
   const product = value as Product | null;
@@ -88,9 +102,9 @@ function order(step: Step, own: Own<State>, dues: readonly (Due | undefined)[]):
 }
 
 function orderEnded(step: Step, own: Own<State>, reason: string | null): void {
-  const { ordered, refused, offers, leases } = own.state;
+  const { ordered, refused, offers, leases, account } = own.state;
   own.set({ ordered: '', endedAt: step.height, refused: without(refused, ordered) });
-  if (reason === null || !(ordered in offers || ordered in leases)) return;
+  if (reason === null || !(ordered in offers || ordered in leases || ordered === account)) return;
   const times = Math.min(doublingsMax, (refused[ordered]?.times ?? -1) + 1);
   own.set({ refused: { ...refused, [ordered]: { reason, times, until: step.context.ticks + (1 << times) } } });
 }
@@ -106,7 +120,7 @@ function advance(step: Step, own: Own<State>): void {
   const byDeadline = idsOf(state.leases).sort(
     (a, b) => state.leases[a]!.entry.deadline - state.leases[b]!.entry.deadline,
   );
-  order(step, own, [...ofProducts, ...byDeadline.map((id) => advanceLease(step, own, id))]);
+  order(step, own, [...ofProducts, ...byDeadline.map((id) => advanceLease(step, own, id)), dueOfLeaving(step, state)]);
 }
 
 /** By the first word of what the vault was asked. */
@@ -120,18 +134,22 @@ const vaultAnswers = new Map([
 export const owning = definePart<State>({
   name: 'owner',
   acts: [enrolPersons, revokeSubject, surveyPersons, openRound, undoRound],
-  initial: ({ config }) => (hasDataLeases(genesisPlanOf(config).market) ? firstState(ownerOptionsOf(config)) : null),
+  initial,
   accounts: (_, self) => ({ own: [self], others: [] }),
   start(step, own, _, records) {
     own.set({ account: accountOf(step, step.profile.self).key });
     restore(own, records);
+    restoreBond(own, records);
   },
   poll,
   proved,
   advance,
   ended: (step, own, _, { label }, reason) => (label === paymentLabel ? undefined : orderEnded(step, own, reason)),
   computed: handleTaskEnd,
-  saved: saveEnded,
+  saved(step, own, event) {
+    if (event.key === leavingRecord) intentSaved(step, ownBond(own), event);
+    else saveEnded(step, own, event);
+  },
   answered(step, own, about, result, refusal) {
     const [word = ''] = about.split(' ', 1);
     vaultAnswers.get(word)?.(step, own, about.slice(word.length + 1), result, refusal);
@@ -143,6 +161,7 @@ export const owning = definePart<State>({
     CommonModelGiven: takeCommonModel,
   },
   operations: {
+    ...stakeOperations,
     'market.enrol': serving(ownerOperations['market.enrol'], enrol),
     'market.offer': serving(ownerOperations['market.offer'], takeOffer),
     'market.offers': serving(ownerOperations['market.offers'], showOffers),
@@ -168,7 +187,7 @@ export const owner = defineRole({
       "Offers its persons' rows as data products, and trains requesters' models on them with differential privacy.",
     protocols: [dataLeasesProtocol, homeProtocol],
     knows: marketRoles,
-    tasks: [planLeaseTask, checkCommonModelTask, trainRoundTask],
+    tasks: [planLeaseTask, checkCommonModelTask, trainRoundTask, checkDeliveryTask],
     parts: [owning, { ...payments, initial: (start) => owning.initial(start) && payments.initial(start) }],
   }),
   section: ownerSection,

@@ -1,5 +1,6 @@
 /** The market: strangers train for money on the chain, and cheating does not pay. */
 import type { SystemDefinition } from '../system.ts';
+import { marketAdversaries } from './adversaries.ts';
 import { auditor } from './auditor.ts';
 import { marketTab } from './explorer.ts';
 import { marketplace } from './marketplace.ts';
@@ -11,5 +12,6 @@ import { requester } from './requester.ts';
 export const market: SystemDefinition = {
   ...marketOutline,
   roles: [requester, provider, auditor, owner, marketplace],
+  adversaries: marketAdversaries,
   view: marketTab,
 };

@@ -13,7 +13,16 @@ export const chainProtocol = defineProtocol({
     crash: 'any nodes',
     byzantine:
       'any nodes, while the trusted validator set is honest by two thirds and one honest validator can be reached',
-    liars: ['validator', 'light-client', 'sponsor', 'contributor', 'layer-server', 'inference-client'],
+    liars: [
+      'validator',
+      'light-client',
+      'sponsor',
+      'contributor',
+      'layer-server',
+      'inference-client',
+      'requester',
+      'owner',
+    ],
   },
   messages: chainMessages,
   records: {

@@ -14,6 +14,8 @@ import { digestOf } from '../chain/ledger/blocks.ts';
 import { supplyKey } from '../chain/ledger/entries.ts';
 import type { Digest } from '../chain/simplex/votes.ts';
 import type { Books, Handler } from './books.ts';
+import { undrawnDisputesKey } from './data-leases/entries.ts';
+import { drawDisputePanels } from './data-leases/turns.ts';
 import { drawBelow, drawDistinct } from './draws.ts';
 import { repetitionBlocks } from './duties.ts';
 import {
@@ -108,6 +110,7 @@ function closeRound(
       undrawnKey,
       jobs.filter((job) => !isDue(job)).map(({ id }) => id),
     );
+    drawDisputePanels(books, round, value, panelsMax);
   }
   draft.set(candidatesKey, null);
 }
@@ -144,5 +147,6 @@ export function advanceBeacon(books: Books): void {
   const { open } = beacon;
   if (open !== null && open.secrets.includes(null) && books.height < open.deadline) return;
   if (open !== null) closeRound(books, beacon, open);
-  if (books.list(undrawnKey).length > 0) openRound(books, books.draft.need(beaconKey));
+  const isAwaited = books.list(undrawnKey).length > 0 || books.list(undrawnDisputesKey).length > 0;
+  if (isAwaited) openRound(books, books.draft.need(beaconKey));
 }

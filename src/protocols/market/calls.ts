@@ -36,9 +36,9 @@ export type Calls = {
     readonly until: number;
   };
   'revoke-consent': { readonly consent: Digest };
-  /** `ticket` is null for an auditor. */
+  /** Only a worker has a `ticket`. Owners join from rules 4 on. */
   join: Settings & {
-    readonly role: 'worker' | 'auditor';
+    readonly role: 'worker' | 'auditor' | 'owner';
     readonly node: NodeId;
     readonly stake: Unsigned;
     readonly ticket: { readonly seed: Digest; readonly nonce: number } | null;
@@ -106,6 +106,7 @@ const settings = {
   priceMin: AmountSchema,
   commitment: Schema.NullOr(DigestSchema),
 };
+const ticket = Schema.NullOr(Schema.Struct({ seed: DigestSchema, nonce: between(0, gasMax) }));
 const HashSchema = Schema.Uint8Array.check(Schema.isMinLength(32), Schema.isMaxLength(32));
 const ChunkSchema = Schema.Uint8Array.check(Schema.isMaxLength(chunkBytes));
 const OpenedSchema = Schema.Struct({ digest: DigestSchema, proof: listOf(HashSchema, 7) });
@@ -119,7 +120,7 @@ export const FirstCallSchema = Schema.Union([
     role: Schema.Literals(['worker', 'auditor']),
     node: NodeIdSchema,
     ...settings,
-    ticket: Schema.NullOr(Schema.Struct({ seed: DigestSchema, nonce: between(0, gasMax) })),
+    ticket,
   }),
   typed('update', settings),
   typed('leave', {}),
@@ -172,6 +173,7 @@ export const FirstCallSchema = Schema.Union([
 
 export const CallSchema = Schema.Union([
   ...FirstCallSchema.members,
+  typed('join', { role: Schema.Literal('owner'), node: NodeIdSchema, ...settings, ticket }),
   typed('credit', { validator: DigestSchema }),
   typed('show', { ...ofLease, checkpoints: listOf(DigestSchema, samplesMax + 1) }),
   typed('seal', { ...ofLease, seal: DigestSchema }),

@@ -220,6 +220,7 @@ export const economyProtocol = defineProtocol({
   tolerates: {
     crash: 'any: the accounts follow from observations',
     byzantine: 'the strategies under `market.strategies`',
+    liars: ['requester'],
   },
   messages: [],
   records: { ...reportWords, 'participant-absent': 'a participant of a marketplace went down, or returned' },

@@ -161,7 +161,7 @@ export type MarketJob = {
 export type Standing = 'active' | 'paused' | 'left' | 'banned';
 
 export type Member = {
-  readonly role: 'worker' | 'auditor';
+  readonly role: 'worker' | 'auditor' | 'owner';
   readonly node: NodeId;
   readonly standing: Standing;
   /** Includes `locked`. */
@@ -169,7 +169,7 @@ export type Member = {
   readonly locked: Unsigned;
   /** The height from which it may withdraw; null while it takes part. */
   readonly freeAt: number | null;
-  /** The jobs in which it has an offer, a lease or a seat. */
+  /** The jobs in which it has an offer, a lease or a seat. Under rules 4, data leases are among them. */
   readonly jobs: readonly Digest[];
   /**
    * Of a worker: the jobs that it takes at once, its least pay for a unit, its measured gas per block, and its paid

@@ -4,12 +4,10 @@ import type { Books, Handler } from './books.ts';
 import type { Calls, Opened } from './calls.ts';
 import { repetitionBlocks } from './duties.ts';
 import { beaconKey, undrawnKey, type Finding, type JobStatus, type Lease } from './entries.ts';
+import { auditorsWith, drawDeadline, isWithheld, leadOf, seatNextPanel } from './panels.ts';
 import { dropLease, payLease, type Leased } from './settlement.ts';
 import { isCheckpoint } from './work-proof/commitments.ts';
 import { segmentCount } from './work-proof/terms.ts';
-
-/** The open round, the lease's own, and one more if all members of that one were silent. */
-const roundsUntilChallenge = 3;
 
 export const withLease = (job: Leased, changes: Partial<Lease>): Leased => ({
   ...job,
@@ -27,16 +25,12 @@ export function leasedIn(
 }
 
 export const commit: Handler<'commit'> = (books, from, call) => {
-  const { draft, parameters, height } = books;
+  const { draft, height } = books;
   const job = leasedIn(books, call, 'assigned');
   if (typeof job === 'string') return job;
   if (from !== job.lease.worker) return 'notWorker';
   const commitment = { root: call.root, blocks: height - job.lease.beganAt, round: draft.need(beaconKey).round + 1 };
-  books.moveJob(
-    withLease(job, { commitment }),
-    'committed',
-    height + roundsUntilChallenge * (parameters.beaconBlocks + 1),
-  );
+  books.moveJob(withLease(job, { commitment }), 'committed', drawDeadline(books));
   books.append(undrawnKey, job.id);
   draft.emit('lease-committed', { job: job.id, lease: call.lease, worker: from, root: call.root });
   return undefined;
@@ -45,16 +39,9 @@ export const commit: Handler<'commit'> = (books, from, call) => {
 export const reviewDeadline = ({ parameters, height }: Books, { lease, terms }: Leased): number =>
   height + parameters.reviewBlocks + repetitionBlocks(lease, terms.stepGas, parameters);
 
-/** Seats the next panel of the drawn auditors. One that has withdrawn its stake since the draw would risk nothing. */
 export function withNextPanel(books: Books, job: Leased): Leased {
   const { seats, challenge } = job.lease;
-  const added = challenge!.auditors
-    .filter((account) => !seats.some((seat) => seat.account === account))
-    .map((account) => ({ ...books.member(account), account }))
-    .filter(({ role, stake }) => role === 'auditor' && stake !== 0)
-    .slice(0, books.parameters.panel)
-    .map(({ account, node }) => ({ account, node, finding: null }));
-  for (const { account } of added) books.engage(account, job.id, 0);
+  const added = seatNextPanel(books, job.id, challenge!.auditors, seats);
   return withLease(job, { seats: [...seats, ...added] });
 }
 
@@ -111,20 +98,16 @@ export const hasOpenSeat = ({ seats }: Lease, account: string): boolean =>
  */
 export function advanceReview(books: Books, job: Leased, isOverdue: boolean): void {
   const { seats, challenge, review } = job.lease;
-  const count = (...findings: (Finding | null)[]): number =>
-    seats.filter(({ finding }) => findings.includes(finding)).length;
-  const lead = count('sound', 'disputed') - count('unavailable');
-  if (count(null) > 0) return void books.putJob(job);
+  if (auditorsWith(seats, null).length > 0) return void books.putJob(job);
   const mayEnd = isOverdue || review.includes('approved');
-  if (challenge!.cause === null || lead > 0) return mayEnd ? payLease(books, job) : void books.putJob(job);
+  if (challenge!.cause === null || leadOf(seats) > 0) return mayEnd ? payLease(books, job) : void books.putJob(job);
   const next = withNextPanel(books, job);
   if (next.lease.seats.length > seats.length) return void books.moveJob(next, job.status, reviewDeadline(books, job));
   // A sponsor that has the result must not get it for nothing, and could have given its auditors the data.
   if (review.includes('approved')) return payLease(books, job);
   // The findings of a trial come before the sponsor could approve.
   if (job.lease.trial !== undefined && !isOverdue) return void books.putJob(job);
-  // One auditor alone cannot take a worker's stake, unless panels have one seat.
-  dropLease(books, job, lead <= -Math.min(2, books.parameters.panel) ? 'withheld' : 'void');
+  dropLease(books, job, isWithheld(seats, books.parameters) ? 'withheld' : 'void');
 }
 
 export const attest: Handler<'attest'> = (books, from, call) => {

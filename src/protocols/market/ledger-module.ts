@@ -63,9 +63,8 @@ const options: ModuleOptions<Types> = {
 function lockedIn(key: string, value: Value): Unsigned[] {
   const kind = key.split('/', 2)[1];
   if (kind === 'member') return [(value as Member).stake];
-  if (kind === 'data-lease') return [(value as DataLease).escrow];
-  if (kind !== 'job') return [];
-  const { escrow, dispute } = value as MarketJob;
+  if (kind !== 'job' && kind !== 'data-lease') return [];
+  const { escrow, dispute } = value as MarketJob | DataLease;
   return [escrow, dispute?.deposit ?? 0];
 }
 

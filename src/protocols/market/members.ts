@@ -1,4 +1,4 @@
-/** Workers and auditors: how they join, change their settings, and leave. */
+/** Workers, auditors and owners of data: how they join, change their settings, and leave. */
 import type { Unsigned } from '../../kernel/integers.ts';
 import { isLess, plus } from '../chain/ledger/amounts.ts';
 import type { Refusal } from '../chain/ledger/draft.ts';
@@ -6,8 +6,13 @@ import { admit } from './admission.ts';
 import type { Books, Handler } from './books.ts';
 import type { CallOf } from './calls.ts';
 import { beaconKey, candidatesKey, memberKey, rosterKey, type Member } from './entries.ts';
+import { hasRules4, type MarketParameters } from './parameters.ts';
 
-export const rosterMax = { worker: 256, auditor: 64 } as const;
+export const rosterMax = { worker: 256, auditor: 64, owner: 256 } as const;
+
+/** The ledger assigns work to workers and auditors. Requesters choose an owner themselves, and see its stake. */
+const stakeMinOf = (role: Member['role'], { workerStakeMin, auditorStakeMin }: MarketParameters): number =>
+  ({ worker: workerStakeMin, auditor: auditorStakeMin, owner: 1 })[role];
 
 function settingsRefusal(
   { parameters }: Books,
@@ -15,9 +20,10 @@ function settingsRefusal(
   stake: Unsigned,
   call: CallOf<'join'> | CallOf<'update'>,
 ): Refusal {
-  if (isLess(stake, role === 'worker' ? parameters.workerStakeMin : parameters.auditorStakeMin)) return 'stakeTooLow';
+  if (isLess(stake, stakeMinOf(role, parameters))) return 'stakeTooLow';
   if (role === 'worker') return call.slots > 0 && call.commitment === null ? undefined : 'wrongSettings';
-  return call.slots === 0 && call.priceMin === 0 && call.commitment !== null ? undefined : 'wrongSettings';
+  const isCommitmentRight = (call.commitment !== null) === (role === 'auditor');
+  return call.slots === 0 && call.priceMin === 0 && isCommitmentRight ? undefined : 'wrongSettings';
 }
 
 /** A full roster gives the place of a paused member, or else of one with less stake. */
@@ -42,6 +48,7 @@ const hasDuties = (books: Books, account: string, { jobs }: Member): boolean =>
 export const join: Handler<'join'> = (books, from, call) => {
   const { draft, parameters } = books;
   const { role, node, stake, slots, priceMin, commitment } = call;
+  if (role === 'owner' && !hasRules4(parameters)) return 'needsNewerRules';
   const former = draft.get(memberKey(from));
   if (former?.standing === 'banned') return 'banned';
   if (former !== undefined && (former.standing !== 'left' || former.stake !== 0)) return 'alreadyMember';
@@ -68,7 +75,9 @@ export const join: Handler<'join'> = (books, from, call) => {
     commitments: (former?.commitments ?? 0) + 1,
   });
   books.append(rosterKey(role), from);
-  draft.emit('member-joined', { account: from, node, role, stake, ...admitted });
+  // The frozen schema of `member-joined` has only two roles.
+  if (role === 'owner') draft.emit('owner-joined', { account: from, node, stake });
+  else draft.emit('member-joined', { account: from, node, role, stake, ...admitted });
   return undefined;
 };
 

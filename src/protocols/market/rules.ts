@@ -80,7 +80,8 @@ export function marketGenesis(parameters: MarketParameters, origin: Digest): [st
   ];
 }
 
-function booksOf(draft: Draft, caller: string | null): Books | undefined {
+/** Undefined on a chain without a market. */
+export function booksOf(draft: Draft, caller: string | null): Books | undefined {
   const parameters = draft.get(marketKey);
   if (parameters === undefined) return undefined;
   // Before all other events of the market, whose properties need it.

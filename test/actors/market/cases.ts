@@ -26,6 +26,7 @@ export const cases: SystemCases = {
     'scenarios/lazy-workers.yaml': [],
     'scenarios/marketplace.yaml': [],
     'scenarios/three-owners.yaml': [],
+    'scenarios/withheld-rounds.yaml': [],
   },
   rolesWithoutMessages: ['marketplace'],
   cuts: [

@@ -7,6 +7,7 @@ import { numberIn } from '../../view-fields.ts';
 import {
   claimedName,
   dataAwaited,
+  disputeAwaited,
   roleName,
   type LeaseOfData,
   type MemberSummary,
@@ -26,6 +27,9 @@ class MarketBooks extends EventBooks {
   readonly dataLeases = new Map<string, LeaseOfData>();
   /** By lease of data, the time for each of its moves. */
   readonly turnBlocks = new Map<string, number>();
+  /** Under rules 4, the time for confirming a round. */
+  readonly confirmBlocks = new Map<string, number>();
+  readonly reputations = new Map<string, number>();
   readonly products = new Map<string, OfferedProduct>();
   readonly members = new Map<string, MemberSummary>();
 }
@@ -35,13 +39,17 @@ function change<Item>(items: Map<string, Item>, id: string, changesOf: (item: It
   if (item !== undefined) items.set(id, { ...item, ...changesOf(item) });
 }
 
+function addMember({ members, names, balances }: MarketBooks, { text, tokens }: Fields, role: string): void {
+  const account = text('account');
+  members.set(account, { account, role, standing: 'active' });
+  if (!names.has(account)) names.set(account, claimedName(text('node'), account));
+  balances.of(account).stake = tokens('stake');
+}
+
 const memberBookings: Bookings<MarketBooks> = {
-  'member-joined'({ members, names, balances }, { text, tokens }) {
-    const account = text('account');
-    members.set(account, { account, role: roleName(text('role')), standing: 'active' });
-    if (!names.has(account)) names.set(account, claimedName(text('node'), account));
-    balances.of(account).stake = tokens('stake');
-  },
+  'member-joined': (books, fields) => addMember(books, fields, roleName(fields.text('role'))),
+  'owner-joined': (books, fields) => addMember(books, fields, 'owner'),
+  'reputation-changed': ({ reputations }, { text, count }) => void reputations.set(text('account'), count('score')),
   'member-moved': ({ members }, { text }) => change(members, text('account'), () => ({ standing: text('to') })),
   'member-staked'({ balances }, { text, tokens }) {
     balances.of(text('account')).stake += tokens('amount');
@@ -145,9 +153,21 @@ const leaseBookings: Bookings<MarketBooks> = {
   },
 };
 
-function beginTurn({ jobs, turnBlocks }: MarketBooks, { text, count }: Fields, status: OpenStatus): void {
-  const dueAt = count('height') + (turnBlocks.get(text('lease')) ?? 0);
+function beginTurn(
+  { jobs, turnBlocks, confirmBlocks }: MarketBooks,
+  { text, count }: Fields,
+  status: OpenStatus,
+): void {
+  const forConfirming = status === 'delivered' ? confirmBlocks.get(text('lease')) : undefined;
+  const dueAt = count('height') + (forConfirming ?? turnBlocks.get(text('lease')) ?? 0);
   change(jobs, text('lease'), ({ done }) => ({ status, dueAt, waitsFor: dataAwaited(status, done) }));
+}
+
+function moveDispute({ jobs }: MarketBooks, { text, count, has }: Fields): void {
+  change(jobs, text('lease'), ({ done }) => ({
+    dueAt: count('deadline'),
+    waitsFor: has('verdict') ? dataAwaited('delivered', done) : disputeAwaited(done),
+  }));
 }
 
 const dataBookings: Bookings<MarketBooks> = {
@@ -187,6 +207,10 @@ const dataBookings: Bookings<MarketBooks> = {
     change(books.dataLeases, job, () => ({ artifact: text('artifact') }));
     beginTurn(books, fields, 'running');
   },
+  'data-lease-bonded': (books, { text, count }) => void books.confirmBlocks.set(text('lease'), count('confirmBlocks')),
+  'data-round-disputed': moveDispute,
+  'data-panel-seated': moveDispute,
+  'data-dispute-resolved': moveDispute,
   'data-lease-ended': (books, fields) => books.endJob(fields.text('lease'), fields),
 };
 
@@ -211,5 +235,6 @@ export function overviewOfRun({ events, names, tree }: Chain): Overview {
     products: [...books.products.values()],
     members: [...books.members.values()],
     balances: books.balances,
+    reputations: books.reputations,
   };
 }

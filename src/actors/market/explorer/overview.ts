@@ -50,6 +50,8 @@ export interface Overview {
   readonly products: readonly OfferedProduct[];
   readonly members: readonly MemberSummary[];
   readonly balances: Balances;
+  /** By account. The events of a run give the score after its last change, without the decay since then. */
+  readonly reputations: ReadonlyMap<string, number>;
 }
 
 /** Any account may claim any node, so the name also shows the account. A stranger's long id is cut to its role. */
@@ -63,4 +65,12 @@ export const roleName = (role: string): string => (role === 'worker' ? 'provider
 export function dataAwaited(status: OpenStatus, done: number): string {
   if (status === 'requested') return 'the owner to accept';
   return status === 'running' ? `the owner to train round ${done + 1}` : `the requester to confirm round ${done + 1}`;
+}
+
+export const disputeAwaited = (done: number): string => `the auditors of the disputed round ${done + 1}`;
+
+/** The stake and the reputation of an owner of data. Undefined before rules 4, under which it has neither. */
+export function ownerStandingOf(overview: Overview, owner: string): { stake: bigint; reputation: number } | undefined {
+  if (!overview.members.some(({ account, role }) => account === owner && role === 'owner')) return undefined;
+  return { stake: overview.balances.of(owner).stake, reputation: overview.reputations.get(owner) ?? 0 };
 }

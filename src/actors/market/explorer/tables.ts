@@ -4,7 +4,7 @@ import { places, totalOf, type Place } from '../../chain/explorer/balances.ts';
 import { accountCell, digestCell } from '../../chain/explorer/cells.ts';
 import { compareJobs, tokensCell, type Naming } from '../../chain/explorer/job-summary.ts';
 import type { ViewCell, ViewTable, ViewTone } from '../../system-view.ts';
-import type { LeaseOfData, OfferedProduct, Overview, WorkLease } from './overview.ts';
+import { ownerStandingOf, type LeaseOfData, type OfferedProduct, type Overview, type WorkLease } from './overview.ts';
 
 export const shortId = (id: string): string => id.slice(0, 12);
 
@@ -60,13 +60,28 @@ export function dataLeasesTable(overview: Overview, leases: readonly LeaseOfData
 
 export function productsTable(overview: Overview, products: readonly OfferedProduct[]): ViewTable {
   const hasDetails = products.some(({ details }) => details !== undefined);
+  const hasStakes = products.some(({ owner }) => ownerStandingOf(overview, owner) !== undefined);
+  const standingCells = (owner: string): ViewCell[] => {
+    const { stake = 0n, reputation = 0 } = ownerStandingOf(overview, owner) ?? {};
+    return hasStakes ? [tokensCell(stake), reputation] : [];
+  };
+
   return {
     title: 'Data on offer',
-    columns: ['product', 'name', 'owner', 'purpose', 'price of a round', ...(hasDetails ? ['as its owner says'] : [])],
+    columns: [
+      'product',
+      'name',
+      'owner',
+      ...(hasStakes ? ['stake', 'reputation'] : []),
+      'purpose',
+      'price of a round',
+      ...(hasDetails ? ['as its owner says'] : []),
+    ],
     rows: products.map(({ product, name, owner, purpose, price, details = '' }) => [
       { text: shortId(product), full: product },
       name,
       accountCell(overview, owner),
+      ...standingCells(owner),
       purpose,
       tokensCell(price),
       ...(hasDetails ? [details] : []),

@@ -14,7 +14,7 @@ import {
   type Checked,
   type KeptWeights,
 } from '../../../protocols/market/data-leases/delivery.ts';
-import { dataLeaseKey } from '../../../protocols/market/data-leases/entries.ts';
+import { dataLeaseKey, isDisputed } from '../../../protocols/market/data-leases/entries.ts';
 import { dataLeasesProtocol } from '../../../protocols/market/data-leases/protocol.ts';
 import { hasDataLeases } from '../../../protocols/market/data-leases/rules.ts';
 import { homeProtocol } from '../../../protocols/market/home/protocol.ts';
@@ -22,6 +22,7 @@ import { definePart, type Happened, type Own } from '../../chain/client/part.ts'
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf, mayOrder, outcomeUnknown, placeAction } from '../../chain/client/wallet.ts';
+import { dueDispute, pollBalance } from './disputes.ts';
 import { advanceInquiries, declineInquiry, lookAgain, noteEntry, weightsKept } from './inquiries.ts';
 import {
   advanceJoints,
@@ -61,16 +62,22 @@ function poll(step: Step, own: Own<Leasing>): void {
   const followed = allHeld(own.state).filter((held) => !hasEnded(held.kept) || lackingRound(held) !== undefined);
   if (followed.length === 0) return;
   for (const { kept } of followed) read(step, dataLeaseKey(kept.id));
+  for (const held of followed) pollBalance(step, held);
   own.set({ pollAt: step.now + Math.ceil((followed.length * step.profile.statusEvery) / proofsPerPeriod) });
 }
 
 /** A request that is cancelled early is still sent, because a validator may have it already. */
-function dueCall(held: Held, endedAt: number): DataCall | undefined {
+function dueCall(step: Step, held: Held, endedAt: number): DataCall | undefined {
   const { kept, proved, refusal } = held;
   const { id, lease, result, request, cancelling } = kept;
   if (hasEnded(kept) || proved === null || proved.header.height < endedAt) return undefined;
   if (lease === null) return isOnDisk(held) && refusal === null ? request : undefined;
-  if (cancelling !== null) return { type: 'cancel-lease', lease: id };
+  if (cancelling !== null && !isDisputed(lease)) {
+    // The end of a lease makes its auditors erase the files.
+    return lease.dispute === undefined || isOnDisk(held) ? { type: 'cancel-lease', lease: id } : undefined;
+  }
+  const dispute = dueDispute(step, held);
+  if (dispute !== undefined) return dispute;
   if (!isOnDisk(held) || result === null || result.hash !== lease.delivered?.artifact) return undefined;
   return { type: 'confirm-round', lease: id, artifact: result.hash };
 }
@@ -81,9 +88,11 @@ function order(step: Step, { state }: Own<Leasing>): void {
   if (!mayOrder(account) || step.context.ticks < state.restsUntil) return;
   const deadlineOf = ({ kept }: Held): number => kept.lease?.deadline ?? 0;
   for (const held of allHeld(state).sort((a, b) => deadlineOf(a) - deadlineOf(b))) {
-    const call = dueCall(held, state.endedAt);
+    const call = dueCall(step, held, state.endedAt);
     if (call === undefined) continue;
-    if (call.type === 'confirm-round' && !mayConfirm(step, state, held.kept, held.kept.lease!)) continue;
+    // A confirmation that withdraws a dispute is never held back.
+    const mayWait = call.type === 'confirm-round' && !isDisputed(held.kept.lease!);
+    if (mayWait && !mayConfirm(step, state, held.kept, held.kept.lease!)) continue;
     // The purse remembers every label, so none names a lease.
     const label = `${labelWord} ${call.type}`;
     return placeAction(step, account.name, { number: account.purse.taken, label }, { type: 'market', call });

@@ -6,6 +6,7 @@ import { roundOfArtifact, type DataLease, type Delivery } from '../../../protoco
 import type { ResultGiven, TrainingWanted } from '../../../protocols/market/home/messages.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
+import { blameSource, hasTooManyDisputes, sourcesOf } from './disputes.ts';
 import { change, hasEnded, keep, type Held, type Kept, type Leasing, type Proved, type Result } from './state.ts';
 
 const askPauseUs = 250_000;
@@ -32,7 +33,10 @@ function takeAbsence(own: Own<Leasing>, { kept, refusal }: Held, height: number)
   const { id, lease } = kept;
   if (hasEnded(kept)) return change(own, id, { asks: lateAsksMax });
   // An absence before the last move is that of a validator which lags.
-  const wasDeleted = lease === null ? refusal === 'wrongNumber' : height > lease.deadline - lease.turnBlocks;
+  const wasDeleted =
+    lease === null
+      ? refusal === 'wrongNumber'
+      : height > (lease.dispute?.openedAt ?? lease.deadline - lease.turnBlocks);
   if (wasDeleted) keep(own, id, { absence: { status: 'unknown', reason: 'deleted' }, start: null });
   else if (refusal !== null) keep(own, id, { absence: { status: 'declined', reason: refusal }, start: null });
 }
@@ -40,14 +44,17 @@ function takeAbsence(own: Own<Leasing>, { kept, refusal }: Held, height: number)
 const isRequested = ({ request }: Kept, lease: DataLease): boolean =>
   lease.terms === request.terms && lease.product === request.product;
 
+const isSameTurn = (a: DataLease, b: DataLease): boolean =>
+  a.status === b.status && a.done === b.done && a.dispute?.verdict === b.dispute?.verdict;
+
 export function takeLease(own: Own<Leasing>, held: Held, proved: Proved): void {
   const { kept } = held;
   const lease = proved.value as DataLease | null;
   change(own, kept.id, { proved, refusal: null });
   if (lease === null) return takeAbsence(own, held, proved.header.height);
   if (hasEnded(kept) || lease.done < (kept.lease?.done ?? 0)) return;
-  if (lease.status === kept.lease?.status && lease.done === kept.lease.done) return;
-  change(own, kept.id, { asks: 0, askAt: 0 });
+  if (kept.lease !== null && isSameTurn(lease, kept.lease)) return;
+  change(own, kept.id, { asks: 0, askAt: 0, ...(held.faulty && { faulty: [] }) });
   keep(own, kept.id, { lease, result: kept.result && withProof(kept.result, proved) });
   // A request that validators had refused was executed after all, in the place of this one.
   if (!isRequested(kept, lease)) keep(own, kept.id, { cancelling: 'otherTerms' });
@@ -58,7 +65,7 @@ export function askForRound(step: Step, own: Own<Leasing>, held: Held): void {
   const { kept, asks, askAt, checking, proved } = held;
   if (lackingRound(held) === undefined || proved === null || checking !== null || step.now < askAt) return;
   change(own, kept.id, { asks: asks + 1, askAt: step.now + backOff(askPauseUs, asks, askDoublingsMax) });
-  step.send(kept.lease!.ownerNode, { kind: 'ResultWanted', lease: kept.id });
+  for (const node of sourcesOf(held)) step.send(node, { kind: 'ResultWanted', lease: kept.id });
 }
 
 export function giveTraining(step: Step, own: Own<Leasing>, from: NodeId, { lease }: TrainingWanted): void {
@@ -74,12 +81,12 @@ export function giveTraining(step: Step, own: Own<Leasing>, from: NodeId, { leas
 export function takeRound(step: Step, own: Own<Leasing>, from: NodeId, given: ResultGiven): void {
   const { lease: id, model, artifact, manifests } = given;
   const held = own.state.held[id];
-  if (held?.kept.lease?.ownerNode !== from) return step.reject('unknownLease', { from });
+  if (held === undefined || !sourcesOf(held).includes(from)) return step.reject('unknownLease', { from });
   const { kept, proved, checking } = held;
   if (lackingRound(held) === undefined || artifact.blob === kept.result?.artifact.blob || checking !== null) return;
   if (proved === null || proved.value === null) return;
   const files = { model, artifact, manifests };
-  change(own, id, { checking: { ...files, proved } });
+  change(own, id, { checking: { ...files, proved }, ...(kept.lease!.recourse && { source: from }) });
   step.compute(checkDeliveryTask.name, id, { ...files, lease: proved.value, training: kept.training });
 }
 
@@ -90,11 +97,13 @@ export function roundChecked(step: Step, own: Own<Leasing>, id: string, checked:
   if (checked === null || checking === null) return;
   if ('fault' in checked) {
     step.reject(checked.fault, { lease: id });
+    if (blameSource(own, own.state.held[id]!, checked.fault)) return;
     // An honest answer may be late, or ahead of the requester's proofs.
     if (checked.fault !== 'unrecordedArtifact') keep(own, id, { cancelling: checked.fault });
     return;
   }
   const round = roundOfArtifact(checking.proved.value as DataLease, checked.hash)!;
   if (round <= (kept.result?.round ?? 0)) return;
+  if (hasTooManyDisputes(kept.lease!)) keep(own, id, { cancelling: kept.cancelling ?? 'tooManyDisputes' });
   keep(own, id, { result: withProof({ ...checking, round, hash: checked.hash }, proved) });
 }

@@ -1,6 +1,7 @@
 /** What a requester knows of its data leases, and how it keeps that on its disk. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { ProofGiven } from '../../../protocols/chain/messages.ts';
@@ -37,7 +38,7 @@ export type Kept = {
   /** Why the ledger will show no further entry. */
   readonly absence: { readonly status: 'declined' | 'unknown'; readonly reason: string } | null;
   /** Why the requester wants the lease to end. */
-  readonly cancelling: 'byRequester' | DeliveryFault | null;
+  readonly cancelling: 'byRequester' | 'tooManyDisputes' | DeliveryFault | null;
   readonly result: Result | null;
 };
 
@@ -58,6 +59,9 @@ export type Held = {
   readonly asks: number;
   readonly askAt: Micros;
   readonly checking: (RoundFiles & { readonly proved: Proved }) | null;
+  /** Under rules 4: the node that gave `checking`, and those that have given wrong files in this turn. */
+  readonly source?: NodeId;
+  readonly faulty?: readonly NodeId[];
 };
 
 /**

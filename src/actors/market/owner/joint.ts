@@ -15,7 +15,7 @@ import { finish, mayBegin, postpone, stockOf, type Run, type State } from './sta
 function refusalOf(state: State, { product, training }: ShapeWanted): OwnerReason | null {
   const offer = state.offers[product];
   const stock = offer && stockOf(state, offer.name);
-  if (!stock || offer.isWithdrawn) return 'notOffered';
+  if (!stock || offer.isWithdrawn || state.bond?.isLeaving === true) return 'notOffered';
   if (!hasModel(state.options, training.model)) return 'unknownModel';
   if (training.model === trainerModel && state.options.foreignWeights !== true) return 'weightsForTrainer';
   return training.delta > stock.delta ? 'deltaTooHigh' : null;

@@ -1,6 +1,7 @@
 /** An owner follows each lease by its proofs, and hands the work of its status to requests.ts or rounds.ts. */
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { checkDeliveryTask, type Checked } from '../../../protocols/market/data-leases/delivery.ts';
 import { isOpen, type DataLease } from '../../../protocols/market/data-leases/entries.ts';
 import {
   checkCommonModelTask,
@@ -15,6 +16,7 @@ import type { Step } from '../../chain/client/step.ts';
 import { without } from '../party/state.ts';
 import { storeCommonModel } from './joint.ts';
 import { answerRequest } from './requests.ts';
+import { finishCheck, hasLostDelivery } from './results.ts';
 import { runRound, storeResult, undoLastRound } from './rounds.ts';
 import { forgetLease, giveUp, provedLease, storeRun } from './runs.ts';
 import { idsOf, postpone, type Due, type State } from './state.ts';
@@ -56,7 +58,8 @@ export function takeLease(step: Step, own: Own<State>, id: Digest, entry: DataLe
 /** Begins the work that a lease needs, and gives the call that is due. A delivered round is first paid or lapses. */
 export function advanceLease(step: Step, own: Own<State>, id: Digest): Due | undefined {
   const { entry, at } = provedLease(own.state, id);
-  if (entry.status !== 'requested' && entry.status !== 'running') return undefined;
+  if (hasLostDelivery(own.state, entry)) giveUp(step, own, id, 'dataLost');
+  else if (entry.status !== 'requested' && entry.status !== 'running') return undefined;
 
   const work = entry.status === 'requested' ? answerRequest : runRound;
   const call = id in own.state.stops ? undefined : work(step, own, entry);
@@ -80,7 +83,7 @@ function handleTaskFailure(step: Step, own: Own<State>, { key: id, reason, task 
   else postpone(step, own, id);
 }
 
-/** Takes a plan or a trained round, unless its lease has ended or was given up meanwhile. */
+/** Takes a plan, a trained round or its check, unless its lease has ended or was given up meanwhile. */
 export function handleTaskEnd(step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
   const { key: id } = event;
   const run = own.state.runs[id];
@@ -88,6 +91,7 @@ export function handleTaskEnd(step: Step, own: Own<State>, event: Happened<'comp
   if (!isOpen(provedLease(own.state, id).entry.status)) return;
 
   if (event.type === 'computeFailed') handleTaskFailure(step, own, event);
+  else if (event.task === checkDeliveryTask.name) finishCheck(step, own, id, run, event.result as Checked);
   else if (run.plan === null) storeRun(own, id, { ...run, plan: event.result as Plan });
   else if (event.task === checkCommonModelTask.name) storeCommonModel(own, id, run, event.result as CommonStart);
   else storeResult(step, own, id, run, event.result as RoundResult);

@@ -14,6 +14,7 @@ import { installedModels } from '../../../protocols/market/home/options.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { without } from '../party/state.ts';
+import { mayTrade, stakingCall } from './stake.ts';
 import { answerWhenSaved, idsOf, offersKey, stockOf, surveyed, type Due, type State } from './state.ts';
 
 /** Owners that displace each other from a full list of products would otherwise pay a fee in every block. */
@@ -23,7 +24,7 @@ const displacedTicks = 600;
 export function listingOf(step: Step, state: State, id: Digest): Listing | undefined {
   const offer = state.offers[id];
   const stock = offer && stockOf(state, offer.name);
-  if (!stock || offer.isWithdrawn) return undefined;
+  if (!stock || offer.isWithdrawn || state.bond?.isLeaving === true) return undefined;
   const { name, price, epsilonMax, roundsMin, turnBlocks } = offer;
   const installed = installedModels(state.options);
   const models = installed.length === 0 ? '' : ` Installed models: ${installed.join(', ')}.`;
@@ -47,6 +48,12 @@ export function dueOfProduct(step: Step, state: State, id: Digest): Due | undefi
   const listing = listingOf(step, state, id);
   const isOffered = entry?.isOffered === true;
   if (listing === undefined) return isOffered ? { id, at, call: { type: 'withdraw-product', product: id } } : undefined;
+
+  const { bond } = state;
+  const staking = bond && stakingCall(step, state, bond);
+  if (staking !== undefined) return { id, at: bond!.memberAt, call: staking };
+  if (!mayTrade(state)) return undefined;
+
   if (isOffered && equalBytes(encode(entry), encode({ ...entry, ...listing }))) return undefined;
   return { id, at, call: { type: 'offer-product', ...listing } };
 }
@@ -85,12 +92,14 @@ function viewOf(step: Step, state: State, id: Digest): ProductView {
   const { purpose: _, isWithdrawn: __, ...offer } = state.offers[id]!;
   const proved = state.products[id];
   const isCurrent = proved !== undefined && proved.at >= state.endedAt && state.ordered !== id;
+  const awaitsStake = !mayTrade(state) && listingOf(step, state, id) !== undefined;
+  const isUnbonding = awaitsStake && state.bond?.member?.standing === 'left' && state.bond.member.stake !== 0;
   const shown = proved?.entry?.isOffered === true ? 'offered' : 'withdrawn';
   return {
     ...offer,
     product: id,
-    status: isCurrent && dueOfProduct(step, state, id) === undefined ? shown : 'pending',
-    refusal: state.refused[id]?.reason ?? null,
+    status: isCurrent && !awaitsStake && dueOfProduct(step, state, id) === undefined ? shown : 'pending',
+    refusal: isUnbonding ? 'stillBonded' : (state.refused[id]?.reason ?? null),
     persons: stockOf(state, offer.name)?.shape.persons ?? 0,
     excluded: surveyed(state, offer.name)?.excluded ?? {},
   };
@@ -98,5 +107,7 @@ function viewOf(step: Step, state: State, id: Digest): ProductView {
 
 export function showOffers(step: Step, { state }: Own<State>, call: string): void {
   if (state.survey === null) return step.decline(call, 'starting');
-  step.answer(call, { account: state.account, products: idsOf(state.offers).map((id) => viewOf(step, state, id)) });
+  const { account, offers, bond } = state;
+  const products = idsOf(offers).map((id) => viewOf(step, state, id));
+  step.answer(call, { account, products, ...(bond && { stake: bond.member?.stake ?? 0 }) });
 }

@@ -12,6 +12,7 @@ import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { listingOf } from './products.ts';
 import { askingForTerms, giveUp, installedCodeOf, storeRun } from './runs.ts';
+import { mayTrade } from './stake.ts';
 import { isSaved, mayBegin, postpone, runPrefix, stockOf, type State } from './state.ts';
 
 /** Compares a lease with the owner's present offer, which may be newer than the one that the ledger checked. */
@@ -88,7 +89,9 @@ export function answerRequest(step: Step, own: Own<State>, lease: DataLease): Da
   if (fault !== undefined) return giveUp(step, own, id, fault);
 
   const run = own.state.runs[id];
-  if (run?.plan && isSaved(own.state, runPrefix + id)) return { type: 'accept-lease', lease: id };
+  if (run?.plan && mayTrade(own.state) && isSaved(own.state, runPrefix + id)) {
+    return { type: 'accept-lease', lease: id };
+  }
   if (run !== undefined || !mayBegin(step, own, askingForTerms(id))) return;
 
   postpone(step, own, askingForTerms(id));

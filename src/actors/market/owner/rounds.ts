@@ -13,6 +13,7 @@ import type { Charge } from '../../../protocols/personal-data/budget.ts';
 import { askVault, type Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { askForCommonModel, beginJointRound, lacksCommonModel } from './joint.ts';
+import { beginCheck } from './results.ts';
 import { findResult, giveUp, givingResult, installedCodeOf, provedLease, storeRun } from './runs.ts';
 import { finish, homeOf, isSaved, mayBegin, postpone, runPrefix, type Run, type State } from './state.ts';
 
@@ -30,6 +31,7 @@ export function runRound(step: Step, own: Own<State>, lease: DataLease): DataCal
 
   const newest = run.results.at(-1);
   if (newest !== undefined && newest.round > done) {
+    if (lease.recourse !== undefined && run.checked !== newest.hash) return beginCheck(step, own, lease, run, newest);
     if (!isSaved(own.state, runPrefix + id)) return;
     return { type: 'deliver-round', lease: id, artifact: newest.chunks };
   }

@@ -14,6 +14,7 @@ import { finish, markChanged, runPrefix, type Proved, type Run, type State } fro
 /** Names in `State.begun`, which limit these messages to one in a status period. A round is named by its lease's id. */
 export const askingForTerms = (lease: Digest): string => `ask ${lease}`;
 export const givingResult = (lease: Digest): string => `give ${lease}`;
+export const givingToAuditor = (lease: Digest, seat: number): string => `give seat ${seat} ${lease}`;
 
 /** The newest proof of a lease on which the owner works. */
 export function provedLease({ leases }: State, id: Digest): Proved<DataLease> {
@@ -48,7 +49,10 @@ export function forgetLease(own: Own<State>, id: Digest): void {
     stops: without(stops, id),
     refused: without(refused, id),
   });
-  for (const work of [id, askingForTerms(id), givingResult(id)]) finish(own, work);
+
+  // The save that erases the lease's record must wait for one that is under way.
+  const works = Object.keys(own.state.begun).filter((work) => work.endsWith(id) && work !== runPrefix + id);
+  for (const work of works) finish(own, work);
 }
 
 /** The trained round whose artifact has this hash. */

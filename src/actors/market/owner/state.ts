@@ -5,6 +5,7 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import type { Call } from '../../../protocols/market/calls.ts';
 import { timeOfUse } from '../../../protocols/market/consent-times.ts';
 import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
 import type { DataLease, Product } from '../../../protocols/market/data-leases/entries.ts';
@@ -19,6 +20,7 @@ import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
+import type { Bond } from '../party/membership.ts';
 import { without } from '../party/state.ts';
 
 export const offersKey = 'offers';
@@ -42,11 +44,15 @@ export type Run = {
   readonly common?: CommonStart;
   /** Of the last two rounds. */
   readonly results: readonly RoundResult[];
+  /** Under rules 4: the artifact of the newest round that has passed the auditors' check. */
+  readonly checked?: Digest;
 };
 
 export type State = {
   readonly options: OwnerOptions;
   readonly account: string;
+  /** Absent before rules 4. */
+  readonly bond?: Bond;
   /** The sealed rows. */
   readonly held: BlobRef | null;
   readonly offers: ById<Offer & { readonly name: string }>;
@@ -70,8 +76,8 @@ export type State = {
   readonly refused: ById<{ readonly reason: string; readonly times: number; readonly until: number }>;
 };
 
-/** A call that is due for a lease or product, by a proof of the height `at`. */
-export type Due = { readonly id: Digest; readonly at: number; readonly call: DataCall };
+/** A call that is due for a lease, a product or the account, by a proof of the height `at`. */
+export type Due = { readonly id: Digest; readonly at: number; readonly call: DataCall | Call };
 
 export const firstState = (options: OwnerOptions): State => ({
   options,

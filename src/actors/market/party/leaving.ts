@@ -1,19 +1,19 @@
-/** Gives a provider or an auditor the operations by which its owner watches it and makes it leave. */
+/** Gives a member the operations by which its user watches it and makes it leave. */
 import { accountKey } from '../../../protocols/chain/ledger/entries.ts';
 import { memberOperations } from '../../../protocols/market/exchange/party-operations.ts';
-import { serving, type Happened, type Own } from '../../chain/client/part.ts';
+import { serving, type Happened, type Own, type ServedOperations } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import type { RoleDefinition } from '../../define.ts';
-import { memberWish, type Membership } from './membership.ts';
+import { isOnRoster, memberWish, type Bond, type Membership } from './membership.ts';
 import { partyRole, type Conduct } from './role.ts';
 import { signing, type Wish } from './state.ts';
 
-const leavingRecord = 'member/leaving';
+export const leavingRecord = 'member/leaving';
 
 /** Each call asks for a new proof of the balance, which the next call shows. */
-function showStanding(step: Step, { state }: Own<Membership>, call: string): void {
+function showStanding(step: Step, { state }: Own<Bond>, call: string): void {
   const { account, member, memberAt, isLeaving = false } = state;
   const { entry } = accountOf(step, step.profile.self);
   if (entry === null || memberAt === 0) return step.decline(call, 'starting');
@@ -24,14 +24,15 @@ function showStanding(step: Step, { state }: Own<Membership>, call: string): voi
 
 const intending =
   (isLeaving: boolean) =>
-  (step: Step, own: Own<Membership>, call: string): void => {
+  (step: Step, own: Own<Bond>, call: string): void => {
     if (own.state.savingIntent) return step.decline(call, 'busy');
     if ((own.state.isLeaving ?? false) === isLeaving) return step.answer(call, { isLeaving });
     own.set({ savingIntent: { call, isLeaving } });
     step.save(leavingRecord, isLeaving);
   };
 
-function intentSaved(step: Step, own: Own<Membership>, { type }: Happened<'saved' | 'saveFailed'>): void {
+/** Answers `market.leave` or `market.join` once `leavingRecord` is written. */
+export function intentSaved(step: Step, own: Own<Bond>, { type }: Happened<'saved' | 'saveFailed'>): void {
   const { call, isLeaving } = own.state.savingIntent!;
   own.set({ savingIntent: null });
   if (type === 'saveFailed') return step.decline(call, 'saveFailed');
@@ -39,17 +40,20 @@ function intentSaved(step: Step, own: Own<Membership>, { type }: Happened<'saved
   step.answer(call, { isLeaving });
 }
 
-function departureOf(state: Membership): Wish | undefined {
-  const standing = state.member?.standing;
-  const isMember = standing === 'active' || standing === 'paused';
-  return isMember ? memberWish(state, 'leave', signing({ type: 'leave' })) : undefined;
-}
+export const bondOperations: ServedOperations<Bond> = {
+  'market.standing': serving(memberOperations['market.standing'], showStanding),
+  'market.leave': serving(memberOperations['market.leave'], intending(true)),
+  'market.join': serving(memberOperations['market.join'], intending(false)),
+};
+
+const departureOf = (state: Membership): Wish | undefined =>
+  isOnRoster(state) ? memberWish(state, 'leave', signing({ type: 'leave' })) : undefined;
 
 export function memberRole<State extends Membership>(about: string, conduct: Conduct<State>): RoleDefinition {
   return partyRole<State>(about, {
     ...conduct,
     start(own, keys, records) {
-      if (records[leavingRecord] === true) (own as Own<Membership>).set({ isLeaving: true });
+      if (records[leavingRecord] === true) (own as Own<Bond>).set({ isLeaving: true });
       conduct.start?.(own, keys, records);
     },
     wishes(step, own) {
@@ -63,9 +67,7 @@ export function memberRole<State extends Membership>(about: string, conduct: Con
     },
     operations: {
       ...conduct.operations,
-      'market.standing': serving(memberOperations['market.standing'], showStanding),
-      'market.leave': serving(memberOperations['market.leave'], intending(true)),
-      'market.join': serving(memberOperations['market.join'], intending(false)),
+      ...bondOperations,
     },
   });
 }

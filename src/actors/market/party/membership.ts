@@ -14,17 +14,18 @@ import { dropFolder } from './folders.ts';
 import { folderAt, followJobs } from './role.ts';
 import { signing, type Party, type Wish } from './state.ts';
 
-/**
- * `memberAt` is the height of the proof of `member`, and 0 before the first. `stake` is what it wants to have staked.
- */
-export type Membership = Party & {
+/** What every member knows of itself. `memberAt` is the height of the proof of `member`, and 0 before the first. */
+export type Bond = {
+  readonly account: string;
   readonly member: Member | null;
   readonly memberAt: number;
-  readonly stake: number;
   /** Whether its owner wants it out of the market, and the call that waits for the save of another wish. */
   readonly isLeaving?: boolean;
   readonly savingIntent?: { readonly call: string; readonly isLeaving: boolean } | null;
 };
+
+/** A provider or an auditor. `stake` is what it wants to have staked. */
+export type Membership = Party & Bond & { readonly stake: number };
 
 export const takesPart = ({ account }: Party, { offer, lease }: MarketJob): boolean =>
   offer?.worker === account ||
@@ -60,7 +61,7 @@ export function memberProved(
 }
 
 /** A member that the roster has displaced joins again once it has its stake back. */
-export const mayJoin = ({ member, memberAt, isLeaving }: Membership): boolean =>
+export const mayJoin = ({ member, memberAt, isLeaving }: Bond): boolean =>
   isLeaving !== true &&
   memberAt > 0 &&
   (member === null || (member.standing === 'left' && member.stake === 0 && member.jobs.length === 0));
@@ -78,8 +79,13 @@ export const memberWish = ({ memberAt }: Membership, name: Call['type'], sign: W
   sign,
 });
 
-export function withdrawalOf(step: Step, state: Membership): Wish | undefined {
-  const { freeAt = null, stake = 0, jobs = [] } = state.member ?? {};
-  const isFree = freeAt !== null && step.height >= freeAt && stake !== 0 && jobs.length === 0;
-  return isFree ? memberWish(state, 'withdraw', signing({ type: 'withdraw' })) : undefined;
+/** Whether a former member's stake has become free. */
+export function mayWithdraw(step: Step, { member }: Bond): boolean {
+  const { freeAt = null, stake = 0, jobs = [] } = member ?? {};
+  return freeAt !== null && step.height >= freeAt && stake !== 0 && jobs.length === 0;
 }
+
+export const isOnRoster = ({ member }: Bond): boolean => member?.standing === 'active' || member?.standing === 'paused';
+
+export const withdrawalOf = (step: Step, state: Membership): Wish | undefined =>
+  mayWithdraw(step, state) ? memberWish(state, 'withdraw', signing({ type: 'withdraw' })) : undefined;

@@ -53,7 +53,16 @@ export const ledgerProtocol = defineProtocol({
   tolerates: {
     crash: 'any: the state follows from the final blocks',
     byzantine: 'any accounts, and validators with less than a third of the power',
-    liars: ['validator', 'light-client', 'sponsor', 'contributor', 'layer-server', 'inference-client'],
+    liars: [
+      'validator',
+      'light-client',
+      'sponsor',
+      'contributor',
+      'layer-server',
+      'inference-client',
+      'requester',
+      'owner',
+    ],
   },
   messages: [],
   records: eventWords,

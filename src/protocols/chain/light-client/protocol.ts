@@ -12,7 +12,16 @@ export const lightClientProtocol = defineProtocol({
     crash: 'any nodes',
     byzantine:
       'validators with less than a third of the power; former validators, while one honest validator answers each survey',
-    liars: ['validator', 'light-client', 'sponsor', 'contributor', 'layer-server', 'inference-client'],
+    liars: [
+      'validator',
+      'light-client',
+      'sponsor',
+      'contributor',
+      'layer-server',
+      'inference-client',
+      'requester',
+      'owner',
+    ],
   },
   messages: [],
   records: {

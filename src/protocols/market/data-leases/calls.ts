@@ -1,4 +1,4 @@
-/** What owners of data and their requesters may ask of the ledger. A call travels in the action `market`. */
+/** What owners, requesters and auditors of data leases may ask of the ledger. It travels in the action `market`. */
 import * as Schema from 'effect/Schema';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
 import { between, CountSchema, DigestSchema, NodeIdSchema } from '../../define.ts';
@@ -29,6 +29,9 @@ export const dataCallSchemas = [
   typed('confirm-round', { lease, artifact: DigestSchema }),
   typed('end-lease', { lease, reason: ReasonSchema }),
   typed('cancel-lease', { lease }),
+  /** The calls of a dispute name its round, so that a late one fits no later round. */
+  typed('dispute-round', { lease, round: CountSchema }),
+  typed('attest-round', { lease, round: CountSchema, finding: Schema.Literals(['sound', 'unavailable']) }),
 ] as const;
 
 export type DataCall = (typeof dataCallSchemas)[number]['Type'];

@@ -6,7 +6,15 @@ import type { Key } from '../../chain/ledger/entries.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 import { CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
 import { Name } from '../../personal-data/documents.ts';
-import { dataLeaseLimits, endStatuses, listingFields, openStatuses, ReasonSchema, type OpenStatus } from './fields.ts';
+import {
+  dataLeaseLimits,
+  endStatuses,
+  listingFields,
+  openStatuses,
+  ReasonSchema,
+  verdicts,
+  type OpenStatus,
+} from './fields.ts';
 
 export type Product = typeof ProductSchema.Type;
 export const ProductSchema = Schema.Struct({
@@ -22,6 +30,32 @@ export const ProductSchema = Schema.Struct({
 /** The `hash` of a round's artifact, and the SHA-256 of the model's file that the artifact names. */
 export type Delivery = typeof DeliverySchema.Type;
 const DeliverySchema = Schema.Struct({ artifact: DigestSchema, model: DigestSchema });
+
+/** Three panels of the largest size. */
+const seatsMax = 15;
+
+const SeatSchema = Schema.Struct({
+  account: DigestSchema,
+  node: NodeIdSchema,
+  finding: Schema.NullOr(Schema.Literals(['sound', 'unavailable', 'disputed', 'silent'])),
+});
+
+/** The dispute of a delivered round. It stays after its verdict, until that round is paid. */
+export type RoundDispute = typeof RoundDisputeSchema.Type;
+const RoundDisputeSchema = Schema.Struct({
+  openedAt: CountSchema,
+  /** It is 0 after the verdict. */
+  deposit: AmountSchema,
+  /** The first round of the beacon that opens after the dispute. */
+  beaconRound: CountSchema,
+  /** The auditors that fill the panels, in this order. */
+  drawn: listOf(DigestSchema, seatsMax),
+  seats: listOf(SeatSchema, seatsMax),
+  verdict: Schema.NullOr(Schema.Literals(verdicts)),
+});
+
+/** What a dispute costs the requester, its time to confirm or dispute a round, and how many rounds it has disputed. */
+const RecourseSchema = Schema.Struct({ deposit: AmountSchema, confirmBlocks: CountSchema, disputes: CountSchema });
 
 /** A lease copies what it needs of its product, so a later offer changes nothing in it. */
 export type DataLease = typeof DataLeaseSchema.Type;
@@ -54,7 +88,15 @@ export const DataLeaseSchema = Schema.Struct({
   delivered: Schema.NullOr(DeliverySchema),
   /** Round `done`. */
   confirmed: Schema.NullOr(DeliverySchema),
+  /** Only an accepted lease of rules 4 has it. */
+  recourse: Schema.optionalKey(RecourseSchema),
+  dispute: Schema.optionalKey(RoundDisputeSchema),
 });
+
+export type DisputedLease = DataLease & { readonly dispute: RoundDispute };
+
+/** Whether the delivered round waits for a verdict. */
+export const isDisputed = (lease: DataLease): lease is DisputedLease => lease.dispute?.verdict === null;
 
 /** `count` is the number of the account's next lease, and `leases` are those that have not ended. */
 export type Lessee = { readonly count: number; readonly leases: readonly Digest[] };
@@ -82,3 +124,5 @@ export const productsKey: Key<readonly Digest[]> = 'market/products';
 export const endedLeasesKey: Key<readonly Digest[]> = 'market/data-ended';
 /** The open leases whose deadline a block is. */
 export const dueLeasesKey = (height: number): Key<readonly Digest[]> => `market/data-due/${height}`;
+/** The leases whose disputes wait for the beacon. */
+export const undrawnDisputesKey: Key<readonly Digest[]> = 'market/data-undrawn';

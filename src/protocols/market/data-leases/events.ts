@@ -1,8 +1,8 @@
 /** What blocks report of data products and their leases. `by` is the sender of the call, and null at a deadline. */
 import * as Schema from 'effect/Schema';
 import { AmountSchema as Amount } from '../../chain/ledger/amounts.ts';
-import { CountSchema as Count, DigestSchema as Digest } from '../../define.ts';
-import { endStatuses } from './fields.ts';
+import { CountSchema as Count, DigestSchema as Digest, NodeIdSchema as Node } from '../../define.ts';
+import { endStatuses, verdicts } from './fields.ts';
 
 const { Literals, NullOr, String: Text } = Schema;
 const Account = Digest;
@@ -46,6 +46,20 @@ export const dataEventFields = {
     spent: Amount,
     refund: Amount,
   },
+  'owner-joined': { account: Account, node: Node, stake: Amount },
+  'data-lease-bonded': { lease: Digest, owner: Account, confirmBlocks: Count },
+  'data-round-disputed': { lease: Digest, by: Account, round: Count, deposit: Amount, deadline: Count },
+  'data-panel-seated': { lease: Digest, auditors: Schema.Array(Account), deadline: Count },
+  'data-round-attested': { lease: Digest, auditor: Account, finding: Literals(['sound', 'unavailable', 'silent']) },
+  /** `deadline` is the last block in which the requester may confirm the round. */
+  'data-dispute-resolved': {
+    lease: Digest,
+    round: Count,
+    owner: Account,
+    verdict: Literals(verdicts),
+    slashed: Amount,
+    deadline: Count,
+  },
 };
 
 export type DataEvents = {
@@ -60,4 +74,10 @@ export const dataEventWords: Readonly<Record<keyof DataEvents, string>> = {
   'data-round-delivered': "the owner of a data product stated the artifact and the model of a lease's next round",
   'data-round-paid': 'a requester confirmed the artifact of a round, and the owner was paid',
   'data-lease-ended': 'a lease of a data product ended: why, its last artifact, what it cost, and the refund',
+  'owner-joined': 'an owner of data bonded stake, and joined the market',
+  'data-lease-bonded': "an owner's stake answers for the rounds of a lease that it has accepted",
+  'data-round-disputed': 'a requester stated that it lacks the files of a round, and locked a deposit',
+  'data-panel-seated': 'these auditors must fetch the files of a disputed round from its owner',
+  'data-round-attested': 'an auditor said whether it got the files of a disputed round, or missed its deadline',
+  'data-dispute-resolved': 'the dispute of a round ended: its verdict, and the stake that the owner lost',
 };

@@ -58,3 +58,11 @@ export type OpenStatus = (typeof openStatuses)[number];
 export type DataLeaseEnd = (typeof endStatuses)[number];
 
 export const ReasonSchema = Schema.String.check(Schema.isPattern(/^[a-z][A-Za-z]{0,39}$/u));
+
+/**
+ * How the dispute of a round ends. `available`: most auditors got its files. `withheld`: the owner is convicted.
+ * `void`: neither was found. `withdrawn`: the requester confirmed the round after all.
+ */
+export const verdicts = ['available', 'withheld', 'void', 'withdrawn'] as const;
+
+export type Verdict = (typeof verdicts)[number];

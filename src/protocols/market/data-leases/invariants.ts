@@ -1,7 +1,8 @@
 /** Properties of data leases, judged from what validators observe. They share no code with the transitions. */
 import { toBigInt as big, type Unsigned } from '../../../kernel/integers.ts';
-import type { Property } from '../../../kernel/properties.ts';
+import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { always, short, take, type ById, type Judgement } from '../invariants/history.ts';
+import type { DataEvents } from './events.ts';
 
 const named = (lease: string): string => `data lease ${short(lease)}`;
 
@@ -43,6 +44,7 @@ export const partiesTakeTurns = always('only its parties move a data lease, in t
   },
   'data-lease-accepted': judgeMove('accepted', 'owner', 'delivered'),
   'data-round-delivered': judgeMove('delivered', 'owner', 'confirmed'),
+  'data-round-disputed': judgeMove('confirmed', 'requester', 'confirmed'),
   'data-round-paid': judgeMove('confirmed', 'requester', 'delivered'),
   'data-lease-ended'({ lease, status, by }, turns) {
     const turn = take(turns, lease);
@@ -86,6 +88,8 @@ export const ownersArePaidByRounds = always(
     },
     'data-lease-accepted': ({ lease }, bills) => changeBill(bills, lease, whileTraining),
     'data-round-delivered': ({ lease }, bills) => changeBill(bills, lease, afterDelivery),
+    'data-dispute-resolved': ({ lease, verdict }, bills) =>
+      changeBill(bills, lease, verdict === 'withheld' ? {} : afterDelivery),
     'data-round-paid': ({ lease }, bills) => changeBill(bills, lease, whileTraining, 1),
     'data-lease-ended'({ lease, status, spent, refund }, bills) {
       const bill = take(bills, lease);
@@ -103,11 +107,16 @@ export const ownersArePaidByRounds = always(
   },
 );
 
-type Clock = { turnBlocks: number; deadline: number };
+type Clock = { turnBlocks: number; confirmBlocks?: number; deadline: number };
 
 function restartClock({ lease, height }: { lease: string; height: number }, clocks: ById<Clock>): undefined {
   const clock = clocks[lease];
   if (clock !== undefined) clock.deadline = height + clock.turnBlocks;
+}
+
+function setClock({ lease, deadline }: { lease: string; deadline: number }, clocks: ById<Clock>): undefined {
+  const clock = clocks[lease];
+  if (clock !== undefined) clock.deadline = deadline;
 }
 
 export const silenceEndsLeases = always('a data lease expires exactly at its deadline', (): ById<Clock> => ({}), {
@@ -115,7 +124,14 @@ export const silenceEndsLeases = always('a data lease expires exactly at its dea
     clocks[lease] = { turnBlocks, deadline: height + turnBlocks };
   },
   'data-lease-accepted': restartClock,
-  'data-round-delivered': restartClock,
+  'data-lease-bonded': ({ lease, confirmBlocks }, clocks) => void Object.assign(clocks[lease] ?? {}, { confirmBlocks }),
+  'data-round-delivered'({ lease, height }, clocks) {
+    const clock = clocks[lease];
+    if (clock !== undefined) clock.deadline = height + (clock.confirmBlocks ?? clock.turnBlocks);
+  },
+  'data-round-disputed': setClock,
+  'data-panel-seated': setClock,
+  'data-dispute-resolved': setClock,
   'data-round-paid': restartClock,
   'data-lease-ended'({ lease, status, height }, clocks) {
     const clock = take(clocks, lease);
@@ -129,10 +145,102 @@ export const silenceEndsLeases = always('a data lease expires exactly at its dea
   },
 });
 
+/** `open` are the seated auditors without a finding, and `lead` is the findings for the owner less those against it. */
+type Tally = { price: Unsigned; open: string[]; lead: number };
+
+export const panelsDecide = always(
+  "an owner loses stake only by its auditors' findings, and at most a round's price",
+  (): ById<Tally> => ({}),
+  {
+    'data-lease-requested'({ lease, price }, tallies) {
+      tallies[lease] = { price, open: [], lead: 0 };
+    },
+    'data-round-disputed': ({ lease }, tallies) => void Object.assign(tallies[lease] ?? {}, { open: [], lead: 0 }),
+    'data-panel-seated': ({ lease, auditors }, tallies) => void tallies[lease]?.open.push(...auditors),
+    'data-round-attested'({ lease, auditor, finding }, tallies) {
+      const tally = tallies[lease];
+      if (tally === undefined) return undefined;
+      if (!tally.open.includes(auditor)) return `${short(auditor)} attested in ${named(lease)} without an open seat`;
+
+      tally.open = tally.open.filter((other) => other !== auditor);
+      tally.lead += { sound: 1, unavailable: -1, silent: 0 }[finding];
+      return true;
+    },
+    'data-dispute-resolved'({ lease, verdict, slashed }, tallies, { parameters }) {
+      const tally = tallies[lease];
+      if (tally === undefined || parameters === null) return undefined;
+
+      const isGuilty = tally.open.length === 0 && -tally.lead >= Math.min(2, parameters.panel);
+      if (isGuilty !== (verdict === 'withheld')) {
+        return `the verdict ${verdict} in ${named(lease)} is against the findings`;
+      }
+
+      const most = isGuilty ? big(tally.price) : 0n;
+      return big(slashed) <= most || `the owner of ${named(lease)} lost ${big(slashed)}, and owed at most ${most}`;
+    },
+    'data-lease-ended': ({ lease }, tallies) => void take(tallies, lease),
+  },
+);
+
+/** The memory has the owner of each open lease. */
+export const ownersStayBonded = always('no owner withdraws its stake during a lease', (): ById<string> => ({}), {
+  'data-lease-bonded'({ lease, owner }, owners) {
+    owners[lease] = owner;
+  },
+  'data-lease-ended': ({ lease }, owners) => void take(owners, lease),
+  'member-withdrew': ({ account }, owners) =>
+    !Object.values(owners).includes(account) || `owner ${short(account)} withdrew while it had a lease`,
+});
+
+type OfRound = { readonly lease: string; readonly round: number };
+
+const { property } = observing<DataEvents & { 'data-round-relayed': OfRound }>();
+
+/** By round, the kind of the first of these observations. An auditor may have a proof before a validator reports. */
+export const refundedRoundsStaySecret: Property<ById<string>> = property({
+  name: 'no auditor passes on the model of a refunded round',
+  kind: 'always',
+  watches: ['data-round-relayed', 'data-dispute-resolved'],
+  start: () => ({}),
+  observe(rounds, observation) {
+    const { kind, data } = observation;
+    if (kind === 'data-dispute-resolved' && data.verdict !== 'withheld') return irrelevant;
+
+    const first = (rounds[`${data.lease} ${data.round}`] ??= kind);
+    if (first === kind) return satisfied;
+    return violated(`the requester of ${named(data.lease)} got round ${data.round} unpaid`, factOf(observation, kind));
+  },
+});
+
+/** It holds only while no owner is out of reach for a whole dispute, so a scenario must ask for it. */
+export const honestOwnersKeepStake: Property<{ nodes: ById<string>; liars: ById<boolean> }> = property({
+  name: 'no honest owner is convicted',
+  kind: 'always',
+  watches: ['world-adversary-started', 'owner-joined', 'data-dispute-resolved'],
+  start: () => ({ nodes: {}, liars: {} }),
+  observe({ nodes, liars }, observation) {
+    const { kind, data } = observation;
+    if (kind === 'world-adversary-started') liars[observation.node] = true;
+    if (kind === 'owner-joined') nodes[data.account] = data.node;
+    if (kind !== 'data-dispute-resolved') return irrelevant;
+
+    const node = nodes[data.owner];
+    if (node === undefined) return irrelevant;
+    if (data.verdict !== 'withheld' || node in liars) return satisfied;
+    return violated(
+      `${node} was convicted in ${named(data.lease)}`,
+      factOf(observation, `it lost ${big(data.slashed)}`),
+    );
+  },
+});
+
 export const dataLeaseInvariants: readonly Property[] = [
   leasesMatchOffers,
   partiesTakeTurns,
   ownArtifactsSettle,
   ownersArePaidByRounds,
   silenceEndsLeases,
+  panelsDecide,
+  ownersStayBonded,
+  refundedRoundsStaySecret,
 ];

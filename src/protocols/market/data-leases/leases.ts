@@ -3,20 +3,24 @@
  *
  * The ledger cannot see whether a model has arrived, so models and pay are exchanged one round at a time. An owner
  * gives out a model once the ledger has its artifact. From then on the round costs its whole price, however the requester
- * ends the lease. So no model is cheaper than its price, and an owner that withholds one gains a single round.
+ * ends the lease. So no model is cheaper than its price. Before rules 4, an owner that withholds one gains a single
+ * round. Under rules 4 the requester disputes that round (disputes.ts).
  */
 import { checkedScale, compareUnsigned, type Unsigned } from '../../../kernel/integers.ts';
 import { minus, plus, shareOf } from '../../chain/ledger/amounts.ts';
 import type { Draft, Refusal } from '../../chain/ledger/draft.ts';
+import { moveReputation } from '../../chain/ledger/reputation.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 import { marketKey } from '../entries.ts';
 import { hasRules3 } from '../parameters.ts';
+import { bondOwner, clearDispute, releaseOwner } from './bonds.ts';
 import type { DataCalls } from './calls.ts';
 import {
   dataLeaseIdOf,
   dataLeaseKey,
   dueLeasesKey,
   endedLeasesKey,
+  isDisputed,
   isOpen,
   lesseeKey,
   noLessee,
@@ -25,8 +29,9 @@ import {
   type DataLease,
 } from './entries.ts';
 import { dataLeaseLimits, type DataLeaseEnd, type OpenStatus } from './fields.ts';
-import { except, putLast, putProduct, removeFrom } from './products.ts';
+import { except, lacksStake, putLast, putProduct, removeFrom } from './products.ts';
 import { statedArtifactOf } from './stated-artifact.ts';
+import { storeUntil } from './turns.ts';
 
 type Ending = { readonly status: DataLeaseEnd; readonly reason: string; readonly by: string | null };
 
@@ -34,10 +39,8 @@ type Ending = { readonly status: DataLeaseEnd; readonly reason: string; readonly
 export const escrowOf = (price: Unsigned, rounds: number): Unsigned | undefined => checkedScale(price, rounds, 1);
 
 function beginTurn(draft: Draft, lease: DataLease, status: OpenStatus): void {
-  const deadline = draft.height + lease.turnBlocks;
-  removeFrom(draft, dueLeasesKey(lease.deadline), lease.id);
-  putLast(draft, dueLeasesKey(deadline), lease.id);
-  draft.set(dataLeaseKey(lease.id), { ...lease, status, deadline });
+  const confirmBlocks = lease.recourse?.confirmBlocks ?? lease.turnBlocks;
+  storeUntil(draft, { ...lease, status }, draft.height + (status === 'delivered' ? confirmBlocks : lease.turnBlocks));
 }
 
 /** The caller stores the result. */
@@ -66,18 +69,20 @@ export function closeLease(draft: Draft, lease: DataLease, ending: Ending): void
   const { id, owner, requester, escrow: refund, spent, done, rounds } = lease;
   const { status, reason } = ending;
   listAsEnded(draft, lease);
-  draft.set(dataLeaseKey(id), { ...lease, status, reason, escrow: 0, deadline: draft.height });
+  releaseOwner(draft, lease);
+  draft.set(dataLeaseKey(id), { ...clearDispute(draft, lease), status, reason, escrow: 0, deadline: draft.height });
   draft.credit(requester, refund);
   draft.emit('lock-ended', { lock: id, purpose: 'escrow', account: requester, returned: refund, spent });
   const artifact = lease.confirmed?.artifact ?? null;
   draft.emit('data-lease-ended', { ...ending, lease: id, owner, requester, done, rounds, artifact, spent, refund });
 }
 
-/** The open lease, if the sender is that party of it; otherwise the reason. */
+/** The open and undisputed lease, if the sender is that party of it; otherwise the reason. */
 function leaseFor(draft: Draft, id: Digest, party: 'owner' | 'requester', from: string): DataLease | string {
   const lease = draft.get(dataLeaseKey(id));
   if (lease === undefined) return 'unknownLease';
   if (from !== lease[party]) return party === 'owner' ? 'notOwner' : 'notRequester';
+  if (isDisputed(lease)) return 'roundDisputed';
   return isOpen(lease.status) ? lease : 'leaseEnded';
 }
 
@@ -116,7 +121,8 @@ export function acceptLease(draft: Draft, by: string, call: DataCalls['accept-le
   const lease = leaseFor(draft, call.lease, 'owner', by);
   if (typeof lease === 'string') return lease;
   if (lease.status !== 'requested') return 'wrongLeaseState';
-  beginTurn(draft, lease, 'running');
+  if (lacksStake(draft, by)) return 'ownerNotStaked';
+  beginTurn(draft, bondOwner(draft, lease), 'running');
   draft.emit('data-lease-accepted', { lease: lease.id, by });
   return undefined;
 }
@@ -144,7 +150,13 @@ export function confirmRound(draft: Draft, by: string, { lease: id, artifact }: 
   if (delivered === null) return 'wrongLeaseState';
   if (artifact !== delivered.artifact) return 'wrongArtifact';
   const round = lease.done + 1;
-  const paid = { ...payOwner(draft, lease, price), done: round, delivered: null, confirmed: delivered };
+  const paid = {
+    ...payOwner(draft, clearDispute(draft, lease), price),
+    done: round,
+    delivered: null,
+    confirmed: delivered,
+  };
+  if (lease.recourse !== undefined) moveReputation(draft, owner, 1, price);
   putLast(draft, productsKey, lease.product);
   draft.emit('data-round-paid', { lease: id, by, round, artifact, owner, amount: price });
   if (round < lease.rounds) beginTurn(draft, paid, 'running');

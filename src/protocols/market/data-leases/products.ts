@@ -2,6 +2,8 @@
 import type { Draft, Refusal } from '../../chain/ledger/draft.ts';
 import type { Key } from '../../chain/ledger/entries.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
+import { marketKey, memberKey } from '../entries.ts';
+import { hasRules4 } from '../parameters.ts';
 import type { DataCalls } from './calls.ts';
 import { productIdOf, productKey, productsKey, type Product } from './entries.ts';
 import { dataLeaseLimits } from './fields.ts';
@@ -38,10 +40,19 @@ function makeRoom(draft: Draft): Refusal {
   return undefined;
 }
 
+/** Under rules 4 only an active member offers products and accepts leases. */
+export function lacksStake(draft: Draft, owner: string): boolean {
+  if (!hasRules4(draft.need(marketKey))) return false;
+
+  const member = draft.get(memberKey(owner));
+  return member?.role !== 'owner' || member.standing !== 'active';
+}
+
 export function offerProduct(draft: Draft, owner: string, call: DataCalls['offer-product']): Refusal {
   const { type: _, ...listing } = call;
   const { name, purpose, price, manifests } = listing;
   if (price === 0) return 'zeroAmount';
+  if (lacksStake(draft, owner)) return 'ownerNotStaked';
   const id = productIdOf(owner, name);
   const before = draft.get(productKey(id));
   const refusal = before === undefined ? makeRoom(draft) : undefined;

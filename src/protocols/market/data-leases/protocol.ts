@@ -3,7 +3,7 @@ import type { Property } from '../../../kernel/properties.ts';
 import { defineProtocol } from '../../define.ts';
 import { sometimes as sometimesObserved } from '../../sometimes.ts';
 import type { DataEvents } from './events.ts';
-import { dataLeaseInvariants } from './invariants.ts';
+import { dataLeaseInvariants, honestOwnersKeepStake } from './invariants.ts';
 import { dataLeaseGoals } from './liveness.ts';
 
 /** With the type of the event's data. */
@@ -20,11 +20,12 @@ export const dataLeasesProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any: every state of a lease has a deadline',
-    byzantine: 'any requesters; owners are trusted to train as they state',
-    liars: ['requester'],
+    byzantine:
+      'any requesters, and under rules 4 owners that withhold files; owners are trusted to train as they state',
+    liars: ['requester', 'owner'],
   },
   messages: [],
-  records: {},
+  records: { 'data-round-relayed': 'an auditor gave the files of a disputed round to its requester' },
   invariants: dataLeaseInvariants,
   phrases: [
     ...dataLeaseGoals,
@@ -33,6 +34,9 @@ export const dataLeasesProtocol = defineProtocol({
     sometimes('a data lease was stopped', 'data-lease-ended', ({ status }) => status === 'stopped'),
     sometimes('a data lease was cancelled', 'data-lease-ended', ({ status }) => status === 'cancelled'),
     sometimes('a data lease expired', 'data-lease-ended', ({ status }) => status === 'expired'),
+    sometimes('an owner was convicted', 'data-dispute-resolved', ({ verdict }) => verdict === 'withheld'),
+    sometimes('a disputed round was available', 'data-dispute-resolved', ({ verdict }) => verdict === 'available'),
+    honestOwnersKeepStake,
   ],
   measures: [],
 });

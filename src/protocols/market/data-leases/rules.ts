@@ -3,7 +3,8 @@ import type { Draft, Refusal } from '../../chain/ledger/draft.ts';
 import { marketKey } from '../entries.ts';
 import { hasRules2, type MarketParameters } from '../parameters.ts';
 import type { DataCalls } from './calls.ts';
-import { acceptLease, cancelLease, confirmRound, deliverRound, endLease, expireLeases, leaseData } from './leases.ts';
+import { attestRound, disputeRound, timeOutDisputes, withdrawAndConfirm } from './disputes.ts';
+import { acceptLease, cancelLease, deliverRound, endLease, expireLeases, leaseData } from './leases.ts';
 import { offerProduct, withdrawProduct } from './products.ts';
 
 /** Validators always run `soundDataRules`. A test may replace a part of them, to show that an invariant notices. */
@@ -21,11 +22,16 @@ export const soundDataRules: DataRules = {
     'lease-data': leaseData,
     'accept-lease': acceptLease,
     'deliver-round': deliverRound,
-    'confirm-round': confirmRound,
+    'confirm-round': withdrawAndConfirm,
     'end-lease': endLease,
     'cancel-lease': cancelLease,
+    'dispute-round': disputeRound,
+    'attest-round': attestRound,
   },
-  expire: expireLeases,
+  expire(draft) {
+    timeOutDisputes(draft);
+    expireLeases(draft);
+  },
 };
 
 export const hasDataLeases = (market: MarketParameters | undefined): boolean =>

@@ -35,11 +35,17 @@ const trainingGiven = defineMessage(
 export type ResultWanted = typeof resultWanted.Type;
 const resultWanted = defineMessage('ResultWanted', { lease }, [], inline);
 
-/** model.safetensors, artifact.json, and the `manifestsFile` of the persons. */
+/** model.safetensors, artifact.json, and the `manifestsFile` of the persons. An auditor also gets the terms. */
 export type ResultGiven = typeof resultGiven.Type;
 const resultGiven = defineMessage(
   'ResultGiven',
-  { lease, model: BlobRefSchema, artifact: BlobRefSchema, manifests: BlobRefSchema },
+  {
+    lease,
+    model: BlobRefSchema,
+    artifact: BlobRefSchema,
+    manifests: BlobRefSchema,
+    training: Schema.optionalKey(LeaseTraining),
+  },
   [],
   withFiles,
 );

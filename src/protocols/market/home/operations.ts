@@ -1,5 +1,6 @@
 /** What the user of an owner's node may ask of it. */
 import * as Schema from 'effect/Schema';
+import { AmountSchema } from '../../chain/ledger/amounts.ts';
 import { between, CountSchema, DigestSchema } from '../../define.ts';
 import { Delta, Epsilon } from '../../personal-data/budget.ts';
 import { Name, Timestamp } from '../../personal-data/documents.ts';
@@ -80,7 +81,11 @@ export const ownerOperations = {
     about: "The owner's data products.",
     changes: false,
     input: Schema.Struct({}),
-    result: Schema.Struct({ account: DigestSchema, products: Schema.Array(ProductView) }),
+    result: Schema.Struct({
+      account: DigestSchema,
+      products: Schema.Array(ProductView),
+      stake: optional(AmountSchema, 'Only under rules 4.'),
+    }),
   },
   ...revocationOperations,
 } as const;

@@ -11,7 +11,7 @@ export const homeProtocol = defineProtocol({
   tolerates: {
     crash: 'any nodes; a lease whose owner stays down is refunded',
     byzantine: 'any requesters; an owner is trusted to train as it states',
-    liars: ['requester'],
+    liars: ['requester', 'owner'],
   },
   messages: homeMessages,
   records: jointRecords,

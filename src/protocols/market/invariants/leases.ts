@@ -130,6 +130,9 @@ export const slashedOnce = always(
       if (big(slashed) >= least && big(slashed) <= most) return undefined;
       return `${leaseWords(ended)} ended as ${outcome}, and lost ${big(slashed)} of a stake of ${big(stake)}`;
     },
+    'data-dispute-resolved'({ lease, round, owner, slashed }, memory) {
+      memory.last = { job: lease, lease: round, worker: owner, owed: slashed };
+    },
     'market-charged'({ job, account, amount, for: charge }, { last }) {
       const isOfLast = last !== null && last.job === job && last.worker === account;
       if (charge !== 'fraud' && !(charge === 'silence' && isOfLast)) return undefined;

@@ -61,6 +61,9 @@ export const stakeStaysBonded = always('no member withdraws its stake before its
   'member-joined'({ account }, bonds) {
     bonds[account] = { leftAt: null, leases: 0 };
   },
+  'owner-joined'({ account }, bonds) {
+    bonds[account] = { leftAt: null, leases: 0 };
+  },
   'member-moved'({ account, to, height }, bonds) {
     if (to === 'left' || to === 'banned') bonds[account] = { leftAt: height, leases: bonds[account]?.leases ?? 0 };
   },

@@ -32,6 +32,7 @@ export const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
   'market/beacon': struct({ round: Count, open: orNull(struct({ deadline: Count })) }),
   'market/workers': listOf(Digest, rosterMax.worker),
   'market/auditors': listOf(Digest, rosterMax.auditor),
+  'market/owners': listOf(Digest, rosterMax.owner),
   'market/sweep': listOf(Digest, jobsPerSweepMax),
   'market/sponsor': struct({ drafted: Count, jobs: list(Digest) }),
   'market/outcome': struct({

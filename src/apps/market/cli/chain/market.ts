@@ -66,11 +66,12 @@ async function overview(reader: Reader, sweepBlocks: number): Promise<Shown> {
     entry: { round, open },
   } = await reader.need(beaconKey);
   const [workers, auditors] = [await membersIn(reader, 'worker'), await membersIn(reader, 'auditor')];
+  const owners = await membersIn(reader, 'owner');
   const jobs = [];
   for (let remainder = 0; remainder < sweepBlocks; remainder += 1) {
     jobs.push(...(await jobsIn(reader, (await reader.entry(sweepKey(remainder))) ?? [])));
   }
-  const members = [...workers, ...auditors].map(({ node, role, standing, stake, work, account }) => [
+  const members = [...workers, ...auditors, ...owners].map(({ node, role, standing, stake, work, account }) => [
     node,
     role,
     standing,
@@ -89,6 +90,7 @@ async function overview(reader: Reader, sweepBlocks: number): Promise<Shown> {
       beacon: { round, deadline: open?.deadline ?? null },
       workers,
       auditors,
+      ...(owners.length > 0 && { owners }),
       jobs: jobs.map((job) => workJson(job, summaryOf)),
     },
     [

@@ -10,7 +10,8 @@ import {
 } from '../../../../actors/market/explorer/overview.ts';
 import { toBigInt } from '../../../../kernel/integers.ts';
 import { counted, printable } from '../../../../kernel/plain-words.ts';
-import { validatorKey } from '../../../../protocols/chain/ledger/entries.ts';
+import { parametersKey, reputationKey, validatorKey } from '../../../../protocols/chain/ledger/entries.ts';
+import { decayed } from '../../../../protocols/chain/ledger/reputation.ts';
 import {
   dataLeaseKey,
   productKey,
@@ -29,8 +30,9 @@ export function addLocks(state: State, balances: Balances): void {
     balances.of(sponsor).escrow += toBigInt(escrow);
     if (dispute !== null) balances.of(dispute.challenger).deposits += toBigInt(dispute.deposit);
   }
-  for (const [, { requester, escrow }] of state.under(dataLeaseKey(''))) {
+  for (const [, { requester, escrow, dispute }] of state.under(dataLeaseKey(''))) {
     balances.of(requester).escrow += toBigInt(escrow);
+    balances.of(requester).deposits += toBigInt(dispute?.deposit ?? 0);
   }
 }
 
@@ -61,6 +63,12 @@ export function offerOf(entry: Product): Required<OfferedProduct> {
 export const productsOnOffer = (state: State): Product[] =>
   state.under(productKey('')).flatMap(([, product]) => (product.isOffered ? [product] : []));
 
+function reputationsIn(state: State): Map<string, number> {
+  const parameters = state.entry(parametersKey)!;
+  const entries = state.under(reputationKey(''));
+  return new Map(entries.map(([account, entry]) => [account, decayed(entry, state.height, parameters).score]));
+}
+
 export function overviewOfState(
   state: State,
   views: readonly ModuleView[],
@@ -79,5 +87,6 @@ export function overviewOfState(
     products: products.map(offerOf),
     members: members.map(([account, { role, standing }]) => ({ account, role: roleName(role), standing })),
     balances: balancesIn(state, views),
+    reputations: reputationsIn(state),
   };
 }

@@ -1,6 +1,6 @@
 /** `orrery market jobs`: all jobs of a chain and the data on offer, or one of them. */
 import { compareJobs, isOpenJob, jobColumns, jobsTable } from '../../../../actors/chain/explorer/job-summary.ts';
-import type { Overview } from '../../../../actors/market/explorer/overview.ts';
+import { ownerStandingOf, type Overview } from '../../../../actors/market/explorer/overview.ts';
 import { namingOf, productsTable, shortId } from '../../../../actors/market/explorer/tables.ts';
 import type { ValueMap } from '../../../../kernel/codec.ts';
 import { counted, printable } from '../../../../kernel/plain-words.ts';
@@ -30,8 +30,14 @@ const endedRowsMax = 20;
 
 const nameOf = ({ own }: Known, id: string): string | null => own.find(({ job }) => job === id)?.name ?? null;
 
-function productJson({ id, price, ...listing }: Product): ValueMap {
-  return { product: id, ...listing, price: decimal(price) };
+function productJson(overview: Overview, { id, price, ...listing }: Product): ValueMap {
+  const standing = ownerStandingOf(overview, listing.owner);
+  return {
+    product: id,
+    ...listing,
+    price: decimal(price),
+    ...(standing && { ...standing, stake: `${standing.stake}` }),
+  };
 }
 
 /** The proved jobs in their order, without the pieces of the user's own sharded jobs. */
@@ -63,24 +69,26 @@ function shownList(known: Known, endedMax: number): Shown {
     name: nameOf(known, job.job),
     isProved: true,
   }));
-  const json = { jobs: [...proved, ...unproved.map(recordJson)], products: productsOnOffer(state).map(productJson) };
+  const json = { jobs: [...proved, ...unproved.map(recordJson)], products: productsOnOffer(state).map((one) => productJson(overview, one)) };
   const offers = linesOf(productsTable(overview, overview.products));
   return reader.shown(json, [...jobLines(known, endedMax), ...(offers.length === 0 ? [] : ['', ...offers])]);
 }
 
-function shownProduct(reader: Reader, entry: Product): Shown {
+function shownProduct({ reader, overview }: Known, entry: Product): Shown {
   const { product, name, owner, purpose, price, details } = offerOf(entry);
+  const standing = ownerStandingOf(overview, owner);
   const rows = [
     ['product', product],
     ['name', name],
     ['owner', owner],
+    ...Object.entries(standing ?? {}).map(([title, value]) => [title, String(value)]),
     ['status', `${entry.isOffered ? 'offered' : 'withdrawn'}; ${counted(entry.leases.length, 'open lease')}`],
     ['purpose', purpose],
     ['price of a round', String(price)],
     ['consents', entry.manifests],
     ['as its owner says', details],
   ];
-  return reader.shown(productJson(entry), tableLines(rows));
+  return reader.shown(productJson(overview, entry), tableLines(rows));
 }
 
 function shownRecord(record: OwnJob): Shown {
@@ -120,7 +128,7 @@ function idCalled({ state, overview, own }: Known, text: string): string {
 
 async function shownOne(call: Call, known: Known, id: string): Promise<Shown> {
   const product = known.state.entry(productKey(id));
-  if (product !== null) return shownProduct(known.reader, product);
+  if (product !== null) return shownProduct(known, product);
   const record = known.unproved.find(({ job }) => job === id);
   if (record?.sharding !== undefined) return shownSharded(known, record);
   if (record !== undefined) return shownRecord(record);

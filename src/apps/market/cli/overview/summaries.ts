@@ -1,8 +1,8 @@
 /** The market's entries as the jobs that commands and pages show. */
 import type { JobSummary } from '../../../../actors/chain/explorer/job-summary.ts';
-import { dataAwaited } from '../../../../actors/market/explorer/overview.ts';
+import { dataAwaited, disputeAwaited } from '../../../../actors/market/explorer/overview.ts';
 import { toBigInt } from '../../../../kernel/integers.ts';
-import { dataLeaseKey, isOpen, type DataLease } from '../../../../protocols/market/data-leases/entries.ts';
+import { dataLeaseKey, isDisputed, isOpen, type DataLease } from '../../../../protocols/market/data-leases/entries.ts';
 import { hasEnded, marketJobKey, type MarketJob } from '../../../../protocols/market/entries.ts';
 import { outcomeKey, type Outcome } from '../../../../protocols/market/outcomes.ts';
 import type { State } from '../../../chain/cli/state.ts';
@@ -59,6 +59,7 @@ export function summaryOfData(lease: DataLease): JobSummary {
     dueAt: isOpen(status) ? deadline : null,
     endedAt: isOpen(status) ? null : deadline,
     waitsFor: isOpen(status) ? dataAwaited(status, done) : null,
+    ...(isDisputed(lease) && { waitsFor: disputeAwaited(done) }),
     reason,
     model: lease.confirmed?.model ?? null,
     totalReward: toBigInt(lease.price) * BigInt(lease.rounds),

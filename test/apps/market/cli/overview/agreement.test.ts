@@ -9,6 +9,7 @@ import { History } from '../../../../../src/actors/chain/explorer/history.ts';
 import type { JobSummary } from '../../../../../src/actors/chain/explorer/job-summary.ts';
 import { overviewOfRun } from '../../../../../src/actors/market/explorer/from-events.ts';
 import type { Overview, WorkLease } from '../../../../../src/actors/market/explorer/overview.ts';
+import { productsTable } from '../../../../../src/actors/market/explorer/tables.ts';
 import { entrySchemaOf } from '../../../../../src/apps/chain/cli/entry-schemas.ts';
 import { stateOf } from '../../../../../src/apps/chain/cli/state.ts';
 import { marketView } from '../../../../../src/apps/market/cli/chain/market.ts';
@@ -19,6 +20,7 @@ import { supplyKey } from '../../../../../src/protocols/chain/ledger/entries.ts'
 import { entriesOf } from '../../../../../src/protocols/chain/ledger/state-tree.ts';
 import type { Call } from '../../../../../src/protocols/market/calls.ts';
 import { digest, doubleVote, v0, type TestChain } from '../../../../protocols/chain/ledger/test-chain.ts';
+import { TestDisputes } from '../../../../protocols/market/data-leases/test-disputes.ts';
 import { lease, movesTo, product, TestLeases } from '../../../../protocols/market/data-leases/test-leases.ts';
 import { callOf, type Pick } from '../../../../protocols/market/random-calls.ts';
 import { historyOf, names, TestMarket } from '../../../../protocols/market/test-market.ts';
@@ -124,6 +126,22 @@ test('in every state of a lease of data', () => {
   chain.call('requester', { type: 'cancel-lease', lease });
   chain.call('owner', { type: 'withdraw-product', product });
   expect(expectAgreement(chain)).toMatchObject({ jobs: [{ spent: 101n + 50n, reason: 'byRequester' }], products: [] });
+});
+
+test.each([
+  ['-', '400', 25],
+  ['++', '400', 25],
+  ['---', '299', 0],
+])('after the findings %s in a disputed round', (findings, stake, reputation) => {
+  const chain = new TestDisputes({ moves: movesTo.lastDelivered });
+  expectAgreement(chain);
+  chain.disputeWith(findings);
+
+  for (const overview of [expectAgreement(chain), ofState(chain)]) {
+    const { columns, rows } = productsTable(overview, overview.products);
+    expect(JSON.stringify(rows[0]![columns.indexOf('stake')])).toContain(stake);
+    expect(rows[0]![columns.indexOf('reputation')]).toBe(reputation);
+  }
 });
 
 test('with a job in rounds, a proposal, and a slash of unbonding stake', () => {

@@ -9,6 +9,7 @@ import { prepareNode } from '../../../../../live/service/run-node.ts';
 import { superviseMachine } from '../../../../../live/service/supervisor/machine.ts';
 import { accountKey, parametersKey } from '../../../../../protocols/chain/ledger/entries.ts';
 import { memberKey } from '../../../../../protocols/market/entries.ts';
+import { hasRules4 } from '../../../../../protocols/market/parameters.ts';
 import { problemText } from '../../../../../scenario/problems.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../../terminal/exit-codes.ts';
@@ -31,6 +32,8 @@ interface Plan extends Contents {
   readonly file: string;
   readonly settings: Settings;
   readonly depositMin: number;
+  /** An account has one membership. An owner's may move to a new node, since each product names its own. */
+  readonly hasOwnersStake: boolean;
 }
 
 /** Checks all that needs no network, and writes nothing. */
@@ -55,7 +58,8 @@ async function planOf(call: JoinCall, given: string | undefined, address: string
   const { text: scenarioText, parameters } = await strangersScenario(call, genesis, file, role);
   const settings = settingsOf(call, { role, address, before, network: genesis.network, parameters });
   const wallet = flags.wallet === undefined ? undefined : walletOf(flags.wallet, call);
-  return { file, role, genesis, scenarioText, wallet, settings, depositMin: parameters.depositMin };
+  const hasOwnersStake = role === 'owner' && hasRules4(parameters);
+  return { file, role, genesis, scenarioText, wallet, settings, hasOwnersStake, depositMin: parameters.depositMin };
 }
 
 /** Writes the folder once the chain has answered. Returns how to watch a member, and undefined for another role. */
@@ -77,6 +81,7 @@ async function prepare(given: JoinCall, plan: Plan): Promise<Watching | undefine
   const words = `${node} is on the chain ${chain}.\nIts account ${account} has ${balance} tokens, and ${wallet} spends them.`;
   tell(call, 'ready', { node, chain, account, balance, wallet }, words);
   const fees = reserve.transactions * Number(toBigInt(parameters.minimumFee)) + reserve.disputes * plan.depositMin;
+  if (plan.hasOwnersStake && member?.role !== 'owner') checkMember(member, node, account);
   if (stake !== undefined) {
     checkMember(member, node, account);
     if (isBonded(member)) await updateMember(call, role, member, settings);

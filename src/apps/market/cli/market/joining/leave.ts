@@ -7,6 +7,7 @@ import type { Header } from '../../../../../protocols/chain/ledger/blocks.ts';
 import { accountKey, parametersKey } from '../../../../../protocols/chain/ledger/entries.ts';
 import { memberKey, type Member } from '../../../../../protocols/market/entries.ts';
 import { memberOperations } from '../../../../../protocols/market/exchange/party-operations.ts';
+import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, type Shown } from '../../../../chain/cli/outcomes.ts';
 import type { Reader } from '../../../../chain/cli/reader.ts';
@@ -26,6 +27,11 @@ async function tellNode(node: PartyNode<typeof memberOperations>): Promise<boole
     return (await node.ask('market.leave', {})).isLeaving;
   } catch (error) {
     if (error instanceof ChainFailed && error.reason === 'unreachable') return false;
+    if (error instanceof ChainFailed && error.reason === 'notOnThisChain') {
+      throw new CommandRefused(
+        'an owner has no stake before rules 4 of the market: `orrery market offer --withdraw` ends its offers',
+      );
+    }
     throw error;
   }
 }
@@ -57,7 +63,7 @@ function waitingWords({ stake, freeAt, jobs }: Member): string {
 
 export async function leave(call: Call): Promise<Shown> {
   const { flags, terminal } = call;
-  const place = partyPlaceOf(call, ['provider', 'auditor']);
+  const place = partyPlaceOf(call, ['provider', 'auditor', 'owner']);
   const node = new PartyNode(call, place, memberOperations);
   const wallet = isStrangerId(place.node) ? parseNodeId(place.node)!.role : place.node;
   const { account } = walletOf(wallet, call);

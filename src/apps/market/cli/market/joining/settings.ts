@@ -1,7 +1,7 @@
 /** The settings of a stranger's node: those of its node.yaml, with the changes that the flags ask for. */
 import type { ValueMap } from '../../../../../kernel/codec.ts';
 import { isTcpAddress, tcpAddressForm } from '../../../../../live/node/address-form.ts';
-import type { MarketParameters } from '../../../../../protocols/market/parameters.ts';
+import { hasRules4, type MarketParameters } from '../../../../../protocols/market/parameters.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { countOf } from '../../../../chain/cli/flags.ts';
 import { textsAt } from '../../../../chain/cli/gateway.ts';
@@ -55,7 +55,8 @@ export function settingsOf(call: JoinCall, given: Given): Settings {
   const { role, before, network } = given;
   const rule = stakeRuleOf(given);
   if (flags.stake !== undefined && rule === undefined) {
-    throw new CommandRefused(`the role ${role} stakes nothing: leave out --stake`);
+    const stakes = role === 'owner' && hasRules4(given.parameters) ? 'by the prices of its offers' : 'nothing';
+    throw new CommandRefused(`the role ${role} stakes ${stakes}: leave out --stake`);
   }
   if (flags.price !== undefined && role !== 'provider') {
     throw new CommandRefused('only a provider has a price for its work: leave out --price');

@@ -51,7 +51,7 @@ export const joiningVerbs = (): Verb[] => [
   ],
   [
     'leave',
-    'end the membership of a provider or auditor, and get its stake back',
+    'end the membership of a provider, auditor or owner, and get its stake back',
     '--net mine',
     leaving,
     async () => (await import('./leave.ts')).leave,

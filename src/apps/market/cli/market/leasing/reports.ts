@@ -28,6 +28,8 @@ export const reasonWords: Readonly<Record<string, string>> = {
   ownerSilent: 'the owner missed its deadline. If that repeats, it may be gone: lease another product',
   notConfirmed:
     'the requester did not confirm a round in time, which is paid nevertheless. It was away, or the owner gave no files',
+  withheld: 'the owner gave auditors no sound files of a round. That round is refunded, and the owner has lost stake',
+  tooManyDisputes: 'three rounds arrived only after a dispute: check the connection, or lease another product',
   deleted: 'the ledger has refunded the rest, and deleted the lease before the requester saw its end',
   unknownProduct: 'the product is not offered: `orrery market jobs` lists those that are',
   priceChanged: 'the owner has changed the price: try again',

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { counted, printable } from '../../../../../kernel/plain-words.ts';
 import { dataLeaseLimits } from '../../../../../protocols/market/data-leases/fields.ts';
+import { memberOperations } from '../../../../../protocols/market/exchange/party-operations.ts';
 import {
   ownerAdvice,
   ownerOperations,
@@ -10,7 +11,7 @@ import {
 } from '../../../../../protocols/market/home/operations.ts';
 import { exclusions } from '../../../../../protocols/personal-data/store.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
-import { countOf, type Call } from '../../../../chain/cli/flags.ts';
+import { countOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, type Shown } from '../../../../chain/cli/outcomes.ts';
 import { nameOf, numberOf } from '../../../../learning/cli/privacy/flag-values.ts';
 import { partyOf, type PartyNode } from '../party.ts';
@@ -25,7 +26,9 @@ interface OfferFlags extends EnrolmentFlags {
   readonly timeout: string;
 }
 
-type OwnerNode = Pick<PartyNode<typeof ownerOperations>, 'place' | 'ask'>;
+const operations = { ...ownerOperations, ...memberOperations };
+
+type OwnerNode = Pick<PartyNode<typeof operations>, 'place' | 'ask'>;
 
 const pauseMs = 250;
 
@@ -45,7 +48,7 @@ function offerOf(product: string, flags: OfferFlags): InputOf<'market.offer'> {
 
 /** A node with many persons may answer too late. Each of these operations is safe to repeat. */
 function patientOwner(call: Call, timeoutMs: number): OwnerNode {
-  const node = partyOf(call, 'owner', ownerOperations);
+  const node = partyOf(call, 'owner', operations);
   const { terminal } = call;
   return {
     place: node.place,
@@ -85,6 +88,10 @@ async function provedView(
     const { account, products } = await node.ask('market.offers', {});
     const view = products.find((one) => one.product === product);
     if (view !== undefined && view.status !== 'pending') return view;
+    if (view?.refusal === 'stillBonded') {
+      const message = `the owner has left the market, and joins again once its stake is back. ${goesOn}`;
+      throw new ChainFailed('pending', 'stillBonded', message, { product });
+    }
     if (view?.refusal) {
       const reason = printable(view.refusal);
       const advice = ['insufficientFunds', 'unknownAccount'].includes(reason)
@@ -112,17 +119,21 @@ export async function offer(call: Call<OfferFlags>, name: string): Promise<Shown
   const timeoutMs = 1_000 * countOf(flags.timeout, '--timeout', 1, 86_400);
   const enrolment = readEnrolment(name, flags, terminal.words);
   const node = patientOwner(call, timeoutMs);
-  const { products } = await node.ask('market.offers', {});
+  const { products, stake: before } = await node.ask('market.offers', {});
   if (!input.withdraw && input.price === undefined && products.every((one) => one.name !== name)) {
     throw new CommandRefused(`${name} was never offered: give the --price of a round`);
   }
   if (enrolment !== undefined) await enrol(node, enrolment, call);
+  // An offer undoes `market leave`. Before rules 4 an owner has no stake, and is no member.
+  if (before !== undefined && !input.withdraw) await node.ask('market.join', {});
   const purpose = enrolment && { purpose: enrolment.purpose };
   const { product } = await node.ask('market.offer', { ...input, ...purpose });
   const view = await provedView(node, product, timeoutMs, call);
   const { data: folder = null } = node.place;
-  const json = { ...view, folder };
-  if (input.withdraw) return { json, lines: [`${name} is withdrawn. Leases that have begun go on.`] };
+  const { stake } = await node.ask('market.offers', {});
+  const json = { ...view, folder, ...(stake !== undefined && { stake: decimal(stake) }) };
+  const staked = stake ? [`${decimal(stake)} tokens are staked. \`orrery market leave\` takes them back.`] : [];
+  if (input.withdraw) return { json, lines: [`${name} is withdrawn. Leases that have begun go on.`, ...staked] };
   if (view.status !== 'offered') {
     const message = [`${name} is not offered until it has a person that it may use.`, ...exclusionLines(view)];
     throw new ChainFailed('declined', 'noPersons', message.join(' '), { product });
@@ -132,6 +143,7 @@ export async function offer(call: Call<OfferFlags>, name: string): Promise<Shown
     `${counted(view.persons, 'person')}; ${view.price} a round; a lease has ε ≤ ${view.epsilonMax} and ` +
       `at least ${counted(view.roundsMin, 'round')}.`,
     ...exclusionLines(view),
+    ...staked,
     ...(folder === null ? [] : [`The folder for \`orrery privacy spent\` and \`revoke\` is ${folder}.`]),
   ];
   return { json, lines };

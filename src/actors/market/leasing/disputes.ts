@@ -1,0 +1,74 @@
+/** What a requester does under rules 4 when an owner records a round, and gives no files or wrong ones. */
+import type { NodeId } from '../../../kernel/ids.ts';
+import { isLess, plus } from '../../../protocols/chain/ledger/amounts.ts';
+import { accountKey } from '../../../protocols/chain/ledger/entries.ts';
+import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
+import type { DeliveryFault } from '../../../protocols/market/data-leases/delivery.ts';
+import { isDisputed, type DataLease } from '../../../protocols/market/data-leases/entries.ts';
+import type { Own } from '../../chain/client/part.ts';
+import { read } from '../../chain/client/reader.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { accountOf } from '../../chain/client/wallet.ts';
+import { change, type Held, type Leasing } from './state.ts';
+
+/** Each dispute that the owner survives may cost a deposit, so the requester ends a lease after so many. */
+const disputesMax = 3;
+
+/** The faults that an auditor would find too. */
+const provableFaults: ReadonlySet<DeliveryFault> = new Set([
+  'invalidArtifact',
+  'artifactOfOtherLease',
+  'otherModel',
+  'invalidModel',
+  'termsNotFollowed',
+  'otherManifests',
+]);
+
+const hasVerdict = (lease: DataLease): boolean => lease.dispute !== undefined && !isDisputed(lease);
+
+/** The owner and, after a verdict, the auditors that have the round. A node that gave wrong files is left out. */
+export function sourcesOf({ kept: { lease }, faulty = [] }: Held): NodeId[] {
+  if (lease === null) return [];
+
+  const holders = hasVerdict(lease) ? lease.dispute!.seats.filter(({ finding }) => finding === 'sound') : [];
+  return [lease.ownerNode, ...holders.map(({ node }) => node)].filter((node) => !faulty.includes(node));
+}
+
+/** Notes who gave the files that have failed the check. False if a dispute cannot help against this fault. */
+export function blameSource(own: Own<Leasing>, { kept, source, faulty = [] }: Held, fault: DeliveryFault): boolean {
+  if (kept.lease === null || source === undefined) return false;
+
+  // After a verdict no answer is merely late, and the owner must not keep the requester from checking an auditor's.
+  const isStalling = fault === 'unrecordedArtifact' && hasVerdict(kept.lease);
+  if (!provableFaults.has(fault) && !isStalling) return false;
+
+  change(own, kept.id, { faulty: [...faulty, source] });
+  return true;
+}
+
+/** The requester disputes wrong files at once, and missing ones after half of its turn. */
+function wantsDispute(step: Step, { kept: { lease, result }, faulty = [] }: Held): boolean {
+  if (lease?.recourse === undefined || lease.status !== 'delivered' || lease.dispute !== undefined) return false;
+  if (result?.hash === lease.delivered?.artifact) return false;
+
+  return faulty.length > 0 || 2 * (lease.deadline - step.height) <= lease.recourse.confirmBlocks;
+}
+
+/** Keeps the balance current while a dispute waits for the tokens of its deposit. */
+export function pollBalance(step: Step, held: Held): void {
+  if (wantsDispute(step, held)) read(step, accountKey(accountOf(step, step.profile.self).key));
+}
+
+/** The dispute that is due, if the requester can pay for it: a refusal would hold up its other leases. */
+export function dueDispute(step: Step, held: Held): DataCall | undefined {
+  if (!wantsDispute(step, held)) return undefined;
+
+  const { id, done, recourse } = held.kept.lease!;
+  const balance = accountOf(step, step.profile.self).entry?.balance ?? 0;
+  if (isLess(balance, plus(recourse!.deposit, step.context.fee))) return undefined;
+  return { type: 'dispute-round', lease: id, round: done + 1 };
+}
+
+/** Whether the requester ends the lease with the round that it has just got. */
+export const hasTooManyDisputes = (lease: DataLease): boolean =>
+  (lease.recourse?.disputes ?? 0) >= disputesMax && lease.status === 'delivered' && lease.done + 1 < lease.rounds;
