@@ -69,7 +69,10 @@ function shownList(known: Known, endedMax: number): Shown {
     name: nameOf(known, job.job),
     isProved: true,
   }));
-  const json = { jobs: [...proved, ...unproved.map(recordJson)], products: productsOnOffer(state).map((one) => productJson(overview, one)) };
+  const json = {
+    jobs: [...proved, ...unproved.map(recordJson)],
+    products: productsOnOffer(state).map((one) => productJson(overview, one)),
+  };
   const offers = linesOf(productsTable(overview, overview.products));
   return reader.shown(json, [...jobLines(known, endedMax), ...(offers.length === 0 ? [] : ['', ...offers])]);
 }
