@@ -81,8 +81,10 @@ class Pupil implements learner.LocalStep {
     return this.serveVault() ?? (this.runTask() as Trained);
   }
 
-  observed(kind: string) {
-    return this.commands.flatMap((command) => (command.type === 'record' && command.kind === kind ? command.data : []));
+  observed(kind: string): ValueMap[] {
+    return this.commands.flatMap((command) =>
+      command.type === 'record' && command.kind === kind ? (command.data as ValueMap) : [],
+    );
   }
 }
 
