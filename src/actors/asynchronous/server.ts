@@ -7,13 +7,15 @@ import { deviceFailed } from '../../kernel/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { asynchronousProtocol } from '../../protocols/asynchronous/protocol.ts';
 import { applyBufferTask, checkUpdateTask, readTallyTask } from '../../protocols/asynchronous/tasks.ts';
+import { repeatingWhile } from '../alarms.ts';
 import { defineRole, roleSetup } from '../define.ts';
 import { periodMs } from '../delays.ts';
 import { learnerTasks } from '../learning/learner-role.ts';
 import { stepActions } from '../step-actions.ts';
+import * as sites from './server-sites.ts';
 import * as serving from './serving.ts';
 import type { Server } from './serving.ts';
-import type { EventOf, AsynchronousEvent, AsynchronousStep } from './step.ts';
+import type { AsynchronousEvent, AsynchronousStep } from './step.ts';
 
 type Given = { readonly context: Server; readonly event: AsynchronousEvent };
 
@@ -34,6 +36,11 @@ const pausingIf = <const Guard extends string>(guard: Guard) =>
   ({ guard, target: '.pausing', actions: 'noteFailure' }) as const;
 const fromWorkers = <const Action extends string>(action: Action) =>
   [{ guard: 'isFromWorker', actions: action }, { actions: 'rejectStranger' }] as const;
+const fromSites = <const Action extends string>(action: Action) =>
+  [{ guard: 'isFromSite', actions: action }, { actions: 'rejectStranger' }] as const;
+
+const hasSites = ({ context }: Given): boolean => context.attendance !== undefined;
+const isFromWorker = ({ context, event }: Given): boolean => 'from' in event && serving.isWorker(context, event.from);
 
 const { actions } = stepActions(
   (state: Server, event: AsynchronousEvent): AsynchronousStep<Server> => new Step({ ...state }, event),
@@ -44,9 +51,19 @@ const machine = roleSetup<Server, AsynchronousEvent>()
     delays: {
       retry: ({ context }) => periodMs(context.options.retryAfter),
       patience: ({ context }) => periodMs(context.options.patience),
+      poll: ({ context }) => periodMs(sites.pollPeriodUs(context.options)),
     },
     guards: {
-      isFromWorker: ({ context, event }) => 'from' in event && serving.isWorker(context, event.from),
+      isFromWorker,
+      hasSites,
+      isFromSite: (given) => hasSites(given) && isFromWorker(given),
+      canFlush: ({ context }) => serving.canFlush(context),
+      lacksSites: ({ context }) => serving.lacksSites(context),
+      isPoolDue: ({ context }) => context.options.sites !== undefined && serving.isEvaluationDue(context),
+      isPoolComplete: ({ context }) => sites.isPoolComplete(context),
+      isEndingDue: (given) => hasSites(given) && serving.isComplete(given.context),
+      hasEndedBefore: ({ context }) => context.attendance?.hasEndedBefore === true,
+      isSubmitted: ({ context }) => context.attendance?.isSubmitted === true,
       isOfUpdate,
       isOfEvaluation: isOf('evaluation'),
       isLoadLost: isLost('load'),
@@ -61,7 +78,9 @@ const machine = roleSetup<Server, AsynchronousEvent>()
       hasUpdate: ({ context }) => context.inbox.length > 0,
       isEvaluationDue: ({ context }) => serving.isEvaluationDue(context),
       isLastEvaluation: (given) =>
-        isOf('evaluation')(given) && given.context.evaluated!.version >= given.context.options.rounds,
+        !hasSites(given) &&
+        isOf('evaluation')(given) &&
+        given.context.evaluated!.version >= given.context.options.rounds,
     },
     actions: actions({
       restore: serving.restore,
@@ -87,10 +106,16 @@ const machine = roleSetup<Server, AsynchronousEvent>()
       noteFailure: serving.noteFailure,
       noteDivergence: serving.noteDivergence,
       dismiss: serving.dismiss,
-      finish: (step) => step.observe('parameter-server-finished', {}),
-      dismissSender: (step, { from }: EventOf<'ResultQueried'>) => {
-        step.send(from, { kind: 'AssignmentsEnded' });
-      },
+      finish: serving.finish,
+      dismissSender: serving.dismissSender,
+      poll: serving.poll,
+      hearSite: serving.hearSite,
+      beginFlush: (step) => step.set({ isFlushing: true }),
+      stopForLackOfSites: sites.stopForLackOfSites,
+      openPool: sites.openPool,
+      closePool: sites.closePool,
+      saveEnding: sites.saveEnding,
+      takeLateAnswer: sites.takeLateAnswer,
       rejectStranger: (step) => step.reject('notAWorker'),
     }),
   })
@@ -103,7 +128,10 @@ const machine = roleSetup<Server, AsynchronousEvent>()
       loading: {
         ...trying('load'),
         on: {
-          computed: { target: 'serving', actions: 'begin' },
+          computed: [
+            { guard: 'hasEndedBefore', target: 'ended', actions: ['begin', 'finish'] },
+            { target: 'serving', actions: 'begin' },
+          ],
           computeFailed: [pausingIf('isLoadLost'), { target: 'ended', actions: 'noteFailure' }],
         },
       },
@@ -114,6 +142,7 @@ const machine = roleSetup<Server, AsynchronousEvent>()
           AssignmentReturned: fromWorkers('takeBack'),
           ResultSubmitted: fromWorkers('receive'),
           ResultQueried: fromWorkers('answerQuery'),
+          SiteAnswered: fromSites('hearSite'),
           linkDown: { actions: 'release' },
           computeFailed: { guard: 'isRefusedTask', target: 'ended', actions: 'noteFailure' },
         },
@@ -127,6 +156,8 @@ const machine = roleSetup<Server, AsynchronousEvent>()
                   { guard: 'hasDiverged', target: '#parameter-server.ended', actions: 'noteDivergence' },
                   { guard: 'isNextRefused', actions: 'sift' },
                   { guard: 'hasUpdate', target: 'checking' },
+                  { guard: 'canFlush', target: 'applying', actions: 'beginFlush' },
+                  { guard: 'lacksSites', target: 'complete', actions: 'stopForLackOfSites' },
                 ],
               },
               checking: {
@@ -161,7 +192,17 @@ const machine = roleSetup<Server, AsynchronousEvent>()
           evaluation: {
             initial: 'resting',
             states: {
-              resting: { always: { guard: 'isEvaluationDue', target: 'evaluating' } },
+              resting: {
+                always: [
+                  { guard: 'isPoolDue', target: 'pooling' },
+                  { guard: 'isEvaluationDue', target: 'evaluating' },
+                  { guard: 'isEndingDue', target: '#parameter-server.ending' },
+                ],
+              },
+              pooling: {
+                entry: 'openPool',
+                always: { guard: 'isPoolComplete', target: 'resting', actions: 'closePool' },
+              },
               evaluating: {
                 ...trying('evaluate'),
                 on: {
@@ -174,16 +215,27 @@ const machine = roleSetup<Server, AsynchronousEvent>()
               },
             },
           },
+          polls: repeatingWhile('hasSites', 'poll', 'poll'),
           watch: {
             initial: 'watching',
             states: { watching: { after: { patience: { target: 'watching', reenter: true, actions: 'watch' } } } },
           },
         },
       },
+      ending: {
+        ...trying('saveEnding'),
+        on: { saved: { target: 'ended', actions: 'finish' }, saveFailed: '.pausing' },
+      },
       ended: {
         entry: 'dismiss',
-        on: { AssignmentRequested: fromWorkers('dismissSender'), ResultQueried: fromWorkers('dismissSender') },
+        always: { guard: 'isSubmitted', target: 'done' },
+        on: {
+          AssignmentRequested: fromWorkers('dismissSender'),
+          ResultQueried: fromWorkers('dismissSender'),
+          SiteAnswered: fromSites('takeLateAnswer'),
+        },
       },
+      done: { type: 'final' },
     },
   });
 
@@ -194,6 +246,8 @@ export const parameterServer = defineRole({
   machine,
   protocols: [asynchronousProtocol],
   knows: ['async-worker'],
+  // The model and its tally are one record, so no update counts twice in the model that follows.
+  recovery: { about: 'goes on from the model of the backup; its workers train the later rounds again' },
   tasks: [
     ...learnerTasks,
     ...[checkUpdateTask, applyBufferTask, readTallyTask].map((task) => task.checkedBy(acceptanceOf)),

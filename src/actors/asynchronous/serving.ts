@@ -6,6 +6,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { counted } from '../../kernel/plain-words.ts';
 import { deviceFailed } from '../../kernel/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { leastUpdates } from '../../ml/rules/aggregation-rule.ts';
 import type { BufferApplied } from '../../protocols/asynchronous/invariants.ts';
 import {
   asynchronousOptionsOf,
@@ -14,6 +15,7 @@ import {
   type AsynchronousOptions,
 } from '../../protocols/asynchronous/options.ts';
 import {
+  countsOf,
   entryKey,
   modelKey,
   nameOfModel,
@@ -38,8 +40,10 @@ import {
   taskFailed,
 } from '../../protocols/learning/learner/observations.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
+import { faultOfCount } from '../../protocols/learning/training/site-options.ts';
 import { mergeFields } from '../../protocols/learning/training/strategy.ts';
 import { without } from '../handlers/node.ts';
+import * as sites from './server-sites.ts';
 import type { EventOf, AsynchronousStep } from './step.ts';
 
 export interface Server {
@@ -71,6 +75,10 @@ export interface Server {
   idlePeriods: number;
   /** By worker, how many of its updates had bad values since an update of any worker last counted. */
   unfit: Readonly<Record<NodeId, number>>;
+  /** Only with sites, noise or consents. */
+  attendance?: sites.Attendance;
+  /** Whether the buffer is being applied as it is, because no site can add to it. */
+  isFlushing?: boolean;
 }
 
 export type ServerStep = AsynchronousStep<Server>;
@@ -92,10 +100,12 @@ export function serverOf({ config, incarnation }: StartInput): Server {
     reported: null,
     idlePeriods: 0,
     unfit: {},
+    ...sites.startAttendance(config, options),
   };
 }
 
-export const isComplete = ({ model, options }: Server): boolean => model!.version >= options.rounds;
+export const isComplete = ({ model, options, attendance }: Server): boolean =>
+  model!.version >= options.rounds || attendance?.ending.stopped !== undefined;
 export const isWorker = (server: Server, node: NodeId): boolean => Object.hasOwn(server.counted, node);
 const holds = (entries: readonly Submission[], sender: NodeId): boolean =>
   entries.some(({ worker }) => worker === sender);
@@ -110,6 +120,7 @@ const taskInput = (input: object): ValueMap => input as ValueMap;
 export function restore(step: ServerStep, { records }: EventOf<'restored'>): void {
   const { model, entries } = serverStateIn(records, step.state.options.buffer);
   step.set({ model, buffer: entries });
+  sites.restoreEnding(step, records);
 }
 
 export function load(step: ServerStep): void {
@@ -138,6 +149,7 @@ export function begin(step: ServerStep, { result }: EventOf<'computed'>): void {
   const { version } = model;
   step.observe('parameter-server-started', { version, buffered: state.buffer.length });
   if (!isComplete(state)) step.issue(roundOpened(version + 1));
+  if (state.attendance !== undefined) sites.pollSites(step);
 }
 
 // Assignments
@@ -145,7 +157,7 @@ export function begin(step: ServerStep, { result }: EventOf<'computed'>): void {
 /** Gives the model to those who wait, as far as there are places. */
 function assign(step: ServerStep): void {
   const { state } = step;
-  if (state.waiting.length === 0 || isComplete(state)) return;
+  if (state.waiting.length === 0 || isComplete(state) || sites.listAwaitedAtStart(state).length > 0) return;
   const { options, model, incarnation } = state;
   const training = Object.fromEntries(Object.entries(state.training).filter(([, untilUs]) => untilUs > step.mono));
   const chosen = state.waiting
@@ -197,6 +209,20 @@ export function release(step: ServerStep, { peer }: EventOf<'linkDown'>): void {
   assign(step);
 }
 
+/** Polls the sites. The wait for an absent one may end with that. */
+export function poll(step: ServerStep): void {
+  sites.pollSites(step);
+  assign(step);
+}
+
+/** Takes a site's answer. One that trains no more gives up its assignment. */
+export function hearSite(step: ServerStep, event: EventOf<'SiteAnswered'>): void {
+  sites.takeAnswer(step, event);
+  const latest = step.state.latest[event.from];
+  if (event.message.leftOut !== null && latest !== undefined) close(step, event.from, latest);
+  assign(step);
+}
+
 // Updates
 
 /** Repeats the verdict on an update that the server no longer awaits. One in the inbox gets its verdict later. */
@@ -233,12 +259,16 @@ function discard(step: ServerStep, submission: Submission, refusal: Refusal): vo
   settle(step, submission, false);
 }
 
-export function receive(
-  step: ServerStep,
-  { from, message: { assignment, version, update } }: EventOf<'ResultSubmitted'>,
-): void {
+/** A submission without the other fields of its message or entry. */
+function submissionOf(source: Submission): Submission {
+  const { worker, assignment, version, update } = source;
+  return { worker, assignment, version, update, ...countsOf(source) };
+}
+
+export function receive(step: ServerStep, { from, message }: EventOf<'ResultSubmitted'>): void {
   const { state } = step;
-  const [submission, latest] = [{ worker: from, assignment, version, update }, state.latest[from]];
+  const { assignment, version } = message;
+  const [submission, latest] = [submissionOf({ ...message, worker: from }), state.latest[from]];
   if (!awaits(state, from, assignment)) {
     const isRepeated = assignment === state.counted[from] || assignment === latest?.number;
     if (!isRepeated) {
@@ -251,7 +281,14 @@ export function receive(
   assign(step);
 }
 
-function refusalOfEntry(server: Server, { worker, version }: Submission): Refusal | undefined {
+function faultOfSamples(options: AsynchronousOptions, samples: number | undefined): string | undefined {
+  if (options.sites !== undefined) return faultOfCount(samples ?? 0, options.sites);
+  return samples === undefined ? undefined : 'it has a count of samples, and only sites count by their rows';
+}
+
+function refusalOfEntry(server: Server, { worker, version, samples }: Submission): Refusal | undefined {
+  const fault = faultOfSamples(server.options, samples);
+  if (fault !== undefined) return { reason: 'badCount', words: fault };
   if (hasHadItsTurn(server, worker)) {
     return { reason: 'secondInBuffer', words: 'under a robust rule a buffer takes one of each worker' };
   }
@@ -293,9 +330,22 @@ export function discardChecked(step: ServerStep, { result }: EventOf<'computed'>
 const unfitMax = 3;
 
 /** It takes every worker, so Byzantine ones cannot end a training while an honest one is left. */
-export function hasDiverged({ unfit, options }: Server): boolean {
-  return Object.values(unfit).filter((times) => times >= unfitMax).length === options.learners.count;
+export function hasDiverged(server: Server): boolean {
+  const { unfit, options } = server;
+  if (Object.keys(unfit).length === 0) return false;
+  const able = learnersOf(options).filter((worker) => sites.canTrain(server, worker));
+  return able.length > 0 && able.every((worker) => (unfit[worker] ?? 0) >= unfitMax);
 }
+
+/** Whether no site can add to the buffer: each is left out, absent, or under a robust rule in it already. */
+export function lacksSites(server: Server): boolean {
+  if (server.attendance === undefined || sites.isIsolated(server)) return false;
+  return learnersOf(server.options).every((site) => !sites.canTrain(server, site) || hasHadItsTurn(server, site));
+}
+
+/** Whether such a buffer has enough updates for the rule. */
+export const canFlush = (server: Server): boolean =>
+  lacksSites(server) && server.buffer.length >= Math.max(1, leastUpdates(server.options.aggregate));
 
 /** A damaged record may have left a gap among the places. */
 function nextEntry({ inbox, buffer, model }: Server): Entry {
@@ -325,8 +375,8 @@ export function keepEntry(step: ServerStep): void {
   acknowledge(step);
 }
 
-const fullBuffer = ({ buffer, inbox }: Server): Submission[] =>
-  [...buffer, inbox[0]!].map(({ worker, assignment, version, update }) => ({ worker, assignment, version, update }));
+const fullBuffer = ({ buffer, inbox, isFlushing }: Server): Submission[] =>
+  (isFlushing === true ? buffer : [...buffer, inbox[0]!]).map(submissionOf);
 
 export function applyBuffer(step: ServerStep): void {
   const { options, model } = step.state;
@@ -351,7 +401,9 @@ export function applyBuffer(step: ServerStep): void {
 }
 
 export function holdNext(step: ServerStep, { result }: EventOf<'computed'>): void {
-  step.set({ next: result as SavedModel });
+  const { state } = step;
+  const stepsCharged = Math.max(...[state.model!, ...fullBuffer(state)].map((part) => part.stepsCharged ?? 0));
+  step.set({ next: { ...(result as SavedModel), ...(state.options.privacy && { stepsCharged }) } });
 }
 
 export function saveModel(step: ServerStep): void {
@@ -370,7 +422,9 @@ export function publish(step: ServerStep): void {
   step.observe('buffer-applied', applied);
   step.issue(roundFinished(round));
   if (!isComplete(state)) step.issue(roundOpened(round + 1));
-  acknowledge(step);
+  if (state.isFlushing !== true) return acknowledge(step);
+  step.set({ isFlushing: false });
+  assign(step);
 }
 
 // Evaluating, waiting and ending
@@ -415,6 +469,7 @@ const roundOf = ({ model }: Server): number => (model?.version ?? 0) + 1;
 
 function noteStop(step: ServerStep, reason: string): void {
   const round = roundOf(step.state);
+  sites.keepStopReason(step, reason);
   step.observe('parameter-server-stopped', { round, words: `the server stopped in round ${round}: ${reason}` });
 }
 
@@ -428,6 +483,19 @@ export function noteDivergence(step: ServerStep): void {
   noteStop(step, `${found}; lower asynchronous.rate, momentum or serverRate`);
 }
 
+/** Observes that the training has reached its last round, or why it has not. */
+export function finish(step: ServerStep): void {
+  const stopped = step.state.attendance?.ending.stopped;
+  if (stopped === undefined) step.observe('parameter-server-finished', {});
+  else noteStop(step, stopped);
+}
+
+export function dismissSender(step: ServerStep, { from }: EventOf<'ResultQueried'>): void {
+  if (step.state.attendance === undefined) step.send(from, { kind: 'AssignmentsEnded' });
+  else sites.pollLateSite(step, from);
+}
+
 export function dismiss(step: ServerStep): void {
+  if (step.state.attendance !== undefined) return sites.deliver(step);
   for (const worker of learnersOf(step.state.options)) step.send(worker, { kind: 'AssignmentsEnded' });
 }

@@ -4,28 +4,38 @@
  * is the right one.
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
-import type { ValueMap } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { Step } from '../../kernel/step.ts';
 import type { TrainResult } from '../../ml/tasks/local-training.ts';
 import { asynchronousOptionsOf, type AsynchronousOptions } from '../../protocols/asynchronous/options.ts';
 import { asynchronousProtocol } from '../../protocols/asynchronous/protocol.ts';
-import { resultIn, resultKey, type Carried, type SavedResult } from '../../protocols/asynchronous/records.ts';
+import { countsOf, resultIn, resultKey, type Carried, type SavedResult } from '../../protocols/asynchronous/records.ts';
 import {
   compressCommand,
   shardCommand,
-  trainCommand,
   type Compressed,
   type OwnShard,
 } from '../../protocols/learning/learner/commands.ts';
+import {
+  checkSiteFits,
+  checkUpdate,
+  ownShardOf,
+  releaseUpdate,
+  requestTraining,
+  startLearner,
+  type LocalState,
+} from '../../protocols/learning/learner/local-learner.ts';
 import { taskFailed } from '../../protocols/learning/learner/observations.ts';
+import { localLearnerProtocol } from '../../protocols/learning/learner/protocol.ts';
+import { endsRevocation } from '../../protocols/learning/learner/row-access.ts';
 import { defineRole, roleSetup } from '../define.ts';
 import { retryDelayMs } from '../delays.ts';
-import { learnerTasks } from '../learning/learner-role.ts';
+import { learnerRole, learnerTasks } from '../learning/learner-role.ts';
 import { stepActions } from '../step-actions.ts';
 import { spoilUpdateTask } from './adversaries.ts';
 import type { EventOf, AsynchronousEvent, AsynchronousStep } from './step.ts';
+import * as site from './worker-site.ts';
 
 export interface Worker {
   readonly self: NodeId;
@@ -45,6 +55,9 @@ export interface Worker {
   /** Questions since the last answer, and failed tasks since the last result. */
   questions: number;
   failures: number;
+  /** These two exist only with sites, noise or consents. */
+  local?: LocalState;
+  site?: site.SiteState;
 }
 
 type WorkerStep = AsynchronousStep<Worker>;
@@ -55,11 +68,13 @@ const restsMax = 8;
 
 function workerOf({ self, config }: StartInput): Worker {
   const known = config['known'] as Readonly<Record<string, readonly NodeId[]>>;
+  const options = asynchronousOptionsOf(config);
+  const { local } = startLearner(config, options);
   return {
     self,
     server: known['parameter-server']![0]!,
-    options: asynchronousOptionsOf(config),
-    shard: null,
+    options,
+    shard: ownShardOf(options)?.shard ?? null,
     carried: { residual: null, state: null },
     turn: 0,
     assignment: 0,
@@ -68,12 +83,18 @@ function workerOf({ self, config }: StartInput): Worker {
     copies: 0,
     questions: 0,
     failures: 0,
+    ...(local && { local, site: site.firstSiteState }),
   };
 }
 
-function restore(step: WorkerStep, { records }: EventOf<'restored'>): void {
-  const result = resultIn(records);
+function restore(step: WorkerStep, event: EventOf<'restored'>): void {
+  const result = resultIn(event.records);
   if (result !== null) step.set({ result, turn: result.turn, assignment: result.assignment });
+  if (step.state.site === undefined) return;
+
+  site.passToLearner(step, event);
+  site.leaveIfFinal(step, checkSiteFits(step));
+  site.answerServer(step);
 }
 
 function request(step: WorkerStep): void {
@@ -84,20 +105,23 @@ function request(step: WorkerStep): void {
 
 function train(step: WorkerStep, { message }: EventOf<'AssignmentGiven'>): void {
   const { assignment, version, weights } = message;
-  const { options, self: worker, shard, turn, carried } = step.state;
+  const { options, shard, turn, carried } = step.state;
   const { state } = carried;
   step.set({ assignment, version });
-  const command = trainCommand(options, 'train', { worker, weights, shard, round: version + 1, turn: turn + 1 });
   const ofStrategy = { ...(options.strategy && { strategy: options.strategy }), ...(state && { kept: { state } }) };
   step.observe('assignment-taken', { assignment, version });
-  step.compute(command.task, command.key, { ...(command.input as ValueMap), ...ofStrategy });
+  requestTraining(step, 'train', { weights, shard, round: version + 1, turn: turn + 1, input: ofStrategy });
 }
 
 function holdResult(step: WorkerStep, event: EventOf<'computed'>): void {
-  const { update, kept } = event.result as TrainResult;
-  const { assignment, version, turn, carried } = step.state;
+  const { update, kept, samples } = event.result as TrainResult;
+  const { assignment, version, turn, carried, options, local } = step.state;
+  site.countFailedTrainings(step, event);
+  site.leaveIfFinal(step, checkUpdate(step, { samples }));
+
+  const counts = { ...(options.sites && { samples }), ...(options.privacy && { stepsCharged: local!.stepsCharged }) };
   const ifCounted = { ...carried, state: kept?.state ?? null };
-  step.set({ result: { assignment, version, update, turn: turn + 1, ifCounted, ifDiscarded: carried } });
+  step.set({ result: { assignment, version, update, turn: turn + 1, ifCounted, ifDiscarded: carried, ...counts } });
 }
 
 function compress(step: WorkerStep): void {
@@ -114,9 +138,10 @@ function holdCompressed(step: WorkerStep, event: EventOf<'computed'>): void {
 
 function submit(step: WorkerStep): void {
   const { state } = step;
-  const { assignment, version, update } = state.result!;
+  const { assignment, version, update, samples = 0 } = state.result!;
   step.set({ copies: state.copies + 1, questions: 0 });
-  step.send(state.server, { kind: 'ResultSubmitted', assignment, version, update });
+  releaseUpdate(step, { round: version + 1, to: state.server, update, samples });
+  step.send(state.server, { kind: 'ResultSubmitted', assignment, version, update, ...countsOf(state.result!) });
 }
 
 function announce(step: WorkerStep): void {
@@ -164,7 +189,15 @@ const assignmentIn = (given: Given): number | undefined =>
     : undefined;
 const isOfResult = (given: Given): boolean => assignmentIn(given) === given.context.assignment;
 
-const failing = { target: 'resting', actions: ['noteFailure', 'giveBack'] } as const;
+/** Whether a task's answer is that of an evaluation, which the root of the chart takes. */
+const isOfEvaluation = ({ event }: Given): boolean => 'key' in event && event.key === site.evaluationKey;
+
+const failing = {
+  guard: 'isOfUpdate',
+  target: 'resting',
+  actions: ['noteFailure', 'countFailedTrainings', 'giveBack'],
+} as const;
+const leaving = { guard: 'isLeftOut', target: 'leftOut' } as const;
 const submitting = { target: 'submitted', actions: ['announce', 'submit'] } as const;
 
 const { actions } = stepActions((state: Worker, event: AsynchronousEvent): WorkerStep => new Step({ ...state }, event));
@@ -179,6 +212,13 @@ const machine = roleSetup<Worker, AsynchronousEvent>()
     guards: {
       isFromServer,
       isOfResult,
+      isOfEvaluation,
+      isOfUpdate: (given) => !isOfEvaluation(given),
+      isForSite: (given) => isFromServer(given) && given.context.site !== undefined,
+      isForEvaluator: (given) => isFromServer(given) && given.context.options.sites !== undefined,
+      isLeftOut: ({ context }) => (context.site?.leftOut ?? null) !== null,
+      isTrainingRefused: ({ event }) => event.type === 'vaultRefused' && !endsRevocation(event),
+      needsShard: ({ context }) => ownShardOf(context.options) === null,
       isOfAnother: (given) => assignmentIn(given) !== undefined && !isOfResult(given),
       isLatestMissed: (given) =>
         isOfResult(given) && given.event.type === 'ResultMissed' && given.event.message.copies === given.context.copies,
@@ -199,6 +239,17 @@ const machine = roleSetup<Worker, AsynchronousEvent>()
       settle,
       noteFailure,
       giveBack,
+      passToLearner: (step, event: EventOf<'vaultDone' | 'vaultRefused' | 'operation'>) =>
+        site.passToLearner(step, event),
+      countFailedTrainings: site.countFailedTrainings,
+      evaluate: site.evaluate,
+      reportFigures: site.reportFigures,
+      keepModel: site.keepModel,
+      answerPoll: (step, { message }: EventOf<'SitePolled'>) => site.answerServer(step, message.poll),
+      tellLeaving(step) {
+        step.set({ result: null, questions: step.state.questions + 1 });
+        site.answerServer(step);
+      },
       cut: (step) => step.issue(shardCommand(step.state.options, 'shard', step.state.self)),
       holdShard: (step, { result }: EventOf<'computed'>) => step.set({ shard: (result as OwnShard).shard }),
       noteEmptyShard: (step) => step.issue(taskFailed('learning/cut-shard', 'its share of the data is empty', 1)),
@@ -210,9 +261,27 @@ const machine = roleSetup<Worker, AsynchronousEvent>()
     id: 'async-worker',
     context: ({ input }) => workerOf(input),
     initial: 'starting',
-    on: { AssignmentsEnded: { guard: 'isFromServer', target: '.done' } },
+    on: {
+      AssignmentsEnded: { guard: 'isFromServer', target: '.done' },
+      LastModelGiven: { guard: 'isForSite', target: '.done', actions: 'keepModel' },
+      SitePolled: { guard: 'isForSite', actions: 'answerPoll' },
+      EvaluationAssigned: { guard: 'isForEvaluator', actions: 'evaluate' },
+      computed: { guard: 'isOfEvaluation', actions: 'reportFigures' },
+      computeFailed: { guard: 'isOfEvaluation', actions: 'reportFigures' },
+      vaultDone: { actions: 'passToLearner' },
+      vaultRefused: { actions: 'passToLearner' },
+      operation: { actions: 'passToLearner' },
+    },
     states: {
-      starting: { on: { restored: { target: 'cutting', actions: 'restore' } } },
+      starting: { on: { restored: { target: 'restored', actions: 'restore' } } },
+      restored: {
+        always: [
+          leaving,
+          { guard: 'needsShard', target: 'cutting' },
+          { guard: 'hasResult', target: 'submitted', actions: 'query' },
+          { target: 'asking', actions: 'request' },
+        ],
+      },
       cutting: {
         entry: 'cut',
         on: {
@@ -234,16 +303,15 @@ const machine = roleSetup<Worker, AsynchronousEvent>()
       },
       training: {
         on: {
-          computed: [
-            { guard: 'compresses', target: 'compressing', actions: 'holdResult' },
-            { target: 'saving', actions: 'holdResult' },
-          ],
+          computed: { guard: 'isOfUpdate', target: 'trained', actions: 'holdResult' },
           computeFailed: failing,
+          vaultRefused: { guard: 'isTrainingRefused', target: 'resting', actions: ['passToLearner', 'giveBack'] },
         },
       },
+      trained: { always: [leaving, { guard: 'compresses', target: 'compressing' }, { target: 'saving' }] },
       compressing: {
         entry: 'compress',
-        on: { computed: { target: 'saving', actions: 'holdCompressed' }, computeFailed: failing },
+        on: { computed: { guard: 'isOfUpdate', target: 'saving', actions: 'holdCompressed' }, computeFailed: failing },
       },
       // Without its record a restart costs the worker its residual, and the server nothing.
       saving: { entry: 'saveResult', on: { saved: submitting, saveFailed: submitting } },
@@ -254,7 +322,9 @@ const machine = roleSetup<Worker, AsynchronousEvent>()
           ResultMissed: { guard: 'isLatestMissed', target: 'submitted', reenter: true, actions: 'submit' },
         },
       },
-      resting: { after: { rest: { target: 'asking', actions: 'request' } } },
+      resting: { always: leaving, after: { rest: { target: 'asking', actions: 'request' } } },
+      // The site repeats itself, because a server that has ended polls no more.
+      leftOut: { entry: 'tellLeaving', after: { retry: { target: 'leftOut', reenter: true } } },
       done: { type: 'final' },
     },
   });
@@ -263,10 +333,13 @@ export const asyncWorker = defineRole({
   name: 'async-worker',
   about: 'Trains on its shard at its own pace, each time from the newest model of the parameter server.',
   machine,
-  protocols: [asynchronousProtocol],
+  protocols: [asynchronousProtocol, localLearnerProtocol],
   knows: ['parameter-server'],
   // An old result has had its verdict, and its residual has been sent since.
-  recovery: { about: 'asks for a new assignment, and starts without a result or a residual', omits: [resultKey] },
+  ...learnerRole('asynchronous', {
+    about: 'asks for a new assignment, and starts without a result or a residual',
+    omits: [resultKey],
+  }),
   tasks: [...learnerTasks, spoilUpdateTask],
   concludes: true,
   ticks: true,

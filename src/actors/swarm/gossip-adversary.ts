@@ -21,7 +21,7 @@ export const negatedModel = defineAdversary<Memory>({
       : {},
   speak(memory, command) {
     const { factor, forged, count } = memory;
-    if (command.type === 'compute' && command.task === 'learning/train') {
+    if (command.type === 'compute' && command.key === 'train') {
       const { model, weights } = command.input as ValueMap;
       const terms = [{ factor: -factor, vector: weights! }];
       const forge = compute('learning/sum-vectors', `${ownPrefix}${count}`, { model: model!, terms });

@@ -1,9 +1,11 @@
 /**
- * The role `gossip-learner`. Its rounds are in protocols/swarm/gossip-averaging/learner; the chart adds the two timers.
+ * The role `gossip-learner`. Its rounds are in protocols/swarm/gossip-averaging/learner; the chart adds the timers.
  */
 import { asItWas } from '../../kernel/recovery.ts';
+import { Step } from '../../kernel/step.ts';
 import { deviceFailed } from '../../kernel/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
+import { localLearnerProtocol } from '../../protocols/learning/learner/protocol.ts';
 import { gossipDifferenceTask } from '../../protocols/swarm/gossip-averaging/differences.ts';
 import {
   computed,
@@ -21,12 +23,19 @@ import { gossipOptionsOf } from '../../protocols/swarm/gossip-averaging/options.
 import {
   gossipAveragingProtocol,
   type GossipAveragingMessage,
+  type SiteStatusSent,
 } from '../../protocols/swarm/gossip-averaging/protocol.ts';
+import * as site from '../../protocols/swarm/gossip-averaging/site-rounds.ts';
+import { adopt, startSite, type SiteStep } from '../../protocols/swarm/gossip-averaging/site-state.ts';
+import { takeStatus } from '../../protocols/swarm/gossip-averaging/site-statuses.ts';
+import { repeating } from '../alarms.ts';
 import { act, defineRole, roleSetup, type RoleEvent } from '../define.ts';
 import { periodMs } from '../delays.ts';
-import { learnerTasks } from '../learning/learner-role.ts';
+import { learnerRole, learnerTasks } from '../learning/learner-role.ts';
+import { stepActions } from '../step-actions.ts';
 
-type Event = RoleEvent<GossipAveragingMessage>;
+type Event = RoleEvent<GossipAveragingMessage | SiteStatusSent>;
+type EventOf<Type extends Event['type']> = Extract<Event, { type: Type }>;
 
 /** A device that failed is asked again several times within one wait of the neighbours. */
 const retriesPerWait = 5;
@@ -37,15 +46,35 @@ const advance = act<Learner, Event>(({ context, event }) => {
   if (event.type === 'restored') return effectsOf(restore(context, event.records));
   if (event.type === 'computed') return effectsOf(computed(context, event.result));
   if (event.type === 'computeFailed') return effectsOf(taskRefused(context, event.reason));
-  return 'message' in event ? effectsOf(hear(context, event.from, event.message)) : {};
+  const isOfNeighbour = event.type === 'ModelGossiped' || event.type === 'WholeModelWanted';
+  return isOfNeighbour ? effectsOf(hear(context, event.from, event.message)) : {};
 });
 const goOnWithout = act<Learner, Event>(({ context }) => effectsOf(endWait(context)));
 const reportDevice = act<Learner, Event>(({ context }) => effectsOf(deviceFails(context)));
 const askAgain = act<Learner, Event>(({ context }) => ({ commands: [context.task!] }));
 
+const { actions } = stepActions(
+  (state: Learner, event: Event): SiteStep => new Step({ ...state }, event),
+  site.proceed,
+);
+
+const siteActions = actions({
+  restoreSite: (step, event: EventOf<'restored'>) => site.restoreSite(step, event),
+  passToLearner: (step, event: EventOf<'vaultDone' | 'vaultRefused' | 'operation'>) => site.passToLearner(step, event),
+  takeResult: (step, { result }: EventOf<'computed'>) => site.takeResult(step, result),
+  takeFailure: (step, event: EventOf<'computeFailed'>) => site.takeFailure(step, event),
+  takeModel: (step, { from, message }: EventOf<'ModelGossiped'>) => site.takeModel(step, from, message),
+  takeStatus: (step, { from, message }: EventOf<'SiteStatusSent'>) => takeStatus(step, from, message),
+  resendModel: (step, { from }: EventOf<'WholeModelWanted'>) => site.resendModel(step, from),
+  endWait: (step) => adopt(step, endWait(step.state)),
+  beat: site.beat,
+});
+
 const machine = roleSetup<Learner, Event>()
   .extend({
+    actions: siteActions,
     guards: {
+      isSite: ({ context }) => context.site !== undefined,
       waits: ({ context }) => context.phase === 'wait',
       works: ({ context }) => context.phase !== 'wait',
       isDone: ({ context }) => context.phase === 'done',
@@ -58,13 +87,14 @@ const machine = roleSetup<Learner, Event>()
   })
   .createMachine({
     id: 'gossip-learner',
-    context: ({ input }) => firstLearner(gossipOptionsOf(input.config), input.self, input.incarnation),
+    context: ({ input }) =>
+      startSite(firstLearner(gossipOptionsOf(input.config), input.self, input.incarnation), input.config),
     initial: 'working',
     on: { ModelGossiped: { actions: advance }, WholeModelWanted: { actions: advance } },
     states: {
       working: {
         on: {
-          restored: { actions: advance },
+          restored: [{ guard: 'isSite', target: 'atSite', actions: 'restoreSite' }, { actions: advance }],
           computed: { actions: advance },
           computeFailed: [{ guard: 'deviceFailed', target: 'resting', actions: reportDevice }, { actions: advance }],
         },
@@ -81,6 +111,33 @@ const machine = roleSetup<Learner, Event>()
         always: { guard: 'isDone', target: 'done' },
         after: { retry: { target: 'working', actions: askAgain } },
       },
+      atSite: {
+        type: 'parallel',
+        always: { guard: 'isDone', target: 'done' },
+        on: {
+          computed: { actions: 'takeResult' },
+          computeFailed: { actions: 'takeFailure' },
+          vaultDone: { actions: 'passToLearner' },
+          vaultRefused: { actions: 'passToLearner' },
+          operation: { actions: 'passToLearner' },
+          ModelGossiped: { actions: 'takeModel' },
+          WholeModelWanted: { actions: 'resendModel' },
+          SiteStatusSent: { actions: 'takeStatus' },
+        },
+        states: {
+          beats: repeating('wait', 'beat'),
+          round: {
+            initial: 'working',
+            states: {
+              working: { always: { guard: 'waits', target: 'waiting' } },
+              waiting: {
+                always: { guard: 'works', target: 'working' },
+                after: { wait: { target: 'working', actions: 'endWait' } },
+              },
+            },
+          },
+        },
+      },
       done: { type: 'final' },
     },
   });
@@ -89,9 +146,10 @@ export const gossipLearner = defineRole({
   name: 'gossip-learner',
   about: 'Trains a model of its own, and averages it with those of a few neighbours.',
   machine,
-  protocols: [gossipAveragingProtocol],
+  protocols: [gossipAveragingProtocol, localLearnerProtocol],
   knows: ['gossip-learner'],
-  recovery: asItWas,
+  ...learnerRole('gossip-averaging', asItWas),
   tasks: [...learnerTasks, gossipDifferenceTask.checkedBy(acceptanceOf), gossipMixTask.checkedBy(acceptanceOf)],
   concludes: true,
+  ticks: true,
 });

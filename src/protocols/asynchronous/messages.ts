@@ -1,15 +1,19 @@
 /**
  * Messages between a parameter server and its workers. Version 0 is the first model, and round N makes version N.
  *
- * Only workers repeat themselves, and only small questions. A stream keeps its order, so the answer to a question shows
+ * Only small questions are repeated. A stream keeps its order, so the answer to a question shows
  * whether a model or an update before it was lost. No blob is sent again because a slow link is still carrying it.
  */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { updateBytes } from '../../ml/tasks/compressed-updates.ts';
-import { BlobRefSchema, CountSchema, defineMessage, type MessageIn, type Writable } from '../define.ts';
+import { BlobRefSchema, CountSchema, DigestSchema, defineMessage, type MessageIn, type Writable } from '../define.ts';
+import { LeftOutSchema } from '../learning/learner/attendance.ts';
 import { lengthOf } from '../learning/learner/options.ts';
+import { SiteReportSchema } from '../learning/training/site-figures.ts';
+import { FinishedModelSchema } from '../learning/training/site-messages.ts';
 import { asynchronousOptionsOf, formOf } from './options.ts';
+import { updateCounts } from './records.ts';
 
 const [assignment, version, copies] = [CountSchema, CountSchema, CountSchema];
 const largestModel = (config: ValueMap): number => 4 * lengthOf(asynchronousOptionsOf(config));
@@ -42,7 +46,7 @@ const assignmentReturned = defineMessage('AssignmentReturned', { assignment }, [
 export type ResultSubmitted = Writable<typeof resultSubmitted.Type>;
 const resultSubmitted = defineMessage(
   'ResultSubmitted',
-  { assignment, version, update: BlobRefSchema },
+  { assignment, version, update: BlobRefSchema, ...updateCounts },
   ['assignment'],
   {
     largestBlob: largestUpdate,
@@ -66,6 +70,45 @@ const resultJudged = defineMessage('ResultJudged', { assignment, isCounted: Sche
 export type AssignmentsEnded = Writable<typeof assignmentsEnded.Type>;
 const assignmentsEnded = defineMessage('AssignmentsEnded', {});
 
+// Only a training with sites, noise or consents has the messages below.
+
+const withModel = { largestBlob: largestModel, exact: true };
+
+/** Server: how are you doing? Polls count from 1. */
+const sitePolled = defineMessage('SitePolled', { poll: CountSchema }, ['poll']);
+
+/** Worker, to a poll or unasked with the poll 0. `report` is null while it evaluates the model with that digest. */
+const siteAnswered = defineMessage(
+  'SiteAnswered',
+  {
+    poll: CountSchema,
+    leftOut: Schema.NullOr(LeftOutSchema),
+    evaluation: Schema.NullOr(
+      Schema.Struct({ version, digest: DigestSchema, report: Schema.NullOr(SiteReportSchema) }),
+    ),
+  },
+  ['poll'],
+  { exact: true },
+);
+
+/** Server: evaluate this model on your held-out rows. */
+const evaluationAssigned = defineMessage(
+  'EvaluationAssigned',
+  { version, weights: BlobRefSchema },
+  ['version'],
+  withModel,
+);
+
+const { best: _, ...finishedFields } = FinishedModelSchema.fields;
+
+/** Server: the training is over, and this is its result. */
+const lastModelGiven = defineMessage(
+  'LastModelGiven',
+  { result: Schema.Struct({ ...finishedFields, stepsCharged: CountSchema }) },
+  [],
+  withModel,
+);
+
 export const asynchronousMessages = [
   assignmentRequested,
   assignmentGiven,
@@ -76,5 +119,9 @@ export const asynchronousMessages = [
   resultMissed,
   resultJudged,
   assignmentsEnded,
+  sitePolled,
+  siteAnswered,
+  evaluationAssigned,
+  lastModelGiven,
 ];
 export type AsynchronousMessage = Writable<MessageIn<typeof asynchronousMessages>>;

@@ -13,6 +13,7 @@ import type { TimedTransfer, TransferInput } from '../carried-timeouts.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../define.ts';
 import { notWith } from '../idle-keys.ts';
 import { sparsityAdvice } from '../learning/compression-options.ts';
+import { attendanceWords, idleAttendanceKeys } from '../learning/learner/attendance.ts';
 import {
   learnerOptionsOf,
   learnerSection,
@@ -79,6 +80,7 @@ const AsynchronousWords = Schema.Struct({
     withDefault(DurationUs, '1s'),
     'First wait before a worker asks again, or a failed task or save is repeated.',
   ),
+  ...attendanceWords,
   ...ruleWords,
   strategy,
   strategies,
@@ -139,7 +141,7 @@ function prepare(
     options.buffer,
     asInRounds,
   );
-  // All updates weigh the same, so a strategy's `share` is that of the workers.
+  // A strategy's `share` is that of the workers, also at sites, whose rows the scenario does not know.
   const chosen = prepareStrategy(
     options,
     { ...options, aggregate, samplesEach: 1 },
@@ -147,7 +149,21 @@ function prepare(
     () => count,
   );
   if (chosen.strategy !== undefined) refuseRoundBound(chosen.strategy);
-  return { aggregate, concurrency: Math.min(options.concurrency ?? count, count), ...chosen };
+  const share = Math.min(1, options.buffer / count);
+  const atSites = options.sites && chosen.strategy && { strategy: { ...chosen.strategy, share } };
+  return { aggregate, concurrency: Math.min(options.concurrency ?? count, count), ...chosen, ...atSites };
+}
+
+/** With this factor a training finishes although a third of all budgets goes to crashes, stale updates or lost sites. */
+const reserveFactor = 1.5;
+
+/** The trainings that one site's budget must last for. Once the fast sites have spent theirs, the slow ones go on. */
+function planTrainings(options: LearnerOptions): number {
+  const { rounds, buffer, learners, aggregate } = options as LearnerOptions &
+    Pick<AsynchronousOptions, 'buffer' | 'aggregate'>;
+  const withReserve = Math.ceil((reserveFactor * rounds * buffer) / learners.count);
+  // A robust rule needs several sites to the end, and a fast one is in every buffer.
+  return takesOneEach(aggregate) ? Math.max(rounds, withReserve) : withReserve;
 }
 
 function refuseRoundBound(chosen: NonNullable<StrategyOptions['strategy']>): void {
@@ -174,6 +190,9 @@ function advise(words: Words, counts: PrepareInput['counts']): readonly string[]
     ...aggregationAdvice({ ...words, quorum: 1 }, buffer),
     ...sparsityAdvice(words),
   ];
+  if (words.dataset === 'sites' && buffer === 1) {
+    advice.push('Sites count by their rows within a buffer, so with asynchronous.buffer 1 all count the same.');
+  }
   if (usual > stalenessMax) {
     advice.push(`${lag}, so asynchronous.stalenessMax ${stalenessMax} discards most: raise it, or buffer.`);
   }
@@ -194,9 +213,10 @@ const sectionOver = (written: ReadonlyMap<string, Uint8Array>): SectionDefinitio
     about: 'What is trained without rounds: FedBuff, or a parameter server that applies each update as it comes.',
     role: 'async-worker',
     schema: AsynchronousWords,
-    idleKeys: [...idleRuleKeys, notWith('stalenessMax', 0, ['stalenessExponent'])],
+    idleKeys: [...idleRuleKeys, ...idleAttendanceKeys, notWith('stalenessMax', 0, ['stalenessExponent'])],
     modules: (words) => [...strategyModules(words), ...aggregationModules(words)],
     prepare: (options, input) => prepare(options, input, ({ blob }) => written.get(blob)!),
+    plannedTrainings: planTrainings,
     advise,
     timeouts: [
       { ...withWorkers, key: 'patience', roundTrips: 8, includesStart: true, transfers: 6, ifTooShort: 'warning' },

@@ -1,6 +1,8 @@
 /** Learning without rounds: workers train at their own pace, and one server applies their updates in buffers. */
 import { defineProtocol } from '../define.ts';
-import { learnerMeasures, learnerOutcome, learnerRecords } from '../learning/learner/observations.ts';
+import { deliveryRecords, localLearnerOutcome } from '../learning/learner/delivery.ts';
+import { learnerMeasures, learnerRecords } from '../learning/learner/observations.ts';
+import { everySiteServed, siteRecords } from '../learning/training/site-delivery.ts';
 import { asynchronousInvariants, asynchronousPhrases } from './invariants.ts';
 import { asynchronousMessages } from './messages.ts';
 import { asynchronousSection } from './options.ts';
@@ -20,11 +22,13 @@ export const asynchronousProtocol = defineProtocol({
   messages: asynchronousMessages,
   records: {
     ...learnerRecords,
+    ...deliveryRecords,
+    'sites-absent': siteRecords['sites-absent'],
     'parameter-server-started':
       'the server began to serve, with the version and the number of buffered updates from its disk',
     'parameter-server-finished': 'the last version is saved and evaluated',
     'parameter-server-stopped':
-      'a task of the server refused its input, or the updates of all workers diverged, which ends the training',
+      'the training ended early: a task of the server refused its input, all updates diverged, or too few sites can train',
     'parameter-server-waiting': 'no buffer was applied for a long time, and why',
     'assignment-taken': 'a worker began to train on a version of the model',
     'result-submitted': 'a worker sent an update for the first time',
@@ -34,7 +38,7 @@ export const asynchronousProtocol = defineProtocol({
   },
   section: asynchronousSection,
   invariants: asynchronousInvariants,
-  phrases: asynchronousPhrases,
+  phrases: [...asynchronousPhrases, everySiteServed],
   measures: [
     ...learnerMeasures,
     {
@@ -47,5 +51,8 @@ export const asynchronousProtocol = defineProtocol({
       roundField: 'round',
     },
   ],
-  outcome: { ...learnerOutcome, stopped: { kind: 'parameter-server-stopped', words: ({ words }) => String(words) } },
+  outcome: {
+    ...localLearnerOutcome(asynchronousSection.key),
+    stopped: { kind: 'parameter-server-stopped', words: ({ words }) => String(words) },
+  },
 });

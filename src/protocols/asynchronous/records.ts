@@ -1,15 +1,29 @@
 /**
  * What a server and its workers keep on their disks. The 1 in each key is the version of the format.
  *
- * A record has at most 1 KiB, so the server has one for its model and one for each update in its buffer. Saving the
+ * The server has one record for its model and one for each update in its buffer. Saving the
  * next model empties the buffer at once, because an entry counts only beside the model that it names.
  */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { acceptanceOf } from '../acceptance.ts';
 import { BlobRefSchema, CountSchema, NodeIdSchema } from '../define.ts';
+import { PooledEvaluationSchema } from '../learning/training/site-figures.ts';
 
 const BlobOrNone = Schema.NullOr(BlobRefSchema);
+
+/** What goes with an update: at sites the count of rows, and with privacy the noisy steps that its site has paid for. */
+export const updateCounts = {
+  samples: Schema.optionalKey(CountSchema),
+  stepsCharged: Schema.optionalKey(CountSchema),
+} as const;
+type UpdateCounts = Schema.Struct.Type<typeof updateCounts>;
+
+/** Those of the counts that a result or submission has. */
+export const countsOf = ({ samples, stepsCharged }: UpdateCounts): UpdateCounts => ({
+  ...(samples !== undefined && { samples }),
+  ...(stepsCharged !== undefined && { stepsCharged }),
+});
 
 const SavedModel = Schema.Struct({
   version: CountSchema,
@@ -22,6 +36,8 @@ const SavedModel = Schema.Struct({
    * For each worker in id order, as a float64, the last assignment whose update is in this model. Null in version 0.
    */
   tally: BlobOrNone,
+  /** The highest count among the updates in this model. */
+  stepsCharged: updateCounts.stepsCharged,
 });
 export type SavedModel = typeof SavedModel.Type;
 
@@ -30,6 +46,7 @@ export const Submission = Schema.Struct({
   assignment: CountSchema,
   version: CountSchema,
   update: BlobRefSchema,
+  ...updateCounts,
 });
 export type Submission = typeof Submission.Type;
 
@@ -52,12 +69,23 @@ const SavedResult = Schema.Struct({
   turn: CountSchema,
   ifCounted: Carried,
   ifDiscarded: Carried,
+  ...updateCounts,
 });
 export type SavedResult = typeof SavedResult.Type;
+
+/** How a training of sites has ended: at which `version` of so many `rounds`, with which figures, and why if early. */
+const Ending = Schema.Struct({
+  rounds: CountSchema,
+  version: CountSchema,
+  evaluation: Schema.optionalKey(PooledEvaluationSchema),
+  stopped: Schema.optionalKey(Schema.String),
+});
+export type Ending = typeof Ending.Type;
 
 /** Two keys take turns, so that a damaged record costs one version. */
 export const modelKey = (version: number): string => `async-model/1/${version % 2}`;
 export const entryKey = (place: number): string => `async-entry/1/${place}`;
+export const endingKey = 'async-model/1/ending';
 export const resultKey = 'async-result/1';
 
 export const nameOfModel = (model: SavedModel | null): string => model?.tally?.blob ?? '';
@@ -89,4 +117,12 @@ export function serverStateIn(
 export function resultIn(records: ValueMap): SavedResult | null {
   const result: unknown = records[resultKey];
   return isResult(result) ? result : null;
+}
+
+const isEnding = guardOf(Ending);
+
+/** The saved end of the training, if it has ended. */
+export function endingIn(records: ValueMap): Ending | undefined {
+  const ending: unknown = records[endingKey];
+  return isEnding(ending) ? ending : undefined;
 }

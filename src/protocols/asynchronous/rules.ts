@@ -44,6 +44,7 @@ export type Refusal = {
     | 'tooStale'
     | 'secondInBuffer'
     | 'wrongLength'
+    | 'badCount'
     | 'badValues';
   readonly words: string;
 };

@@ -5,7 +5,14 @@ import { compareNodeIds, parseNodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { Compression } from '../../ml/compression/compression.ts';
-import { coordinateMax, isMergeable, sumUpdates } from '../../ml/merging/merge.ts';
+import {
+  coordinateMax,
+  isMergeable,
+  samplesUnitFor,
+  sumUpdates,
+  type PartialSum,
+  type WeightedUpdate,
+} from '../../ml/merging/merge.ts';
 import { Model, parameterCount, tensorsOf } from '../../ml/models/models.ts';
 import { refusalOf } from '../../ml/rules/aggregation-rule.ts';
 import { operationsOfCoding, readUpdate, updateBytes, updateOrFault } from '../../ml/tasks/compressed-updates.ts';
@@ -99,9 +106,17 @@ function weighted(input: BufferInput, { worker, version, update }: Submission, c
   return delta;
 }
 
+/** The sum of a buffer's updates, each times its count of rows. */
+function sumBuffer({ model }: BufferInput, updates: readonly WeightedUpdate[]): PartialSum {
+  const unit = samplesUnitFor(updates.reduce((sum, { samples }) => sum + samples, 0));
+  return sumUpdates(updates, parameterCount(model), unit === 1 ? undefined : unit);
+}
+
 /**
- * FedBuff's step, w ← w + η · (1/K) Σ s(τ) Δ. A robust rule takes the place of the mean, and a strategy that of the
- * addition. Gives the next `SavedModel`, which does not depend on the order of the updates.
+ * FedBuff's step, w ← w + η · Σ n s(τ) Δ / Σ n, where n is a site's count of rows, or else 1. A robust rule takes the
+ * place of the mean and counts each update once. A strategy takes the place of the addition.
+ *
+ * Gives the next `SavedModel`, which does not depend on the order of the updates.
  */
 export const applyBufferTask = defineLearningTask({
   name: 'apply-buffer',
@@ -118,10 +133,14 @@ export const applyBufferTask = defineLearningTask({
     if (refusal !== undefined) throw new TaskRefused(refusal);
     const updates = [...input.updates]
       .sort((a, b) => compareNodeIds(a.worker, b.worker))
-      .map((entry) => ({ worker: entry.worker, samples: 1, delta: weighted(input, entry, context) }));
+      .map((entry) => ({
+        worker: entry.worker,
+        samples: input.rule.name === 'mean' ? (entry.samples ?? 1) : 1,
+        delta: weighted(input, entry, context),
+      }));
     const next =
       input.rule.name === 'mean'
-        ? applyMean(input, sumUpdates(updates, parameterCount(input.model)), context)
+        ? applyMean(input, sumBuffer(input, updates), context)
         : applyRule(input.rule, input, updates, context);
     const tally = readTally(input, context);
     for (const { worker, assignment } of input.updates) {

@@ -101,7 +101,7 @@ export function ownShardOf(options: LocalOptions): OwnShard | null {
 }
 
 /** Observes that the site trains no more, if there is a reason. */
-function leaveFor({ commands }: LocalStep, reason: string | undefined): Refusal | undefined {
+export function leaveFor({ commands }: LocalStep, reason: string | undefined): Refusal | undefined {
   if (reason === undefined) return undefined;
   commands.push(observation('site-left', { reason, warning: `this site trains no more, because ${reason}` }));
   return { reason, isFinal: true };

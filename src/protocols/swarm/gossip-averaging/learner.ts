@@ -1,32 +1,35 @@
+import { assert } from '../../../kernel/assert.ts';
 /**
  * One node's rounds: train, send the model to the neighbours, wait for theirs, mix.
  *
  * A node sends before it waits, and waits only for a round that it has sent itself. So the node with the lowest round
  * never waits for a node that waits, and there is no deadlock. `wait` bounds the wait for a dead neighbour or a lost
  * message.
+ *
+ * With sites, noise or consents, site-rounds.ts takes over between the rounds.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import type {
-  ComputeCommand,
-  RecordCommand,
-  RejectCommand,
-  SaveCommand,
-  SendCommand,
-} from '../../../kernel/contract.ts';
+import type { ComputeCommand, RecordCommand, SaveCommand, SendCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import {
   compressCommand,
-  evaluateCommand,
   firstWeightsCommand,
   shardCommand,
-  trainCommand,
   type Compressed,
   type OptimizerState,
   type OwnShard,
   type Trained,
 } from '../../learning/learner/commands.ts';
+import {
+  ownShardOf,
+  releaseUpdate,
+  requestEvaluation,
+  requestTraining,
+  type LocalState,
+  type LocalStep,
+} from '../../learning/learner/local-learner.ts';
 import { roundEvaluated, roundFinished, roundOpened, taskFailed } from '../../learning/learner/observations.ts';
 import { isEvaluated, lengthOf } from '../../learning/learner/options.ts';
 import { gossipDifferenceTask } from './differences.ts';
@@ -34,16 +37,20 @@ import { firstLink, hearModel, heededOf, refused, roundOfNeighbours, type Link }
 import { gossipMixTask, type Mixed, type MixInput } from './mixing.ts';
 import type { GossipOptions } from './options.ts';
 import type { GossipAveragingMessage } from './protocol.ts';
+import { lacksCompany, rowsOf, siteFieldsOf, type SiteState } from './site-state.ts';
 import { neighboursOf } from './topology.ts';
 
 /** The phases in which a task runs; each is the key of its task. */
 type Working = 'begin' | 'cut' | 'train' | 'sum' | 'compress' | 'mix' | 'evaluate';
 
+/** A site has `mixed` and may evaluate, is `ready` for a round, `rest`s after a failed training, or has `ended`. */
+type OfSite = 'mixed' | 'ready' | 'rest' | 'ended';
+
 export type Learner = {
   readonly options: GossipOptions;
   readonly self: NodeId;
   readonly incarnation: number;
-  readonly phase: Working | 'wait' | 'done';
+  readonly phase: Working | OfSite | 'wait' | 'done';
   /** The task of the phase, to ask for it again if the device fails. */
   readonly task: ComputeCommand | null;
   readonly failures: number;
@@ -62,18 +69,22 @@ export type Learner = {
   /** Of the mix under way: its neighbours, and the round that the node catches up with. */
   readonly mixed: readonly NodeId[];
   readonly catchesUp: number | null;
+  /** These two exist only with sites, noise or consents. */
+  readonly local?: LocalState;
+  readonly site?: SiteState;
 };
 
-type Command = SendCommand | ComputeCommand | SaveCommand | RecordCommand | RejectCommand;
+type Command = Parameters<LocalStep['commands']['push']>[number];
 
 export interface LearnerStep {
   readonly learner: Learner;
   readonly commands: readonly Command[];
 }
 
-const recordName = 'gossip-model/1';
+/** The key of the saved model. */
+export const recordName = 'gossip-model/1';
 /** Failures of its device in a row after which a node stops. */
-const failuresMax = 100;
+export const failuresMax = 100;
 
 const record = (kind: string, data: ValueMap): RecordCommand => ({ type: 'record', kind, data });
 const after = (earlier: readonly Command[], step: LearnerStep): LearnerStep => ({
@@ -84,6 +95,20 @@ const run = (learner: Learner, task: ComputeCommand): LearnerStep => ({
   learner: { ...learner, phase: task.key as Working, task, failures: 0 },
   commands: [task],
 });
+
+/** The commands of a call to the local learner that changes no state, and reads no clock. */
+function commandsOf(learner: Learner, call: (step: LocalStep) => unknown): Command[] {
+  const commands: Command[] = [];
+  call({ state: learner, commands, at: 0 });
+  return commands;
+}
+
+/** Runs the task of such a call. Without sites, noise and consents the local learner gives nothing else. */
+function runLocally(learner: Learner, call: (step: LocalStep) => unknown): LearnerStep {
+  const [task] = commandsOf(learner, call);
+  assert(task?.type === 'compute', 'a learner without a vault begins its task at once');
+  return run(learner, task);
+}
 
 export function firstLearner(options: GossipOptions, self: NodeId, incarnation: number): Learner {
   return {
@@ -109,7 +134,7 @@ export function firstLearner(options: GossipOptions, self: NodeId, incarnation: 
 }
 
 /** The public model becomes the model itself, and the next message brings it whole. */
-const republished = (learner: Learner): Learner => ({
+export const republished = (learner: Learner): Learner => ({
   ...learner,
   copy: learner.weights,
   links: learner.links.map((link) => ({ ...link, wantsWhole: true })),
@@ -119,7 +144,9 @@ const republished = (learner: Learner): Learner => ({
 export function restore(learner: Learner, records: ValueMap): LearnerStep {
   const saved = records[recordName] as { readonly round: number; readonly weights: BlobRef } | undefined;
   const fits = saved !== undefined && saved.weights.bytes === 4 * lengthOf(learner.options);
-  const round = fits ? Math.min(saved.round, learner.options.rounds - 1) : 0;
+  // A site does not repeat its last round, which would be charged again.
+  const roundMax = learner.options.rounds - (learner.site === undefined ? 1 : 0);
+  const round = fits ? Math.min(saved.round, roundMax) : 0;
   return run(
     fits ? republished({ ...learner, round, weights: saved.weights }) : learner,
     firstWeightsCommand(learner.options, 'begin'),
@@ -127,21 +154,22 @@ export function restore(learner: Learner, records: ValueMap): LearnerStep {
 }
 
 function openRound(before: Learner): LearnerStep {
-  const { options, self, shard, optimizerState } = before;
+  const { options, shard, optimizerState } = before;
+  if (before.site !== undefined) return { learner: { ...before, phase: 'ready', task: null }, commands: [] };
   if (before.round >= options.rounds) return { learner: { ...before, phase: 'done', task: null }, commands: [] };
   const learner = { ...before, round: before.round + 1 };
-  const steps = { worker: self, weights: learner.weights!, shard: shard!.shard, round: learner.round, optimizerState };
+  const order = { weights: learner.weights!, shard: shard!.shard, round: learner.round, optimizerState };
   // A node without samples still passes on what it hears.
   return after(
     [roundOpened(learner.round)],
-    shard!.samples === 0 ? sum(learner) : run(learner, trainCommand(options, 'train', steps)),
+    shard!.samples === 0 ? sum(learner) : runLocally(learner, (step) => requestTraining(step, 'train', order)),
   );
 }
 
 const termsOf = ({ weights, update }: Learner): BlobRef[] => (update === null ? [weights!] : [weights!, update]);
 
 /** Computes the model, or with compression what the public model lacks of it. */
-function sum(learner: Learner): LearnerStep {
+export function sum(learner: Learner): LearnerStep {
   const {
     options: { model, compression },
     round,
@@ -152,7 +180,7 @@ function sum(learner: Learner): LearnerStep {
 }
 
 function publish(learner: Learner): LearnerStep {
-  const { round, copy, difference, links } = learner;
+  const { round, copy, difference, links, update, site } = learner;
   const name = `${learner.incarnation}.${round}`;
   const common = {
     kind: 'ModelGossiped',
@@ -160,6 +188,7 @@ function publish(learner: Learner): LearnerStep {
     base: learner.name,
     name,
     ...(links.every(({ isLate }) => isLate) && { alone: true }),
+    ...siteFieldsOf(learner),
   };
   const sends = links.map(({ node, wantsWhole }): SendCommand => ({
     type: 'send',
@@ -167,13 +196,17 @@ function publish(learner: Learner): LearnerStep {
     message: { ...common, whole: wantsWhole || difference === null ? copy : null, difference },
   }));
   const served = links.map((link) => ({ ...link, wantsWhole: false }));
-  return after(sends, mixIfComplete({ ...learner, name, phase: 'wait', task: null, links: served }));
+  const release = { round, to: links.map(({ node }) => node), samples: site?.samples ?? 0 };
+  const logged = update === null ? [] : commandsOf(learner, (step) => releaseUpdate(step, { ...release, update }));
+  return after([...logged, ...sends], mixIfComplete({ ...learner, name, phase: 'wait', task: null, links: served }));
 }
 
 const awaited = ({ links, round }: Learner): Link[] => links.filter((link) => !link.isLate && link.round < round);
 
-function mixIfComplete(learner: Learner): LearnerStep {
-  if (learner.phase !== 'wait' || awaited(learner).length > 0) return { learner, commands: [] };
+/** Begins the mix, unless a neighbour is still awaited. */
+export function mixIfComplete(learner: Learner): LearnerStep {
+  if (learner.phase !== 'wait' || awaited(learner).length > 0 || lacksCompany(learner))
+    return { learner, commands: [] };
   const { options, self, links, difference } = learner;
   const { model, compression, rule, mixing, staleness } = options;
   const heeded = heededOf(links);
@@ -191,6 +224,7 @@ function mixIfComplete(learner: Learner): LearnerStep {
     terms: termsOf(learner),
     adopts: catchesUp !== null,
     ...(compression && { compression }),
+    ...rowsOf(learner),
     own: { node: self, copy: learner.copy!, differences, counts: true },
     neighbours: mixed.map((link) => ({
       node: link.node,
@@ -207,6 +241,18 @@ function mixIfComplete(learner: Learner): LearnerStep {
     input: input as ValueMap & MixInput,
   };
   return run({ ...learner, links: taken, mixed: mixed.map(({ node }) => node), catchesUp }, task);
+}
+
+/** Saves the model. A site adds its counts, and at the end the pooled figures. */
+export function saveCommand(learner: Learner): SaveCommand {
+  const { round, weights, site } = learner;
+  const evaluation = site?.evaluation && { evaluation: site.evaluation };
+  return {
+    type: 'save',
+    key: recordName,
+    value: { round, weights, ...siteFieldsOf(learner), ...evaluation },
+    ticket: '',
+  };
 }
 
 function closeRound(before: Learner, { weights, own, copies, skipped }: Mixed): LearnerStep {
@@ -230,12 +276,12 @@ function closeRound(before: Learner, { weights, own, copies, skipped }: Mixed): 
   }
   const { round } = learner;
   commands.push(roundFinished(round));
-  if (round % options.saveEvery === 0 || round === options.rounds) {
-    commands.push({ type: 'save', key: recordName, value: { round, weights }, ticket: '' });
-  }
+  if (round % options.saveEvery === 0 || round === options.rounds) commands.push(saveCommand(learner));
+  if (learner.site !== undefined) return { learner: { ...learner, phase: 'mixed', task: null }, commands };
+  if (!isEvaluated(options, round)) return after(commands, openRound(learner));
   return after(
     commands,
-    isEvaluated(options, round) ? run(learner, evaluateCommand(options, 'evaluate', weights)) : openRound(learner),
+    runLocally(learner, (step) => requestEvaluation(step, 'evaluate', { round, weights })),
   );
 }
 
@@ -245,10 +291,9 @@ export function computed(learner: Learner, result: Value): LearnerStep {
   switch (learner.phase) {
     case 'begin': {
       const { weights: first } = result as { readonly weights: BlobRef };
-      return run(
-        { ...learner, first, weights: learner.weights ?? first, copy: learner.copy ?? first },
-        shardCommand(options, 'cut', self),
-      );
+      const shard = ownShardOf(options);
+      const begun = { ...learner, first, shard, weights: learner.weights ?? first, copy: learner.copy ?? first };
+      return shard === null ? run(begun, shardCommand(options, 'cut', self)) : openRound(begun);
     }
     case 'cut':
       return openRound({ ...learner, shard: result as OwnShard });

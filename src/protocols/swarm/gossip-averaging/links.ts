@@ -3,6 +3,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { RecordCommand, RejectCommand, SendCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { updateBytes } from '../../../ml/tasks/compressed-updates.ts';
+import { faultOfCount } from '../../learning/training/site-options.ts';
 import type { Difference } from './mixing.ts';
 import type { GossipOptions } from './options.ts';
 import type { ModelGossiped } from './protocol.ts';
@@ -27,6 +28,8 @@ export type Link = {
   /** Whether the mix under way gives the next `copy`. */
   readonly isInMix: boolean;
   readonly wantsWhole: boolean;
+  /** At sites: its count of rows, once it has trained. */
+  readonly samples?: number;
 };
 
 export interface LinkStep {
@@ -79,14 +82,19 @@ function faultOfLengths(
 
 /** `round` is the receiver's. Even a refused message ends the wait for its sender. */
 export function hearModel(options: GossipOptions, round: number, before: Link, message: ModelGossiped): LinkStep {
+  const { sites } = options;
+  const { samples } = message;
   const link = {
     ...before,
+    ...(sites && samples !== undefined && { samples }),
     round: message.round,
     isLate: before.isLate && message.round < round - 1,
     isAlone: message.alone === true,
   };
   const fault = faultOfLengths(options, message);
   if (fault !== undefined) return refused(link, 'gossipWrongLength', fault);
+  const ofCount = sites && link.samples !== undefined ? faultOfCount(link.samples, sites) : undefined;
+  if (ofCount !== undefined) return refused(link, 'gossipMalformed', ofCount);
   const { name, whole, difference } = message;
   const differences = difference === null ? [] : [{ packed: difference, round: message.round }];
   const age = round - message.round;

@@ -21,7 +21,7 @@ import { readVector } from '../../../ml/tasks/task-blobs.ts';
 import { defineLearningTask } from '../../../ml/tasks/task-definition.ts';
 import { Blob, Round } from '../../../ml/tasks/task-inputs.ts';
 import { weightedSum } from '../../../ml/vector-arithmetic.ts';
-import { listOf } from '../../define.ts';
+import { CountSchema, listOf } from '../../define.ts';
 import { modelOfTerms, refuseOutsized, rotate } from './differences.ts';
 import { neighboursMax } from './topology.ts';
 
@@ -38,6 +38,13 @@ const Public = Schema.Struct({
 });
 type Public = typeof Public.Type;
 
+/** The counts of rows of a site and of all its neighbours. A site that has not trained yet has 0. */
+const Rows = Schema.Struct({
+  own: CountSchema,
+  ofNeighbours: Schema.Record(Schema.String, CountSchema),
+  isGraphComplete: Schema.Boolean,
+});
+
 const MixInput = Schema.Struct({
   model: Model,
   compression: Schema.optionalKey(Compression),
@@ -50,6 +57,8 @@ const MixInput = Schema.Struct({
   neighbours: listOf(Public, neighboursMax),
   /** Whether the node is so far behind that it takes the median of the others in place of its model. */
   adopts: Schema.Boolean,
+  /** Only for the mean at sites. */
+  rows: Schema.optionalKey(Rows),
 });
 export type MixInput = typeof MixInput.Type;
 
@@ -80,6 +89,21 @@ function upToDate(input: MixInput, { node, copy, differences }: Public, context:
   return vector;
 }
 
+/**
+ * The share Wᵢⱼ of each of these neighbours in the next model of site i. Since nᵢ Wᵢⱼ = nⱼ Wⱼᵢ, mixing keeps the mean of
+ * all models weighted by their rows n, and they converge to it.
+ *
+ * A complete graph reaches that mean in one step. Other graphs take the weights of Metropolis and Hastings (Hastings,
+ * Biometrika 1970), min(1, nⱼ / nᵢ) / (degree + 1), which need no count but the neighbour's.
+ */
+function sharesByRows({ own, ofNeighbours, isGraphComplete }: typeof Rows.Type, nodes: readonly string[]): number[] {
+  const counts = nodes.map((node) => ofNeighbours[node] ?? 0);
+  const total = counts.reduce((sum, count) => sum + count, own);
+  if (isGraphComplete && total > 0) return counts.map((count) => count / total);
+  const degree = Object.keys(ofNeighbours).length;
+  return counts.map((count) => (count >= own ? 1 : count / own) / (degree + 1));
+}
+
 function mix(input: MixInput, context: TaskContext): Mixed {
   const { model, rule, round, neighbours } = input;
   const written = (vector: Float32Array): BlobRef => context.write(bytesOfFloats(vector));
@@ -104,6 +128,18 @@ function mix(input: MixInput, context: TaskContext): Mixed {
   if (input.adopts) {
     const voters = [...others.map(({ vector }) => vector), ...(others.length > 2 * rule.byzantine ? [] : [weights])];
     return { ...result, weights: moved(coordinateMedian(voters)), skipped: null };
+  }
+  if (input.rows !== undefined) {
+    const shares = sharesByRows(
+      input.rows,
+      others.map(({ node }) => node),
+    );
+    const differences = others.map(({ vector }) => sumOf([vector, own], [1, -1]));
+    return {
+      ...result,
+      weights: moved(sumOf([weights, sumOf(differences, shares)], [1, input.mixing])),
+      skipped: null,
+    };
   }
   const trusting = rule.name === 'monna' ? { ...rule, trustedWorker: input.own.node } : rule;
   const aggregate = ruleOfRound(

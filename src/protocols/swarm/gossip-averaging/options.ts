@@ -7,6 +7,7 @@ import { excessOf } from '../../../ml/rules/rule-work.ts';
 import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
 import { between, SectionRefused } from '../../define.ts';
 import { idleIf } from '../../idle-keys.ts';
+import { attendanceWords, idleAttendanceKeys } from '../../learning/learner/attendance.ts';
 import {
   learnerOptionsOf,
   learnerSection,
@@ -14,6 +15,7 @@ import {
   lengthOf,
   type LearnerOptions,
 } from '../../learning/learner/options.ts';
+import { guardsRows } from '../../learning/learner/site.ts';
 import { aggregationWords, ruleOf } from '../../learning/training/aggregation.ts';
 import { idleRuleKeys } from '../../learning/training/idle-keys.ts';
 import { toEachPeer } from '../../learning/training/timeouts.ts';
@@ -39,7 +41,7 @@ const Words = Schema.Struct({
   ...localLearnerWords,
   topology: described(
     withDefault(Schema.Literals(['ring', 'random', 'all']), 'ring'),
-    'Which nodes are neighbours. The graph is fixed.',
+    'Which nodes are neighbours. Only sites change the graph, to close it around missing ones.',
   ),
   neighbours: described(
     Schema.optionalKey(between(2, neighboursMax)),
@@ -73,10 +75,15 @@ const Words = Schema.Struct({
     withDefault(between(1, 1_000), 4),
     'The most rounds by which a model may be behind and still count.',
   ),
-  saveEvery: described(withDefault(between(1, 1_000_000), 10), "Rounds between two saves of a node's model."),
+  saveEvery: described(
+    Schema.optionalKey(between(1, 1_000_000)),
+    "Rounds between two saves of a node's model: 10, or 1 with privacy, where a repeated round is charged again.",
+  ),
+  ...attendanceWords,
 });
 
-export type GossipOptions = Omit<LearnerOptions<typeof Words.Type>, 'mixing'> & {
+export type GossipOptions = Omit<LearnerOptions<typeof Words.Type>, 'mixing' | 'saveEvery'> & {
+  readonly saveEvery: number;
   readonly rule: RobustRule;
   readonly mixing: number;
 };
@@ -88,13 +95,24 @@ function usualMixing(compression: Compression | null): number {
   return compression.name === 'qsgd' ? Math.min(1, compression.levels / 25) : 0.7;
 }
 
-function prepare(options: LearnerOptions<typeof Words.Type>): Pick<GossipOptions, 'rule' | 'mixing' | 'compression'> {
+/** Every site sends its status to every other. */
+const sitesMax = 256;
+
+function prepare(
+  options: LearnerOptions<typeof Words.Type>,
+): Pick<GossipOptions, 'rule' | 'mixing' | 'compression' | 'saveEvery'> {
   const { topology, neighbours, compression, seed } = options;
   if (neighbours !== undefined && topology === 'all') {
     throw new SectionRefused('has no use with all: leave it out', ['neighbours']);
   }
   if (neighbours !== undefined && neighbours % 2 === 1) {
     throw new SectionRefused('must be even: half are on each side', ['neighbours']);
+  }
+  if (guardsRows(options) && options.learners.count > sitesMax) {
+    throw new SectionRefused(
+      `gossip with sites, privacy or consent takes at most ${sitesMax} nodes: use the section training`,
+      [],
+    );
   }
   const degree = degreeOf(options);
   if (degree > neighboursMax) {
@@ -118,6 +136,7 @@ function prepare(options: LearnerOptions<typeof Words.Type>): Pick<GossipOptions
   // contractive.
   return {
     rule,
+    saveEvery: options.saveEvery ?? (options.privacy === undefined ? 10 : 1),
     mixing: options.mixing ?? usualMixing(compression),
     compression: compression && { ...compression, errorFeedback: true },
   };
@@ -136,6 +155,7 @@ export const gossipAveragingSection = learnerSection({
   schema: Words,
   idleKeys: [
     ...idleRuleKeys,
+    ...idleAttendanceKeys,
     idleIf(['compression.errorFeedback'], () => true, 'gossip always feeds the error of compression back'),
   ],
   prepare,

@@ -1,14 +1,28 @@
 /** Gossip averaging: each node trains a model of its own, and moves it towards those of its neighbours. */
 import * as Schema from 'effect/Schema';
-import { between, BlobRefSchema, defineMessage, defineProtocol, type MessageIn, type Writable } from '../../define.ts';
-import { learnerMeasures, learnerOutcome, learnerRecords } from '../../learning/learner/observations.ts';
+import { between, BlobRefSchema, CountSchema, defineMessage, defineProtocol, type Writable } from '../../define.ts';
+import { LeftOutSchema } from '../../learning/learner/attendance.ts';
+import { deliveryRecords, localLearnerOutcome } from '../../learning/learner/delivery.ts';
+import { learnerMeasures, learnerRecords } from '../../learning/learner/observations.ts';
 import { lengthOf } from '../../learning/learner/options.ts';
+import { ModelReportSchema } from '../../learning/learner/pooling.ts';
+import { everySiteServed, siteRecords } from '../../learning/training/site-delivery.ts';
 import { sometimes } from '../../sometimes.ts';
 import { gossipAveragingSection, gossipOptionsOf } from './options.ts';
 
 const Name = Schema.String.check(Schema.isMaxLength(40));
 const Alone = Schema.optionalKey(Schema.Literal(true));
 const Vector = Schema.NullOr(BlobRefSchema);
+
+/** What goes with the model of a site. */
+const siteFields = {
+  /** Its count of rows, once it has trained. */
+  samples: Schema.optionalKey(CountSchema),
+  /** The most noisy steps of one site that are in the model. */
+  stepsCharged: Schema.optionalKey(CountSchema),
+  /** Its latest evaluation, if figures may leave it. */
+  figures: Schema.optionalKey(ModelReportSchema),
+} as const;
 
 /**
  * The sender's public model after it has trained in `round`: `whole`, or else the receiver's copy named `base`, plus
@@ -18,7 +32,15 @@ const Vector = Schema.NullOr(BlobRefSchema);
 export type ModelGossiped = Writable<typeof modelGossiped.Type>;
 const modelGossiped = defineMessage(
   'ModelGossiped',
-  { round: between(1, 1_000_000), base: Name, name: Name, whole: Vector, difference: Vector, alone: Alone },
+  {
+    round: between(1, 1_000_000),
+    base: Name,
+    name: Name,
+    whole: Vector,
+    difference: Vector,
+    alone: Alone,
+    ...siteFields,
+  },
   ['round'],
   // Top-k of most coordinates is larger than the plain vector, since it names them.
   { exact: true, largestBlob: (config) => 8 * lengthOf(gossipOptionsOf(config)) + 64 },
@@ -28,8 +50,28 @@ const modelGossiped = defineMessage(
 export type WholeModelWanted = Writable<typeof wholeModelWanted.Type>;
 const wholeModelWanted = defineMessage('WholeModelWanted', {});
 
-export const gossipAveragingMessages = [modelGossiped, wholeModelWanted];
-export type GossipAveragingMessage = Writable<MessageIn<typeof gossipAveragingMessages>>;
+/**
+ * With sites, noise or consents, each node sends this to all others once in every `wait`. `round` is that of its public
+ * model. A stream keeps its order, so a neighbour that lacks that model knows that it was lost. `figures` are those of
+ * the sender's last model.
+ */
+export type SiteStatusSent = Writable<typeof siteStatusSent.Type>;
+const siteStatusSent = defineMessage(
+  'SiteStatusSent',
+  {
+    round: between(0, 1_000_000),
+    leftOut: Schema.NullOr(LeftOutSchema),
+    hasEnded: Schema.Boolean,
+    wantsAnswer: Schema.Boolean,
+    figures: siteFields.figures,
+  },
+  ['round'],
+  { exact: true },
+);
+
+export const gossipAveragingMessages = [modelGossiped, wholeModelWanted, siteStatusSent];
+/** The messages between neighbours. */
+export type GossipAveragingMessage = ModelGossiped | WholeModelWanted;
 
 export const gossipAveragingProtocol = defineProtocol({
   name: 'gossip-averaging',
@@ -45,6 +87,10 @@ export const gossipAveragingProtocol = defineProtocol({
   messages: gossipAveragingMessages,
   records: {
     ...learnerRecords,
+    ...deliveryRecords,
+    'sites-absent': siteRecords['sites-absent'],
+    'gossip-stopped': 'a site ended before its last round, because too few sites can train',
+    'gossip-neighbours-changed': 'a site took other neighbours, because a site is left out, silent or back',
     'gossip-neighbour-late': 'a neighbour missed the wait, and the node goes on without it',
     'gossip-model-refused': 'the model of a neighbour was malformed or too old, and why',
     'gossip-copy-lost':
@@ -57,7 +103,11 @@ export const gossipAveragingProtocol = defineProtocol({
   phrases: [
     sometimes('a node went on without a late neighbour', 'gossip-neighbour-late'),
     sometimes('a node caught up with its neighbours', 'gossip-caught-up'),
+    everySiteServed,
   ],
   measures: learnerMeasures,
-  outcome: learnerOutcome,
+  outcome: {
+    ...localLearnerOutcome(gossipAveragingSection.key),
+    stopped: { kind: 'gossip-stopped', words: ({ words }) => String(words) },
+  },
 });

@@ -23,9 +23,9 @@ export function degreeOf({ topology, neighbours = topology === 'ring' ? 2 : 4, l
  * A circulant graph: nodes stand in a cycle, and each is linked to those at some distances on both sides. A ring has
  * the id order and the shortest distances. A random graph draws the order, and every distance but 1.
  */
-export function neighboursOf(graph: Graph, self: NodeId): NodeId[] {
-  const [{ count }, nodes] = [graph.learners, learnersOf(graph)];
-  const [degree, own] = [degreeOf(graph), nodes.indexOf(self)];
+export function neighboursOf(graph: Graph, self: NodeId, nodes: readonly NodeId[] = learnersOf(graph)): NodeId[] {
+  const count = nodes.length;
+  const [degree, own] = [Math.min(degreeOf(graph), count - 1), nodes.indexOf(self)];
   const stream = streamOf(childKey(seedKey(graph.seed, 0), 'neighbours'));
   const upTo = (length: number): number[] =>
     graph.topology === 'random' ? [...permutation(length, stream)] : Array.from({ length }, (_, index) => index);

@@ -1,0 +1,81 @@
+/** Which sites FedBuff and gossip wait for and how long, and how a site says that it trains no more. */
+import * as Schema from 'effect/Schema';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { RecordCommand } from '../../../kernel/contract.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import { fewOf } from '../../../ml/data/own-samples.ts';
+import { idleIf, type IdleKeys } from '../../idle-keys.ts';
+import { described, DurationUs } from '../../quantities.ts';
+import { wordsOf, WordsSchema } from '../training/messages.ts';
+import { declinersOf } from '../training/options.ts';
+import { releaseRefusal, type LocalStep } from './local-learner.ts';
+import { observation } from './observations.ts';
+import { learnersOf, type LearnerOptions } from './options.ts';
+import { whyNoUpdate } from './releases.ts';
+
+const awaitSitesUs = 300_000_000;
+
+/** A section spreads these into its schema. */
+export const attendanceWords = {
+  awaitSites: described(
+    Schema.optionalKey(DurationUs),
+    'How long a silent site is awaited: at the start, at the end, and when no other can train. By default 5m.',
+  ),
+} as const;
+
+/** The keys about sites that can be without effect in such a section. */
+export const idleAttendanceKeys: readonly IdleKeys[] = [
+  idleIf(
+    ['awaitSites'],
+    ({ at }) => at('dataset') !== 'sites' && (at('privacy') ?? at('consent')) === undefined,
+    'the training has no sites, privacy or consent',
+  ),
+  idleIf(['consent.rowsAt'], () => true, 'only sites count by their rows here'),
+];
+
+/** `awaitSites` in periods of a timer. */
+export const periodsAwaited = ({ awaitSites = awaitSitesUs }: { awaitSites?: Micros }, periodUs: Micros): number =>
+  Math.ceil(awaitSites / periodUs);
+
+/** Whether a learner will start: it is in the network, and has not declined. Another one may still join later. */
+export function isExpected(config: ValueMap, { learners }: LearnerOptions, site: NodeId): boolean {
+  const known = config['known'] as Readonly<Record<string, readonly NodeId[]>>;
+  return known[learners.role]?.includes(site) === true && declinersOf(config).decliners?.includes(site) !== true;
+}
+
+/** The warning that the first round waits for these sites. */
+export function sitesAbsent(options: LearnerOptions, absent: readonly NodeId[]): RecordCommand {
+  const who = `${absent.length} of ${learnersOf(options).length} sites (${fewOf(absent)})`;
+  return observation('sites-absent', { warning: `the training waits for ${who}, at most for the time of awaitSites` });
+}
+
+/** Why a site trains no more. One that has trained before still evaluates, and gets the model. */
+export type LeftOut = typeof LeftOutSchema.Type;
+export const LeftOutSchema = Schema.Struct({ reason: WordsSchema, wantsModel: Schema.Boolean });
+
+/** Each attempt costs budget, so a site gives up once its task has refused so many trainings in a row. */
+export const failedTrainingsMax = 3;
+
+/** What others hear of that. The task's own reason may quote rows. */
+export const failedTrainingsReason = `its training failed ${failedTrainingsMax} times in a row (its own log says why)`;
+
+type Leaving = Parameters<typeof releaseRefusal>[1] & { readonly hasTrained: boolean };
+
+/** Enters the reason into the owner's log, and gives what the site tells the others. */
+export function leaveTraining(step: LocalStep, { hasTrained, ...refusal }: Leaving): LeftOut {
+  const { options, local } = step.state;
+  releaseRefusal(step, refusal);
+  const hasTakenPart = hasTrained || (local?.stepsCharged ?? 0) > 0;
+  return { reason: wordsOf(refusal.reason), wantsModel: hasTakenPart && whyNoUpdate(options) === undefined };
+}
+
+/** A site that does not train: it is left out, or else silent. */
+type Missing = { readonly site: NodeId; readonly leftOut: LeftOut | null };
+
+/** The reason of a training that stops for lack of sites. It names those with the same reason together. */
+export function describeLackOfSites(missing: readonly Missing[]): string {
+  const byReason = Map.groupBy(missing, ({ leftOut }) => leftOut?.reason ?? 'no answer');
+  const parts = [...byReason].map(([reason, alike]) => `${fewOf(alike.map(({ site }) => site))}: ${reason}`);
+  return wordsOf(`too few sites can train (${parts.join('; ')})`);
+}

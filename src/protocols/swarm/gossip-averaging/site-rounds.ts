@@ -1,0 +1,347 @@
+/**
+ * The rounds of a gossip learner with sites, noise or consents. It trains and evaluates through the local learner, and
+ * exchanges models as learner.ts does. `proceed` runs after each of the other handlers.
+ */
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { deviceFailed } from '../../../kernel/tasks.ts';
+import { leastUpdates } from '../../../ml/rules/aggregation-rule.ts';
+import {
+  describeLackOfSites,
+  failedTrainingsMax,
+  failedTrainingsReason,
+  leaveTraining,
+  sitesAbsent,
+} from '../../learning/learner/attendance.ts';
+import type { Trained } from '../../learning/learner/commands.ts';
+import { observeFinalModel, siteRefused } from '../../learning/learner/delivery.ts';
+import {
+  checkSiteFits,
+  checkUpdate,
+  finishEvaluation,
+  handleLearnerEvent,
+  leaveFor,
+  requestEvaluation,
+  requestTraining,
+  type LearnerEvent,
+  type Refusal,
+} from '../../learning/learner/local-learner.ts';
+import { roundOpened, taskFailed } from '../../learning/learner/observations.ts';
+import { isEvaluated } from '../../learning/learner/options.ts';
+import { poolReports, roundPooled } from '../../learning/learner/pooling.ts';
+import type { PooledEvaluation, SiteReport } from '../../learning/training/site-figures.ts';
+import {
+  computed,
+  deviceFails,
+  failuresMax,
+  hear,
+  mixIfComplete,
+  recordName,
+  republished,
+  restore,
+  saveCommand,
+  sum,
+  taskRefused,
+  type Learner,
+} from './learner.ts';
+import type { ModelGossiped } from './protocol.ts';
+import {
+  adopt,
+  beatsAwaited,
+  changeSite,
+  isAbsent,
+  isExcluded,
+  isSilent,
+  membersOf,
+  silentBeatsMax,
+  siteFieldsOf,
+  siteOf,
+  type OtherSite,
+  type SiteStep,
+} from './site-state.ts';
+import { announceStatus, keepFigures, publicRoundOf, relink } from './site-statuses.ts';
+
+const otherSitesOf = (learner: Learner): NodeId[] => siteOf(learner).others.map(({ site }) => site);
+
+type Saved = ReturnType<typeof siteFieldsOf> & { readonly evaluation?: PooledEvaluation };
+
+/** Goes on from the saved model, and tells the others whether this site takes part. */
+export function restoreSite(step: SiteStep, event: Extract<LearnerEvent, { type: 'restored' }>): void {
+  handleLearnerEvent(step, event);
+  const refusal = checkSiteFits(step);
+  if (refusal !== undefined) return leave(step, refusal);
+
+  adopt(step, restore(step.state, event.records));
+  const saved: Saved = step.state.round === 0 ? {} : (event.records[recordName] as ValueMap & Saved);
+  const { samples = null, stepsCharged = 0, figures = null, evaluation = null } = saved;
+  changeSite(step, { samples, stepsHeard: stepsCharged, figures, evaluation });
+  keepFigures(step, step.state.self, saved.figures);
+  announceStatus(step);
+  relink(step);
+}
+
+// Training
+
+/** Every call is charged, and draws new noise. A site that cannot train passes on what it hears. */
+function train(step: SiteStep): void {
+  const { weights, shard, round, optimizerState } = step.state;
+  if (siteOf(step.state).leftOut !== null || shard!.samples === 0) return adopt(step, sum(step.state));
+  step.set({ phase: 'train', task: null });
+  requestTraining(step, 'train', { weights: weights!, shard: shard!.shard, round, optimizerState });
+}
+
+/** The site trains no more. It goes on mixing if it has trained before. */
+function leave(step: SiteStep, { reason }: Refusal): void {
+  const { state } = step;
+  const hasTrained = siteOf(state).samples !== null;
+  const leftOut = leaveTraining(step, { round: state.round, to: otherSitesOf(state), reason, hasTrained });
+  changeSite(step, { leftOut, idleBeats: 0 });
+  step.issue(siteRefused(state.self, leftOut.reason));
+
+  if (leftOut.wantsModel) adopt(step, sum(state));
+  else step.set({ phase: 'ended', round: 0, links: [] });
+  announceStatus(step);
+}
+
+/** The next beat begins the training again, unless it has failed too often. */
+function restOrLeave(step: SiteStep): void {
+  const failures = step.state.failures + 1;
+  step.set({ phase: 'rest', failures });
+  if (siteOf(step.state).failedTrainings >= failedTrainingsMax) leave(step, leaveFor(step, failedTrainingsReason)!);
+  else if (failures >= failuresMax)
+    leave(step, leaveFor(step, `its device or disk failed ${failures} times in a row`)!);
+}
+
+/** Hands an event to the local learner. */
+export function passToLearner(step: SiteStep, event: LearnerEvent): void {
+  const refusal = handleLearnerEvent(step, event);
+  if (refusal === undefined) return;
+  if (refusal.isFinal) leave(step, leaveFor(step, refusal.reason)!);
+  else restOrLeave(step);
+}
+
+/** Takes the result of the task of the phase. */
+export function takeResult(step: SiteStep, result: Value): void {
+  const { state } = step;
+  if (state.phase === 'evaluate') {
+    const model = { round: state.round, weights: state.weights!, to: otherSitesOf(state) };
+    return endEvaluation(step, finishEvaluation(step, model, result));
+  }
+  if (state.phase === 'train') {
+    const refusal = checkUpdate(step, result as Trained);
+    if (refusal !== undefined) return leave(step, refusal);
+    // The count of consenting persons' rows would show a withdrawal.
+    const samples = state.options.sites === undefined ? 1 : (result as Trained).samples;
+    changeSite(step, { samples, failedTrainings: 0 });
+  }
+  adopt(step, computed(state, result));
+}
+
+/** Takes the failure of that task. Its reason may quote rows, and stays in the site's log. */
+export function takeFailure(
+  step: SiteStep,
+  { task, reason }: { readonly task: string; readonly reason: string },
+): void {
+  const { state } = step;
+  const isOfDevice = reason === deviceFailed;
+  if (state.phase === 'train') {
+    step.issue(taskFailed(task, reason, state.round));
+    if (!isOfDevice) changeSite(step, { failedTrainings: siteOf(state).failedTrainings + 1 });
+    restOrLeave(step);
+  } else if (state.phase === 'evaluate') {
+    step.issue(taskFailed(task, reason, state.round));
+    step.set({ failures: state.failures + 1 });
+    if (isOfDevice && state.failures < failuresMax) changeSite(step, { isTaskLost: true });
+    else endEvaluation(step, {});
+  } else {
+    changeSite(step, { isTaskLost: isOfDevice });
+    adopt(step, isOfDevice ? deviceFails(state) : taskRefused(state, reason));
+  }
+}
+
+// Exchanging
+
+/** Hears the early models of one neighbour, or of all. */
+function hearEarlyModels(step: SiteStep, neighbour?: NodeId): void {
+  const { early } = siteOf(step.state);
+  const due = early.filter(({ from }) => from === (neighbour ?? from));
+  changeSite(step, { early: early.filter((model) => !due.includes(model)) });
+  for (const { from, message } of due) adopt(step, hear(step.state, from, message));
+}
+
+/** Takes a neighbour's model. Sites may disagree on the graph for a moment, so that of another site is no fault. */
+export function takeModel(step: SiteStep, from: NodeId, message: ModelGossiped): void {
+  hearEarlyModels(step, from);
+  const { links, phase, round } = step.state;
+  const link = links.find(({ node }) => node === from);
+  if (link === undefined || phase === 'ended') return;
+
+  const { stepsHeard, early } = siteOf(step.state);
+  changeSite(step, { stepsHeard: Math.max(stepsHeard, message.stepsCharged ?? 0) });
+  keepFigures(step, from, message.figures);
+  const isEarly = phase === 'wait' && link.round === round && message.round === round + 1;
+  if (isEarly) changeSite(step, { early: [...early, { from, message }] });
+  else adopt(step, hear(step.state, from, message));
+}
+
+/** Sends the public model again, which costs no budget. During a round's own work, its next message brings it. */
+export function resendModel(step: SiteStep, to: NodeId): void {
+  const { links, round, name, copy, difference } = step.state;
+  if (!links.some(({ node }) => node === to)) return;
+  step.set({ links: links.map((link) => (link.node === to ? { ...link, wantsWhole: true } : link)) });
+  if (round === 0 || publicRoundOf(step.state) < round) return;
+  step.send(to, { kind: 'ModelGossiped', round, base: '', name, whole: copy, difference, ...siteFieldsOf(step.state) });
+}
+
+// Evaluating
+
+function evaluate(step: SiteStep): void {
+  const { round, weights } = step.state;
+  step.set({ phase: 'evaluate' });
+  if (!requestEvaluation(step, 'evaluate', { round, weights: weights! })) endEvaluation(step, {});
+}
+
+function endEvaluation(step: SiteStep, report: SiteReport): void {
+  const { options, self, round, weights } = step.state;
+  const unpooled = options.sites === undefined ? null : { round, weights: weights! };
+  step.set({ phase: 'ready', failures: 0 });
+  changeSite(step, { figures: { round, report }, unpooled });
+  keepFigures(step, self, { round, report });
+}
+
+/** The neighbours' figures of a round come with their next models, so they are pooled after the next mix. */
+function poolWithNeighbours(step: SiteStep): void {
+  const { unpooled, reports } = siteOf(step.state);
+  if (unpooled === null) return;
+  const { round, weights } = unpooled;
+  changeSite(step, { unpooled: null });
+  step.issue(roundPooled(round, weights, poolReports(reports, { round })));
+}
+
+// Between rounds
+
+/** The sites that this one has yet to hear of. Only a training that has not begun waits long for them. */
+function listUnheard(learner: Learner): NodeId[] {
+  const { others } = siteOf(learner);
+  const hasBegun = [learner, ...others].some(({ round }) => round > 0);
+  const isGivenUp = (other: OtherSite): boolean => (hasBegun ? isSilent(other) : isAbsent(learner.options, other));
+  return others.filter((other) => !other.hasSpoken && !isGivenUp(other)).map(({ site }) => site);
+}
+
+/** Whether another round with these sites can teach this one anything. */
+function canGoOnWith(learner: Learner, sites: readonly OtherSite[]): boolean {
+  const { others, leftOut } = siteOf(learner);
+  const isAhead = ({ round }: OtherSite): boolean => round > learner.round;
+  const partners = sites.filter((other) => !isExcluded(other) && (!other.hasEnded || isAhead(other)));
+  if (partners.length + 1 < leastUpdates(learner.options.rule)) return false;
+  if (partners.length === 0 && !others.every(isExcluded)) return false;
+  return leftOut === null || partners.some((other) => other.leftOut === null || isAhead(other));
+}
+
+/** Names the sites that are left out, absent or have ended. */
+function describeStop(learner: Learner): string {
+  const { others, leftOut } = siteOf(learner);
+  const missing = others.filter((other) => other.leftOut !== null || other.hasEnded || isSilent(other));
+  return describeLackOfSites([...(leftOut === null ? [] : [{ site: learner.self, leftOut }]), ...missing]);
+}
+
+/** Opens the next round, ends the training, or waits for a silent site without which it cannot go on. */
+function openRoundOrEnd(step: SiteStep): void {
+  const { state } = step;
+  const { options, round } = state;
+  const { others, stopped } = siteOf(state);
+  if (round >= options.rounds || stopped !== null) return end(step);
+  if (listUnheard(state).length > 0) return;
+
+  if (canGoOnWith(state, membersOf(state))) {
+    step.set({ round: round + 1 });
+    step.issue(roundOpened(round + 1));
+    return train(step);
+  }
+  const awaited = others.filter((other) => !isAbsent(options, other));
+  if (canGoOnWith(state, awaited)) return;
+  changeSite(step, { stopped: describeStop(state) });
+  end(step);
+}
+
+// Ending
+
+/** Evaluates the last model if that is still to do, and then offers it to neighbours that are behind. */
+function end(step: SiteStep): void {
+  const { state } = step;
+  if (state.round > 0 && siteOf(state).figures?.round !== state.round) evaluate(step);
+  if (state.phase === 'evaluate') return;
+  step.set({ ...republished(state), phase: 'ended' });
+  changeSite(step, { idleBeats: 0 });
+  announceStatus(step);
+}
+
+function observeStop(step: SiteStep, reason: string): void {
+  const { self, round } = step.state;
+  step.observe('gossip-stopped', { round, words: `${self} stopped after round ${round}: ${reason}` });
+}
+
+/** Observes the site's last model with the figures of all sites, once those that are alive have ended too. */
+function deliverIfDue(step: SiteStep): void {
+  const { state } = step;
+  const { options, round, weights } = state;
+  const site = siteOf(state);
+  const isAwaited = membersOf(state).some(({ hasEnded }) => !hasEnded) && site.idleBeats <= beatsAwaited(options);
+  if (site.isDelivered || isExcluded(site) || isAwaited) return;
+
+  // After a restart, the other sites may be gone with their figures.
+  const evaluation = site.evaluation?.round === round ? site.evaluation : poolReports(site.reports, { round });
+  changeSite(step, { isDelivered: true, evaluation: evaluation ?? null });
+  if (round > 0) {
+    const details = { ...(evaluation && { evaluation }), ...(site.stopped !== null && { stopped: site.stopped }) };
+    step.issue(saveCommand(state));
+    if (options.sites !== undefined) step.issue(roundPooled(round, weights!, evaluation));
+    step.issue(...observeFinalModel(state, { round, weights: weights!, stepsCharged: site.stepsHeard, ...details }));
+  }
+  if (site.stopped !== null) observeStop(step, site.stopped);
+}
+
+/** A site that has ended stays for `awaitSites`, unless no other site can need it. */
+function exitIfUnneeded(step: SiteStep): void {
+  const { options } = step.state;
+  const site = siteOf(step.state);
+  const isNeeded = site.others.some((other) => !other.hasEnded && !isAbsent(options, other));
+  if (isNeeded && site.idleBeats <= beatsAwaited(options)) return;
+  if (!site.isDelivered && !isExcluded(site)) return;
+
+  if ([site, ...site.others].every(isExcluded)) observeStop(step, describeStop(step.state));
+  step.set({ phase: 'done' });
+}
+
+/** Once in every `wait`: sends the status, gives up silent neighbours, and repeats failed work. */
+export function beat(step: SiteStep): void {
+  const { state } = step;
+  const site = siteOf(state);
+  const others = site.others.map((other) => ({ ...other, silentBeats: other.silentBeats + 1 }));
+  const isIdle = state.phase === 'ended' || state.links.every(({ isLate }) => isLate);
+  changeSite(step, { others, idleBeats: isIdle ? site.idleBeats + 1 : 0, isTaskLost: false });
+  announceStatus(step);
+  relink(step);
+
+  const isStartOverdue = others.some(({ hasSpoken, silentBeats }) => !hasSpoken && silentBeats === silentBeatsMax);
+  if (isStartOverdue && state.round === 0) step.issue(sitesAbsent(state.options, listUnheard(state)));
+
+  if (state.phase === 'ended') exitIfUnneeded(step);
+  else if (state.phase === 'rest') train(step);
+  else if (site.isTaskLost && state.phase === 'evaluate') evaluate(step);
+  else if (site.isTaskLost) step.issue(state.task!);
+}
+
+/** Takes the steps that the last event has made possible. */
+export function proceed(step: SiteStep): void {
+  adopt(step, mixIfComplete(step.state));
+  if (step.state.phase !== 'wait') hearEarlyModels(step);
+
+  if (step.state.phase === 'mixed') {
+    poolWithNeighbours(step);
+    if (isEvaluated(step.state.options, step.state.round)) evaluate(step);
+    else step.set({ phase: 'ready' });
+  }
+  if (step.state.phase === 'ready') openRoundOrEnd(step);
+  if (step.state.phase === 'ended') deliverIfDue(step);
+}

@@ -1,0 +1,149 @@
+/** What a gossip learner knows in a training with sites, noise or consents. Its time counts in beats, one each `wait`. */
+import { present } from '../../../kernel/assert.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Step } from '../../../kernel/step.ts';
+import { isExpected, periodsAwaited, type LeftOut } from '../../learning/learner/attendance.ts';
+import { startLearner } from '../../learning/learner/local-learner.ts';
+import { learnersOf } from '../../learning/learner/options.ts';
+import type { ModelReport, Reports } from '../../learning/learner/pooling.ts';
+import type { PooledEvaluation } from '../../learning/training/site-figures.ts';
+import type { Learner, LearnerStep } from './learner.ts';
+import type { MixInput } from './mixing.ts';
+import type { GossipOptions } from './options.ts';
+import type { GossipAveragingMessage, ModelGossiped, SiteStatusSent } from './protocol.ts';
+
+/** Another site, by its latest status. */
+export type OtherSite = {
+  readonly site: NodeId;
+  readonly hasSpoken: boolean;
+  readonly silentBeats: number;
+  readonly round: number;
+  readonly leftOut: LeftOut | null;
+  readonly hasEnded: boolean;
+};
+
+export type SiteState = {
+  /** In id order. */
+  readonly others: readonly OtherSite[];
+  readonly leftOut: LeftOut | null;
+  /** Its count of rows; null until it has trained. */
+  readonly samples: number | null;
+  /** The highest count that came with a neighbour's model. */
+  readonly stepsHeard: number;
+  /** Trainings in a row that the task has refused. */
+  readonly failedTrainings: number;
+  /** Whether the device has failed at the task of the phase, which the next beat repeats. */
+  readonly isTaskLost: boolean;
+  /** Beats since the site last had a timely neighbour, or since it ended. */
+  readonly idleBeats: number;
+  /** Models of the next round. They wait for this round's mix, which must take the same models at both ends of a link. */
+  readonly early: readonly { readonly from: NodeId; readonly message: ModelGossiped }[];
+  /** What may leave of its latest evaluation. */
+  readonly figures: ModelReport | null;
+  /** The model of that evaluation, until it is pooled with the neighbours' figures. */
+  readonly unpooled: { readonly round: number; readonly weights: BlobRef } | null;
+  readonly reports: Reports;
+  /** The figures of all sites' last models. */
+  readonly evaluation: PooledEvaluation | null;
+  /** Why the site ends before its last round. */
+  readonly stopped: string | null;
+  readonly isDelivered: boolean;
+};
+
+export type SiteStep = Step<Learner, GossipAveragingMessage | SiteStatusSent>;
+
+/** The graph closes around a site that is silent for more beats. */
+export const silentBeatsMax = 3;
+
+/** `awaitSites` in beats. */
+export const beatsAwaited = (options: GossipOptions): number =>
+  Math.max(silentBeatsMax, periodsAwaited(options, options.wait));
+
+/** Adds the state of a site to a new learner, in a training that needs it. */
+export function startSite(learner: Learner, config: ValueMap): Learner {
+  const { options, self } = learner;
+  const { local } = startLearner(config, options);
+  if (local === undefined) return learner;
+
+  const firstOf = (site: NodeId): OtherSite => {
+    const silentBeats = isExpected(config, options, site) ? 0 : beatsAwaited(options) + 1;
+    return { site, hasSpoken: false, silentBeats, round: 0, leftOut: null, hasEnded: false };
+  };
+  const site: SiteState = {
+    others: learnersOf(options)
+      .filter((node) => node !== self)
+      .map(firstOf),
+    leftOut: null,
+    samples: null,
+    stepsHeard: 0,
+    failedTrainings: 0,
+    isTaskLost: false,
+    idleBeats: 0,
+    early: [],
+    figures: null,
+    unpooled: null,
+    reports: {},
+    evaluation: null,
+    stopped: null,
+    isDelivered: false,
+  };
+  return { ...learner, local, site };
+}
+
+export const siteOf = ({ site }: Learner): SiteState => present(site, 'the state of a site');
+
+export function changeSite(step: SiteStep, changes: Partial<SiteState>): void {
+  step.set({ site: { ...siteOf(step.state), ...changes } });
+}
+
+/** Makes a step of learner.ts part of this one. */
+export function adopt(step: SiteStep, { learner, commands }: LearnerStep): void {
+  step.set(learner);
+  step.issue(...commands);
+}
+
+/** Whether a site neither sends nor gets models. One that has only spent its budget goes on mixing. */
+export const isExcluded = ({ leftOut }: Pick<OtherSite, 'leftOut'>): boolean => leftOut?.wantsModel === false;
+
+export const isSilent = ({ silentBeats }: OtherSite): boolean => silentBeats > silentBeatsMax;
+
+/** Whether a site is no longer awaited at all. */
+export const isAbsent = (options: GossipOptions, { silentBeats }: OtherSite): boolean =>
+  silentBeats > beatsAwaited(options);
+
+/** The other sites of the graph. */
+export const membersOf = (learner: Learner): OtherSite[] =>
+  siteOf(learner).others.filter((other) => !isExcluded(other) && !isSilent(other));
+
+/** A site without a timely neighbour waits, instead of spending its budget on a model of its own rows alone. */
+export function lacksCompany({ site, links, options }: Learner): boolean {
+  if (site === undefined || site.idleBeats > beatsAwaited(options)) return false;
+  return links.every(({ isLate }) => isLate) && !site.others.every(isExcluded);
+}
+
+/** What goes with a site's model, to its neighbours and to its disk. */
+export function siteFieldsOf({
+  site,
+  local,
+  options,
+}: Learner): Pick<ModelGossiped, 'samples' | 'stepsCharged' | 'figures'> {
+  if (site === undefined) return {};
+  const { samples, stepsHeard, figures } = site;
+  return {
+    ...(samples !== null && { samples }),
+    ...(options.privacy && { stepsCharged: Math.max(stepsHeard, local!.stepsCharged) }),
+    ...(figures && { figures }),
+  };
+}
+
+/** The counts by which sites weigh their models. A robust rule counts each model once. */
+export function rowsOf(learner: Learner): Pick<MixInput, 'rows'> {
+  const { options, links } = learner;
+  if (options.sites === undefined || options.rule.name !== 'average' || options.rule.preAggregate !== undefined)
+    return {};
+  const ofNeighbours = Object.fromEntries(links.map(({ node, samples = 0 }) => [node, samples]));
+  const isGraphComplete = links.length === membersOf(learner).length;
+  return { rows: { own: siteOf(learner).samples ?? 0, ofNeighbours, isGraphComplete } };
+}

@@ -1,0 +1,82 @@
+/**
+ * How gossiping sites keep track of each other. Each sends its status to all, and lays the graph over those that take
+ * part. No site speaks for another, so none can have another left out.
+ */
+import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import { siteRefused } from '../../learning/learner/delivery.ts';
+import { addReport, type ModelReport } from '../../learning/learner/pooling.ts';
+import type { Learner } from './learner.ts';
+import { firstLink, type Link } from './links.ts';
+import type { SiteStatusSent } from './protocol.ts';
+import { changeSite, isExcluded, isSilent, membersOf, siteOf, type SiteStep } from './site-state.ts';
+import { neighboursOf } from './topology.ts';
+
+/** The round of the model that the site has last sent. */
+export const publicRoundOf = ({ phase, round }: Learner): number =>
+  ['train', 'rest', 'sum', 'compress'].includes(phase) ? round - 1 : round;
+
+function sendStatus(step: SiteStep, to: NodeId, wantsAnswer: boolean): void {
+  const { leftOut, figures } = siteOf(step.state);
+  const hasEnded = step.state.phase === 'ended';
+  const round = publicRoundOf(step.state);
+  step.send(to, {
+    kind: 'SiteStatusSent',
+    round,
+    leftOut,
+    hasEnded,
+    wantsAnswer,
+    ...(hasEnded && figures && { figures }),
+  });
+}
+
+/** Sends the site's status to all others. */
+export function announceStatus(step: SiteStep): void {
+  for (const other of siteOf(step.state).others) sendStatus(step, other.site, !other.hasSpoken || isSilent(other));
+}
+
+/** Lays the graph over the sites that take part now. New neighbours exchange their whole models. */
+export function relink(step: SiteStep): void {
+  const { options, self, links, round, phase } = step.state;
+  if (isExcluded(siteOf(step.state))) return step.set({ links: [] });
+  const members = inIdOrder([self, ...membersOf(step.state).map(({ site }) => site)]);
+  const neighbours = neighboursOf(options, self, members);
+  if (neighbours.join() === links.map(({ node }) => node).join()) return;
+
+  const linkTo = (node: NodeId): Link => {
+    const known = links.find((link) => link.node === node);
+    if (known === undefined && phase !== 'ended') step.send(node, { kind: 'WholeModelWanted' });
+    return known ?? { ...firstLink(node), name: null, wantsWhole: true };
+  };
+  step.set({ links: neighbours.map(linkTo) });
+  step.observe('gossip-neighbours-changed', { round, neighbours });
+}
+
+/** Keeps a site's figures for pooling. */
+export function keepFigures(step: SiteStep, site: NodeId, figures: ModelReport | undefined): void {
+  const { sites } = step.state.options;
+  if (sites === undefined || figures === undefined) return;
+  changeSite(step, { reports: addReport(siteOf(step.state).reports, site, figures, sites) });
+}
+
+/** Takes the status of another site, and asks a neighbour for a model that was lost. */
+export function takeStatus(step: SiteStep, from: NodeId, status: SiteStatusSent): void {
+  const { others } = siteOf(step.state);
+  const index = others.findIndex(({ site }) => site === from);
+  if (index < 0) return step.reject('gossipNotNeighbour', from);
+
+  const { round, leftOut, hasEnded } = status;
+  if (leftOut !== null && others[index]!.leftOut === null) step.issue(siteRefused(from, leftOut.reason));
+  changeSite(step, {
+    others: others.with(index, { site: from, hasSpoken: true, silentBeats: 0, round, leftOut, hasEnded }),
+  });
+  keepFigures(step, from, status.figures);
+  if (status.wantsAnswer) sendStatus(step, from, false);
+
+  if (lacksModel(step.state, from, round)) step.send(from, { kind: 'WholeModelWanted' });
+  relink(step);
+}
+
+function lacksModel(learner: Learner, neighbour: NodeId, round: number): boolean {
+  if (learner.phase === 'ended' || siteOf(learner).early.some(({ from }) => from === neighbour)) return false;
+  return learner.links.some((link) => link.node === neighbour && link.round < round);
+}
