@@ -205,8 +205,9 @@ const awaited = ({ links, round }: Learner): Link[] => links.filter((link) => !l
 
 /** Begins the mix, unless a neighbour is still awaited. */
 export function mixIfComplete(learner: Learner): LearnerStep {
-  if (learner.phase !== 'wait' || awaited(learner).length > 0 || lacksCompany(learner))
+  if (learner.phase !== 'wait' || awaited(learner).length > 0 || lacksCompany(learner)) {
     return { learner, commands: [] };
+  }
   const { options, self, links, difference } = learner;
   const { model, compression, rule, mixing, staleness } = options;
   const heeded = heededOf(links);

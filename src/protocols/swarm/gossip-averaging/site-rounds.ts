@@ -108,8 +108,9 @@ function restOrLeave(step: SiteStep): void {
   const failures = step.state.failures + 1;
   step.set({ phase: 'rest', failures });
   if (siteOf(step.state).failedTrainings >= failedTrainingsMax) leave(step, leaveFor(step, failedTrainingsReason)!);
-  else if (failures >= failuresMax)
+  else if (failures >= failuresMax) {
     leave(step, leaveFor(step, `its device or disk failed ${failures} times in a row`)!);
+  }
 }
 
 /** Hands an event to the local learner. */

@@ -141,8 +141,9 @@ export function siteFieldsOf({
 /** The counts by which sites weigh their models. A robust rule counts each model once. */
 export function rowsOf(learner: Learner): Pick<MixInput, 'rows'> {
   const { options, links } = learner;
-  if (options.sites === undefined || options.rule.name !== 'average' || options.rule.preAggregate !== undefined)
+  if (options.sites === undefined || options.rule.name !== 'average' || options.rule.preAggregate !== undefined) {
     return {};
+  }
   const ofNeighbours = Object.fromEntries(links.map(({ node, samples = 0 }) => [node, samples]));
   const isGraphComplete = links.length === membersOf(learner).length;
   return { rows: { own: siteOf(learner).samples ?? 0, ofNeighbours, isGraphComplete } };

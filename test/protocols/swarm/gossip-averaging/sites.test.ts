@@ -1,0 +1,31 @@
+/** Gossiping sites meet at the mean of their models, weighted by their rows. */
+import { expect, it } from 'vitest';
+import { gossiping, privately, runSites, tables } from '../../../support/learner-sites.ts';
+
+const sites = [{ count: 100, shift: 1 }, { count: 200, shift: 9 }, { count: 150, shift: 4 }, { count: 300, shift: 2 }, { count: 250, shift: 7 }];
+const mean = (100 * 1 + 200 * 9 + 150 * 4 + 300 * 2 + 250 * 7) / 1_000;
+const at = (weight: number) => ({ figures: { loss: expect.closeTo(weight, 4) } });
+
+it.each([
+  [{ topology: 'all', rounds: 1 }, mean],
+  [{ topology: 'ring', rounds: 36 }, mean],
+  [{ topology: 'all', rounds: 1, aggregate: 'median', byzantine: 1 }, 4],
+])('%j ends at %d, although one site is late', async (section, weight) => {
+  const faults = [{ id: 'late', at: 'round 1', pause: { id: 'gossip-learner-02' }, for: '2s' }];
+  const run = await runSites(gossiping, sites, { ...section, wait: '30s', evaluateEvery: 100 }, { faults });
+  expect(run.lastOfEach('site-evaluated')).toMatchObject(sites.map(() => at(weight)));
+});
+
+it('a ring closes around two left-out sites that would cut it', async () => {
+  const unfit = { count: 1e15, shift: 50 };
+  const run = await runSites(gossiping, sites.with(1, unfit).with(3, unfit));
+  const ofRest = at((100 * 1 + 150 * 4 + 250 * 7) / 500);
+  expect(run.lastOfEach('site-evaluated')).toMatchObject([ofRest, undefined, ofRest, undefined, ofRest]);
+});
+
+it('a site that is cut off keeps its budget, and stops with the reason', async () => {
+  const faults = [{ id: 'cut', at: 'round 2', partition: [{ id: 'gossip-learner-00' }, 'rest'], for: '10m' }];
+  const { of, models } = await runSites(gossiping, tables, privately, { faults });
+  expect(of('budget-charged', 0).length).toBeLessThanOrEqual(3);
+  expect(models).toMatchObject([{ stopped: expect.stringContaining('no answer') }, { round: 8 }, { round: 8 }, { round: 8 }]);
+});
