@@ -1,10 +1,17 @@
 /** Simulated trainings of sites by FedBuff or gossip. */
 import { expect } from 'vitest';
 import { makeNodeId } from '../../src/kernel/ids.ts';
-import { runScenario } from '../../src/testing/run-scenario.ts';
+import type { Observation } from '../../src/kernel/properties.ts';
+import { simulateScenario } from '../../src/run/simulate.ts';
+import { prepareRuns, scenarioOf } from '../../src/testing/run-scenario.ts';
 import { patients, readingSites, SiteProject, tableSites } from './site-project.ts';
 
-export const buffered = { key: 'asynchronous', role: 'async-worker', servers: { 'parameter-server': 1 }, own: { buffer: 2 } };
+export const buffered = {
+  key: 'asynchronous',
+  role: 'async-worker',
+  servers: { 'parameter-server': 1 },
+  own: { buffer: 2 },
+};
 export const gossiping = { key: 'gossip-averaging', role: 'gossip-learner', servers: {}, own: { wait: '1s' } };
 type Way = typeof buffered | typeof gossiping;
 
@@ -35,7 +42,12 @@ for (;;) {
 }`;
 
 /** Each site is the text of its table, or its own.json. The run must have no finding. */
-export async function runSites(way: Way, sites: readonly (string | object)[], section: object = {}, words: object = {}) {
+export async function runSites(
+  way: Way,
+  sites: readonly (string | object)[],
+  section: object = {},
+  words: object = {},
+) {
   const data = typeof sites[0] === 'string' ? tableSites : readingSites;
   const project = new SiteProject(data, sites);
   project.write('reading.mjs', shiftingTrainer);
@@ -49,11 +61,24 @@ export async function runSites(way: Way, sites: readonly (string | object)[], se
     expect: [{ sometimes: 'round-opened' }],
     ...words,
   };
-  const { findings, observations } = await runScenario(scenario, { folder: project.folder });
-  expect(findings.map(({ message }) => message)).toEqual([]);
+  const loaded = await scenarioOf(scenario, { folder: project.folder });
+  const observations: Observation[] = [];
+  // Unlike `runScenario`, this starts each site's trainer in that site's folder.
+  const { verdict } = await simulateScenario(loaded.scenario, loaded.registry, {
+    scenarioFile: loaded.file,
+    files: await prepareRuns(loaded),
+    signal: new AbortController().signal,
+    onProgress: () => {},
+    twice: false,
+    replayLine: '-',
+    onObservation: (observation) => void observations.push(observation),
+  });
+  expect(verdict.findings.map(({ message }) => message)).toEqual([]);
 
   const of = (kind: string, index?: number) =>
-    observations.filter((one) => one.kind === kind && (index === undefined || one.node === makeNodeId(way.role, index)));
+    observations.filter(
+      (one) => one.kind === kind && (index === undefined || one.node === makeNodeId(way.role, index)),
+    );
   /** The data of each site's last observation of a kind. */
   const lastOfEach = (kind: string) => sites.map((_, index) => of(kind, index).at(-1)?.data);
   for (const index of sites.keys()) expect([...of('world-left', index), ...of('world-killed', index)]).not.toEqual([]);

@@ -6,22 +6,34 @@ it.each([
   ['mean', (9_000_001 * 0.5 + 1_234_567 * 3 + 77 * 60) / 10_234_645],
   ['median', 3],
 ])('the %s of three unequal sites is %d', async (aggregate, weight) => {
-  const sites = [{ count: 9_000_001, shift: 0.5 }, { count: 1_234_567, shift: 3 }, { count: 77, shift: 60 }];
+  const sites = [
+    { count: 9_000_001, shift: 0.5 },
+    { count: 1_234_567, shift: 3 },
+    { count: 77, shift: 60 },
+  ];
   // One at a time, each site trains once.
   const { models } = await runSites(buffered, sites, { aggregate, buffer: 3, rounds: 1, concurrency: 1 });
   expect(models[0]).toMatchObject({ evaluation: { loss: expect.closeTo(weight, 6) } });
 });
 
-it.each(['mean', 'median'])('the default noise lasts under the %s, although one site is far faster', async (aggregate) => {
-  const faults = [{ id: 'slow', at: '0s', slow: { nodes: { 'async-worker': '1..3' }, factor: 50 } }];
-  const run = await runSites(buffered, tables, { ...privately, aggregate }, { faults, device: { speed: '200000 FLOP/s' } });
-  const trainings = aggregate === 'mean' ? 6 : 8;
-  expect(run.of('budget-charged', 0).at(-1)!.data['epsilon']).toBeLessThanOrEqual(4);
-  expect(run.of('budget-charged', 0).length).toBeGreaterThanOrEqual(6);
-  expect(run.of('budget-charged', 0).length).toBeLessThanOrEqual(trainings);
-  expect(run.of('parameter-server-finished')).toHaveLength(1);
-  expect(run.of('model-received')).toHaveLength(5);
-});
+it.each(['mean', 'median'])(
+  'the default noise lasts under the %s, although one site is far faster',
+  async (aggregate) => {
+    const faults = [{ id: 'slow', at: '0s', slow: { nodes: { 'async-worker': '1..3' }, factor: 50 } }];
+    const run = await runSites(
+      buffered,
+      tables,
+      { ...privately, aggregate },
+      { faults, device: { speed: '200000 FLOP/s' } },
+    );
+    const trainings = aggregate === 'mean' ? 6 : 8;
+    expect(run.of('budget-charged', 0).at(-1)!.data['epsilon']).toBeLessThanOrEqual(4);
+    expect(run.of('budget-charged', 0).length).toBeGreaterThanOrEqual(6);
+    expect(run.of('budget-charged', 0).length).toBeLessThanOrEqual(trainings);
+    expect(run.of('parameter-server-finished')).toHaveLength(1);
+    expect(run.of('model-received')).toHaveLength(5);
+  },
+);
 
 it('a robust rule takes a smaller buffer of the remaining sites, but none that is too small for it', async () => {
   const section = { aggregate: 'median', byzantine: 1, buffer: 4 };

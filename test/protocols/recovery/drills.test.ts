@@ -194,6 +194,18 @@ describe('a restored node goes back to its work', () => {
         until('the last buffer was applied', 'result-submitted'),
       ],
     },
+    {
+      node: 'parameter-server-00',
+      work: 'buffer-applied',
+      scenario: 'half-of-them-slow',
+      ...training,
+      set: [
+        'nodes.async-worker=3',
+        'asynchronous.buffer=2',
+        'asynchronous.localSteps=1',
+        until('the last buffer was applied', 'buffer-applied'),
+      ],
+    },
     { node: 'mix-client-01', work: 'mix-key-erased', ...mixnet('10s') },
     { node: 'mix-directory-00', work: 'mix-epoch-began', ...mixnet('12s') },
   ])('$node', async ({ node, work, scenario, at, age, set }) => {

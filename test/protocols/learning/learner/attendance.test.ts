@@ -57,7 +57,7 @@ describe.each([buffered, gossiping])('$key', (way) => {
   it('gives the same model and figures again after a restart', async () => {
     const victim = way === buffered ? { id: 'parameter-server-00' } : site(0);
     const faults = [{ id: 'crash', at: { observe: 'model-received' }, kill: victim, restart: '500ms' }];
-    const { of } = await runSites(way, tables, {}, { faults });
+    const { of } = await runSites(way, tables, way === gossiping ? { wait: '30s' } : {}, { faults });
     const restartedAt = of('world-restored').at(-1)!.at;
     const again = of('model-received').findLast(({ node }) => node === victim.id)!;
     expect(again.at).toBeGreaterThanOrEqual(restartedAt);
@@ -66,7 +66,12 @@ describe.each([buffered, gossiping])('$key', (way) => {
   });
 
   it('waits for a site that never answers, says so, and goes on', async () => {
-    const run = await runSites(way, tables, {}, { faults: [{ id: 'never', at: '0s', partition: [site(2), 'rest'], for: '10m' }] });
+    const run = await runSites(
+      way,
+      tables,
+      {},
+      { faults: [{ id: 'never', at: '0s', partition: [site(2), 'rest'], for: '10m' }] },
+    );
     expect(run.of('sites-absent').find(({ node }) => node !== site(2).id)!.data['warning']).toContain(site(2).id);
     expect(run.of('update-released')[0]!.at / 1e6).toBeCloseTo(42, -1);
     expect(roundsOf(run)).toEqual([8, 8, way === buffered ? 8 : undefined, 8]);

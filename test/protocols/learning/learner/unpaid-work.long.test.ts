@@ -2,7 +2,13 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { asyncWorker } from '../../../../src/actors/asynchronous/worker.ts';
-import { compute, type IssuedCommand, type RoleAction, type RoleDefinition, type RoleEvent } from '../../../../src/actors/define.ts';
+import {
+  compute,
+  type IssuedCommand,
+  type RoleAction,
+  type RoleDefinition,
+  type RoleEvent,
+} from '../../../../src/actors/define.ts';
 import { gossipLearner } from '../../../../src/actors/swarm/gossip-learner.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { searchScenario } from '../../../../src/testing/search-scenario.ts';

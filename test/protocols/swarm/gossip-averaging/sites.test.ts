@@ -2,7 +2,13 @@
 import { expect, it } from 'vitest';
 import { gossiping, privately, runSites, tables } from '../../../support/learner-sites.ts';
 
-const sites = [{ count: 100, shift: 1 }, { count: 200, shift: 9 }, { count: 150, shift: 4 }, { count: 300, shift: 2 }, { count: 250, shift: 7 }];
+const sites = [
+  { count: 100, shift: 1 },
+  { count: 200, shift: 9 },
+  { count: 150, shift: 4 },
+  { count: 300, shift: 2 },
+  { count: 250, shift: 7 },
+];
 const mean = (100 * 1 + 200 * 9 + 150 * 4 + 300 * 2 + 250 * 7) / 1_000;
 const at = (weight: number) => ({ figures: { loss: expect.closeTo(weight, 4) } });
 
@@ -24,8 +30,13 @@ it('a ring closes around two left-out sites that would cut it', async () => {
 });
 
 it('a site that is cut off keeps its budget, and stops with the reason', async () => {
-  const faults = [{ id: 'cut', at: 'round 2', partition: [{ id: 'gossip-learner-00' }, 'rest'], for: '10m' }];
+  const faults = [{ id: 'cut', at: 'round 4', partition: [{ id: 'gossip-learner-00' }, 'rest'], for: '10m' }];
   const { of, models } = await runSites(gossiping, tables, privately, { faults });
-  expect(of('budget-charged', 0).length).toBeLessThanOrEqual(3);
-  expect(models).toMatchObject([{ stopped: expect.stringContaining('no answer') }, { round: 8 }, { round: 8 }, { round: 8 }]);
+  expect(of('budget-charged', 0).length).toBeLessThanOrEqual(5);
+  expect(models).toMatchObject([
+    { stopped: expect.stringContaining('no answer') },
+    { round: 8 },
+    { round: 8 },
+    { round: 8 },
+  ]);
 });
