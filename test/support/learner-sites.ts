@@ -1,9 +1,7 @@
 /** Simulated trainings of sites by FedBuff or gossip. */
 import { expect } from 'vitest';
 import { makeNodeId } from '../../src/kernel/ids.ts';
-import type { Observation } from '../../src/kernel/properties.ts';
-import { simulateScenario } from '../../src/run/simulate.ts';
-import { prepareRuns, scenarioOf } from '../../src/testing/run-scenario.ts';
+import { runScenario } from '../../src/testing/run-scenario.ts';
 import { patients, readingSites, SiteProject, tableSites } from './site-project.ts';
 
 export const buffered = {
@@ -61,19 +59,8 @@ export async function runSites(
     expect: [{ sometimes: 'round-opened' }],
     ...words,
   };
-  const loaded = await scenarioOf(scenario, { folder: project.folder });
-  const observations: Observation[] = [];
-  // Unlike `runScenario`, this starts each site's trainer in that site's folder.
-  const { verdict } = await simulateScenario(loaded.scenario, loaded.registry, {
-    scenarioFile: loaded.file,
-    files: await prepareRuns(loaded),
-    signal: new AbortController().signal,
-    onProgress: () => {},
-    twice: false,
-    replayLine: '-',
-    onObservation: (observation) => void observations.push(observation),
-  });
-  expect(verdict.findings.map(({ message }) => message)).toEqual([]);
+  const { findings, observations } = await runScenario(scenario, { folder: project.folder });
+  expect(findings.map(({ message }) => message)).toEqual([]);
 
   const of = (kind: string, index?: number) =>
     observations.filter(

@@ -11,7 +11,7 @@ import { ProgramProcess, type CallOptions } from './program-process.ts';
 
 /** The absolute paths of the files or folders that a program reads. */
 export interface ProgramSites {
-  /** A request names its node in the field with the name of this role. */
+  /** A request names its node in the field with the name of this role, or else in `worker`. */
   readonly role: string;
   readonly byNode: ReadonlyMap<string, string>;
   /** For the request `initialize`, since a program may open its data as it starts. */
@@ -85,7 +85,7 @@ export class ProgramPool {
 
   #siteOf({ head }: ProgramRequest): string | undefined {
     const { sites } = this.#options;
-    return head['call'] === 'initialize' ? sites?.first : sites?.byNode.get(String(head[sites.role]));
+    return head['call'] === 'initialize' ? sites?.first : sites?.byNode.get(String(head[sites.role] ?? head['worker']));
   }
 
   #take(site: string | undefined): ProgramProcess {
