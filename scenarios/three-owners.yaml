@@ -14,7 +14,7 @@ operate:
   - at: 100ms
     node: owner-00
     name: market.enrol
-    input: &north
+    input:
       product: north
       madeUp: { purpose: triage, until: "2100-01-01T00:00:00Z" }
       shape: '{ "label": "outcome", "classes": ["well", "ill"], "columns": { "age": { "mean": 55, "deviation": 15 } } }'
@@ -23,7 +23,7 @@ operate:
   - at: 100ms
     node: owner-01
     name: market.enrol
-    input: &east
+    input:
       product: east
       madeUp: { purpose: triage, until: "2100-01-01T00:00:00Z" }
       shape: '{ "label": "outcome", "classes": ["ill", "well"], "columns": { "age": { "mean": 60, "deviation": 10 } } }'
@@ -41,9 +41,23 @@ operate:
   - { at: 2s, name: market.lease, input: { product: north, moreProducts: [east, south], training: { rounds: 3 } } }
   - { at: { observe: joint-round-merged }, node: owner-02, name: privacy.revoke, input: { subject: ida } }
   # The chaos may have swallowed any call above. It is over when these come.
-  - { at: 9s, node: owner-00, name: market.enrol, input: *north }
+  - at: 9s
+    node: owner-00
+    name: market.enrol
+    input:
+      product: north
+      madeUp: { purpose: triage, until: "2100-01-01T00:00:00Z" }
+      shape: '{ "label": "outcome", "classes": ["well", "ill"], "columns": { "age": { "mean": 55, "deviation": 15 } } }'
+      rows: "subject,age,outcome\nada,69,ill\nbo,33,well\ncy,66,ill\ndi,53,well\n"
   - { node: owner-00, name: market.offer, input: { product: north, price: 100, roundsMin: 2, turnBlocks: 40 } }
-  - { node: owner-01, name: market.enrol, input: *east }
+  - at: 9s
+    node: owner-01
+    name: market.enrol
+    input:
+      product: east
+      madeUp: { purpose: triage, until: "2100-01-01T00:00:00Z" }
+      shape: '{ "label": "outcome", "classes": ["ill", "well"], "columns": { "age": { "mean": 60, "deviation": 10 } } }'
+      rows: "subject,age,outcome\ned,68,ill\nflo,48,well\ngus,72,ill\n"
   - { node: owner-01, name: market.offer, input: { product: east, price: 70, roundsMin: 2, turnBlocks: 40 } }
   - at: 12s
     name: market.lease

@@ -1,6 +1,10 @@
 /** One model from three owners: who leaves and why, what each is paid, and planted bugs that the properties find. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import type { Own } from '../../../src/actors/chain/client/part.ts';
 import { defineRole, type RoleDefinition } from '../../../src/actors/define.ts';
+import { allJoints, changeJoint } from '../../../src/actors/market/leasing/joint-state.ts';
+import { leasing } from '../../../src/actors/market/leasing/part.ts';
+import type { Leasing } from '../../../src/actors/market/leasing/state.ts';
 import { owner } from '../../../src/actors/market/owner.ts';
 import { requester } from '../../../src/actors/market/requester.ts';
 import { toHex } from '../../../src/kernel/bytes.ts';
@@ -179,6 +183,36 @@ test.each(['weightsNotHeld', 'unfitWeights'])(
 );
 
 describe('a planted bug is found:', () => {
+  const part = leasing.parts[0]!;
+  const sound = { ...part };
+
+  test('a requester forgets the leases of its members in a restart', async () => {
+    const spy = vi.spyOn(part, 'start').mockImplementation((step, own, keys, records) => {
+      const rest = Object.entries(records).filter(([key]) => !key.startsWith('market/lease/'));
+      sound.start(step, own, keys, Object.fromEntries(rest));
+    });
+    onTestFinished(() => spy.mockRestore());
+
+    const faults = [{ id: 'cut', at: { observe: 'joint-round-begun' }, kill: { requester: 1 }, restart: '50ms' }];
+    const { findings } = await jointRun({ sections: { faults } });
+    expect(JSON.stringify(findings)).toContain('a joint lease leases each product once');
+  });
+
+  test("a requester stores an owner's model of the round before", async () => {
+    const spy = vi.spyOn(part, 'computed').mockImplementation((step, untyped, event) => {
+      const own = untyped as unknown as Own<Leasing>;
+      for (const { joint, computing } of allJoints(own.state)) {
+        const stale = computing?.map(({ place, result }) => ({ place, result: joint.members[place]!.last ?? result }));
+        changeJoint(own, joint.id, { computing: stale ?? null });
+      }
+      sound.computed!(step, untyped, event);
+    });
+    onTestFinished(() => spy.mockRestore());
+
+    const { findings } = await jointRun({});
+    expect(JSON.stringify(findings)).toContain('a joint lease merges the models that the ledger has for that round');
+  });
+
   test('an owner continues from another model', async () => {
     const role = replaceTask<{ common: CommonStart }>(owner, checkCommonModelTask, ({ common }, { read, write }) => ({
       ...common,

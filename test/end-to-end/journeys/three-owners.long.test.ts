@@ -83,7 +83,7 @@ async function expectTokensToAddUp(user: User, stranger: string, gains: Record<s
     if (name === 'validator-00') continue;
 
     expect(balance + stake, name).toBe((balances[name] ?? 0) + (gains[name] ?? 0) - nonce * minimumFee);
-    expect.soft([stake > 0, locked], name).toEqual([/owner|south/u.test(name), 0]);
+    expect([stake > 0, locked], name).toEqual([/owner|south/u.test(name), 0]);
   }
 
   const earned = (await entry(`account/${keys['validator-00'].account}`)).balance - balances['validator-00'];

@@ -87,9 +87,14 @@ test('a leased model verifies offline, after a change of validators, and bad inp
   expect(await json('market lease vitals --rounds 2', ...layers)).toMatchObject({ lease: first, isNew: false });
   const renamed = await json('market lease vitals --rounds 2 --name again', ...layers);
   expect([renamed['isNew'], renamed['lease'] === first]).toEqual([true, false]);
+  expect(await json('market model again')).toMatchObject({ lease: renamed['lease'], status: 'settled' });
+  expect(await json('market cancel vitals')).toMatchObject({ lease: first, status: 'settled' });
   await fails('market lease vitals --name a/b', 2, '--name');
 
-  const { lease: second } = await json('market lease vitals --rounds 80 --start first/model.safetensors', ...layers);
+  const continued = await run('market lease vitals --rounds 80 --start first/model.safetensors --json', ...layers);
+  expect(continued.stderr).toMatch(/^Warning: the model will not be private.*\nLease \w+ waits/u);
+  const { lease: second } = JSON.parse(continued.stdout);
+  await fails('market model vitals', 2, '2 leases are named vitals');
   const progress = async () => (await run(`market model ${second} --timeout 0`)).stderr;
   await expect.poll(progress, patiently).toMatch(/after [1-9]/u);
   const cancelled = await json(`market cancel ${second}`);
@@ -104,6 +109,7 @@ test('a leased model verifies offline, after a change of validators, and bad inp
   for (const name of ['first', 'second']) {
     const verified = await passes(`privacy verify ${name} --checkpoint chain/genesis.json --consent all.jsonl`);
     expect(verified).toContain('all.jsonl has all of them');
+    expect(verified.includes('Not private')).toBe(name === 'second');
     expect(verified).toMatch(/Recomputed from its \d+ steps/u);
   }
 });
