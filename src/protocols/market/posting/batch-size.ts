@@ -8,11 +8,11 @@ import { execute } from '../vm/machine.ts';
 import { scalar, type Tensor } from '../vm/tensors.ts';
 import { JobRefused } from '../work-proof/kinds.ts';
 import { witnessBytesMax } from '../work-proof/referee.ts';
-import { denseSource, type DenseTraining } from './dense-contract.ts';
-import { hasWindow, isSpatial, parametersOf, weightCountOf } from './dense-layers.ts';
+import { contractSource, type LayerTraining } from './layer-contract.ts';
+import { hasWindow, isSpatial, parametersOf, weightCountOf } from './layers.ts';
 
-type Sizes = Pick<DenseTraining, 'weightType' | 'batch'>;
-type Model = Omit<DenseTraining, keyof Sizes | 'rate' | 'steps'>;
+type Sizes = Pick<LayerTraining, 'weightType' | 'batch'>;
+type Model = Omit<LayerTraining, keyof Sizes | 'rate' | 'steps'>;
 
 const usualBatch = { least: 32, most: 256, perEpoch: 200 } as const;
 /** A batch that was not stated shrinks down to this. */
@@ -69,7 +69,7 @@ function measureGas(model: Model, batch: number): number {
     zeros(batch, labelWidthOf(model)),
     scalar(0),
   ];
-  const code = assembled(denseSource({ ...model, ...fitToWitness(model, batch, batch), rate: 1, steps: 1 }));
+  const code = assembled(contractSource({ ...model, ...fitToWitness(model, batch, batch), rate: 1, steps: 1 }));
   const outcome = execute(code, inputs, gasMax);
   if (outcome.kind === 'halted') return outcome.gas;
 

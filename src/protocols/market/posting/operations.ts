@@ -7,7 +7,7 @@ import { stepsMax } from '../calls.ts';
 import { lifeBlocksMax } from '../jobs.ts';
 import { gasMax } from '../parameters.ts';
 import { networkLimits } from '../work-proof/contracts.ts';
-import { rateBounds } from './dense-contract.ts';
+import { rateBounds } from './layer-contract.ts';
 import { roundsMax, shardsMax } from './shards.ts';
 
 const { NullOr: orNull, optionalKey: optional, String: Text, Struct: struct } = Schema;

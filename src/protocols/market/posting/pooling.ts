@@ -1,7 +1,7 @@
 /** Max and average pooling in a generated contract, on the planes that window-indices.ts describes. */
 import { integerMin } from '../vm/limits.ts';
-import type { Pooling } from './dense-layers.ts';
 import { clamped, errorDigitsOf } from './fixed-point.ts';
+import type { Pooling } from './layers.ts';
 import {
   geometryOf,
   inAllPlanes,

@@ -11,9 +11,9 @@ import { defineTask, type MadeJob } from '../exchange/tasks.ts';
 import { decodeTensors } from '../vm/tensor-bytes.ts';
 import { JobRefused } from '../work-proof/kinds.ts';
 import { stateDigest, termsOf } from '../work-proof/terms.ts';
-import { denseJob } from './dense-job.ts';
-import { spelledOut } from './dense-layers.ts';
-import { accuracyOn } from './dense-model.ts';
+import { layerJob } from './layer-job.ts';
+import { accuracyOn } from './layer-model.ts';
+import { spelledOut } from './layers.ts';
 import { materialIn, type ContractMaterial, type TableMaterial } from './material.ts';
 import { FormSchema, type Form, type PostInput } from './operations.ts';
 import { divideJob } from './shard-tasks.ts';
@@ -56,7 +56,7 @@ function fromTable({ train, test, encoding }: TableMaterial, input: PostInput, c
   const data = decodeDataset(train.slice(), 'the training rows');
   const heldOut = test.slice();
   decodeDataset(heldOut, 'the test rows');
-  const job = denseJob(data, input);
+  const job = layerJob(data, input);
   const { layers, shape } = job;
   const form: Form = {
     layers,

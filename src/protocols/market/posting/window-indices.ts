@@ -6,7 +6,7 @@
  * thus has the index (c · pixels + p) · samples + s. A sequence is an image of one line.
  */
 import { integerMin } from '../vm/limits.ts';
-import type { WindowLayer } from './dense-layers.ts';
+import type { WindowLayer } from './layers.ts';
 
 /** One direction of a layer's input, in pixels. `windows` is the length of the output. */
 export type Axis = {

@@ -6,7 +6,7 @@ import { assert, expect, test } from 'vitest';
 import { readMaterial, type MaterialFlags } from '../../../../src/apps/market/cli/market/posting/material.ts';
 import { fileOfState, torchModule } from '../../../../src/apps/market/cli/market/posting/model-file.ts';
 import { decodeDataset } from '../../../../src/ml/data/dataset.ts';
-import { denseJob, featuresOf } from '../../../../src/protocols/market/posting/dense-job.ts';
+import { layerJob, featuresOf } from '../../../../src/protocols/market/posting/layer-job.ts';
 import { materialIn } from '../../../../src/protocols/market/posting/material.ts';
 import { stateAfter } from '../../../../src/protocols/market/work-proof/training.ts';
 import { formOf, noiseImages, stacks, stepFrom } from '../../../protocols/market/posting/images.ts';
@@ -26,7 +26,7 @@ async function trainOn(folder: string, flags: MaterialFlags, steps: number) {
   const material = materialIn(await readMaterial(call as never, folder, 1));
   assert(material !== undefined && 'train' in material);
   const train = decodeDataset(material.train.slice(), 'train');
-  const job = denseJob(train, {
+  const job = layerJob(train, {
     layers: ['conv 4 3', 'relu', 'maxpool all', `dense ${train.classes}`],
     batch: 4,
     steps,
@@ -102,7 +102,7 @@ test.for([
 
 test('the printed module has the settings that differ from those of PyTorch', () => {
   const layers = ['conv 4 3x2 stride=2 bias=false', 'maxpool 2', 'avgpool 2 1 0x1', 'dense 3'];
-  expect(torchModule(formOf(denseJob(noiseImages(1, '3x9x8'), { layers })))).toBe(
+  expect(torchModule(formOf(layerJob(noiseImages(1, '3x9x8'), { layers })))).toBe(
     'nn.Sequential(nn.Conv2d(3, 4, (3, 2), stride=2, bias=False), nn.MaxPool2d(2), ' +
       'nn.AvgPool2d(2, stride=1, padding=(0, 1)), nn.Flatten(), nn.Linear(12, 3))',
   );
@@ -125,7 +125,7 @@ test("the printed module loads the file, and PyTorch's step on it is the contrac
   needs(context, 'torch');
   const cases = stacks.map(([shape, stack]) => {
     const images = noiseImages(7, shape);
-    const job = denseJob(images, { layers: stack.split(', '), rate: 1, steps: 1 });
+    const job = layerJob(images, { layers: stack.split(', '), rate: 1, steps: 1 });
     const form = formOf(job);
     const folder = folderWith({
       0: fileOfState(job.state, form, {})!,

@@ -8,8 +8,8 @@ import { streamOf } from '../../../../src/ml/streams.ts';
 import { loadLayers } from '../../../../src/ml/training/layer-network.ts';
 import { defaultLoss } from '../../../../src/ml/training/losses.ts';
 import { marketParameterRules } from '../../../../src/protocols/market/parameters.ts';
-import { denseJob, featuresOf, type DenseJob } from '../../../../src/protocols/market/posting/dense-job.ts';
-import { accuracyOn, weightsIn } from '../../../../src/protocols/market/posting/dense-model.ts';
+import { layerJob, featuresOf, type LayerJob } from '../../../../src/protocols/market/posting/layer-job.ts';
+import { accuracyOn, weightsIn } from '../../../../src/protocols/market/posting/layer-model.ts';
 import { triedStepGas } from '../../../../src/protocols/market/posting/trial.ts';
 import { decodeTensors, encodeTensors } from '../../../../src/protocols/market/vm/tensor-bytes.ts';
 import { stateAfter } from '../../../../src/protocols/market/work-proof/training.ts';
@@ -29,7 +29,7 @@ function clippedGradient(layers: readonly string[], weights: Float32Array, data:
 }
 
 /** The largest relative error of a tensor's change in one step at the rate 1, against `layers` in floats. */
-function stepError(job: DenseJob, data: Dataset, layers: readonly string[] = job.layers): number {
+function stepError(job: LayerJob, data: Dataset, layers: readonly string[] = job.layers): number {
   const sortedWeights = (state: Uint8Array) =>
     weightsIn(state, formOf(job))!.toSorted((a, b) => compareText(a.name, b.name));
   const before = sortedWeights(job.state);
@@ -43,8 +43,8 @@ function stepError(job: DenseJob, data: Dataset, layers: readonly string[] = job
   return Math.max(...errors);
 }
 
-const jobOf = (data: Dataset, stack: string): DenseJob =>
-  denseJob(data, { layers: stack.split(', '), rate: 1, steps: 1 });
+const jobOf = (data: Dataset, stack: string): LayerJob =>
+  layerJob(data, { layers: stack.split(', '), rate: 1, steps: 1 });
 
 test.each(stacks)('on %s, a step of %s follows the gradient in floats', (shape, stack) => {
   for (const count of [1, 7]) {
@@ -86,7 +86,7 @@ test('a job learns the colour of a line at any height', () => {
     }
     return images;
   });
-  const job = denseJob(train!, { layers: ['conv 6 1x6', 'relu', 'maxpool all', 'dense 3'], steps: 150 });
+  const job = layerJob(train!, { layers: ['conv 6 1x6', 'relu', 'maxpool all', 'dense 3'], steps: 150 });
   const state = stateAfter({ ...job, stepGas: triedStepGas(job, 1, undefined) }, job.state, { first: 0, steps: 150 });
   expect(accuracyOn(heldOut!, job.state, formOf(job))).toBeLessThan(0.6);
   expect(accuracyOn(heldOut!, state, formOf(job))).toBeGreaterThan(0.9);
@@ -110,7 +110,7 @@ test.each([
   ['3x32x32', 'conv 16 3 padding=1, relu, maxpool 2, conv 32 3 padding=1, relu, maxpool 2, dense 3'],
   ['3x128x128', 'conv 8 4 stride=4, relu, maxpool 4, dense 3'],
 ])('on %s, the batch shrinks until a usual market takes %s', (shape, stack) => {
-  const job = denseJob(noiseImages(31, shape), { layers: stack.split(', ') });
+  const job = layerJob(noiseImages(31, shape), { layers: stack.split(', ') });
   const gas = triedStepGas(job, 1, undefined);
   expect(job.batches.length).toBeGreaterThan(1);
   expect(gas).toBeLessThan(marketParameterRules.stepGasMax.usual);

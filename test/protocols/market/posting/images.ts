@@ -3,7 +3,7 @@ import { seedKey } from '../../../../src/kernel/draws.ts';
 import type { PixelDataset } from '../../../../src/ml/data/dataset.ts';
 import { sizeOf } from '../../../../src/ml/models/layers.ts';
 import { between, streamOf } from '../../../../src/ml/streams.ts';
-import type { DenseJob } from '../../../../src/protocols/market/posting/dense-job.ts';
+import type { LayerJob } from '../../../../src/protocols/market/posting/layer-job.ts';
 import type { Form } from '../../../../src/protocols/market/posting/operations.ts';
 import { takeStep, type Stepped } from '../../../../src/protocols/market/work-proof/training.ts';
 
@@ -30,7 +30,7 @@ export const stacks = [
   ['1x1x10', 'dense 24, tanh, reshape 2x3x4, conv 4 2, relu, reshape 2x12, conv 2 3, dense 3'],
 ] as const;
 
-export const formOf = ({ layers, shape }: DenseJob): Form => ({
+export const formOf = ({ layers, shape }: LayerJob): Form => ({
   layers,
   shape: shape!,
   inputs: sizeOf(shape!),
@@ -39,5 +39,5 @@ export const formOf = ({ layers, shape }: DenseJob): Form => ({
 });
 
 /** Takes step 0 of a job, from any state. */
-export const stepFrom = ({ code, batches }: DenseJob, state: Uint8Array): Stepped =>
+export const stepFrom = ({ code, batches }: LayerJob, state: Uint8Array): Stepped =>
   takeStep({ code, state, batch: batches[0]!, step: 0, stepGas: 1e9 });

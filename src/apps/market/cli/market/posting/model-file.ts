@@ -4,8 +4,8 @@ import type { Shape } from '../../../../../ml/models/layers.ts';
 import { modelFileMarks } from '../../../../../ml/models/model-file.ts';
 import { writeSafetensors, type Metadata } from '../../../../../ml/models/safetensors.ts';
 import { provenanceMarks } from '../../../../../protocols/learning/training/provenance.ts';
-import { hasWindow, type Layer, type WindowLayer } from '../../../../../protocols/market/posting/dense-layers.ts';
-import { layersIn, weightsIn } from '../../../../../protocols/market/posting/dense-model.ts';
+import { layersIn, weightsIn } from '../../../../../protocols/market/posting/layer-model.ts';
+import { hasWindow, type Layer, type WindowLayer } from '../../../../../protocols/market/posting/layers.ts';
 import type { Form } from '../../../../../protocols/market/posting/operations.ts';
 import { decodeTensors } from '../../../../../protocols/market/vm/tensor-bytes.ts';
 

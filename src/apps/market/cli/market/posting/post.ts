@@ -3,7 +3,7 @@ import { counted, printable } from '../../../../../kernel/plain-words.ts';
 import { stepsMax } from '../../../../../protocols/market/calls.ts';
 import { lifeBlocksMax } from '../../../../../protocols/market/jobs.ts';
 import { gasMax } from '../../../../../protocols/market/parameters.ts';
-import { rateBounds } from '../../../../../protocols/market/posting/dense-contract.ts';
+import { rateBounds } from '../../../../../protocols/market/posting/layer-contract.ts';
 import {
   pieceBytesMax,
   uploadBytesMax,

@@ -6,9 +6,9 @@ import type { NamedTensor } from '../../../ml/models/safetensors.ts';
 import { evaluationBatch, loadLayers } from '../../../ml/training/layer-network.ts';
 import { defaultLoss } from '../../../ml/training/losses.ts';
 import { decodeTensors } from '../vm/tensor-bytes.ts';
-import { weightBits } from './dense-contract.ts';
-import { featuresOf } from './dense-job.ts';
-import { activated, hasWindow, layersOf, parametersOf, type Layer } from './dense-layers.ts';
+import { weightBits } from './layer-contract.ts';
+import { featuresOf } from './layer-job.ts';
+import { activated, hasWindow, layersOf, parametersOf, type Layer } from './layers.ts';
 
 /** What gives a state its meaning. `shape` is that of a sample, if it matters to the layers. */
 export type Network = {

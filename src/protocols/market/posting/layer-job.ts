@@ -11,7 +11,8 @@ import type { Tensor } from '../vm/tensors.ts';
 import { JobRefused } from '../work-proof/kinds.ts';
 import type { Bundle } from '../work-proof/terms.ts';
 import { sizesOf } from './batch-size.ts';
-import { denseSource, weightBits, type DenseTraining } from './dense-contract.ts';
+import { valueBits } from './fixed-point.ts';
+import { contractSource, weightBits, type LayerTraining } from './layer-contract.ts';
 import {
   defaultHiddenWidth,
   isBias,
@@ -21,11 +22,10 @@ import {
   parametersOf,
   spelledOut,
   withFlattening,
-} from './dense-layers.ts';
-import { valueBits } from './fixed-point.ts';
+} from './layers.ts';
 
 /** What is left out follows from the table. */
-export type DenseSettings = {
+export type LayerSettings = {
   readonly layers?: readonly (string | number)[];
   readonly batch?: number;
   readonly rate?: number;
@@ -33,7 +33,7 @@ export type DenseSettings = {
   readonly seed?: number;
 };
 
-export type DenseJob = Bundle & {
+export type LayerJob = Bundle & {
   readonly state: Uint8Array;
   readonly steps: number;
   readonly layers: readonly string[];
@@ -42,7 +42,7 @@ export type DenseJob = Bundle & {
 };
 
 type Features = Float32Array | Uint8Array;
-type Inputs = Pick<DenseTraining, 'inputBits' | 'pixelInputs'> & { readonly features: Features };
+type Inputs = Pick<LayerTraining, 'inputBits' | 'pixelInputs'> & { readonly features: Features };
 
 const usualRate = 0.2;
 const usualSteps = { least: 500, most: 20_000, epochs: 60, spatialEpochs: 8 } as const;
@@ -82,7 +82,7 @@ function inputsOf(data: Dataset, keepsBytes: boolean): Inputs {
 }
 
 /** Hidden layers keep the variance of their inputs (He et al., "Delving deep into rectifiers", 2015). */
-function firstState({ layers, weightType }: DenseTraining, stream: Stream): Tensor[] {
+function firstState({ layers, weightType }: LayerTraining, stream: Stream): Tensor[] {
   const unit = 1 << weightBits[weightType];
   return parametersOf(layers).map((parameter) => {
     const { rows, columns, layer } = parameter;
@@ -122,7 +122,7 @@ function batchOf(data: Dataset, features: Features, rows: Uint32Array, inputBits
 }
 
 /** Every row is in exactly one batch. Their sizes differ by one at most, and none exceeds the first. Throws `JobRefused`. */
-export function denseJob(data: Dataset, settings: DenseSettings): DenseJob {
+export function layerJob(data: Dataset, settings: LayerSettings): LayerJob {
   if ('vocabulary' in data) throw new JobRefused('the layers of a job take numbers, and these features are tokens');
   if (data.targets !== undefined && peakOf(data.targets) > targetMax) {
     throw new JobRefused(`a number to predict is beyond ±${targetMax}: let the targets be standardised`);
@@ -143,7 +143,7 @@ export function denseJob(data: Dataset, settings: DenseSettings): DenseJob {
   const count = Math.ceil(rows / sizes.batch);
   const { rate = usualRate, seed = 1 } = settings;
   const steps = settings.steps ?? Math.max(count, within(epochs * count, usualSteps));
-  const training: DenseTraining = { ...model, ...sizes, rate, steps };
+  const training: LayerTraining = { ...model, ...sizes, rate, steps };
 
   const stream = streamOf(childKey(seedKey(seed, 0), 'dense job'));
   const state = encodeTensors(firstState(training, stream));
@@ -152,5 +152,5 @@ export function denseJob(data: Dataset, settings: DenseSettings): DenseJob {
   const batches = Array.from({ length: count }, (_, index) =>
     batchOf(data, features, order.subarray(startOf(index), startOf(index + 1)), training.inputBits),
   );
-  return { code: assembled(denseSource(training)), batches, state, steps, layers: words, ...(spatial && { shape }) };
+  return { code: assembled(contractSource(training)), batches, state, steps, layers: words, ...(spatial && { shape }) };
 }

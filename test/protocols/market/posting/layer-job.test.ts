@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { seedKey } from '../../../../src/kernel/draws.ts';
 import type { NumberDataset } from '../../../../src/ml/data/dataset.ts';
 import { between, streamOf } from '../../../../src/ml/streams.ts';
-import { denseJob, type DenseJob, type DenseSettings } from '../../../../src/protocols/market/posting/dense-job.ts';
-import { accuracyOn, weightsIn } from '../../../../src/protocols/market/posting/dense-model.ts';
+import { layerJob, type LayerJob, type LayerSettings } from '../../../../src/protocols/market/posting/layer-job.ts';
+import { accuracyOn, weightsIn } from '../../../../src/protocols/market/posting/layer-model.ts';
 import { builtInForm } from '../../../../src/protocols/market/posting/tasks.ts';
 import { triedStepGas } from '../../../../src/protocols/market/posting/trial.ts';
 import { decodeTensors, encodeTensors } from '../../../../src/protocols/market/vm/tensor-bytes.ts';
@@ -26,8 +26,8 @@ function tableOf(rows: number, width: number, predicts = 'classes'): NumberDatas
   };
 }
 
-const networkOf = ({ layers }: DenseJob, { width }: NumberDataset) => ({ layers, inputs: width, outputs: 2 });
-const stepOf = (job: DenseJob, state: Uint8Array, step = 0) =>
+const networkOf = ({ layers }: LayerJob, { width }: NumberDataset) => ({ layers, inputs: width, outputs: 2 });
+const stepOf = (job: LayerJob, state: Uint8Array, step = 0) =>
   takeStep({ code: job.code, state, batch: job.batches[0]!, step, stepGas: 1e9 });
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
@@ -73,7 +73,7 @@ test.each(
   ]),
 )('a step of %s on %s is one of SGD with a clipped norm and a falling rate', (stack, predicts) => {
   const table = tableOf(7, 3, predicts);
-  const job = denseJob(table, { layers: stack.split(', '), rate: 0.4, steps: 4 });
+  const job = layerJob(table, { layers: stack.split(', '), rate: 0.4, steps: 4 });
   const floats = (state: Uint8Array) =>
     Object.fromEntries(weightsIn(state, networkOf(job, table))!.map(({ name, values }) => [name, [...values]]));
   const before = floats(job.state);
@@ -93,7 +93,7 @@ test.each(
 
 test.each(['classes', 'numbers'])('a job learns %s with its default rate', (predicts) => {
   const table = tableOf(200, 2, predicts);
-  const job = denseJob(table, { layers: [16], steps: 200 });
+  const job = layerJob(table, { layers: [16], steps: 200 });
   const state = stateAfter({ ...job, stepGas: triedStepGas(job, 1, undefined) }, job.state, { first: 0, steps: 200 });
   const accuracyOf = (one: Uint8Array) => accuracyOn(tableOf(100, 2, predicts), one, networkOf(job, table));
   expect(accuracyOf(job.state)).toBeLessThan(0.7);
@@ -112,7 +112,7 @@ test("the state of a scenario's mlp is a model in floats too", () => {
 test('every row is in one batch, and none takes more gas than the first', () => {
   const rows = randomInt(1, 100);
   const table = { ...tableOf(rows, 1), values: Float32Array.from({ length: rows }, (_, row) => row / 4_096) };
-  const job = denseJob(table, { layers: [], batch: randomInt(1, 40) });
+  const job = layerJob(table, { layers: [], batch: randomInt(1, 40) });
   const seen = job.batches.flatMap((batch) => [...decodeTensors(batch)![0]!.values]);
   expect(seen.toSorted((a, b) => a - b)).toEqual([...table.labels.keys()]);
   expect(() => triedStepGas(job, job.batches.length, triedStepGas(job, 1, undefined))).not.toThrow();
@@ -124,7 +124,7 @@ test.each(['classes', 'numbers'])(
     const table = tableOf(randomInt(1, 65), 8, predicts);
     table.values.fill(2_047, 0, randomInt(0, table.values.length + 1));
     table.targets?.fill(-511);
-    const job = denseJob(table, {
+    const job = layerJob(table, {
       layers: [...Array.from({ length: 39 }, () => 'dense 8'), 'dense 2'],
       rate: 2,
       batch: 64,
@@ -141,13 +141,13 @@ test.each(['classes', 'numbers'])(
 
 test('a model that is too large for weights of 32 bits learns with 16', () => {
   const table = tableOf(16, 400);
-  const job = denseJob(table, { layers: [300], steps: 5 });
+  const job = layerJob(table, { layers: [300], steps: 5 });
   const state = stateAfter({ ...job, stepGas: triedStepGas(job, 1, undefined) }, job.state, { first: 0, steps: 5 });
   expect(decodeTensors(state)![0]!.values).toBeInstanceOf(Int16Array);
   expect(accuracyOn(table, state, networkOf(job, table))).toBe(1);
 });
 
-test.each<[DenseSettings, Partial<NumberDataset>, string]>([
+test.each<[LayerSettings, Partial<NumberDataset>, string]>([
   [{ layers: ['dense 4', 'relu'] }, {}, 'end with "dense 2"'],
   [{ layers: ['relu', 'dense 2'] }, {}, 'before the first dense layer'],
   [{ layers: ['dense 4', 'dropout', 'dense 2'] }, {}, 'layer 2, "dropout": a job takes dense'],
@@ -158,5 +158,5 @@ test.each<[DenseSettings, Partial<NumberDataset>, string]>([
   [{}, { targets: new Float32Array(16).fill(600) }, 'let the targets be standardised'],
   [{}, { vocabulary: 9 }, 'tokens'],
 ])('bad job %# is refused with its reason', (settings, changes, words) => {
-  expect(() => triedStepGas(denseJob({ ...tableOf(8, 2), ...changes }, settings), 1, undefined)).toThrow(words);
+  expect(() => triedStepGas(layerJob({ ...tableOf(8, 2), ...changes }, settings), 1, undefined)).toThrow(words);
 });

@@ -15,6 +15,7 @@ import {
   convolutionGradients,
   type PlacedConvolution,
 } from './convolution.ts';
+import { clamped, digitsOf, errorDigitsOf, product, shifted, valueBits, type Operand } from './fixed-point.ts';
 import {
   activated,
   hasWeights,
@@ -25,15 +26,14 @@ import {
   type Dense,
   type Layer,
   type WindowLayer,
-} from './dense-layers.ts';
-import { clamped, digitsOf, errorDigitsOf, product, shifted, valueBits, type Operand } from './fixed-point.ts';
+} from './layers.ts';
 import { poolingBackward, poolingForward } from './pooling.ts';
 
 /** Bits behind the binary point of weights, by the type in which the state holds them. */
 export const weightBits = { i32: valueBits, i16: fractionBits.weight } as const;
 export const rateBounds = { minimum: 0.0001, maximum: 2 } as const;
 
-export type DenseTraining = {
+export type LayerTraining = {
   readonly layers: readonly Layer[];
   readonly outputs: number;
   readonly predicts: 'classes' | 'numbers';
@@ -58,15 +58,15 @@ const decay = { entries: 356, stepBits: 5, bits: 15 } as const;
 const fixed = (value: number): number => Math.round(value * one);
 const localOf = (parameter: string): string => `layer${parameter.replace('.', '_')}`;
 
-const firstWeightedOf = ({ layers }: DenseTraining): number => layers.findIndex(hasWeights);
+const firstWeightedOf = ({ layers }: LayerTraining): number => layers.findIndex(hasWeights);
 
 /** The local `valuesN` holds what enters layer N. */
-const inputOf = (training: DenseTraining, index: number): Operand => ({
+const inputOf = (training: LayerTraining, index: number): Operand => ({
   local: `values${index}`,
   bits: index === firstWeightedOf(training) ? training.inputBits : valueBits,
 });
 
-const weightsOf = ({ weightType }: DenseTraining, index: number): Operand => ({
+const weightsOf = ({ weightType }: LayerTraining, index: number): Operand => ({
   local: localOf(`${index}.weight`),
   bits: weightBits[weightType],
 });
@@ -89,7 +89,7 @@ function interpolated(table: string): string[] {
   ];
 }
 
-function placeConvolution(training: DenseTraining, layer: Convolution, index: number): PlacedConvolution {
+function placeConvolution(training: LayerTraining, layer: Convolution, index: number): PlacedConvolution {
   const inputBits = inputOf(training, index).bits;
   const weights = weightsOf(training, index);
   return { layer, index, inputBits, weights, bias: localOf(`${index}.bias`), batch: training.batch };
@@ -99,7 +99,7 @@ function placeConvolution(training: DenseTraining, layer: Convolution, index: nu
  * Whether the values that enter a layer are the planes of window-indices.ts. They are from one convolution or pooling
  * to the next. Anywhere else they have a row for each sample, and their transpose has the order of planes.
  */
-function entersAsPlanes({ layers }: DenseTraining, index: number): boolean {
+function entersAsPlanes({ layers }: LayerTraining, index: number): boolean {
   const needsLayout = (layer: Layer): boolean => hasWeights(layer) || hasWindow(layer);
   const neighbours = [layers.slice(0, index).findLast(needsLayout), layers.slice(index).find(needsLayout)];
   return neighbours.every((layer) => layer !== undefined && hasWindow(layer));
@@ -107,7 +107,7 @@ function entersAsPlanes({ layers }: DenseTraining, index: number): boolean {
 
 const planesToRows = (sample: Shape): string => `push ${sizeOf(sample)}, load samples, reshape 2, transpose`;
 
-function windowForward(training: DenseTraining, layer: WindowLayer, index: number): string[] {
+function windowForward(training: LayerTraining, layer: WindowLayer, index: number): string[] {
   return [
     `load labels, dim 0, store samples, load values${index}`,
     ...(entersAsPlanes(training, index) ? [] : ['transpose']),
@@ -118,7 +118,7 @@ function windowForward(training: DenseTraining, layer: WindowLayer, index: numbe
   ];
 }
 
-function windowBackward(training: DenseTraining, layer: WindowLayer, index: number): string[] {
+function windowBackward(training: LayerTraining, layer: WindowLayer, index: number): string[] {
   const errors = entersAsPlanes(training, index + 1) ? 'load errors' : 'load errors, transpose';
   const shapedAsInput = entersAsPlanes(training, index)
     ? `load values${index}, dim 0, load values${index}, dim 1, reshape 2`
@@ -134,7 +134,7 @@ function windowBackward(training: DenseTraining, layer: WindowLayer, index: numb
 }
 
 /** Leaves the output of a layer. */
-function forward(training: DenseTraining, layer: Layer, index: number): string[] {
+function forward(training: LayerTraining, layer: Layer, index: number): string[] {
   if (hasWindow(layer)) return windowForward(training, layer, index);
 
   const input = `load values${index}`;
@@ -157,7 +157,7 @@ function forward(training: DenseTraining, layer: Layer, index: number): string[]
 }
 
 /** Stores the gradient of the mean loss by the outputs as `errors`. */
-function lossErrors({ layers, outputs, predicts }: DenseTraining): string[] {
+function lossErrors({ layers, outputs, predicts }: LayerTraining): string[] {
   const scores = `load values${layers.length}`;
   const mean = 'load labels, dim 0, div, store errors';
   if (predicts === 'numbers') {
@@ -173,7 +173,7 @@ function lossErrors({ layers, outputs, predicts }: DenseTraining): string[] {
   ];
 }
 
-function denseBackward(training: DenseTraining, layer: Dense, index: number): string[] {
+function denseBackward(training: LayerTraining, layer: Dense, index: number): string[] {
   const errors = { local: 'errors', bits: valueBits };
   const weights = weightsOf(training, index);
   const lines = [...product(inputOf(training, index), errors, 'tn', training.batch), `store ${weights.local}_gradient`];
@@ -183,7 +183,7 @@ function denseBackward(training: DenseTraining, layer: Dense, index: number): st
 }
 
 /** Stores the gradients of a layer, and passes `errors` on to the layer before it. */
-function backward(training: DenseTraining, layer: Layer, index: number): string[] {
+function backward(training: LayerTraining, layer: Layer, index: number): string[] {
   if (index < firstWeightedOf(training)) return [];
   if (hasWindow(layer)) return windowBackward(training, layer, index);
 
@@ -210,7 +210,7 @@ function backward(training: DenseTraining, layer: Layer, index: number): string[
 }
 
 /** Leaves min(1, 1 / the norm of all gradients), with `valueBits`. The root is taken by Heron's method. */
-function clipFactor({ layers }: DenseTraining, locals: readonly string[]): string[] {
+function clipFactor({ layers }: LayerTraining, locals: readonly string[]): string[] {
   const normBits = 30 - valueBits;
   const halfCountDigits = Math.ceil(digitsOf(weightCountOf(layers)) / 2);
   const squared = `load shift, rescale i32, dup, mulfix ${2 * halfCountDigits}, sum all, add`;
@@ -226,7 +226,7 @@ function clipFactor({ layers }: DenseTraining, locals: readonly string[]): strin
   ];
 }
 
-function descent(training: DenseTraining, locals: readonly string[]): string[] {
+function descent(training: LayerTraining, locals: readonly string[]): string[] {
   const { steps, rate, weightType } = training;
   const change = `load rate, mulfix ${2 * valueBits - weightBits[weightType]}`;
   const stored = weightType === 'i32' ? clamped(weightMax) : 'push 0, rescale i16';
@@ -239,7 +239,7 @@ function descent(training: DenseTraining, locals: readonly string[]): string[] {
 }
 
 /** The state is `parametersOf` the layers. A batch is inputs, and a column of classes or a matrix of targets. */
-export function denseSource(training: DenseTraining): string {
+export function contractSource(training: LayerTraining): string {
   const { layers, pixelInputs } = training;
   const locals = parametersOf(layers).map(({ name }) => localOf(name));
   const curves = (['tanh', 'sigmoid'] as const).filter((kind) => layers.some((layer) => layer.kind === kind));
