@@ -127,6 +127,18 @@ test.each<[reason: string, rounds: number, pay: number | null, Story]>([
   },
 );
 
+test('an owner that withholds its files loses a dispute, and the others finish', async () => {
+  const sections = {
+    nodes: { validator: 1, requester: 1, owner: 3, auditor: 2 },
+    ledger: { market: { rules: 4, moveBlocks: 12, reviewBlocks: 12, beaconMembers: 2 } },
+    wrap: { owner: { as: 'lease-withhold', count: 1 } },
+  };
+  const run = await jointRun({ sections, seconds: 14 });
+  expect(run.findings).toEqual([]);
+  expect(run.report).toMatchObject({ status: 'settled', spent: 400 });
+  expect(run.ends).toContainEqual(['withheld', 0, 200]);
+});
+
 test.each([
   [true, 'cancelled', 3],
   [false, 'settled', 1],

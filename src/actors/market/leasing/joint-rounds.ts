@@ -84,15 +84,15 @@ export function giveCommonModel(step: Step, own: Own<Leasing>, from: NodeId, wan
 /** Why a member that lacks its part is no longer awaited. `isUrgent`: another owner can wait no longer. */
 function whyNotAwaited(held: Held | undefined, round: number, isUrgent: boolean): string | null {
   if (held === undefined) return isUrgent ? 'tooLate' : null;
-  const { kept, checking, proved, asks } = held;
+  const { kept, proved, asks } = held;
   // An owner that is ahead cannot have begun from the common model.
   if ((kept.result?.round ?? 0) > round) return 'unfitPart';
 
   const ending = hasEnded(kept) ? reportOf(kept).reason : kept.cancelling;
-  const isFetching = lackingRound(held) !== undefined;
+  const isFetching = lackingRound(held) !== undefined && ending !== 'withheld';
   if (ending !== null && !isFetching) return ending;
 
-  const hasHadChance = proved !== null && (!isFetching || asks > asksMin + (checking === null ? 0 : 1));
+  const hasHadChance = proved !== null && (!isFetching || asks > asksMin);
   return isUrgent && hasHadChance ? (ending ?? 'tooLate') : null;
 }
 
