@@ -74,7 +74,7 @@ entries:
     deletion: Remove the file. What it learned from one person cannot be removed.
   - kind: file
     names: [trainings.json*, trainings, trainings/*]
-    roles: [bootstrap, aggregator, worker, client]
+    roles: [bootstrap, aggregator, worker, client, parameter-server, async-worker, swarm-peer, gossip-learner]
     holds: The signed list of trainings, the reasons of nodes that declined one, and scenarios and weights under way
     personal: derived
     purpose: The node takes part in one training after another.
@@ -83,7 +83,7 @@ entries:
     inNotices: false
   - kind: file
     names: [models, models/*]
-    roles: [aggregator, worker, client]
+    roles: [aggregator, worker, client, parameter-server, async-worker, swarm-peer, gossip-learner]
     holds: The model of each submitted training, with its metrics and privacy statement
     personal: derived
     purpose: Every site gets what the network has learned.

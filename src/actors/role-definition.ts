@@ -49,6 +49,8 @@ export interface RoleDefinition {
   readonly followsOnlySignedRoster?: boolean;
   /** What a node with this context tells the registrar before one of its role is removed; null while it may not vote. */
   readonly committeeView?: (context: unknown) => CommitteeView | null;
+  /** @internal Without how many nodes of this role the others can still do submitted work. */
+  readonly absentMax?: (config: ValueMap) => number;
   /**
    * Says for whom a node with this context waits, as in "round 3 waits for worker-01". A stalled run shows it, and so do
    * the log and status of a live node whose steps have not changed it for five seconds.

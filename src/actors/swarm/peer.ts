@@ -9,6 +9,7 @@ import { allReduceProtocol } from '../../protocols/swarm/all-reduce/protocol.ts'
 import { allReduceTasks } from '../../protocols/swarm/all-reduce/tasks.ts';
 import { startMatchmaking } from '../../protocols/swarm/matchmaking/matchmaking.ts';
 import { groupSizeMax } from '../../protocols/swarm/matchmaking/messages.ts';
+import { leastMembers } from '../../protocols/swarm/matchmaking/options.ts';
 import { matchmakingProtocol } from '../../protocols/swarm/matchmaking/protocol.ts';
 import { swarmOptionsOf } from '../../protocols/swarm/options.ts';
 import { swarmProtocol } from '../../protocols/swarm/protocol.ts';
@@ -182,6 +183,10 @@ export const swarmPeer = defineRole({
     localLearnerProtocol,
   ],
   knows: ['swarm-peer'],
+  absentMax(config) {
+    const { learners, minGroup, allReduce } = swarmOptionsOf(config);
+    return learners.count - leastMembers({ minGroup, maxGroup: groupSizeMax, rule: allReduce.rule });
+  },
   ...learnerRole('swarm', asItWas),
   tasks: [...learnerTasks, ...stateTasks, ...allReduceTasks, cutTask, joinTask],
   concludes: true,

@@ -39,6 +39,8 @@ import {
   matesOf,
   signedRosterText,
   signRoster,
+  roleOf,
+  workingRoleOf,
   type Entry,
   type SignedRoster,
 } from '../../protocols/roster/signed-roster.ts';
@@ -181,6 +183,7 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
     ownNodes,
     words: [
       `${folder} has ${counted(invited.length, 'invitation')}: secret, for one site each, valid for 7 days.`,
+      ...(workingRoleOf(plan) === roleOf({ id: registrar }) ? wordsForFounder(registrar) : []),
       ...nearOnly,
     ],
     rosterText(publicKeys, placeOf, innerPlaceOf) {
@@ -212,6 +215,11 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
     },
   };
 }
+
+const wordsForFounder = (founder: NodeId): string[] => [
+  `${founder} is your own peer, and signs the roster. The training begins when all invited peers run.`,
+  'Peers dial each other, so each one without a tunnel joins with --listen /ip4/ADDRESS/tcp/PORT.',
+];
 
 /** A command that was killed before it wrote the roster may have left the invitation. */
 function invitationAt(file: string, terms: Omit<InvitationTerms, 'expiresMs'>): Invitation {

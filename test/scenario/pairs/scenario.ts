@@ -52,6 +52,8 @@ export function scenarioFor(
   const groups = groupNodes(network, { machines, joining });
   const added = carrierParts(carrier === system ? 'none' : carrier, groups.length);
   const shared = groups.map((group, index) => group.concat(added.ends[index] ?? [])).filter(({ length }) => length > 1);
+  // A gateway could not reach the registrar, because the founding peer is a passenger.
+  if (joining === 'invitations' && ['swarm', 'gossip averaging'].includes(system)) delete added.nodes['gateway'];
   return {
     name: 'pair',
     draws: 4,

@@ -135,9 +135,9 @@ function listUncounted(
 function beginIfReady(step: QueueStep): void {
   if (listAwaitedNodes(step).length > 0) return;
 
-  const { number, nodes } = step.state.turn!;
+  const { number, nodes, absentMax } = step.state.turn!;
   const decliners = declinesOf(step, number).map(({ node }) => node);
-  const failure = whyCannotBegin(nodes, decliners, step.state.roster!);
+  const failure = whyCannotBegin(nodes, decliners, step.state.roster!, absentMax);
   if (failure === undefined) updateCurrent(step, { state: 'running', decliners: listUncounted(step, decliners) });
   else fail(step, failure);
 }

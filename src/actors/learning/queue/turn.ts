@@ -30,6 +30,8 @@ export type Turn = {
   /** The nodes with which the training begins, and when this one loaded it. */
   readonly nodes: readonly NodeId[];
   readonly loadedAt: Micros;
+  /** So many of them may decline it or be removed, where its role has such a limit. */
+  readonly absentMax?: number;
   readonly crashes: number;
   /** Once it is `over`: why the node could not load the training, or how its actor ended. */
   readonly refusal: string | null;
@@ -137,7 +139,7 @@ function loaded(step: QueueStep, result: ResultOf<QueueOrders['queue/load']>): v
 
   const { number } = step.state.turn!;
   step.log('info', `is ready for training ${number}`);
-  updateTurn(step, { phase: 'loaded', nodes: result.nodes, loadedAt: step.mono });
+  updateTurn(step, { phase: 'loaded', ...result, loadedAt: step.mono });
   reportOwn(step, { number, reason: null });
 }
 

@@ -215,7 +215,8 @@ export class QueueSupervisor implements SupervisedWork {
     const { role, config } = this.#trainings.specify(id, assignment);
     const vault = new Map(Object.entries(this.#supervisor.nodeOf(id).secrets?.settledEntries() ?? {}));
     const refusal = role.whyUnwilling?.(config, vault) ?? null;
-    return refusal === null ? { nodes: assignment.nodes } : { refusal };
+    if (refusal !== null) return { refusal };
+    return { nodes: assignment.nodes, ...(role.absentMax && { absentMax: role.absentMax(config) }) };
   }
 
   #play(id: NodeId, { training, hasNeverRun }: Input<'queue/play'>, key: string): void {

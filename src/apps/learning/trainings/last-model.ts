@@ -1,6 +1,7 @@
 /** Tells from a learner's observations whether it has the last model of its training. Both supervisors ask here. */
 import type { NodeSpecification } from '../../../host/node.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { guardsRows } from '../../../protocols/learning/learner/site.ts';
 import type { PlayResult } from '../../../protocols/learning/queue/supervision.ts';
 
 /** How a training has ended, if this observation brings its last model. */
@@ -11,10 +12,10 @@ export function endShownBy(
 ): Omit<PlayResult, 'files'> | undefined {
   if (kind !== 'model-received' && kind !== 'round-evaluated') return undefined;
 
-  // Without sites, a learner shows its last model only by evaluating it.
+  // Without sites, noise or consents, a learner shows its last model only by evaluating it.
   const key = role.protocols.find(({ outcome }) => outcome !== undefined)?.section?.key ?? '';
-  const { rounds, sites } = (config[key] ?? {}) as ValueMap;
-  if (kind === 'round-evaluated' && (sites !== undefined || round !== rounds)) return undefined;
+  const options = (config[key] ?? {}) as ValueMap;
+  if (kind === 'round-evaluated' && (guardsRows(options) || round !== options['rounds'])) return undefined;
 
   const reason = stopped === undefined ? null : String(stopped);
   return { how: reason === null ? 'finished' : 'stopped', round: Number(round), reason };

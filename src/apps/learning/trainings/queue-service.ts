@@ -172,7 +172,8 @@ export class QueueService implements StewardService {
     if ('refusal' in loaded) return loaded;
 
     if (!signal.aborted) this.#loaded = loaded;
-    return { nodes: foundersOf(loaded.network.scenario) };
+    const { role, config } = loaded.specification;
+    return { nodes: foundersOf(loaded.network.scenario), ...(role.absentMax && { absentMax: role.absentMax(config) }) };
   }
 
   async #play(input: InputOf<QueueOrders['queue/play']>): Promise<PlayEnd> {

@@ -32,6 +32,7 @@ export function whyCannotBegin(
   nodes: readonly NodeId[],
   decliners: readonly NodeId[],
   roster: SignedRoster,
+  absentMax: number = Infinity,
 ): string | undefined {
   const isWilling = (id: NodeId): boolean => !decliners.includes(id);
   const willingRoles = new Set(
@@ -44,7 +45,10 @@ export function whyCannotBegin(
 
   if (isAmongPeers(roster)) {
     const willing = peersOf(roster).filter((id) => nodes.includes(id) && isWilling(id));
-    return willing.length < 2 ? 'fewer than two of its peers take part' : undefined;
+    if (willing.length < 2) return 'fewer than two of its peers take part';
+
+    const absent = nodes.filter((id) => !isWilling(id) || !listedIdsOf(roster).includes(id));
+    return absent.length > absentMax ? `too few peers are left for a group without ${absent.join(', ')}` : undefined;
   }
   const workingRole = workingRoleOf(roster);
   if (workingRole !== undefined) return willingRoles.has(workingRole) ? undefined : `it has no ${workingRole}`;

@@ -71,7 +71,7 @@ export interface QueueOrders extends RosterOrders {
   /** Gets the missing inputs from the first of the `peers` that has them. Gives whether all are there. */
   'queue/download'(input: OfTraining & { readonly peers: readonly NodeId[] }): boolean;
   /** Loads the scenario with the node's data, if its owner allows that. Gives the nodes with which it begins. */
-  'queue/load'(input: OfTraining): { readonly nodes: readonly NodeId[] } | Refusal;
+  'queue/load'(input: OfTraining): { readonly nodes: readonly NodeId[]; readonly absentMax?: number } | Refusal;
   /** Runs the node's actor in the loaded training, until that ends. Its frames count in no other training. */
   'queue/play'(input: OfTraining & { readonly hasNeverRun: boolean }): PlayEnd;
   /** At the registrar: has the playing actor stop the training after its round. */

@@ -123,7 +123,7 @@ export async function fetch(command: TrainingCommand): Promise<number> {
   const { number, name, state, files } = training;
   if (files.length === 0) {
     const why = hasEnded(training)
-      ? `has ${state} without a model here; aggregators keep any in models/${name}`
+      ? `has ${state} without a model here; aggregators and peers keep any in models/${name}`
       : `is ${state}: wait for its end`;
     throw new CommandRefused(`training ${number} (${name}) ${why}`);
   }

@@ -1,0 +1,112 @@
+/** Invited peers in the simulator: a swarm or gossip whose first learner carries the registrar. */
+import { describe, expect, test } from 'vitest';
+import { chooseResult } from '../../../../src/protocols/learning/queue/rules.ts';
+import type { PlayResult } from '../../../../src/protocols/learning/queue/supervision.ts';
+import { runScenario, type ScenarioRun } from '../../../../src/testing/run-scenario.ts';
+
+const wordsOf = ({ execution }: ScenarioRun): string[] => execution.outcome.jobs!.map(({ words }) => words);
+
+function seen({ observations }: ScenarioRun, wanted: string, fields: object = {}) {
+  const fits = (values: Record<string, unknown>) => Object.entries(fields).every(([key, one]) => values[key] === one);
+  return observations.filter(({ kind, node, data }) => kind === wanted && fits({ node, ...data }));
+}
+
+describe.each([
+  { key: 'swarm', role: 'swarm-peer' },
+  { key: 'gossip-averaging', role: 'gossip-learner' },
+])('$key', ({ key, role }) => {
+  const [founder, second, third, fourth] = [0, 1, 2, 3].map((index) => `${role}-0${index}`);
+  const call = (name: string, input: object, more: object = {}) => ({ node: founder, name, input, ...more });
+  const submit = call('training.submit', { set: ['name=next', `${key}.rounds=2`] });
+
+  async function run(words: object, rounds: number = 4): Promise<ScenarioRun> {
+    const result = await runScenario({
+      name: 'first',
+      draws: 4,
+      nodes: { [role]: 3 },
+      invite: role,
+      [key]: { model: 'quadratic', rounds },
+      network: { latency: '100ms' },
+      limits: { virtualTime: '10m' },
+      expect: [{ sometimes: 'queue-changed' }],
+      ...words,
+    });
+    expect(result.findings).toEqual([]);
+    return result;
+  }
+
+  test('nobody trains before the last invited peer has joined', async () => {
+    const result = await run({ operate: [{ at: '40s', node: third, name: 'roster.join' }] });
+
+    expect(seen(result, 'round-opened')[0]!.at).toBeGreaterThan(40e6);
+    expect(wordsOf(result)).toEqual(['training 1 (first): finished']);
+  });
+
+  test('a founder whose invitations are all withdrawn does not train alone', async () => {
+    const joinLate = { at: '20s', node: second, name: 'roster.join', timeout: '5s' };
+    const result = await run({ nodes: { [role]: 2 }, operate: [call('roster.remove', { node: second }), joinLate] });
+
+    expect(seen(result, 'round-opened')).toEqual([]);
+    expect(wordsOf(result)).toEqual(['training 1 (first): failed: fewer than two of its peers take part']);
+  });
+
+  test('a peer that is invited in mid-training catches up, and a removed one is left out', async () => {
+    const operate = [
+      call('roster.invite', { role }, { at: 'round 3' }),
+      call('roster.remove', { node: second }),
+      submit,
+    ];
+    const result = await run({ nodes: { [role]: 4 }, operate }, 40);
+
+    const roundsOf = (node: unknown) => seen(result, 'round-finished', { node }).map(({ data }) => data['round']);
+    expect(roundsOf(fourth).slice(-4)).toEqual([39, 40, 1, 2]);
+    expect(roundsOf(fourth)).not.toContain(3);
+    expect(roundsOf(second)).not.toContain(40);
+    expect(wordsOf(result)).toEqual(['training 1 (first): finished', 'training 2 (next): finished']);
+  });
+
+  test('a peer has no place in a training that was submitted before its invitation, but gets the model', async () => {
+    const operate = [{ ...submit, at: 'round 1' }, call('roster.invite', { role })];
+    const result = await run({ nodes: { [role]: 4 }, operate });
+
+    expect(wordsOf(result)[1]).toContain(`finished; ${fourth} declined: it was invited after this training`);
+    expect(seen(result, 'queue-delivered', { node: fourth, number: 2 })).toHaveLength(1);
+  });
+
+  test('the others finish while the founder is down, and one that restarts then does not play again', async () => {
+    const faults = [
+      { id: 'founder', at: 'round 2', kill: { id: founder }, restart: '90s' },
+      { id: 'finisher', at: '80s', kill: { id: second }, restart: '1s' },
+    ];
+    const result = await run({ faults });
+
+    const finished = seen(result, 'round-finished', { round: 4 }).filter(({ at }) => at < 80e6);
+    expect(finished.map(({ node }) => node).sort()).toEqual([second, third]);
+    expect(seen(result, 'queue-playing', { node: second })).toHaveLength(1);
+    expect(seen(result, 'queue-changed', { node: founder, state: 'finished', hasResults: true })).toHaveLength(1);
+    expect(seen(result, 'queue-delivered', { node: founder })).toHaveLength(1);
+  });
+
+  test('a running training stops only by force', async () => {
+    const stop = (force: boolean, more: object) => call('training.stop', { number: 1, force }, more);
+    const operate = [stop(false, { at: 'round 2', expect: 'declined' }), stop(true, { expect: 'answered' }), submit];
+
+    expect(wordsOf(await run({ operate }, 500))).toEqual([
+      'training 1 (first): stopped',
+      'training 2 (next): finished',
+    ]);
+  });
+});
+
+test("the list names the founder's model, or else the commonest", () => {
+  const resultOf = (sha256: string): PlayResult => ({
+    how: 'finished',
+    round: 1,
+    reason: null,
+    files: [{ name: 'model.safetensors', sha256, bytes: 1 }],
+  });
+  const results = new Map(['odd', 'common', 'common'].map((model, index) => [`peer-0${index + 1}`, resultOf(model)]));
+
+  expect(chooseResult(results, 'peer-00')).toEqual(resultOf('common'));
+  expect(chooseResult(results, 'peer-01')).toEqual(resultOf('odd'));
+});
