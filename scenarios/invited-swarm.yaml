@@ -36,4 +36,5 @@ expect:
   - always: a training runs once
   - always: no budget is spent twice
   - always: repeated work is the same release, or charged again
+  - eventually: the swarm finished
   - eventually: every site has the model

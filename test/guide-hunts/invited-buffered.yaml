@@ -37,3 +37,4 @@ expect:
   - always: no budget is spent twice
   - always: repeated work is the same release, or charged again
   - eventually: every site has the model
+  - eventually: the last buffer was applied

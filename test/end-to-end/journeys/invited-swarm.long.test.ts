@@ -8,7 +8,7 @@ import { installForFile, type User } from './user.ts';
 
 const createUser = installForFile();
 
-/** Two peers make a group, but it waits for every living one, however slow the machine is. */
+/** Two peers make a group, so the founder can be missed. */
 const orchards = {
   name: 'orchards',
   draws: 4,
@@ -22,7 +22,6 @@ const orchards = {
     rounds: 30,
     localSteps: 1,
     rate: 0.05,
-    groupWait: '2m',
     linger: '3s',
     privacy: { mechanism: 'dp-sgd', epsilon: 8, noiseMultiplier: 3, samplingRate: '50%' },
     siteMetrics: 'local',
@@ -70,8 +69,9 @@ test('learning: invited sites train privately without a server, also while the f
   await Promise.all([firstNode, secondNode].map((node) => node.waitFor(/swarm-stepped/u)));
   process.kill(founding.pid, 'SIGKILL');
   await Promise.all([firstNode, secondNode].map((node) => node.waitFor(/has finished training 1/u)));
-  await startFounder().waitFor(/the model of training 1 is in/u);
-  await ask('training fetch');
+  await startFounder().waitFor(/listening on/u);
+  await ask('training wait');
+  await vi.waitFor(() => ask('training fetch'), patiently);
   expect(await verifyModel(founder, 'models/orchards')).toEqual(
     await verifyModel(first, 'swarm-peer-01/models/orchards'),
   );
@@ -84,7 +84,8 @@ test('learning: invited sites train privately without a server, also while the f
   await lateNode.waitFor(/the model of training 1 is in/u);
 
   // No site that has a budget trains without noise.
-  const submit = 'training submit orchards.yaml --wait --set swarm.rounds=2 --set swarm.minGroup=3';
+  const submit =
+    'training submit orchards.yaml --wait --set swarm.rounds=2 --set swarm.minGroup=3 --set swarm.slack=2m';
   expect(await ask(`${submit} --set swarm.privacy=off`, 20)).toMatch(/swarm-peer-03 declined: .*noise/u);
 
   expect(await ask(`${submit} --set name=again`)).toContain('finished, round 2');

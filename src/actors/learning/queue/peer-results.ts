@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
-import { chooseResult, peersOf } from '../../../protocols/learning/queue/rules.ts';
+import { chooseResult, learnersIn } from '../../../protocols/learning/queue/rules.ts';
 import { resultRecord, type OwnResult, type PlayResult } from '../../../protocols/learning/queue/supervision.ts';
 import { declinesOf, reportOwn } from './attendance.ts';
 import type { QueuePart, QueueStep } from './step.ts';
@@ -41,7 +41,7 @@ export function reportResult(step: QueueStep, training: TrainingEntry): void {
 
 /** At the registrar: the results that members have reported, in id order. */
 export function reportedResults({ state }: QueueStep, { number }: TrainingEntry): Map<NodeId, PlayResult> {
-  const reported = peersOf(state.roster!).flatMap((peer) => {
+  const reported = learnersIn(state.roster!).flatMap((peer) => {
     const attendee = state.attendees[peer];
     return attendee?.number === number && attendee.result !== undefined ? [[peer, attendee.result] as const] : [];
   });
@@ -52,7 +52,7 @@ export function reportedResults({ state }: QueueStep, { number }: TrainingEntry)
 export function awaitPeers(step: QueueStep, training: TrainingEntry): { result: PlayResult | undefined } | undefined {
   const { roster, config, turn } = step.state;
   const results = reportedResults(step, training);
-  const unfinished = peersOf(roster!).filter((peer) => !results.has(peer));
+  const unfinished = learnersIn(roster!).filter((peer) => !results.has(peer));
   const decliners = new Set(declinesOf(step, training.number).map(({ node }) => node));
   const awaited = unfinished.filter((peer) => !decliners.has(peer));
   const end = { result: chooseResult(results, config.node) };

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../kernel/ids.ts';
 import { abridged } from '../../../kernel/plain-words.ts';
 import { currentOf, hasBegun, reasonLengthMax, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
-import { isAggregator, isAmongPeers, peersOf, whyCannotBegin } from '../../../protocols/learning/queue/rules.ts';
+import { isAggregator, isAmongPeers, learnersIn, whyCannotBegin } from '../../../protocols/learning/queue/rules.ts';
 import type { PlayResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
 import type { Declined } from '../../../protocols/roster/acts.ts';
 import { listedIdsOf, workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
@@ -108,10 +108,11 @@ export function listAwaitedNodes(step: QueueStep): NodeId[] {
   if (number === 1) return unheard;
 
   // An aggregator that misses the beginning may not vote until the others vouch for it, so a majority must be there.
-  // So must a majority of peers, because a few would spend their budgets on a model of their own.
-  const committee = isAmongPeers(roster!)
-    ? peersOf(roster!).filter((node) => nodes.includes(node) && !decliners.has(node))
-    : nodes.filter(isAggregator);
+  // Without a client, so must a majority of the learners: a few would spend their budgets alone.
+  const committee =
+    workingRoleOf(roster!) !== undefined
+      ? learnersIn(roster!).filter((node) => nodes.includes(node) && !decliners.has(node))
+      : nodes.filter(isAggregator);
   const willing = listedIdsOf(roster!).filter((node) => committee.includes(node) && !decliners.has(node));
   const ready = willing.filter((node) => !unheard.includes(node));
   const awaitsMajority = 2 * ready.length <= committee.length && 2 * willing.length > committee.length;

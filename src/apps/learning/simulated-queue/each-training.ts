@@ -135,6 +135,10 @@ const everyModelDelivered = (siteRole: string): Property<Deliveries> =>
       if (kind === 'queue-delivered') state.delivered[`${data.node} ${data.id}`] = true;
       if (kind !== 'world-run-ended') return unmet;
 
+      // Federated rounds have `training finished` for this.
+      const fruitless = Object.values(state.listed).find((one) => !one.hasResults && one.state !== 'stopped');
+      if (siteRole !== 'worker' && fruitless !== undefined) return { ...unmet, because: describeListed(fruitless) };
+
       const sites = state.members.filter((id) => roleOf({ id }) === siteRole);
       const trained = Object.values(state.listed).filter(({ hasResults }) => hasResults);
       for (const { id, number } of trained) {

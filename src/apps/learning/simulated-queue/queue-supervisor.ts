@@ -12,6 +12,7 @@ import { toHex } from '../../../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { whyNoUpdate } from '../../../protocols/learning/learner/releases.ts';
 import { siteAccountHandle, type SiteAccount } from '../../../protocols/learning/private-training/site-budget.ts';
 import { currentOf, inputsOf, type SignedList, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { wantsModels, withoutPlaceWords } from '../../../protocols/learning/queue/rules.ts';
@@ -20,7 +21,7 @@ import { hasEnded, type TrainingFile } from '../../../protocols/learning/trainin
 import type { InputOf, ResultOf, RosterOrders } from '../../../protocols/roster/supervision.ts';
 import type { SupervisedWork } from '../../../simulator/supervisor/invited-network.ts';
 import type { Supervisor } from '../../../simulator/supervisor/supervisor.ts';
-import { endShownBy, withoutModel } from '../trainings/last-model.ts';
+import { endShownBy, optionsOfLearner, withoutModel } from '../trainings/last-model.ts';
 import { submitOperation } from './submissions.ts';
 import type { Assignment, Submitted, Trainings } from './trainings.ts';
 
@@ -214,7 +215,8 @@ export class QueueSupervisor implements SupervisedWork {
 
     const { role, config } = this.#trainings.specify(id, assignment);
     const vault = new Map(Object.entries(this.#supervisor.nodeOf(id).secrets?.settledEntries() ?? {}));
-    const refusal = role.whyUnwilling?.(config, vault) ?? null;
+    const ofSite = this.#trainings.hasClient ? undefined : whyNoUpdate(optionsOfLearner({ role, config }));
+    const refusal = role.whyUnwilling?.(config, vault) ?? ofSite ?? null;
     if (refusal !== null) return { refusal };
     return { nodes: assignment.nodes, ...(role.absentMax && { absentMax: role.absentMax(config) }) };
   }

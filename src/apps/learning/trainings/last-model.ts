@@ -1,21 +1,28 @@
 /** Tells from a learner's observations whether it has the last model of its training. Both supervisors ask here. */
 import type { NodeSpecification } from '../../../host/node.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { learnerOptionsOf, type LearnerOptions } from '../../../protocols/learning/learner/options.ts';
 import { guardsRows } from '../../../protocols/learning/learner/site.ts';
 import type { PlayResult } from '../../../protocols/learning/queue/supervision.ts';
 
+type Learner = Pick<NodeSpecification, 'role' | 'config'>;
+
+/** The section of the way in which a node trains. */
+export function optionsOfLearner({ role, config }: Learner): LearnerOptions {
+  return learnerOptionsOf(config, role.protocols.find(({ outcome }) => outcome !== undefined)!.section!.key);
+}
+
 /** How a training has ended, if this observation brings its last model. */
 export function endShownBy(
-  { role, config }: Pick<NodeSpecification, 'role' | 'config'>,
+  node: Learner,
   kind: string,
   { round, stopped }: ValueMap,
 ): Omit<PlayResult, 'files'> | undefined {
   if (kind !== 'model-received' && kind !== 'round-evaluated') return undefined;
 
   // Without sites, noise or consents, a learner shows its last model only by evaluating it.
-  const key = role.protocols.find(({ outcome }) => outcome !== undefined)?.section?.key ?? '';
-  const options = (config[key] ?? {}) as ValueMap;
-  if (kind === 'round-evaluated' && (guardsRows(options) || round !== options['rounds'])) return undefined;
+  const options = optionsOfLearner(node);
+  if (kind === 'round-evaluated' && (guardsRows(options) || round !== options.rounds)) return undefined;
 
   const reason = stopped === undefined ? null : String(stopped);
   return { how: reason === null ? 'finished' : 'stopped', round: Number(round), reason };

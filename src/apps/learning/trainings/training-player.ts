@@ -86,13 +86,14 @@ export class TrainingPlayer {
   /** The order `queue/play`. */
   play(order: InputOf<QueueOrders['queue/play']>, loaded: LoadedNode, watcher: NodeWatcher): Promise<PlayEnd> {
     const { member, membership } = this.#parts;
+    const hasClient = workingRoleOf(membership.roster) === undefined;
     let ofLearner: ReturnType<typeof endShownBy>;
     const wrote: NodeWatcher['wrote'] = (entry) => {
       if (entry.entry === 'observed') ofLearner = endShownBy(loaded.specification, entry.kind, entry.data) ?? ofLearner;
     };
     const prepared = (play: Play): void => {
       this.#playing = play;
-      play.watch({ wrote, settled: () => {} });
+      if (!hasClient) play.watch({ wrote, settled: () => {} });
       if (this.#isStopOrdered) play.stopWork();
     };
 
@@ -107,7 +108,7 @@ export class TrainingPlayer {
       if (how !== 'finished') return { how: how === 'crashed' ? 'crashed' : 'interrupted' };
 
       const ofRounds = { how: phase === 'stopped' ? 'stopped' : 'finished', round, reason } as const;
-      const end = workingRoleOf(membership.roster) === undefined ? ofRounds : ofLearner;
+      const end = hasClient ? ofRounds : ofLearner;
       return end === undefined ? withoutModel : { ...end, files: await this.#collectResults(order.training.number) };
     });
   }

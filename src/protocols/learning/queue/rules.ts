@@ -13,18 +13,23 @@ export const wantsModels = (id: NodeId): boolean => !isAggregator(id) && roleOf(
 export const isAmongPeers = (roster: Pick<SignedRoster, 'registrar' | 'roles'>): boolean =>
   workingRoleOf(roster) === roleOf({ id: roster.registrar });
 
-/** The members that train in such a network. */
-export const peersOf = (roster: SignedRoster): NodeId[] =>
-  memberIdsOf(roster).filter((id) => roleOf({ id }) === roleOf({ id: roster.registrar }));
+/** The members that train in a network without a client. */
+export const learnersIn = (roster: SignedRoster): NodeId[] =>
+  memberIdsOf(roster).filter((id) => roleOf({ id }) === workingRoleOf(roster));
 
 /** Without a client, the learners of a training are fixed when it is submitted. Any other declines it with these words. */
 export const withoutPlaceWords = 'it was invited after this training was submitted, and takes part from the next one';
 
-/** The result that the list names: the registrar's own, or else the first with the model that most peers have. */
+/**
+ * The result that the list names: the registrar's own, or else the first with the model that most peers have. One that
+ * has stopped early is passed over if at least half have not.
+ */
 export function chooseResult(results: ReadonlyMap<NodeId, PlayResult>, registrar: NodeId): PlayResult | undefined {
-  const byModel = Map.groupBy(results.values(), ({ files }) => files[0]?.sha256);
+  const finished = new Map([...results].filter(([, { how }]) => how === 'finished'));
+  const candidates = 2 * finished.size >= results.size ? finished : results;
+  const byModel = Map.groupBy(candidates.values(), ({ files }) => files[0]?.sha256);
   const [commonest] = [...byModel.values()].sort((a, b) => b.length - a.length);
-  return results.get(registrar) ?? commonest?.[0];
+  return candidates.get(registrar) ?? commonest?.[0];
 }
 
 /** Why a training that was submitted for `nodes` cannot begin; undefined if it can. */
@@ -44,7 +49,7 @@ export function whyCannotBegin(
   if (missingRole !== undefined) return `every ${missingRole} has declined it`;
 
   if (isAmongPeers(roster)) {
-    const willing = peersOf(roster).filter((id) => nodes.includes(id) && isWilling(id));
+    const willing = learnersIn(roster).filter((id) => nodes.includes(id) && isWilling(id));
     if (willing.length < 2) return 'fewer than two of its peers take part';
 
     const absent = nodes.filter((id) => !isWilling(id) || !listedIdsOf(roster).includes(id));

@@ -1,8 +1,11 @@
 /** Invited peers in the simulator: a swarm or gossip whose first learner carries the registrar. */
+import { cpSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { chooseResult } from '../../../../src/protocols/learning/queue/rules.ts';
 import type { PlayResult } from '../../../../src/protocols/learning/queue/supervision.ts';
 import { runScenario, type ScenarioRun } from '../../../../src/testing/run-scenario.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const wordsOf = ({ execution }: ScenarioRun): string[] => execution.outcome.jobs!.map(({ words }) => words);
 
@@ -109,4 +112,45 @@ test("the list names the founder's model, or else the commonest", () => {
 
   expect(chooseResult(results, 'peer-00')).toEqual(resultOf('common'));
   expect(chooseResult(results, 'peer-01')).toEqual(resultOf('odd'));
+
+  results.set('peer-00', { ...resultOf('early'), how: 'stopped' });
+  expect(chooseResult(results, 'peer-00')).toEqual(resultOf('common'));
+});
+
+describe('at sites, the first of which has other columns', () => {
+  function runAtSites(words: object, key: string, options: object = {}): Promise<ScenarioRun> {
+    const folder = temporaryFolder();
+    cpSync(join(import.meta.dirname, '../../../guide-hunts/four-sites'), join(folder, 'sites'), { recursive: true });
+    writeFileSync(join(folder, 'sites/east/patients.csv'), `height,outcome\n${'170,well\n180,ill\n'.repeat(6)}`);
+    const sites = { folder: 'sites', classes: ['well', 'ill'], columns: { age: { mean: 55, deviation: 15 } } };
+    const section = {
+      dataset: 'sites',
+      label: 'outcome',
+      sites,
+      model: 'softmax',
+      rounds: 2,
+      localSteps: 1,
+      ...options,
+    };
+    const expected = [{ eventually: 'every site has the model' }];
+    return runScenario({ name: 'first', draws: 4, ...words, [key]: section, expect: expected }, { folder });
+  }
+
+  test.each([
+    ['swarm', 'swarm-peer', {}, {}],
+    ['gossip-averaging', 'gossip-learner', {}, {}],
+    ['asynchronous', 'async-worker', { 'parameter-server': 1 }, { buffer: 2 }],
+  ])('%s leaves it out by name, and all get the model', async (key, role, server, options) => {
+    const result = await runAtSites({ nodes: { ...server, [role]: 4 }, invite: role }, key, options);
+
+    expect(result.findings).toEqual([]);
+    expect(wordsOf(result)).toEqual([expect.stringContaining(`(first): finished; ${role}-00 declined: `)]);
+  });
+
+  test('a swarm that needs it fails before any site has trained', async () => {
+    const result = await runAtSites({ nodes: { 'swarm-peer': 4 }, invite: 'swarm-peer' }, 'swarm', { minGroup: 4 });
+
+    expect(seen(result, 'round-opened')).toEqual([]);
+    expect(result.findings).toMatchObject([{ message: expect.stringContaining('for a group without swarm-peer-00') }]);
+  });
 });
