@@ -18,6 +18,8 @@ export const Report = Schema.Struct({
   /** Earlier releases send none. */
   id: Schema.optionalKey(Schema.String),
   reason: Schema.NullOr(Schema.String),
+  /** How many peers the loaded training can do without. The registrar's own peer may have failed to load it. */
+  absentMax: Schema.optionalKey(Schema.Int),
   /** Of a peer that has the last model. */
   result: Schema.optionalKey(PlayResult),
 });
@@ -29,6 +31,7 @@ export type Attendee = {
   readonly number: number | null;
   /** For whom its actor waited then. */
   readonly waiting: string | null;
+  readonly absentMax?: number;
   readonly result?: PlayResult;
 };
 
@@ -60,8 +63,9 @@ export function hearNode(step: QueueStep, node: NodeId, given: Report | null, wa
   const id = given === null ? undefined : list.trainings[given.number - 1]?.id;
   const report = id !== undefined && (given!.id ?? id) === id ? given : null;
   const number = report?.number ?? attendees[node]?.number ?? null;
-  const result = report === null ? attendees[node]?.result : report.result && cleanResult(report.result);
-  const attendee = { heardAt: step.mono, number, waiting: shortened(waiting), ...(result && { result }) };
+  const { result, absentMax } = report ?? attendees[node] ?? {};
+  const ofPeer = { ...(result && { result: cleanResult(result) }), ...(absentMax !== undefined && { absentMax }) };
+  const attendee = { heardAt: step.mono, number, waiting: shortened(waiting), ...ofPeer };
   step.set({ attendees: { ...attendees, [node]: attendee } });
   if (report !== null) noteDecline(step, node, report.number, shortened(report.reason));
 }
@@ -97,8 +101,8 @@ export function declinesOf({ state }: QueueStep, number: number): Decline[] {
 }
 
 /** Makes the report of the steward's own node. */
-export function reportOwn(step: QueueStep, { number, reason, result }: Report): void {
-  const report = { number, reason, id: step.state.list.trainings[number - 1]!.id, ...(result && { result }) };
+export function reportOwn(step: QueueStep, { number, reason, ...ofPeer }: Report): void {
+  const report = { number, reason, id: step.state.list.trainings[number - 1]!.id, ...ofPeer };
   if (reason !== null) observeOwn(step, 'queue-declined', { number, reason });
   step.set({ report, isReportNew: true });
   hearNode(step, step.state.config.node, report, null);

@@ -136,8 +136,13 @@ function listUncounted(
 function beginIfReady(step: QueueStep): void {
   if (listAwaitedNodes(step).length > 0) return;
 
-  const { number, nodes, absentMax } = step.state.turn!;
+  const { number, nodes } = step.state.turn!;
   const decliners = declinesOf(step, number).map(({ node }) => node);
+  // The highest limit counts, so that no single peer can make the training fail.
+  const limits = Object.values(step.state.attendees).flatMap((one) =>
+    one.number === number ? (one.absentMax ?? []) : [],
+  );
+  const absentMax = limits.length === 0 ? Infinity : Math.max(...limits);
   const failure = whyCannotBegin(nodes, decliners, step.state.roster!, absentMax);
   if (failure === undefined) updateCurrent(step, { state: 'running', decliners: listUncounted(step, decliners) });
   else fail(step, failure);

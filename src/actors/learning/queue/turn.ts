@@ -30,8 +30,6 @@ export type Turn = {
   /** The nodes with which the training begins, and when this one loaded it. */
   readonly nodes: readonly NodeId[];
   readonly loadedAt: Micros;
-  /** So many of them may decline it or be removed, where its role has such a limit. */
-  readonly absentMax?: number;
   readonly crashes: number;
   /** Once it is `over`: why the node could not load the training, or how its actor ended. */
   readonly refusal: string | null;
@@ -138,9 +136,10 @@ function loaded(step: QueueStep, result: ResultOf<QueueOrders['queue/load']>): v
   }
 
   const { number } = step.state.turn!;
+  const { nodes, ...limit } = result;
   step.log('info', `is ready for training ${number}`);
-  updateTurn(step, { phase: 'loaded', ...result, loadedAt: step.mono });
-  reportOwn(step, { number, reason: null });
+  updateTurn(step, { phase: 'loaded', nodes, loadedAt: step.mono });
+  reportOwn(step, { number, reason: null, ...limit });
 }
 
 /** Whether a training fails if this node declines it. Peers go on without the registrar's, once it is announced. */

@@ -15,9 +15,9 @@ function seen({ observations }: ScenarioRun, wanted: string, fields: object = {}
 }
 
 describe.each([
-  { key: 'swarm', role: 'swarm-peer' },
-  { key: 'gossip-averaging', role: 'gossip-learner' },
-])('$key', ({ key, role }) => {
+  { key: 'swarm', role: 'swarm-peer', options: {} },
+  { key: 'gossip-averaging', role: 'gossip-learner', options: { wait: '500ms' } },
+])('$key', ({ key, role, options }) => {
   const [founder, second, third, fourth] = [0, 1, 2, 3].map((index) => `${role}-0${index}`);
   const call = (name: string, input: object, more: object = {}) => ({ node: founder, name, input, ...more });
   const submit = call('training.submit', { set: ['name=next', `${key}.rounds=2`] });
@@ -28,7 +28,7 @@ describe.each([
       draws: 4,
       nodes: { [role]: 3 },
       invite: role,
-      [key]: { model: 'quadratic', rounds },
+      [key]: { model: 'quadratic', rounds, ...options },
       network: { latency: '100ms' },
       limits: { virtualTime: '10m' },
       expect: [{ sometimes: 'queue-changed' }],
@@ -153,4 +153,18 @@ describe('at sites, the first of which has other columns', () => {
     expect(seen(result, 'round-opened')).toEqual([]);
     expect(result.findings).toMatchObject([{ message: expect.stringContaining('for a group without swarm-peer-00') }]);
   });
+});
+
+test('in invited-swarm, the late hospital averages with the others in both trainings, from one budget', async () => {
+  const result = await runScenario(join(import.meta.dirname, '../../../../scenarios/invited-swarm.yaml'));
+  const late = { node: 'swarm-peer-03' };
+
+  expect(result.findings).toEqual([]);
+  expect(
+    seen(result, 'swarm-stepped', late)
+      .map(({ data }) => data['round'])
+      .slice(-3),
+  ).toEqual([12, 1, 2]);
+  const steps = seen(result, 'queue-account-read', late).map(({ data }) => data['steps']);
+  expect(steps).toEqual(seen(result, 'budget-charged', late).map((_, index) => 2 * (index + 1)));
 });
