@@ -16,7 +16,7 @@ function seen({ observations }: ScenarioRun, wanted: string, fields: object = {}
 
 describe.each([
   { key: 'swarm', role: 'swarm-peer', options: {} },
-  { key: 'gossip-averaging', role: 'gossip-learner', options: { wait: '500ms' } },
+  { key: 'gossip-averaging', role: 'gossip-learner', options: { wait: '2s' } },
 ])('$key', ({ key, role, options }) => {
   const [founder, second, third, fourth] = [0, 1, 2, 3].map((index) => `${role}-0${index}`);
   const call = (name: string, input: object, more: object = {}) => ({ node: founder, name, input, ...more });
@@ -56,7 +56,7 @@ describe.each([
   test('a peer that is invited in mid-training catches up, and a removed one is left out', async () => {
     const operate = [
       call('roster.invite', { role }, { at: 'round 3' }),
-      call('roster.remove', { node: second }),
+      call('roster.remove', { node: second }, { at: 'round 34' }),
       submit,
     ];
     const result = await run({ nodes: { [role]: 4 }, operate }, 40);
@@ -167,4 +167,31 @@ test('in invited-swarm, the late hospital averages with the others in both train
   ).toEqual([12, 1, 2]);
   const steps = seen(result, 'queue-account-read', late).map(({ data }) => data['steps']);
   expect(steps).toEqual(seen(result, 'budget-charged', late).map((_, index) => 2 * (index + 1)));
+});
+
+test.each([
+  ['invited-gossip', 'update-released', { node: 'gossip-learner-03' }],
+  ['invited-buffered', 'result-counted', { worker: 'async-worker-03' }],
+])('in %s, the late hospital enters the first training', async (name, kind, late) => {
+  const result = await runScenario(join(import.meta.dirname, `../../../guide-hunts/${name}.yaml`));
+
+  expect(result.findings).toEqual([]);
+  expect(seen(result, kind, late)[0]!.at).toBeLessThan(seen(result, 'model-received')[0]!.at);
+});
+
+test('one finished peer of three ends a training only when the founder stops it', async () => {
+  const at = { observe: 'swarm-stepped', where: { round: 2 } };
+  const result = await runScenario({
+    name: 'first',
+    draws: 4,
+    nodes: { 'swarm-peer': 3 },
+    invite: 'swarm-peer',
+    swarm: { model: 'quadratic', rounds: 2 },
+    faults: [{ id: 'gone', at, kill: { 'swarm-peer': '1..2' }, restart: '4m' }],
+    operate: [{ at: '3m', node: 'swarm-peer-00', name: 'training.stop', input: { number: 1 }, expect: 'answered' }],
+    expect: [{ eventually: 'every site has the model' }],
+  });
+
+  expect(result.findings).toEqual([]);
+  expect(seen(result, 'queue-changed', { state: 'finished' })[0]!.at / 60e6).toBeCloseTo(3);
 });
