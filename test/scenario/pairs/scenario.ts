@@ -53,7 +53,7 @@ export function scenarioFor(
   const added = carrierParts(carrier === system ? 'none' : carrier, groups.length);
   const shared = groups.map((group, index) => group.concat(added.ends[index] ?? [])).filter(({ length }) => length > 1);
   // A gateway could not reach the registrar, because the founding peer is a passenger.
-  if (joining === 'invitations' && ['swarm', 'gossip averaging'].includes(system)) delete added.nodes['gateway'];
+  if (joining === 'invitations' && /swarm|gossip averaging/u.test(system)) delete added.nodes['gateway'];
   return {
     name: 'pair',
     draws: 4,
