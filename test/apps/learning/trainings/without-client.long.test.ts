@@ -15,17 +15,18 @@ test.each([
   ['gossip-averaging', 'gossip-learner', 'gossip-learner', {}],
   ['asynchronous', 'async-worker', 'parameter-server', { buffer: 2 }],
 ])('%s goes on without a site that lacks the trainer, and gives it the model', async (key, role, founder, options) => {
-  const section = { dataset: 'sites', trainer, rounds: 1, ...options };
+  const section = { dataset: 'sites', trainer, rounds: 1, localSteps: 1, ...options };
   const expected = [{ eventually: 'every site has the model' }];
   const scenario = { name: 'study', draws: 4, nodes: { [founder]: 1, [role]: 3 }, [key]: section, expect: expected };
-  const { at, deploy, done, read, start } = await project(JSON.stringify(scenario));
+  const { at, deploy, done, start } = await project(JSON.stringify(scenario));
   const { folder } = new SiteProject(
     {},
     [3, 3, 100].map((weight) => ({ weight, count: 10 })),
   );
   cpSync(join(folder, 'sites'), at('.'), { recursive: true });
-  for (const place of ['.', 'site-0', 'site-1']) cpSync(join(folder, 'reading.mjs'), at(`${place}/reading.mjs`));
-  writeFileSync(at('site-2/reading.mjs'), `writeFileSync('started', '');${read('reading.mjs')}`);
+  const script = readFileSync(join(folder, 'reading.mjs'), 'utf8').replace('bytes: 4,', 'bytes: 4, steps: 1,');
+  for (const place of ['.', 'site-0', 'site-1']) writeFileSync(at(`${place}/reading.mjs`), script);
+  writeFileSync(at('site-2/reading.mjs'), `writeFileSync('started', '');${script}`);
 
   await done(`${deploy} --invite ${role}`);
   const home = `live/127.0.0.1/${founder}-00`;
