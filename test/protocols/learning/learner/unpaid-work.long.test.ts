@@ -37,10 +37,10 @@ function plantBug(role: RoleDefinition): RoleDefinition {
 }
 
 it.each([
-  ['buffered-sites', asyncWorker],
-  ['gossip-sites', gossipLearner],
+  ['private-fedbuff', asyncWorker],
+  ['private-gossip', gossipLearner],
 ])('%s', async (name, role) => {
-  const file = join(import.meta.dirname, `../../../guide-hunts/${name}.yaml`);
+  const file = join(import.meta.dirname, `../../../../scenarios/${name}.yaml`);
   const planted = await searchScenario(file, { runs: 60, roles: [plantBug(role)] });
   expect(planted.failure?.message).toContain('released a new update without a new charge');
 

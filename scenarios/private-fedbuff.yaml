@@ -1,13 +1,15 @@
-name: buffered-sites
+# yaml-language-server: $schema=../scenario.schema.json
+name: private-fedbuff
 about: >-
-  The private sites of systems/asynchronous/README.md.
+  Four hospitals train on made-up patients by DP-SGD, each at its own pace. Each seed draws other faults, and all get
+  the model.
 draws: 4
 nodes: { parameter-server: 1, async-worker: 4 }
 asynchronous:
   dataset: sites
   label: outcome
   sites:
-    folder: ../../scenarios/data/hospitals
+    folder: data/hospitals
     classes: [well, ill]
     columns: { age: { mean: 55, deviation: 15 }, pulse: { mean: 80, deviation: 12 } }
   model: softmax
@@ -16,7 +18,8 @@ asynchronous:
   buffer: 2
   evaluateEvery: 3
   compression: int8
-  privacy: { mechanism: dp-sgd, epsilon: 4, samplingRate: 50% }
+  # The budget has room for trainings that crashes repeat.
+  privacy: { mechanism: dp-sgd, epsilon: 8, noiseMultiplier: 3, samplingRate: 50% }
   siteMetrics: local
 network: { profile: wan, latency: 150ms }
 disk: { save: 100ms }

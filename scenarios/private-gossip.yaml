@@ -1,13 +1,15 @@
-name: gossip-sites
+# yaml-language-server: $schema=../scenario.schema.json
+name: private-gossip
 about: >-
-  The private sites of systems/swarm/gossip-averaging.md.
+  Four hospitals in a ring train on made-up patients by DP-SGD. Each seed draws other faults, and each hospital ends
+  with a model.
 draws: 4
 nodes: { gossip-learner: 4 }
 gossip-averaging:
   dataset: sites
   label: outcome
   sites:
-    folder: ../../scenarios/data/hospitals
+    folder: data/hospitals
     classes: [well, ill]
     columns: { age: { mean: 55, deviation: 15 }, pulse: { mean: 80, deviation: 12 } }
   model: softmax
@@ -16,7 +18,8 @@ gossip-averaging:
   wait: 1s
   evaluateEvery: 3
   compression: int8
-  privacy: { mechanism: dp-sgd, epsilon: 4, samplingRate: 50% }
+  # The budget has room for trainings that crashes repeat.
+  privacy: { mechanism: dp-sgd, epsilon: 8, noiseMultiplier: 3, samplingRate: 50% }
   siteMetrics: local
 network: { profile: wan, latency: 150ms }
 disk: { save: 100ms }
