@@ -67,6 +67,7 @@ const siteActions = actions({
   takeStatus: (step, { from, message }: EventOf<'SiteStatusSent'>) => takeStatus(step, from, message),
   resendModel: (step, { from }: EventOf<'WholeModelWanted'>) => site.resendModel(step, from),
   endWait: (step) => adopt(step, endWait(step.state)),
+  noteSaved: (step, { ticket }: EventOf<'saved'>) => site.noteSaved(step, Number(ticket)),
   beat: site.beat,
 });
 
@@ -117,6 +118,7 @@ const machine = roleSetup<Learner, Event>()
         on: {
           computed: { actions: 'takeResult' },
           computeFailed: { actions: 'takeFailure' },
+          saved: { actions: 'noteSaved' },
           vaultDone: { actions: 'passToLearner' },
           vaultRefused: { actions: 'passToLearner' },
           operation: { actions: 'passToLearner' },

@@ -28,7 +28,8 @@ export const cases: SystemCases = {
       trainerConfig trainerTimeout trainerProcesses
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
       evaluateEvery compression topology neighbours aggregate byzantine preAggregate clippingRadius
-      clippingIterations smoothing smoothingIterations mixing wait staleness saveEvery`,
+      clippingIterations smoothing smoothingIterations mixing wait staleness saveEvery
+      sites siteMetrics privacy consent secureAggregation awaitSites`,
     'shared-checkpoints': 'every vouchers keep retryAfter shareTimeout attempts',
     swarm: `method dataset label ignore categories decimal missing predict targets features testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer

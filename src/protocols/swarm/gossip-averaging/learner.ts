@@ -252,7 +252,7 @@ export function saveCommand(learner: Learner): SaveCommand {
     type: 'save',
     key: recordName,
     value: { round, weights, ...siteFieldsOf(learner), ...evaluation },
-    ticket: '',
+    ticket: site === undefined ? '' : String(round),
   };
 }
 

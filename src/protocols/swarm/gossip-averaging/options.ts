@@ -75,15 +75,11 @@ const Words = Schema.Struct({
     withDefault(between(1, 1_000), 4),
     'The most rounds by which a model may be behind and still count.',
   ),
-  saveEvery: described(
-    Schema.optionalKey(between(1, 1_000_000)),
-    "Rounds between two saves of a node's model: 10, or 1 with privacy, where a repeated round is charged again.",
-  ),
+  saveEvery: described(withDefault(between(1, 1_000_000), 10), "Rounds between two saves of a node's model."),
   ...attendanceWords,
 });
 
-export type GossipOptions = Omit<LearnerOptions<typeof Words.Type>, 'mixing' | 'saveEvery'> & {
-  readonly saveEvery: number;
+export type GossipOptions = Omit<LearnerOptions<typeof Words.Type>, 'mixing'> & {
   readonly rule: RobustRule;
   readonly mixing: number;
 };
@@ -136,7 +132,7 @@ function prepare(
   // contractive.
   return {
     rule,
-    saveEvery: options.saveEvery ?? (options.privacy === undefined ? 10 : 1),
+    saveEvery: options.privacy === undefined ? options.saveEvery : 1,
     mixing: options.mixing ?? usualMixing(compression),
     compression: compression && { ...compression, errorFeedback: true },
   };
@@ -156,6 +152,11 @@ export const gossipAveragingSection = learnerSection({
   idleKeys: [
     ...idleRuleKeys,
     ...idleAttendanceKeys,
+    idleIf(
+      ['saveEvery'],
+      ({ at }) => at('privacy') !== undefined,
+      'with privacy every round is saved, since a repeated one is charged again',
+    ),
     idleIf(['compression.errorFeedback'], () => true, 'gossip always feeds the error of compression back'),
   ],
   prepare,

@@ -49,6 +49,7 @@ import {
   adopt,
   beatsAwaited,
   changeSite,
+  hasSafelyEnded,
   isAbsent,
   isExcluded,
   isSilent,
@@ -74,7 +75,7 @@ export function restoreSite(step: SiteStep, event: Extract<LearnerEvent, { type:
   adopt(step, restore(step.state, event.records));
   const saved: Saved = step.state.round === 0 ? {} : (event.records[recordName] as ValueMap & Saved);
   const { samples = null, stepsCharged = 0, figures = null, evaluation = null } = saved;
-  changeSite(step, { samples, stepsHeard: stepsCharged, figures, evaluation });
+  changeSite(step, { samples, stepsHeard: stepsCharged, figures, evaluation, savedRound: step.state.round });
   keepFigures(step, step.state.self, saved.figures);
   announceStatus(step);
   relink(step);
@@ -274,7 +275,15 @@ function end(step: SiteStep): void {
   if (state.phase === 'evaluate') return;
   step.set({ ...republished(state), phase: 'ended' });
   changeSite(step, { idleBeats: 0 });
-  announceStatus(step);
+  if (hasSafelyEnded(state)) announceStatus(step);
+  else step.issue(saveCommand(state));
+}
+
+/** Notes that the model of a round is on the disk. */
+export function noteSaved(step: SiteStep, round: number): void {
+  if (round <= siteOf(step.state).savedRound) return;
+  changeSite(step, { savedRound: round });
+  if (hasSafelyEnded(step.state)) announceStatus(step);
 }
 
 function observeStop(step: SiteStep, reason: string): void {
@@ -302,12 +311,14 @@ function deliverIfDue(step: SiteStep): void {
   if (site.stopped !== null) observeStop(step, site.stopped);
 }
 
-/** A site that has ended stays for `awaitSites`, unless no other site can need it. */
+/** A site that has ended stays for `awaitSites`, unless its model is saved and no other site can need it. */
 function exitIfUnneeded(step: SiteStep): void {
   const { options } = step.state;
   const site = siteOf(step.state);
   const isNeeded = site.others.some((other) => !other.hasEnded && !isAbsent(options, other));
-  if (isNeeded && site.idleBeats <= beatsAwaited(options)) return;
+  const isUnsaved = !hasSafelyEnded(step.state);
+  if (isUnsaved) step.issue(saveCommand(step.state));
+  if ((isNeeded || isUnsaved) && site.idleBeats <= beatsAwaited(options)) return;
   if (!site.isDelivered && !isExcluded(site)) return;
 
   if ([site, ...site.others].every(isExcluded)) observeStop(step, describeStop(step.state));

@@ -49,6 +49,8 @@ export type SiteState = {
   readonly evaluation: PooledEvaluation | null;
   /** Why the site ends before its last round. */
   readonly stopped: string | null;
+  /** The round of the model on its disk. */
+  readonly savedRound: number;
   readonly isDelivered: boolean;
 };
 
@@ -87,6 +89,7 @@ export function startSite(learner: Learner, config: ValueMap): Learner {
     reports: {},
     evaluation: null,
     stopped: null,
+    savedRound: 0,
     isDelivered: false,
   };
   return { ...learner, local, site };
@@ -106,6 +109,10 @@ export function adopt(step: SiteStep, { learner, commands }: LearnerStep): void 
 
 /** Whether a site neither sends nor gets models. One that has only spent its budget goes on mixing. */
 export const isExcluded = ({ leftOut }: Pick<OtherSite, 'leftOut'>): boolean => leftOut?.wantsModel === false;
+
+/** Others leave once a site has ended, so it says so only when a crash can no longer take its model. */
+export const hasSafelyEnded = (learner: Learner): boolean =>
+  learner.phase === 'ended' && siteOf(learner).savedRound >= learner.round;
 
 export const isSilent = ({ silentBeats }: OtherSite): boolean => silentBeats > silentBeatsMax;
 

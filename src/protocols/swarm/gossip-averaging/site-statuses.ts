@@ -8,7 +8,7 @@ import { addReport, type ModelReport } from '../../learning/learner/pooling.ts';
 import type { Learner } from './learner.ts';
 import { firstLink, type Link } from './links.ts';
 import type { SiteStatusSent } from './protocol.ts';
-import { changeSite, isExcluded, isSilent, membersOf, siteOf, type SiteStep } from './site-state.ts';
+import { changeSite, hasSafelyEnded, isExcluded, isSilent, membersOf, siteOf, type SiteStep } from './site-state.ts';
 import { neighboursOf } from './topology.ts';
 
 /** The round of the model that the site has last sent. */
@@ -17,7 +17,7 @@ export const publicRoundOf = ({ phase, round }: Learner): number =>
 
 function sendStatus(step: SiteStep, to: NodeId, wantsAnswer: boolean): void {
   const { leftOut, figures } = siteOf(step.state);
-  const hasEnded = step.state.phase === 'ended';
+  const hasEnded = hasSafelyEnded(step.state);
   const round = publicRoundOf(step.state);
   step.send(to, {
     kind: 'SiteStatusSent',

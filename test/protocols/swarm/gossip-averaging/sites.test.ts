@@ -40,3 +40,15 @@ it('a site that is cut off keeps its budget, and stops with the reason', async (
     { round: 8 },
   ]);
 });
+
+it('the others stay for a site whose last model is not on its disk', async () => {
+  const site = { id: 'gossip-learner-00' };
+  const faults = [
+    { id: 'full', at: 'round 4', disk: { nodes: site, full: true }, for: '10s' },
+    { id: 'crash', at: '8s', kill: site, restart: '10s' },
+  ];
+  const { of } = await runSites(gossiping, tables, {}, { faults });
+  const last = of('model-received', 0).at(-1)!;
+  expect(last.at).toBeGreaterThan(18e6);
+  expect(last.data['round']).toBe(8);
+});
