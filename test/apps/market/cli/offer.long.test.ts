@@ -4,6 +4,10 @@ import { copyFileSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
+import type { Call } from '../../../../src/apps/chain/cli/flags.ts';
+import { send } from '../../../../src/apps/chain/cli/sending.ts';
+import { marketView } from '../../../../src/apps/market/cli/chain/market.ts';
+import { dataLeaseKey } from '../../../../src/protocols/market/data-leases/entries.ts';
 import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
 import { startOrrery } from '../../../end-to-end/orrery-process.ts';
 import { patiently } from '../../../support/patience.ts';
@@ -15,6 +19,8 @@ import { command, readJson, type Json } from '../../chain/cli/served-ledger.ts';
 import { clinicFiles } from './clinic-files.ts';
 
 const slowly = ['--timeout', '400'];
+/** No deadline of a dispute passes, and stake returns soon. */
+const deadlines = ['beaconBlocks=5000', 'moveBlocks=5000', 'leaveBlocks=4'].flatMap((one) => ['--set', `ledger.market.${one}`]);
 const terms = ['--price', '100', '--rounds-min', '2', '--turn-blocks', '5000'];
 
 async function succeeds(...words: readonly string[]): Promise<Json> {
@@ -38,7 +44,7 @@ async function joins(folder: string, ...words: readonly string[]) {
 
 async function marketWith({ folder, file }: ReturnType<typeof clinicFiles>, ...installed: readonly string[]) {
   const network = new DeployedChain();
-  await succeeds('chain', 'init', '--market', '--validators', '1', '--net', network.folder);
+  await succeeds('chain', 'init', '--market', '--validators', '1', '--net', network.folder, ...deadlines);
   await network.deploy('--port', `${await freeRange(12)}`);
   network.start('validator-00', 'requester-00');
   const [address] = parse(readFileSync(network.file('127.0.0.1', 'validator-00', 'node.yaml'), 'utf8')).announce;
@@ -108,6 +114,45 @@ test('an owner trains its own model through a kill, follows a revocation, and le
   await joins(folder, ...joining, '--wallet', file('former/wallets/owner.wallet'));
   expect((await offer(...flags, ...terms)).json).toMatchObject({ status: 'offered', persons: 4_200 });
   expect(await model(await lease('--rounds', '2'))).toMatchObject({ exitCode: 0 });
+});
+
+/** No command disputes, so the liar signs with the requester's wallet. It fails unless a round is delivered. */
+async function disputeFalsely({ folder }: DeployedChain, lease: string): Promise<void> {
+  const terminal = { words: () => {}, nowMs: () => performance.now(), environment: {}, interrupted: new AbortController().signal };
+  const flags = { net: folder, from: 'requester-00', timeout: '400', wait: true };
+
+  await send({ terminal, flags, views: [marketView] } as unknown as Call, async (_, reader) => {
+    const { entry } = await reader.need(dataLeaseKey(lease));
+    return { type: 'market', call: { type: 'dispute-round', lease, round: entry.done + 1 } };
+  });
+}
+
+test('an owner stakes, earns reputation, wins a false dispute, and takes all its stake back', async () => {
+  const files = clinicFiles(50);
+  const { network, fund, offer, lease } = await marketWith(files);
+  const seen = (kind: string) => network.observed('validator-00').filter((one) => one.kind === kind);
+  const until = (kind: string, count: number) => network.until(['status'], () => seen(kind).length >= count);
+  network.start('auditor-00', 'auditor-01');
+  await fund();
+  expect((await offer(...files.flags, ...terms)).json).toMatchObject({ status: 'offered', stake: '400' });
+  await until('member-joined', 2);
+
+  const id = await lease('--rounds', '200');
+  await until('data-round-paid', 1);
+  await network.kill('requester-00');
+  await vi.waitFor(() => disputeFalsely(network, id), patiently);
+  await until('data-dispute-resolved', 1);
+  expect(seen('data-dispute-resolved')).toMatchObject([{ data: { verdict: 'available' } }]);
+
+  network.start('requester-00');
+  await until('data-round-paid', Number(seen('data-dispute-resolved')[0]!.data['round']));
+  await succeeds('market', 'cancel', id, '--net', network.folder, ...slowly);
+  const product = await succeeds('market', 'jobs', 'vitals', '--net', network.folder, '--json');
+  expect(product['stake']).toBe('400');
+  expect(product['reputation']).toBeGreaterThan(0);
+
+  expect(await succeeds('market', 'leave', '--net', files.file('clinic'), '--json')).toMatchObject({ returned: '400' });
+  expect((await offer()).json).toMatchObject({ status: 'offered', stake: '400' });
 });
 
 test("an owner's PyTorch trainer trains a lease (needs Opacus)", async (context) => {
