@@ -208,10 +208,11 @@ boundaries:
       - id: job-false-delivery
         category: tampering
         threat: The owner of a data product claims pay for a model that it has not delivered, or a requester takes one without paying.
-        control: Models and pay are exchanged round by round. A delivered round costs its whole price. The ledger takes only the lease's own artifact, and ends a lease at its deadline.
-        remaining: An owner that withholds a model gains one round's price. The owner is trusted to train as its artifact says.
+        control: Models and pay are exchanged round by round. A delivered round costs its whole price. The ledger takes only the lease's own artifact, and ends a lease at its deadline. Under rules 4 auditors decide a disputed round, and an owner that withholds it loses its pay and stake.
+        remaining: Before rules 4, or without auditors, an owner that withholds a model gains one round's price. Auditors see a disputed model, and convict an honest owner that they cannot reach. The owner is trusted to train as its artifact says.
         tests:
           test/protocols/market/data-leases/ledger.test.ts: [the hash of the last artifact settles a lease]
+          test/protocols/market/data-leases/disputes.test.ts: ['in any history, only a conviction refunds a delivered round or takes stake']
           test/actors/market/leasing.test.ts:
             - a requester that misses its deadline pays the round, and still fetches it
             - a requester that cancels once it could have the model pays the whole round

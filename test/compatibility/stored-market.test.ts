@@ -38,6 +38,11 @@ test.each([
   expect(replayed(file, 'lease-ended', 'outcome')).toEqual(expected);
 });
 
+test('stored blocks of rules 4 acquit and convict an owner, and return the rest of its stake', () => {
+  expect(replayed('blocks-of-rules-4.cbor', 'data-dispute-resolved', 'verdict')).toEqual(['available', 'withheld']);
+  expect(replayed('blocks-of-rules-4.cbor', 'member-withdrew', 'amount')).toEqual([299]);
+});
+
 test('stored blocks whose turns follow work pay the same proposers', () => {
   expect(replayed('turns.cbor', 'turns-shared', 'turns')).toEqual([[2_222, 3_333, 2_222, 2_222]]);
 });

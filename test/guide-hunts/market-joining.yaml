@@ -11,7 +11,7 @@ ledger:
   unbondingBlocks: 10000000
   balance: 10000000
   market:
-    rules: 3
+    rules: 4
     offerBlocks: 60
     leaseBlocks: 120
     beaconBlocks: 60

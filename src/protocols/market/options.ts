@@ -28,7 +28,7 @@ const withLaterDefault = (name: string, about: string): string =>
 const FilledSchema = Schema.Struct({
   rules: described(
     Schema.optionalKey(Schema.Literals([1, 2, 3, 4])),
-    'The version of the rules; 1 if absent. Write 4 for a new chain. 2 adds planted errors and sealed findings, 3 a fair queue, and 4 convolutions, shards and the stake of owners.',
+    'The version of the rules; 1 if absent. Write 4 for a new chain. 2 adds planted errors and sealed findings, 3 a fair queue, and 4 stake and disputes for owners of data.',
   ),
   ...Object.fromEntries(
     Object.entries(marketParameterRules).map(([name, { usual, min, max, about }]) => [

@@ -151,7 +151,7 @@ export const hasRules3 = (parameters: MarketParameters): boolean => (parameters.
 /** Whether a market has all that rules 4 add. Only a genesis chooses them, so a party may ask its genesis. */
 export const hasRules4 = (parameters: Pick<MarketParameters, 'rules'>): boolean => (parameters.rules ?? 1) >= 4;
 
-/** What to tell a user who asks an earlier chain for `feature`, such as "a convolution". */
+/** What to tell a user who asks an earlier chain for `feature`, such as "the stake of an owner". */
 export const needsRules4 = (feature: string): string =>
   `${feature} needs rules 4 of the market, and this chain keeps the earlier rules of its genesis: found a new chain with \`orrery chain init --market\`, or write \`ledger.market.rules: 4\` in a scenario`;
 

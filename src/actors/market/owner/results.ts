@@ -3,7 +3,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { checkDeliveryTask, type Checked } from '../../../protocols/market/data-leases/delivery.ts';
 import { isDisputed, type DataLease } from '../../../protocols/market/data-leases/entries.ts';
-import type { ResultWanted } from '../../../protocols/market/home/messages.ts';
+import { modelFileBytesMax, type ResultWanted } from '../../../protocols/market/home/messages.ts';
 import type { RoundResult } from '../../../protocols/market/home/round.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
@@ -37,6 +37,7 @@ export function giveResult(step: Step, own: Own<State>, from: NodeId, { lease: i
 
 /** Runs the auditors' check before a delivery, so that no terms can make an honest round cost stake. */
 export function beginCheck(step: Step, own: Own<State>, lease: DataLease, run: Run, result: RoundResult): void {
+  if (result.model.bytes > modelFileBytesMax) return giveUp(step, own, lease.id, 'tooMuchWork');
   if (!mayBegin(step, own, lease.id)) return;
 
   const { model, artifact, hash } = result;

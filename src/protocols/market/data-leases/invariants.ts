@@ -44,6 +44,7 @@ export const partiesTakeTurns = always('only its parties move a data lease, in t
   },
   'data-lease-accepted': judgeMove('accepted', 'owner', 'delivered'),
   'data-round-delivered': judgeMove('delivered', 'owner', 'confirmed'),
+  // A dispute takes the requester's turn to confirm, and leaves it open.
   'data-round-disputed': judgeMove('confirmed', 'requester', 'confirmed'),
   'data-round-paid': judgeMove('confirmed', 'requester', 'delivered'),
   'data-lease-ended'({ lease, status, by }, turns) {

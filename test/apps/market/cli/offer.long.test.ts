@@ -7,8 +7,8 @@ import { parse } from 'yaml';
 import type { Call } from '../../../../src/apps/chain/cli/flags.ts';
 import { send } from '../../../../src/apps/chain/cli/sending.ts';
 import { marketView } from '../../../../src/apps/market/cli/chain/market.ts';
-import { dataLeaseKey } from '../../../../src/protocols/market/data-leases/entries.ts';
 import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
+import { dataLeaseKey } from '../../../../src/protocols/market/data-leases/entries.ts';
 import { startOrrery } from '../../../end-to-end/orrery-process.ts';
 import { patiently } from '../../../support/patience.ts';
 import { freeRange } from '../../../support/ports.ts';
@@ -20,7 +20,10 @@ import { clinicFiles } from './clinic-files.ts';
 
 const slowly = ['--timeout', '400'];
 /** No deadline of a dispute passes, and stake returns soon. */
-const deadlines = ['beaconBlocks=5000', 'moveBlocks=5000', 'leaveBlocks=4'].flatMap((one) => ['--set', `ledger.market.${one}`]);
+const deadlines = ['beaconBlocks=5000', 'moveBlocks=5000', 'leaveBlocks=4'].flatMap((one) => [
+  '--set',
+  `ledger.market.${one}`,
+]);
 const terms = ['--price', '100', '--rounds-min', '2', '--turn-blocks', '5000'];
 
 async function succeeds(...words: readonly string[]): Promise<Json> {
@@ -118,7 +121,12 @@ test('an owner trains its own model through a kill, follows a revocation, and le
 
 /** No command disputes, so the liar signs with the requester's wallet. It fails unless a round is delivered. */
 async function disputeFalsely({ folder }: DeployedChain, lease: string): Promise<void> {
-  const terminal = { words: () => {}, nowMs: () => performance.now(), environment: {}, interrupted: new AbortController().signal };
+  const terminal = {
+    words: () => {},
+    nowMs: () => performance.now(),
+    environment: {},
+    interrupted: new AbortController().signal,
+  };
   const flags = { net: folder, from: 'requester-00', timeout: '400', wait: true };
 
   await send({ terminal, flags, views: [marketView] } as unknown as Call, async (_, reader) => {

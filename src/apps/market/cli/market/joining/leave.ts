@@ -7,6 +7,7 @@ import type { Header } from '../../../../../protocols/chain/ledger/blocks.ts';
 import { accountKey, parametersKey } from '../../../../../protocols/chain/ledger/entries.ts';
 import { memberKey, type Member } from '../../../../../protocols/market/entries.ts';
 import { memberOperations } from '../../../../../protocols/market/exchange/party-operations.ts';
+import { needsRules4 } from '../../../../../protocols/market/parameters.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, type Shown } from '../../../../chain/cli/outcomes.ts';
@@ -28,9 +29,7 @@ async function tellNode(node: PartyNode<typeof memberOperations>): Promise<boole
   } catch (error) {
     if (error instanceof ChainFailed && error.reason === 'unreachable') return false;
     if (error instanceof ChainFailed && error.reason === 'notOnThisChain') {
-      throw new CommandRefused(
-        'an owner has no stake before rules 4 of the market: `orrery market offer --withdraw` ends its offers',
-      );
+      throw new CommandRefused(needsRules4('the stake of an owner'));
     }
     throw error;
   }
