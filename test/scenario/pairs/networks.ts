@@ -1,11 +1,14 @@
 /** A small network of each system, with default time-outs, and how its result is read. */
 import type { SystemName } from '../../../tools/reference/features.ts';
 import { clinic, lease, offering } from '../../actors/market/clinic.ts';
+import { patients, tableSites } from '../../support/site-project.ts';
 
 export interface Network {
   readonly nodes: Readonly<Record<string, number>>;
   /** The role whose nodes lie apart from the others: the passengers, and the invited nodes. */
   readonly sites: string;
+  /** With `dataset: sites`: the table that each of them has. */
+  readonly table?: string;
   readonly words: Readonly<Record<string, unknown>>;
   /** Values as `--set` takes them, with which a busy machine cannot change the result of a live run. */
   readonly patience?: readonly string[];
@@ -32,6 +35,22 @@ const rounds: Network = {
   patience: ['training.quorum=100%', 'training.roundTimeout=5m', 'training.joinTimeout=5m', 'training.suspectAt=off'],
   result: resultOf(1, 'client-finished', 'rounds', 'weights'),
 };
+
+const privately = {
+  ...tableSites,
+  dataset: 'sites',
+  rounds: 2,
+  localSteps: 2,
+  privacy: { mechanism: 'dp-sgd', epsilon: 100, noiseMultiplier: 4, samplingRate: '100%' },
+};
+
+/** Noise makes each model another one, so the result is that three nodes have one of the last round. */
+const privateSites = (role: string): Omit<Network, 'words'> => ({
+  nodes: { [role]: 3 },
+  sites: role,
+  table: patients(40),
+  result: { ...resultOf(3, 'model-received', 'node', 'round'), spoiledBy: 'site-left' },
+});
 
 const inference: Network = {
   nodes: { 'layer-server': 2, 'inference-client': 1 },
@@ -71,6 +90,22 @@ export const networks: Readonly<Record<SystemName, Network>> = {
     words: { 'gossip-averaging': learning },
     patience: ['gossip-averaging.wait=2m'],
     result: { ...resultOf(6, 'round-finished', 'node', 'round'), spoiledBy: 'gossip-neighbour-late' },
+  },
+  'private asynchronous': {
+    ...privateSites('async-worker'),
+    nodes: { 'parameter-server': 1, 'async-worker': 2 },
+    words: { asynchronous: { ...privately, buffer: 2 } },
+    patience: ['asynchronous.patience=5m'],
+  },
+  'private swarm': {
+    ...privateSites('swarm-peer'),
+    words: { swarm: privately },
+    patience: ['swarm.minGroup=3', 'swarm.slack=2m'],
+  },
+  'private gossip averaging': {
+    ...privateSites('gossip-learner'),
+    words: { 'gossip-averaging': privately },
+    patience: ['gossip-averaging.wait=2m'],
   },
   "peers' training": {
     nodes: { peer: 3 },

@@ -19,8 +19,17 @@ export function writeProject(combination: Combination): string {
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'package.json'), '{}');
   writeFileSync(join(folder, 'pair.yaml'), JSON.stringify(scenarioFor(combination)));
+
+  const { nodes, sites, table } = networks[combination.system];
+  if (table === undefined) return folder;
+  mkdirSync(join(folder, 'sites'));
+  for (let index = 0; index < nodes[sites]!; index += 1) writeFileSync(join(folder, `sites/site-${index}.csv`), table);
   return folder;
 }
+
+/** A machine without a site only warns of this flag. */
+const siteFlagsOf = ({ system }: Combination, project: string): string[] =>
+  networks[system].table === undefined ? [] : ['--site', join(project, 'sites/site-0.csv')];
 
 /** A mixnet with few packets, which takes no busy mix for a dead one. */
 const lightMixnet = 'mixnet={ size: 8 KiB, sendEvery: 400ms, loopEvery: 10s, mixLoopEvery: 10s, patience: 30s }';
@@ -59,10 +68,12 @@ async function joinSite(invitation: string, project: string, combination: Combin
   const folder = join(project, basename(invitation, '.invitation'));
   mkdirSync(folder);
   // Only a network of submitted trainings sends its scenario.
-  const getsScenario = system.startsWith('rounds') || system === 'swarm' || system === 'gossip averaging';
+  const getsScenario = /rounds|swarm|gossip averaging|private/u.test(system);
   const flags = getsScenario ? [] : ['--scenario', join(project, 'net/127.0.0.1/scenario.yaml')];
   if (carrier === 'none') flags.push('--listen', `/ip4/127.0.0.1/tcp/${await freePort()}`);
-  const joined = await orreryHere(['node', 'join', invitation, ...flags], { folder });
+  const joined = await orreryHere(['node', 'join', invitation, ...flags, ...siteFlagsOf(combination, project)], {
+    folder,
+  });
   expect(joined.exitCode, joined.stderr).toBe(0);
   return startMachine(folder, '--control', 'off', ...(getsScenario ? [] : setFlagsOf(combination)));
 }
@@ -71,7 +82,9 @@ async function runDeployed(combination: Combination, folder: string, result: Res
   const deployed = await deploy(combination, folder, '--port', String(await freeRange(portsMax)));
   expect(deployed.exitCode, deployed.stderr).toBe(0);
 
-  const machines = globSync(join(folder, 'net/127.0.0.1/*/node.yaml')).map((file) => startMachine(dirname(file)));
+  const machines = globSync(join(folder, 'net/127.0.0.1/*/node.yaml')).map((file) =>
+    startMachine(dirname(file), ...siteFlagsOf(combination, folder)),
+  );
   await Promise.all(machines.map((machine) => machine.says(({ message }) => message.endsWith(' begins'))));
   for (const file of globSync(join(folder, 'net/invitations/*.invitation'))) {
     machines.push(await joinSite(file, folder, combination));

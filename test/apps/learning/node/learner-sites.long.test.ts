@@ -1,0 +1,117 @@
+/** Deployed learners without federated rounds, each a process with its own data, on loopback. */
+import { mkdirSync, rmSync } from 'node:fs';
+import { expect, onTestFailed, test } from 'vitest';
+import { NodeProcess } from '../../../end-to-end/node-process.ts';
+import { freeRange } from '../../../support/ports.ts';
+import { privacy, PrivateProject } from '../../../support/private-project.ts';
+import { patients, tableSites } from '../../../support/site-project.ts';
+
+const folderOf = (id: string): string => `net/127.0.0.1/${id}`;
+const dataOf = (id: string): string => `${folderOf(id)}/data`;
+
+class Deployment extends PrivateProject {
+  async deploy(words: object): Promise<void> {
+    this.write('package.json', '{}');
+    const expected = [{ eventually: 'every site has the model' }];
+    this.write('study.yaml', JSON.stringify({ name: 'study', draws: 4, ...words, expect: expected }));
+    await this.output(`deploy study.yaml --target systemd --out net --port ${await freeRange(16)}`);
+  }
+
+  start(id: string, ...flags: string[]): NodeProcess {
+    const node = new NodeProcess(this.path(folderOf(id)), 'node', ['--log', 'json', ...flags]);
+    onTestFailed(() => console.error(id, node.lines.slice(-8), node.rest));
+    return node;
+  }
+
+  verify(id: string): Promise<string> {
+    return this.output(`privacy verify ${dataOf(id)}/artifact.json --model ${dataOf(id)}/model.safetensors`);
+  }
+}
+
+const waitFor = (nodes: readonly NodeProcess[], pattern: RegExp) =>
+  Promise.all(nodes.map((node) => node.says((line) => pattern.test(JSON.stringify(line)))));
+const stop = (nodes: readonly NodeProcess[]) => Promise.all(nodes.map((node) => node.signal('SIGTERM')));
+const finished = /the finished model is in/u;
+
+test.for([
+  { key: 'asynchronous', role: 'async-worker', servers: ['parameter-server-00'], words: { buffer: 2 } },
+  { key: 'gossip-averaging', role: 'gossip-learner', servers: [], words: {} },
+])('$key: sites get a private model, and go on without one that cannot take part', async (way) => {
+  const { key, role, servers, words } = way;
+  const project = new Deployment();
+  const [first, second, odd] = [`${role}-00`, `${role}-01`, `${role}-02`];
+  // A site that told nobody of its refusal would hold the others up until the test ends.
+  const section = { ...tableSites, dataset: 'sites', rounds: 3, localSteps: 2, privacy, awaitSites: '1h', ...words };
+  await project.deploy({ nodes: { [role]: 3, ...(servers.length > 0 && { 'parameter-server': 1 }) }, [key]: section });
+  expect(await project.output('privacy plan study.yaml')).toContain('the nodes that see its updates included');
+
+  const startSite = (id: string) => project.start(id, '--site', project.path(id));
+  async function train(refusal: RegExp): Promise<void> {
+    const nodes = [...servers.map((id) => project.start(id)), startSite(first), startSite(second)];
+    const leftOut = startSite(odd);
+    await waitFor(nodes, finished);
+    await waitFor(nodes.slice(0, 1), refusal);
+    await stop([...nodes, leftOut]);
+  }
+  const spentAt = async (id: string) => JSON.parse(await project.output(`privacy spent ${dataOf(id)} --json`)).site;
+
+  for (const id of [first, second]) {
+    project.write(`${id}/rows.csv`, patients(80));
+    project.write(`${id}/policy.yaml`, 'epsilonMax: 50');
+  }
+  project.write(`${odd}/rows.csv`, patients(80).replace('age', 'years'));
+  await train(/-02 is left out, because .*age/u);
+
+  for (const id of [...servers, first, second]) {
+    expect(await project.verify(id)).toMatch(/the model is its own.*Recomputed from.*This assumes/su);
+    expect(project.read(`${dataOf(id)}/metrics.json`)).toContain(`${key}.privacy adds no noise to them`);
+  }
+  const before = await spentAt(first);
+  expect(JSON.parse(project.read(`${dataOf(first)}/artifact.json`)).epsilon).toBeGreaterThanOrEqual(before.spent);
+  expect(project.read(`${dataOf(first)}/releases.jsonl`)).toContain('"noise":"dp-sgd"');
+  expect(project.read(`${dataOf(odd)}/releases.jsonl`)).not.toContain('update');
+  expect(await project.output(`data predict ${dataOf(first)}/model.safetensors ${first}/rows.csv`)).toContain('p(ill)');
+
+  // A second training. The third site has mended its file, but cannot pay for one round.
+  project.write(`${odd}/rows.csv`, patients(80));
+  project.write(`${odd}/policy.yaml`, 'epsilonMax: 0.01');
+  for (const id of [first, second, odd]) await project.output(`privacy reset ${dataOf(id)}`);
+  for (const path of servers.flatMap((id) => [`${dataOf(id)}/records.sqlite`, `${dataOf(id)}/journal`])) {
+    rmSync(project.path(path), { recursive: true });
+  }
+  await train(/-02 is left out, because the site's privacy budget for all trainings is spent/u);
+
+  expect((await spentAt(first)).spent).toBeGreaterThan(before.spent);
+  expect(await spentAt(odd)).toBeUndefined();
+  expect(await project.verify(first)).toContain('the model is its own');
+});
+
+test('a swarm trains on enrolled persons, without one who has revoked', async () => {
+  const project = new Deployment();
+  const peers = ['swarm-peer-00', 'swarm-peer-01'];
+  const data = { dataset: 'csv:public.csv', consent: { rows: 'enrolled' } };
+  const swarm = { ...data, model: 'softmax', rounds: 2, localSteps: 2, privacy, minGroup: 2, slack: '2m' };
+  await project.deploy({ nodes: { 'swarm-peer': 2 }, swarm });
+  project.write('net/127.0.0.1/public.csv', project.read('public.csv'));
+
+  await project.consent('ada 007');
+  for (const id of peers) {
+    mkdirSync(project.path(dataOf(id)), { recursive: true });
+    await project.output(`privacy enrol study.yaml ${dataOf(id)} --consent consents.jsonl --rows rows.csv`);
+  }
+  const folder = dataOf(peers[0]!);
+  await project.output(`privacy revoke ada ${folder}`);
+
+  const nodes = peers.map((id) => project.start(id));
+  await waitFor(nodes, finished);
+  await stop(nodes);
+
+  expect(await project.verify(peers[0]!)).toMatch(/for a person.*Recomputed from its 4 steps.*This assumes/su);
+  expect(await project.refusal(`privacy model study.yaml ${folder}`)).toContain('take model.safetensors');
+
+  // A reset keeps the persons, their rows and what they have spent.
+  await project.output(`privacy reset ${folder}`);
+  const { epsilon } = JSON.parse(project.read(`${folder}/artifact.json`));
+  expect(await project.accounts(folder)).toMatchObject({ ada: { spent: 0 }, '007': { spent: epsilon } });
+  expect(await project.output(`privacy access 007 study.yaml ${folder}`)).toContain('west');
+});
