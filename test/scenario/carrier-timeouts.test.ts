@@ -55,7 +55,10 @@ test.for(waits)('%s: %s grows as the carrier slows, unless it is stated', async 
   expect(stated.warned).toEqual([path]);
 });
 
-test.for(features.system)('%s: each declared time-out is a key of its section', async (system) => {
+// The private systems have the sections of the plain ones.
+const plainSystems = features.system.filter((system) => !system.startsWith('private'));
+
+test.for(plainSystems)('%s: each declared time-out is a key of its section', async (system) => {
   const { registry, sections, at } = await prepared(scenarioFor(plain(system)));
   for (const section of Object.keys(sections)) {
     for (const { key, preparedKey = key, defaultSeconds } of registry.sections.get(section)!.timeouts ?? []) {

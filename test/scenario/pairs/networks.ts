@@ -95,6 +95,8 @@ export const networks: Readonly<Record<SystemName, Network>> = {
     ...privateSites('async-worker'),
     nodes: { 'parameter-server': 1, 'async-worker': 2 },
     words: { asynchronous: { ...privately, buffer: 2 } },
+    // An invited worker may get the model from its steward, and then observes nothing.
+    result: { ...resultOf(1, 'model-received', 'round'), spoiledBy: 'site-left' },
     patience: ['asynchronous.patience=5m'],
   },
   'private swarm': {

@@ -19,15 +19,15 @@ export const plain = (system: Combination['system']): Combination => ({
 
 /** The nodes of each machine. The sites come last. */
 function groupNodes(
-  { nodes, sites }: Network,
-  { machines, joining }: Pick<Combination, 'machines' | 'joining'>,
+  { nodes, sites, table }: Network,
+  { machines, joining, world }: Pick<Combination, 'machines' | 'joining' | 'world'>,
 ): NodeId[][] {
   const ofSites = idsOf(sites, nodes[sites]!);
   const others = Object.entries(nodes).flatMap(([role, count]) => (role === sites ? [] : idsOf(role, count)));
   const all = [...others, ...ofSites];
 
-  // An invited site has a machine of its own.
-  const sharingMin = joining === 'invitations' ? 1 : 2;
+  // An invited site has a machine of its own, and so has a deployed one with its own data.
+  const sharingMin = joining === 'invitations' || (world === 'deployed' && table !== undefined) ? 1 : 2;
   const shared = machines === 'apart' ? 1 : Math.max(sharingMin, others.length);
   return [all.slice(0, shared), ...all.slice(shared).map((node) => [node])];
 }
@@ -46,10 +46,10 @@ function carrierParts(carrier: Combination['carrier'], count: number): { nodes: 
 }
 
 export function scenarioFor(
-  { system, machines, carrier, joining }: Combination,
+  { system, machines, carrier, joining, world }: Combination,
   network: Network = networks[system],
 ): Words {
-  const groups = groupNodes(network, { machines, joining });
+  const groups = groupNodes(network, { machines, joining, world });
   const added = carrierParts(carrier === system ? 'none' : carrier, groups.length);
   const shared = groups.map((group, index) => group.concat(added.ends[index] ?? [])).filter(({ length }) => length > 1);
   // A gateway could not reach the registrar, because the founding peer is a passenger.
