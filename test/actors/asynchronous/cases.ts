@@ -34,6 +34,12 @@ export const cases: SystemCases = {
   ],
   idleCases: [
     idleCase(
+      'a parameter server with consents',
+      { 'parameter-server': 1, 'async-worker': 2 },
+      { asynchronous: { model: 'quadratic', rounds: 2, buffer: 1, consent: { rows: 'dealt' } } },
+      { asynchronous: { 'consent.rowsAt': { 'async-worker-00': 9 } } },
+    ),
+    idleCase(
       'a parameter server on the built-in digits',
       { 'parameter-server': 1, 'async-worker': 2 },
       {
@@ -44,6 +50,7 @@ export const cases: SystemCases = {
           ...ofRules,
           byzantine: 1,
           stalenessExponent: 4,
+          awaitSites: '1s',
           label: 'a',
           ignore: [1],
           inputs: 'a',

@@ -37,7 +37,8 @@ export const cases: SystemCases = {
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
       evaluateEvery compression outerRate outerMomentum divideBySpeed topology aggregate byzantine clippingRadius
       clippingIterations smoothing smoothingIterations preAggregate bucketSize crossCheck crossCheckTolerance
-      lostParts slack bandwidth minGroup groupWait requestTimeout heartbeatEvery stateTimeout linger`,
+      lostParts slack bandwidth minGroup groupWait requestTimeout heartbeatEvery stateTimeout linger
+      sites siteMetrics privacy consent secureAggregation`,
   },
   storingScenarios: { 'scenarios/silent-reducer.yaml': ['swarm.model=bowl'], 'scenarios/byzantine-neighbour.yaml': [] },
   cuts: [
@@ -58,6 +59,19 @@ export const cases: SystemCases = {
     },
   ],
   idleCases: [
+    idleCase(
+      'gossip with noise',
+      { 'gossip-learner': 3 },
+      {
+        'gossip-averaging': {
+          model: 'quadratic',
+          rounds: 2,
+          localSteps: 1,
+          privacy: { mechanism: 'dp-sgd', epsilon: 99, noiseMultiplier: 5, samplingRate: '100%' },
+        },
+      },
+      { 'gossip-averaging': { saveEvery: 2 } },
+    ),
     idleCase(
       'a synchronous swarm',
       { 'swarm-peer': 3 },
