@@ -668,6 +668,17 @@ class ChainSubmitResult(TypedDict):
     id: str
 
 
+class TransactionInputActionMarketCallJoin(TypedDict):
+    type: Literal["join"]
+    role: Literal["owner"]
+    node: str
+    stake: Union[int, bytes]
+    slots: int
+    priceMin: Union[int, bytes]
+    commitment: Optional[str]
+    ticket: Optional[TransactionActionMarketCallJoinTicket]
+
+
 class TransactionInputActionMarketCallCredit(TypedDict):
     type: Literal["credit"]
     validator: str
@@ -760,6 +771,19 @@ class TransactionInputActionMarketCallCancelLease(TypedDict):
     lease: str
 
 
+class TransactionInputActionMarketCallDisputeRound(TypedDict):
+    type: Literal["dispute-round"]
+    lease: str
+    round: int
+
+
+class TransactionInputActionMarketCallAttestRound(TypedDict):
+    type: Literal["attest-round"]
+    lease: str
+    round: int
+    finding: Literal["sound", "unavailable"]
+
+
 class TransactionInputActionMarket(TypedDict):
     type: Literal["market"]
     call: Union[
@@ -784,6 +808,7 @@ class TransactionInputActionMarket(TypedDict):
         TransactionActionMarketCallChoose,
         TransactionActionMarketCallWitness,
         TransactionActionMarketCallClaim,
+        TransactionInputActionMarketCallJoin,
         TransactionInputActionMarketCallCredit,
         TransactionInputActionMarketCallShow,
         TransactionInputActionMarketCallSeal,
@@ -796,6 +821,8 @@ class TransactionInputActionMarket(TypedDict):
         TransactionInputActionMarketCallConfirmRound,
         TransactionInputActionMarketCallEndLease,
         TransactionInputActionMarketCallCancelLease,
+        TransactionInputActionMarketCallDisputeRound,
+        TransactionInputActionMarketCallAttestRound,
     ]
 
 
@@ -1020,7 +1047,31 @@ class PrivacyRevokeResultItem(TypedDict):
     isNew: bool
 
 
-class MarketLeaseResult(TypedDict):
+class MarketLeaseResultMembersItemLease(TypedDict):
+    lease: str
+    product: str
+    status: str
+    reason: Optional[str]
+    hasEnded: bool
+    rounds: int
+    done: int
+    price: Union[int, bytes]
+    spent: Union[int, bytes]
+    modelRound: Optional[int]
+
+
+class MarketLeaseResultMembersItem(TypedDict):
+    name: str
+    leftBecause: Optional[str]
+    merged: int
+    lease: Optional[MarketLeaseResultMembersItemLease]
+
+
+class _MarketLeaseResult(TypedDict, total=False):
+    members: List[MarketLeaseResultMembersItem]
+
+
+class MarketLeaseResult(_MarketLeaseResult):
     lease: str
     product: str
     status: str
@@ -1074,11 +1125,76 @@ class MarketLeasesResultLeasesItem(TypedDict):
     modelRound: Optional[int]
 
 
-class MarketLeasesResult(TypedDict):
+class MarketLeasesResultJointItemMembersItemLease(TypedDict):
+    lease: str
+    product: str
+    status: str
+    reason: Optional[str]
+    hasEnded: bool
+    rounds: int
+    done: int
+    price: Union[int, bytes]
+    spent: Union[int, bytes]
+    modelRound: Optional[int]
+
+
+class MarketLeasesResultJointItemMembersItem(TypedDict):
+    name: str
+    leftBecause: Optional[str]
+    merged: int
+    lease: Optional[MarketLeasesResultJointItemMembersItemLease]
+
+
+class _MarketLeasesResultJointItem(TypedDict, total=False):
+    members: List[MarketLeasesResultJointItemMembersItem]
+
+
+class MarketLeasesResultJointItem(_MarketLeasesResultJointItem):
+    lease: str
+    product: str
+    status: str
+    reason: Optional[str]
+    hasEnded: bool
+    rounds: int
+    done: int
+    price: Union[int, bytes]
+    spent: Union[int, bytes]
+    modelRound: Optional[int]
+
+
+class _MarketLeasesResult(TypedDict, total=False):
+    joint: List[MarketLeasesResultJointItem]
+
+
+class MarketLeasesResult(_MarketLeasesResult):
     leases: List[MarketLeasesResultLeasesItem]
 
 
-class MarketCancelLeaseResult(TypedDict):
+class MarketCancelLeaseResultMembersItemLease(TypedDict):
+    lease: str
+    product: str
+    status: str
+    reason: Optional[str]
+    hasEnded: bool
+    rounds: int
+    done: int
+    price: Union[int, bytes]
+    spent: Union[int, bytes]
+    modelRound: Optional[int]
+
+
+class MarketCancelLeaseResultMembersItem(TypedDict):
+    name: str
+    leftBecause: Optional[str]
+    merged: int
+    lease: Optional[MarketCancelLeaseResultMembersItemLease]
+
+
+class _MarketCancelLeaseResult(TypedDict, total=False):
+    members: List[MarketCancelLeaseResultMembersItem]
+
+
+class MarketCancelLeaseResult(_MarketCancelLeaseResult):
     lease: str
     product: str
     status: str
@@ -1134,12 +1250,84 @@ class MarketLeaseResultResult(TypedDict):
     manifests: MarketLeaseResultResultManifests
 
 
+class MarketJointResultResultModel(TypedDict):
+    sha256: str
+    size: int
+
+
+class MarketJointResultResultMembersItemProvedProofOther(TypedDict):
+    path: bytes
+    value: bytes
+
+
+class MarketJointResultResultMembersItemProvedProof(TypedDict):
+    siblings: List[Optional[bytes]]
+    other: Optional[MarketJointResultResultMembersItemProvedProofOther]
+
+
+class MarketJointResultResultMembersItemProved(TypedDict):
+    header: Header
+    certificate: Certificate
+    key: str
+    value: Any
+    proof: MarketJointResultResultMembersItemProvedProof
+
+
+class MarketJointResultResultMembersItemModel(TypedDict):
+    sha256: str
+    size: int
+
+
+class MarketJointResultResultMembersItemArtifact(TypedDict):
+    sha256: str
+    size: int
+
+
+class MarketJointResultResultMembersItemManifests(TypedDict):
+    sha256: str
+    size: int
+
+
+class MarketJointResultResultMembersItemEarlierItem(TypedDict):
+    sha256: str
+    size: int
+
+
+class MarketJointResultResultMembersItem(TypedDict):
+    proved: MarketJointResultResultMembersItemProved
+    model: MarketJointResultResultMembersItemModel
+    artifact: MarketJointResultResultMembersItemArtifact
+    manifests: MarketJointResultResultMembersItemManifests
+    earlier: List[MarketJointResultResultMembersItemEarlierItem]
+
+
+class MarketJointResultResult(TypedDict):
+    chain: str
+    #: All settings of the training.
+    terms: Any
+    model: MarketJointResultResultModel
+    members: List[MarketJointResultResultMembersItem]
+
+
 class MarketLeaseFileResult(TypedDict):
     bytes: bytes
 
 
 class MarketUploadResult(TypedDict):
     bytes: int
+
+
+class MarketPostResultShardingPiecesItem(TypedDict):
+    job: str
+    round: int
+    shard: int
+
+
+class MarketPostResultSharding(TypedDict):
+    shards: int
+    rounds: int
+    pieces: List[MarketPostResultShardingPiecesItem]
+    averaged: List[str]
 
 
 class MarketPostResultQuote(TypedDict):
@@ -1150,7 +1338,11 @@ class MarketPostResultQuote(TypedDict):
     burned: Union[int, bytes]
 
 
-class MarketPostResult(TypedDict):
+class _MarketPostResult(TypedDict, total=False):
+    sharding: MarketPostResultSharding
+
+
+class MarketPostResult(_MarketPostResult):
     job: str
     number: int
     name: Optional[str]
@@ -1169,7 +1361,24 @@ class MarketPostResult(TypedDict):
     quote: Optional[MarketPostResultQuote]
 
 
-class MarketJobsResultJobsItem(TypedDict):
+class MarketJobsResultJobsItemShardingPiecesItem(TypedDict):
+    job: str
+    round: int
+    shard: int
+
+
+class MarketJobsResultJobsItemSharding(TypedDict):
+    shards: int
+    rounds: int
+    pieces: List[MarketJobsResultJobsItemShardingPiecesItem]
+    averaged: List[str]
+
+
+class _MarketJobsResultJobsItem(TypedDict, total=False):
+    sharding: MarketJobsResultJobsItemSharding
+
+
+class MarketJobsResultJobsItem(_MarketJobsResultJobsItem):
     job: str
     number: int
     name: Optional[str]
@@ -1190,7 +1399,24 @@ class MarketJobsResult(TypedDict):
     jobs: List[MarketJobsResultJobsItem]
 
 
-class MarketCancelResult(TypedDict):
+class MarketCancelResultShardingPiecesItem(TypedDict):
+    job: str
+    round: int
+    shard: int
+
+
+class MarketCancelResultSharding(TypedDict):
+    shards: int
+    rounds: int
+    pieces: List[MarketCancelResultShardingPiecesItem]
+    averaged: List[str]
+
+
+class _MarketCancelResult(TypedDict, total=False):
+    sharding: MarketCancelResultSharding
+
+
+class MarketCancelResult(_MarketCancelResult):
     job: str
     number: int
     name: Optional[str]
@@ -1207,14 +1433,35 @@ class MarketCancelResult(TypedDict):
     accuracy: Optional[float]
 
 
-class MarketModelResultForm(TypedDict):
+class MarketModelResultShardingPiecesItem(TypedDict):
+    job: str
+    round: int
+    shard: int
+
+
+class MarketModelResultSharding(TypedDict):
+    shards: int
+    rounds: int
+    pieces: List[MarketModelResultShardingPiecesItem]
+    averaged: List[str]
+
+
+class _MarketModelResultForm(TypedDict, total=False):
+    shape: List[int]
+
+
+class MarketModelResultForm(_MarketModelResultForm):
     layers: List[str]
     inputs: int
     outputs: int
     encoding: Optional[str]
 
 
-class MarketModelResult(TypedDict):
+class _MarketModelResult(TypedDict, total=False):
+    sharding: MarketModelResultSharding
+
+
+class MarketModelResult(_MarketModelResult):
     job: str
     number: int
     name: Optional[str]
@@ -1282,7 +1529,11 @@ class MarketOffersResultProductsItem(TypedDict):
     excluded: Dict[str, int]
 
 
-class MarketOffersResult(TypedDict):
+class _MarketOffersResult(TypedDict, total=False):
+    stake: Union[int, bytes]
+
+
+class MarketOffersResult(_MarketOffersResult):
     account: str
     products: List[MarketOffersResultProductsItem]
 
@@ -1509,7 +1760,7 @@ class NodeClient(Connection):
         return result
 
     def privacy_revoke(self, *, subject: str, data_product: Optional[str] = None) -> List[PrivacyRevokeResultItem]:
-        """Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person. Roles: worker, owner."""
+        """Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person. Roles: worker, owner, async-worker, swarm-peer, gossip-learner."""
         result: List[PrivacyRevokeResultItem] = self._operate(
             List[PrivacyRevokeResultItem],
             "privacy.revoke",
@@ -1521,27 +1772,37 @@ class NodeClient(Connection):
         self,
         *,
         product: str,
+        more_products: Optional[List[str]] = None,
         name: Optional[str] = None,
         training: Optional[MarketLeaseTraining] = None,
         start: Optional[bytes] = None,
+        require_private: Optional[bool] = None,
         price_max: Optional[Union[int, bytes]] = None,
     ) -> MarketLeaseResult:
         """Leases a data product for a private training, and answers once the request is on the disk. A repetition gives the earlier lease, unless that has ended without cost. Roles: requester."""
         result: MarketLeaseResult = self._operate(
             MarketLeaseResult,
             "market.lease",
-            {"product": product, **({} if name is None else {"name": name}), **({} if training is None else {"training": training}), **({} if start is None else {"start": start}), **({} if price_max is None else {"priceMax": price_max})},
+            {"product": product, **({} if more_products is None else {"moreProducts": more_products}), **({} if name is None else {"name": name}), **({} if training is None else {"training": training}), **({} if start is None else {"start": start}), **({} if require_private is None else {"requirePrivate": require_private}), **({} if price_max is None else {"priceMax": price_max})},
         )
         return result
 
-    def market_leases(self) -> MarketLeasesResult:
+    def market_leases(self, *, name: Optional[str] = None) -> MarketLeasesResult:
         """The node's data leases, oldest first. Roles: requester."""
-        result: MarketLeasesResult = self._operate(MarketLeasesResult, "market.leases", {})
+        result: MarketLeasesResult = self._operate(
+            MarketLeasesResult,
+            "market.leases",
+            {**({} if name is None else {"name": name})},
+        )
         return result
 
-    def market_cancel_lease(self, *, lease: Union[str, int]) -> MarketCancelLeaseResult:
+    def market_cancel_lease(self, *, lease: Union[str, int], joint: Optional[bool] = None) -> MarketCancelLeaseResult:
         """Ends a data lease. A delivered round costs its price, and one in training half. Declined as `unknownLease` or `leaseEnded`. Roles: requester."""
-        result: MarketCancelLeaseResult = self._operate(MarketCancelLeaseResult, "market.cancelLease", {"lease": lease})
+        result: MarketCancelLeaseResult = self._operate(
+            MarketCancelLeaseResult,
+            "market.cancelLease",
+            {"lease": lease, **({} if joint is None else {"joint": joint})},
+        )
         return result
 
     def market_lease_result(self, *, lease: Union[str, int]) -> MarketLeaseResultResult:
@@ -1549,8 +1810,13 @@ class NodeClient(Connection):
         result: MarketLeaseResultResult = self._operate(MarketLeaseResultResult, "market.leaseResult", {"lease": lease})
         return result
 
+    def market_joint_result(self, *, lease: Union[str, int]) -> MarketJointResultResult:
+        """The merged model of a joint lease, which a member's lease may name, and each member's files. Declined as `unknownLease` or `noModel`. Roles: requester."""
+        result: MarketJointResultResult = self._operate(MarketJointResultResult, "market.jointResult", {"lease": lease})
+        return result
+
     def market_lease_file(self, *, lease: Union[str, int], sha256: str, offset: int) -> MarketLeaseFileResult:
-        """Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it. Roles: requester."""
+        """Up to 4 MiB of a file of `market.leaseResult` or `jointResult`. Declined as `unknownFile` once a later round has replaced it. Roles: requester."""
         result: MarketLeaseFileResult = self._operate(
             MarketLeaseFileResult,
             "market.leaseFile",
@@ -1578,6 +1844,8 @@ class NodeClient(Connection):
         rate: Optional[float] = None,
         seed: Optional[int] = None,
         steps: Optional[int] = None,
+        providers: Optional[int] = None,
+        rounds: Optional[int] = None,
         step_gas: Optional[int] = None,
         reward: Optional[int] = None,
         base_fee_max: Optional[int] = None,
@@ -1588,7 +1856,7 @@ class NodeClient(Connection):
         result: MarketPostResult = self._operate(
             MarketPostResult,
             "market.post",
-            {**({} if name is None else {"name": name}), **({} if table is None else {"table": table}), **({} if upload is None else {"upload": upload}), **({} if layers is None else {"layers": layers}), **({} if batch is None else {"batch": batch}), **({} if rate is None else {"rate": rate}), **({} if seed is None else {"seed": seed}), **({} if steps is None else {"steps": steps}), **({} if step_gas is None else {"stepGas": step_gas}), **({} if reward is None else {"reward": reward}), **({} if base_fee_max is None else {"baseFeeMax": base_fee_max}), **({} if life_blocks is None else {"lifeBlocks": life_blocks}), **({} if queue is None else {"queue": queue})},
+            {**({} if name is None else {"name": name}), **({} if table is None else {"table": table}), **({} if upload is None else {"upload": upload}), **({} if layers is None else {"layers": layers}), **({} if batch is None else {"batch": batch}), **({} if rate is None else {"rate": rate}), **({} if seed is None else {"seed": seed}), **({} if steps is None else {"steps": steps}), **({} if providers is None else {"providers": providers}), **({} if rounds is None else {"rounds": rounds}), **({} if step_gas is None else {"stepGas": step_gas}), **({} if reward is None else {"reward": reward}), **({} if base_fee_max is None else {"baseFeeMax": base_fee_max}), **({} if life_blocks is None else {"lifeBlocks": life_blocks}), **({} if queue is None else {"queue": queue})},
         )
         return result
 
@@ -1602,9 +1870,13 @@ class NodeClient(Connection):
         result: MarketCancelResult = self._operate(MarketCancelResult, "market.cancel", {"job": job})
         return result
 
-    def market_model(self, *, job: str) -> MarketModelResult:
-        """The last state of an ended job, and its layers. It needs the owner's token. Roles: requester."""
-        result: MarketModelResult = self._operate(MarketModelResult, "market.model", {"job": job})
+    def market_model(self, *, job: str, piece: Optional[str] = None) -> MarketModelResult:
+        """The last state of an ended job or of an averaged `piece` of it, and its layers. It needs the owner's token. Roles: requester."""
+        result: MarketModelResult = self._operate(
+            MarketModelResult,
+            "market.model",
+            {"job": job, **({} if piece is None else {"piece": piece})},
+        )
         return result
 
     def wallet_transfer(self, *, to: str, amount: Union[int, bytes]) -> WalletTransferResult:
@@ -1613,17 +1885,17 @@ class NodeClient(Connection):
         return result
 
     def market_standing(self) -> MarketStandingResult:
-        """The party's balance and membership by its newest proofs. Its `standing` is `none` until it has joined. Roles: provider, auditor."""
+        """The party's balance and membership by its newest proofs. Its `standing` is `none` until it has joined. Roles: provider, auditor, owner."""
         result: MarketStandingResult = self._operate(MarketStandingResult, "market.standing", {})
         return result
 
     def market_leave(self) -> MarketLeaveResult:
-        """Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too. Roles: provider, auditor."""
+        """Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too. Roles: provider, auditor, owner."""
         result: MarketLeaveResult = self._operate(MarketLeaveResult, "market.leave", {})
         return result
 
     def market_join(self) -> MarketJoinResult:
-        """Undoes `market.leave`. A member that has left joins again once it has its stake back. Roles: provider, auditor."""
+        """Undoes `market.leave`. A member that has left joins again once it has its stake back. Roles: provider, auditor, owner."""
         result: MarketJoinResult = self._operate(MarketJoinResult, "market.join", {})
         return result
 
