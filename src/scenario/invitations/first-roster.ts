@@ -139,7 +139,7 @@ function termsOf(
     const unnoticedBy = knowing.filter(({ followsRoster }) => followsRoster !== true).map((other) => other.name);
     const needsMajority = dutiesOf(registry).some(({ committee }) => committee === name);
     const carried = carriedTermsOf(role, { scenario, registry });
-    // Each piece of work names its nodes anew, so a further one is noticed by the next.
+    // Each piece of work names its own nodes, so a further one is noticed by the next.
     const working = name === founding?.invited && { takesWork: true, unnoticedBy: [] };
     return [name, { unnoticedBy, needsAddress: knows.includes(name), needsMajority, ...carried, ...working }];
   });

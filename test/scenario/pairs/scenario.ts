@@ -52,8 +52,9 @@ export function scenarioFor(
   const groups = groupNodes(network, { machines, joining, world });
   const added = carrierParts(carrier === system ? 'none' : carrier, groups.length);
   const shared = groups.map((group, index) => group.concat(added.ends[index] ?? [])).filter(({ length }) => length > 1);
-  // A gateway could not reach the registrar, because the founding peer is a passenger.
-  if (joining === 'invitations' && /swarm|gossip averaging/u.test(system)) delete added.nodes['gateway'];
+  // A founding peer is no passenger, because the gateway must reach its registrar.
+  const hasFounder = joining === 'invitations' && /swarm|gossip averaging/u.test(system);
+  const passengers = hasFounder ? { ids: groups.flat().slice(1) } : network.sites;
   return {
     name: 'pair',
     draws: 4,
@@ -61,7 +62,7 @@ export function scenarioFor(
     ...network.words,
     ...added.words,
     ...(shared.length > 0 && { machines: shared }),
-    ...(carrier !== 'none' && { carry: [{ nodes: network.sites, over: carrier }] }),
+    ...(carrier !== 'none' && { carry: [{ nodes: passengers, over: carrier }] }),
     ...(joining === 'open network' && { ledger: { ...(network.words['ledger'] as Words), open: true } }),
     ...(joining === 'invitations' && { invite: [network.sites] }),
     limits: { virtualTime: '9m' },

@@ -9,7 +9,7 @@ import { resultRecord, type OwnResult, type PlayResult } from '../../../protocol
 import { declinesOf, reportOwn } from './attendance.ts';
 import type { QueuePart, QueueStep } from './step.ts';
 
-/** Once half of the peers have finished, the others get so long. One that was down may find nobody left to train with. */
+/** Once half of the peers have finished, the others get so long. One that was down may find no peer left to train with. */
 const stragglersUsMax = 60_000_000;
 
 /** The result with which the node's own peer has finished a training, in any incarnation. */

@@ -38,7 +38,7 @@ describe.each([
     return result;
   }
 
-  test('nobody trains before the last invited peer has joined', async () => {
+  test('no peer trains before the last invited peer has joined', async () => {
     const result = await run({ operate: [{ at: '40s', node: third, name: 'roster.join' }] });
 
     expect(seen(result, 'round-opened')[0]!.at).toBeGreaterThan(40e6);
