@@ -1,8 +1,8 @@
 name: market-leases
 about: >-
   systems/market/first-job.md, data-leases.md and data-products.md: three requesters lease the rows of two clinics. One
-  clinic is lost for good, and two requesters may be. A turn has a tenth of its default blocks, and
-  the idle provider and auditors are left out.
+  clinic is lost for good, and two requesters may be. A turn has a tenth of its default blocks, a dispute a
+  sixth, and the idle provider and auditors are left out.
 draws: 4
 nodes: { validator: 1, requester: 3, owner: 2 }
 simplex: { delta: 1s, emptyBlockAfter: 500ms, steadyBlocks: true }
@@ -15,9 +15,9 @@ ledger:
     rules: 4
     offerBlocks: 60
     leaseBlocks: 120
-    beaconBlocks: 60
-    moveBlocks: 120
-    reviewBlocks: 120
+    beaconBlocks: 10
+    moveBlocks: 20
+    reviewBlocks: 20
     sweepBlocks: 120
     leaveBlocks: 240
 market: { jobs: 0, workerStake: 1000000 }
