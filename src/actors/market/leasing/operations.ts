@@ -75,6 +75,7 @@ function showJointResult(step: Step, { state }: Own<Leasing>, call: string, { le
 export const operations: ServedOperations<Leasing> = {
   'market.lease': serving(leaseOperations['market.lease'], inquire),
   'market.leases': serving(leaseOperations['market.leases'], listLeases),
+  'market.leasesNamed': serving(leaseOperations['market.leasesNamed'], listLeases),
   'market.cancelLease': serving(leaseOperations['market.cancelLease'], cancelLease),
   'market.leaseResult': serving(leaseOperations['market.leaseResult'], showResult),
   'market.jointResult': serving(leaseOperations['market.jointResult'], showJointResult),

@@ -57,6 +57,8 @@ const LeaseReport = Schema.Struct({
   ),
 });
 
+const Leases = Schema.Struct({ leases: Schema.Array(SingleReport), joint: optionalKey(Schema.Array(LeaseReport)) });
+
 const lease = described(
   Schema.Union([DigestSchema, CountSchema]),
   "Its id, or its number among the account's leases, from 0.",
@@ -89,10 +91,14 @@ export const leaseOperations = {
   'market.leases': {
     about: "The node's data leases, oldest first.",
     changes: false,
-    input: Schema.Struct({
-      name: described(optionalKey(Name), "Only those of this name. A lease without one has its product's."),
-    }),
-    result: Schema.Struct({ leases: Schema.Array(SingleReport), joint: optionalKey(Schema.Array(LeaseReport)) }),
+    input: Schema.Struct({}),
+    result: Leases,
+  },
+  'market.leasesNamed': {
+    about: "The node's data leases of one name. A single lease without a name has that of its product.",
+    changes: false,
+    input: Schema.Struct({ name: Name }),
+    result: Leases,
   },
   'market.cancelLease': {
     about:

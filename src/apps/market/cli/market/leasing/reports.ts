@@ -104,14 +104,20 @@ export function shownLease(report: LeaseReport): Shown {
   };
 }
 
-async function listLeases(call: Call, filter: { readonly name?: string }): Promise<LeaseReport[]> {
-  const { leases, joint = [] } = await leasingNodeOf(call).ask('market.leases', filter);
-  return [...leases, ...joint];
+type Listed = { readonly leases: readonly LeaseReport[]; readonly joint?: readonly LeaseReport[] };
+
+const allOf = ({ leases, joint = [] }: Listed): LeaseReport[] => [...leases, ...joint];
+
+/** A node of an earlier release lacks the operation, and finds no lease by its name. */
+function noneIfUnserved(error: unknown): Listed {
+  if (error instanceof ChainFailed && ['notParty', 'unknownOperation'].includes(error.reason)) return { leases: [] };
+  throw error;
 }
 
 async function findById(call: Call, written: string): Promise<LeaseReport | undefined> {
   if (!/^[0-9a-f]{4,64}$/iu.test(written)) return undefined;
-  const found = (await listLeases(call, {})).filter(({ lease }) => lease.startsWith(written.toLowerCase()));
+  const all = allOf(await leasingNodeOf(call).ask('market.leases', {}));
+  const found = all.filter(({ lease }) => lease.startsWith(written.toLowerCase()));
   if (found.length > 1) throw new CommandRefused(`${found.length} leases begin with ${written}: write more digits`);
   return found[0];
 }
@@ -119,7 +125,7 @@ async function findById(call: Call, written: string): Promise<LeaseReport | unde
 /** An attempt that ended without cost counts only if there is no other. */
 async function findByName(call: Call, name: string): Promise<LeaseReport | undefined> {
   if (!Schema.is(Name)(name)) return undefined;
-  const named = await listLeases(call, { name });
+  const named = allOf(await leasingNodeOf(call).ask('market.leasesNamed', { name }).catch(noneIfUnserved));
   const found = named.filter(({ hasEnded, spent }) => !hasEnded || toBigInt(spent) > 0n);
   if (found.length <= 1) return found[0] ?? named.at(-1);
 
