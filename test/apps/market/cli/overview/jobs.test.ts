@@ -59,7 +59,9 @@ const status: NodeStatus = {
 async function serveRequester({ served, deploy }: Awaited<ReturnType<typeof serve>>, jobs: readonly JobSummary[]) {
   const operations = {
     definitions: { ...requesterOperations, ...leaseOperations },
-    operate: async (name: string) => ({ result: name === 'market.jobs' ? { jobs } : { leases: [oldLease] } }),
+    operate: async (name: string) => ({
+      result: name === 'market.jobs' ? { jobs } : { leases: name === 'market.leases' ? [oldLease] : [] },
+    }),
   };
   const token = readFileSync(served.file('token'), 'utf8');
   const server = await serveControl({ status: () => status } as ControlledNode, {
