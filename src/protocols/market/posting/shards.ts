@@ -17,7 +17,7 @@ import type { Bundle } from '../work-proof/terms.ts';
 export const shardsMax = 16;
 export const roundsMax = 8;
 /** Each round makes all providers wait for the slowest, so there are few. */
-export const usualRounds = 3;
+export const usualRounds = 2;
 /** Covers what `bundleOfPiece` adds to the gas of a step. */
 export const prologueGas = 2_000;
 

@@ -42,7 +42,7 @@ const postFlags = (): Option[] => [
     'training steps (default: 60 passes over the data, or 8 for a CNN, within 500 to 20000; one for a contract)',
   ),
   new Option('--providers <n>', 'divide the batches and steps into shards, which providers train side by side'),
-  new Option('--rounds <n>', 'with --providers: how often the states of the shards are averaged (default: 3)'),
+  new Option('--rounds <n>', 'with --providers: how often the states of the shards are averaged (default: 2)'),
   new Option('--reward <amount>', 'the pay for the whole job (default: by market.price, at least one token a step)'),
   new Option('--base-fee-max <amount>', 'the highest base fee at which it is funded (default: market.baseFeeMax)'),
   new Option(
