@@ -2,12 +2,16 @@
 import { readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { trainingWork } from '../../../../../src/actors/learning/training-work.ts';
+import { blankSummary } from '../../../../../src/actors/market/requester/posts.ts';
 import { completedId } from '../../../../../src/apps/chain/cli/job-view.ts';
 import type { ControlledNode, NodeStatus } from '../../../../../src/live/node/control/answers.ts';
 import { serveControl } from '../../../../../src/live/node/control/control-server.ts';
 import { dataLeaseIdOf } from '../../../../../src/protocols/market/data-leases/entries.ts';
 import { leaseOperations } from '../../../../../src/protocols/market/data-leases/operations.ts';
 import { requesterOperations, type JobSummary } from '../../../../../src/protocols/market/posting/operations.ts';
+import { encodeTensors } from '../../../../../src/protocols/market/vm/tensor-bytes.ts';
+import { scalar } from '../../../../../src/protocols/market/vm/tensors.ts';
+import { stateDigest } from '../../../../../src/protocols/market/work-proof/terms.ts';
 import { digest } from '../../../../protocols/chain/ledger/test-chain.ts';
 import { offer, product, request } from '../../../../protocols/market/data-leases/test-leases.ts';
 import { TestMarket } from '../../../../protocols/market/test-market.ts';
@@ -56,12 +60,18 @@ const status: NodeStatus = {
   reachable: null,
 };
 
-async function serveRequester({ served, deploy }: Awaited<ReturnType<typeof serve>>, jobs: readonly JobSummary[]) {
+async function serveRequester(
+  { served, deploy }: Awaited<ReturnType<typeof serve>>,
+  jobs: readonly JobSummary[],
+  giveState?: (piece?: string) => Uint8Array,
+) {
   const operations = {
     definitions: { ...requesterOperations, ...leaseOperations },
-    operate: async (name: string) => ({
-      result: name === 'market.jobs' ? { jobs } : { leases: name === 'market.leases' ? [oldLease] : [] },
-    }),
+    async operate(name: string, input: unknown) {
+      if (name === 'market.jobs') return { result: { jobs } };
+      if (name !== 'market.model') return { result: { leases: name === 'market.leases' ? [oldLease] : [] } };
+      return { result: { ...jobs[0]!, state: giveState!((input as { piece?: string }).piece), form: null } };
+    },
   };
   const token = readFileSync(served.file('token'), 'utf8');
   const server = await serveControl({ status: () => status } as ControlledNode, {
@@ -177,6 +187,29 @@ it.each([
   // No requester answers at the validator's address.
   all.deploy('requester-00', all.served.address);
   expect(await run('market', 'jobs')).toMatchObject({ exitCode: 0, words: expect.stringContaining('are missing') });
+});
+
+const stateOf = (value: number): Uint8Array => encodeTensors([scalar(value)]);
+
+it.each([
+  ['takes their mean', [10, 20], 15, undefined],
+  ['refuses another mean', [10, 20], 16, 'otherModel'],
+  ['refuses states that the chain lacks', [10, 22], 16, 'otherModel'],
+])('lists the pieces of a sharded job as one job, and %s', async (_, given, mean, reason) => {
+  const all = await serve(new TestMarket({ rules: 2 }));
+  const averaged = [10, 20].map((value) => all.market.funded({ artifact: stateDigest(stateOf(value)) }));
+  for (const job of averaged) all.market.call('sponsor', { type: 'cancel', job });
+  all.publish();
+  const sharding = { shards: 2, rounds: 1, averaged, pieces: averaged.map((job, shard) => ({ job, round: 0, shard })) };
+  const summary = { ...blankSummary(digest('whole'), 0), name: 'whole', model: stateDigest(stateOf(mean)), sharding };
+  await serveRequester(all, [summary], (piece) =>
+    stateOf(piece === undefined ? mean : given[averaged.indexOf(piece)]!),
+  );
+
+  expect((await all.run('market', 'jobs', '--json')).json['jobs']).toMatchObject([{ name: 'whole' }, { kind: 'data' }]);
+  expect((await all.run('market', 'jobs', 'whole')).out).toMatch(/round 1, shard 2 +cancelled/u);
+  const said = await all.run('market', 'model', 'whole', '--unfinished', '--out', all.served.file('model'), '--json');
+  expect(said.json).toMatchObject(reason === undefined ? { verified: { against: 'node' } } : { reason });
 });
 
 it('lists older jobs on request, from a state of several parts', async () => {
