@@ -1,4 +1,3 @@
-import { assert } from '../../../kernel/assert.ts';
 /**
  * One node's rounds: train, send the model to the neighbours, wait for theirs, mix.
  *
@@ -8,6 +7,7 @@ import { assert } from '../../../kernel/assert.ts';
  *
  * With sites, noise or consents, site-rounds.ts takes over between the rounds.
  */
+import { assert } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand, RecordCommand, SaveCommand, SendCommand } from '../../../kernel/contract.ts';
