@@ -22,7 +22,7 @@ const ticketOf = (command: IssuedCommand): ValueMap => (command.type === 'vault'
 const skipCharge = (honest: Action): Action =>
   altered(honest, (honestly, given) => {
     const { context, commands } = honestly(given);
-    if (given.event.type === 'restored') {
+    if ('records' in given.event) {
       return { wholeContext: { ...context, isRepeating: Object.keys(given.event.records).length > 0 }, commands };
     }
     const index = commands.findIndex((command) => ticketOf(command)['awaits'] === 'opening');
