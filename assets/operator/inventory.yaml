@@ -224,9 +224,9 @@ entries:
     retention: Until later ones replace them.
     deletion: Remove the node's folder.
   - kind: record
-    names: [gossip-model/*, shared-checkpoint/*, swarm/last-state]
+    names: [gossip-model/*, shared-checkpoint/*, swarm/last-state, swarm/last-reports/*]
     roles: [gossip-learner, swarm-peer]
-    holds: The model, and shares of its checkpoints
+    holds: The model, shares of its checkpoints, and the figures that sites have shared of it
     personal: derived
     purpose: The training resumes from them.
     retention: Until later ones replace them.
