@@ -5,7 +5,17 @@ import { expect, test } from 'vitest';
 import { outputOf } from '../../support/outside-programs.ts';
 import { patiently } from '../../support/patience.ts';
 import { needs, python } from '../../support/python.ts';
-import { deploySites, expectOneModel, modelFileOf, privacy, scenarioWith, sizes, startPeer, verifyArtifact, writeRows } from './swarm-sites.ts';
+import {
+  deploySites,
+  expectOneModel,
+  modelFileOf,
+  privacy,
+  scenarioWith,
+  sizes,
+  startPeer,
+  verifyArtifact,
+  writeRows,
+} from './swarm-sites.ts';
 import { installForFile, type User } from './user.ts';
 
 const createBareUser = installForFile();

@@ -151,6 +151,14 @@ describe('repeated work', () => {
     const { verdict } = await run({ swarm: ample, roles: [planted], faults: [powerCut] });
     expect(verdict.verdict).toBe('fail');
     expect(JSON.stringify(verdict)).toContain('released a new update without a new charge');
+
+    // The drawn faults of the shipped scenario find it too.
+    const verdictOf = async (seed: number, roles: RoleDefinition[]) =>
+      (await swarmRun('scenarios/private-swarm.yaml', seed, ['faults=[]'], undefined, roles)).verdict;
+    let seed = 1;
+    while (seed < 20 && (await verdictOf(seed, [planted])).verdict !== 'fail') seed += 1;
+    expect(JSON.stringify(await verdictOf(seed, [planted]))).toContain('without a new charge');
+    expect((await verdictOf(seed, [])).verdict).toBe('pass');
   });
 
   it('costs nothing while the disk is full', async () => {
