@@ -58,7 +58,7 @@ function surrogateOf(file: string): readonly string[] {
   // Its faults are timed for the length of the real training.
   if (file.endsWith('peers-come-and-go.yaml')) return [];
   // A surrogate has no rows that a private training could charge.
-  if (/invited-(?:hospital|swarm)\.yaml$/u.test(file)) return [];
+  if (/(?:invited-hospital|invited-swarm|private-swarm)\.yaml$/u.test(file)) return [];
   const section = /^(training|asynchronous|swarm):/mu.exec(textOf(file))?.[1];
   return section === undefined ? [] : [`${section}.model=bowl`];
 }
