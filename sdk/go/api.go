@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input 88641e25c5bcec46bd62fcd24292366b038a5c17692bb07f5b605fe3b29d4b86.
+// Written by `npm run freeze` from the input c820f2b02d74044b4abc971f2f1a03dc89d38760c98aa3eb5afd4bf5266f970c.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -1589,15 +1589,30 @@ func (e TransactionInputAction12Call20Type) Valid() bool {
 	}
 }
 
+// Defines values for TransactionInputAction12Call21Role.
+const (
+	TransactionInputAction12Call21RoleOwner TransactionInputAction12Call21Role = "owner"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call21Role enum.
+func (e TransactionInputAction12Call21Role) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call21RoleOwner:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for TransactionInputAction12Call21Type.
 const (
-	TransactionInputAction12Call21TypeCredit TransactionInputAction12Call21Type = "credit"
+	TransactionInputAction12Call21TypeJoin TransactionInputAction12Call21Type = "join"
 )
 
 // Valid indicates whether the value is a known member of the TransactionInputAction12Call21Type enum.
 func (e TransactionInputAction12Call21Type) Valid() bool {
 	switch e {
-	case TransactionInputAction12Call21TypeCredit:
+	case TransactionInputAction12Call21TypeJoin:
 		return true
 	default:
 		return false
@@ -1606,13 +1621,13 @@ func (e TransactionInputAction12Call21Type) Valid() bool {
 
 // Defines values for TransactionInputAction12Call22Type.
 const (
-	TransactionInputAction12Call22TypeShow TransactionInputAction12Call22Type = "show"
+	TransactionInputAction12Call22TypeCredit TransactionInputAction12Call22Type = "credit"
 )
 
 // Valid indicates whether the value is a known member of the TransactionInputAction12Call22Type enum.
 func (e TransactionInputAction12Call22Type) Valid() bool {
 	switch e {
-	case TransactionInputAction12Call22TypeShow:
+	case TransactionInputAction12Call22TypeCredit:
 		return true
 	default:
 		return false
@@ -1621,13 +1636,13 @@ func (e TransactionInputAction12Call22Type) Valid() bool {
 
 // Defines values for TransactionInputAction12Call23Type.
 const (
-	TransactionInputAction12Call23TypeSeal TransactionInputAction12Call23Type = "seal"
+	TransactionInputAction12Call23TypeShow TransactionInputAction12Call23Type = "show"
 )
 
 // Valid indicates whether the value is a known member of the TransactionInputAction12Call23Type enum.
 func (e TransactionInputAction12Call23Type) Valid() bool {
 	switch e {
-	case TransactionInputAction12Call23TypeSeal:
+	case TransactionInputAction12Call23TypeShow:
 		return true
 	default:
 		return false
@@ -1636,13 +1651,13 @@ func (e TransactionInputAction12Call23Type) Valid() bool {
 
 // Defines values for TransactionInputAction12Call24Type.
 const (
-	TransactionInputAction12Call24TypeUnseal TransactionInputAction12Call24Type = "unseal"
+	TransactionInputAction12Call24TypeSeal TransactionInputAction12Call24Type = "seal"
 )
 
 // Valid indicates whether the value is a known member of the TransactionInputAction12Call24Type enum.
 func (e TransactionInputAction12Call24Type) Valid() bool {
 	switch e {
-	case TransactionInputAction12Call24TypeUnseal:
+	case TransactionInputAction12Call24TypeSeal:
 		return true
 	default:
 		return false
@@ -1651,13 +1666,13 @@ func (e TransactionInputAction12Call24Type) Valid() bool {
 
 // Defines values for TransactionInputAction12Call25Type.
 const (
-	TransactionInputAction12Call25TypeOfferProduct TransactionInputAction12Call25Type = "offer-product"
+	TransactionInputAction12Call25TypeUnseal TransactionInputAction12Call25Type = "unseal"
 )
 
 // Valid indicates whether the value is a known member of the TransactionInputAction12Call25Type enum.
 func (e TransactionInputAction12Call25Type) Valid() bool {
 	switch e {
-	case TransactionInputAction12Call25TypeOfferProduct:
+	case TransactionInputAction12Call25TypeUnseal:
 		return true
 	default:
 		return false
@@ -1666,13 +1681,13 @@ func (e TransactionInputAction12Call25Type) Valid() bool {
 
 // Defines values for TransactionInputAction12Call26Type.
 const (
-	TransactionInputAction12Call26TypeWithdrawProduct TransactionInputAction12Call26Type = "withdraw-product"
+	TransactionInputAction12Call26TypeOfferProduct TransactionInputAction12Call26Type = "offer-product"
 )
 
 // Valid indicates whether the value is a known member of the TransactionInputAction12Call26Type enum.
 func (e TransactionInputAction12Call26Type) Valid() bool {
 	switch e {
-	case TransactionInputAction12Call26TypeWithdrawProduct:
+	case TransactionInputAction12Call26TypeOfferProduct:
 		return true
 	default:
 		return false
@@ -1681,13 +1696,13 @@ func (e TransactionInputAction12Call26Type) Valid() bool {
 
 // Defines values for TransactionInputAction12Call27Type.
 const (
-	TransactionInputAction12Call27TypeLeaseData TransactionInputAction12Call27Type = "lease-data"
+	TransactionInputAction12Call27TypeWithdrawProduct TransactionInputAction12Call27Type = "withdraw-product"
 )
 
 // Valid indicates whether the value is a known member of the TransactionInputAction12Call27Type enum.
 func (e TransactionInputAction12Call27Type) Valid() bool {
 	switch e {
-	case TransactionInputAction12Call27TypeLeaseData:
+	case TransactionInputAction12Call27TypeWithdrawProduct:
 		return true
 	default:
 		return false
@@ -1696,13 +1711,13 @@ func (e TransactionInputAction12Call27Type) Valid() bool {
 
 // Defines values for TransactionInputAction12Call28Type.
 const (
-	TransactionInputAction12Call28TypeAcceptLease TransactionInputAction12Call28Type = "accept-lease"
+	TransactionInputAction12Call28TypeLeaseData TransactionInputAction12Call28Type = "lease-data"
 )
 
 // Valid indicates whether the value is a known member of the TransactionInputAction12Call28Type enum.
 func (e TransactionInputAction12Call28Type) Valid() bool {
 	switch e {
-	case TransactionInputAction12Call28TypeAcceptLease:
+	case TransactionInputAction12Call28TypeLeaseData:
 		return true
 	default:
 		return false
@@ -1711,13 +1726,13 @@ func (e TransactionInputAction12Call28Type) Valid() bool {
 
 // Defines values for TransactionInputAction12Call29Type.
 const (
-	TransactionInputAction12Call29TypeDeliverRound TransactionInputAction12Call29Type = "deliver-round"
+	TransactionInputAction12Call29TypeAcceptLease TransactionInputAction12Call29Type = "accept-lease"
 )
 
 // Valid indicates whether the value is a known member of the TransactionInputAction12Call29Type enum.
 func (e TransactionInputAction12Call29Type) Valid() bool {
 	switch e {
-	case TransactionInputAction12Call29TypeDeliverRound:
+	case TransactionInputAction12Call29TypeAcceptLease:
 		return true
 	default:
 		return false
@@ -1726,13 +1741,13 @@ func (e TransactionInputAction12Call29Type) Valid() bool {
 
 // Defines values for TransactionInputAction12Call30Type.
 const (
-	TransactionInputAction12Call30TypeConfirmRound TransactionInputAction12Call30Type = "confirm-round"
+	TransactionInputAction12Call30TypeDeliverRound TransactionInputAction12Call30Type = "deliver-round"
 )
 
 // Valid indicates whether the value is a known member of the TransactionInputAction12Call30Type enum.
 func (e TransactionInputAction12Call30Type) Valid() bool {
 	switch e {
-	case TransactionInputAction12Call30TypeConfirmRound:
+	case TransactionInputAction12Call30TypeDeliverRound:
 		return true
 	default:
 		return false
@@ -1741,13 +1756,13 @@ func (e TransactionInputAction12Call30Type) Valid() bool {
 
 // Defines values for TransactionInputAction12Call31Type.
 const (
-	TransactionInputAction12Call31TypeEndLease TransactionInputAction12Call31Type = "end-lease"
+	TransactionInputAction12Call31TypeConfirmRound TransactionInputAction12Call31Type = "confirm-round"
 )
 
 // Valid indicates whether the value is a known member of the TransactionInputAction12Call31Type enum.
 func (e TransactionInputAction12Call31Type) Valid() bool {
 	switch e {
-	case TransactionInputAction12Call31TypeEndLease:
+	case TransactionInputAction12Call31TypeConfirmRound:
 		return true
 	default:
 		return false
@@ -1756,13 +1771,76 @@ func (e TransactionInputAction12Call31Type) Valid() bool {
 
 // Defines values for TransactionInputAction12Call32Type.
 const (
-	TransactionInputAction12Call32TypeCancelLease TransactionInputAction12Call32Type = "cancel-lease"
+	TransactionInputAction12Call32TypeEndLease TransactionInputAction12Call32Type = "end-lease"
 )
 
 // Valid indicates whether the value is a known member of the TransactionInputAction12Call32Type enum.
 func (e TransactionInputAction12Call32Type) Valid() bool {
 	switch e {
-	case TransactionInputAction12Call32TypeCancelLease:
+	case TransactionInputAction12Call32TypeEndLease:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call33Type.
+const (
+	TransactionInputAction12Call33TypeCancelLease TransactionInputAction12Call33Type = "cancel-lease"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call33Type enum.
+func (e TransactionInputAction12Call33Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call33TypeCancelLease:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call34Type.
+const (
+	TransactionInputAction12Call34TypeDisputeRound TransactionInputAction12Call34Type = "dispute-round"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call34Type enum.
+func (e TransactionInputAction12Call34Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call34TypeDisputeRound:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call35Finding.
+const (
+	TransactionInputAction12Call35FindingSound       TransactionInputAction12Call35Finding = "sound"
+	TransactionInputAction12Call35FindingUnavailable TransactionInputAction12Call35Finding = "unavailable"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call35Finding enum.
+func (e TransactionInputAction12Call35Finding) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call35FindingSound:
+		return true
+	case TransactionInputAction12Call35FindingUnavailable:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call35Type.
+const (
+	TransactionInputAction12Call35TypeAttestRound TransactionInputAction12Call35Type = "attest-round"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call35Type enum.
+func (e TransactionInputAction12Call35Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call35TypeAttestRound:
 		return true
 	default:
 		return false
@@ -3246,19 +3324,29 @@ type TransactionInputAction12Call20Type string
 
 // TransactionInputAction12Call21 defines model for TransactionInput.Action.12.Call.21.
 type TransactionInputAction12Call21 struct {
-	Type      TransactionInputAction12Call21Type `json:"type"`
-	Validator string                             `json:"validator"`
+	Commitment *string                            `json:"commitment"`
+	Node       string                             `json:"node"`
+	PriceMin   Amount                             `json:"priceMin"`
+	Role       TransactionInputAction12Call21Role `json:"role"`
+	Slots      int64                              `json:"slots"`
+	Stake      Amount                             `json:"stake"`
+	Ticket     *struct {
+		Nonce int64  `json:"nonce"`
+		Seed  string `json:"seed"`
+	} `json:"ticket"`
+	Type TransactionInputAction12Call21Type `json:"type"`
 }
+
+// TransactionInputAction12Call21Role defines model for TransactionInput.Action.12.Call.21.Role.
+type TransactionInputAction12Call21Role string
 
 // TransactionInputAction12Call21Type defines model for TransactionInput.Action.12.Call.21.Type.
 type TransactionInputAction12Call21Type string
 
 // TransactionInputAction12Call22 defines model for TransactionInput.Action.12.Call.22.
 type TransactionInputAction12Call22 struct {
-	Checkpoints []string                           `json:"checkpoints"`
-	Job         string                             `json:"job"`
-	Lease       int64                              `json:"lease"`
-	Type        TransactionInputAction12Call22Type `json:"type"`
+	Type      TransactionInputAction12Call22Type `json:"type"`
+	Validator string                             `json:"validator"`
 }
 
 // TransactionInputAction12Call22Type defines model for TransactionInput.Action.12.Call.22.Type.
@@ -3266,10 +3354,10 @@ type TransactionInputAction12Call22Type string
 
 // TransactionInputAction12Call23 defines model for TransactionInput.Action.12.Call.23.
 type TransactionInputAction12Call23 struct {
-	Job   string                             `json:"job"`
-	Lease int64                              `json:"lease"`
-	Seal  string                             `json:"seal"`
-	Type  TransactionInputAction12Call23Type `json:"type"`
+	Checkpoints []string                           `json:"checkpoints"`
+	Job         string                             `json:"job"`
+	Lease       int64                              `json:"lease"`
+	Type        TransactionInputAction12Call23Type `json:"type"`
 }
 
 // TransactionInputAction12Call23Type defines model for TransactionInput.Action.12.Call.23.Type.
@@ -3277,11 +3365,10 @@ type TransactionInputAction12Call23Type string
 
 // TransactionInputAction12Call24 defines model for TransactionInput.Action.12.Call.24.
 type TransactionInputAction12Call24 struct {
-	Job    string                             `json:"job"`
-	Lease  int64                              `json:"lease"`
-	Root   *string                            `json:"root"`
-	Secret string                             `json:"secret"`
-	Type   TransactionInputAction12Call24Type `json:"type"`
+	Job   string                             `json:"job"`
+	Lease int64                              `json:"lease"`
+	Seal  string                             `json:"seal"`
+	Type  TransactionInputAction12Call24Type `json:"type"`
 }
 
 // TransactionInputAction12Call24Type defines model for TransactionInput.Action.12.Call.24.Type.
@@ -3289,6 +3376,18 @@ type TransactionInputAction12Call24Type string
 
 // TransactionInputAction12Call25 defines model for TransactionInput.Action.12.Call.25.
 type TransactionInputAction12Call25 struct {
+	Job    string                             `json:"job"`
+	Lease  int64                              `json:"lease"`
+	Root   *string                            `json:"root"`
+	Secret string                             `json:"secret"`
+	Type   TransactionInputAction12Call25Type `json:"type"`
+}
+
+// TransactionInputAction12Call25Type defines model for TransactionInput.Action.12.Call.25.Type.
+type TransactionInputAction12Call25Type string
+
+// TransactionInputAction12Call26 defines model for TransactionInput.Action.12.Call.26.
+type TransactionInputAction12Call26 struct {
 	About           string `json:"about"`
 	EpsilonMaxMilli int64  `json:"epsilonMaxMilli"`
 	Manifests       string `json:"manifests"`
@@ -3304,16 +3403,7 @@ type TransactionInputAction12Call25 struct {
 		Rows    int64   `json:"rows"`
 	} `json:"shape"`
 	TurnBlocks int64                              `json:"turnBlocks"`
-	Type       TransactionInputAction12Call25Type `json:"type"`
-}
-
-// TransactionInputAction12Call25Type defines model for TransactionInput.Action.12.Call.25.Type.
-type TransactionInputAction12Call25Type string
-
-// TransactionInputAction12Call26 defines model for TransactionInput.Action.12.Call.26.
-type TransactionInputAction12Call26 struct {
-	Product string                             `json:"product"`
-	Type    TransactionInputAction12Call26Type `json:"type"`
+	Type       TransactionInputAction12Call26Type `json:"type"`
 }
 
 // TransactionInputAction12Call26Type defines model for TransactionInput.Action.12.Call.26.Type.
@@ -3321,14 +3411,8 @@ type TransactionInputAction12Call26Type string
 
 // TransactionInputAction12Call27 defines model for TransactionInput.Action.12.Call.27.
 type TransactionInputAction12Call27 struct {
-	Manifests string                             `json:"manifests"`
-	Node      string                             `json:"node"`
-	Number    int64                              `json:"number"`
-	Price     Amount                             `json:"price"`
-	Product   string                             `json:"product"`
-	Rounds    int64                              `json:"rounds"`
-	Terms     string                             `json:"terms"`
-	Type      TransactionInputAction12Call27Type `json:"type"`
+	Product string                             `json:"product"`
+	Type    TransactionInputAction12Call27Type `json:"type"`
 }
 
 // TransactionInputAction12Call27Type defines model for TransactionInput.Action.12.Call.27.Type.
@@ -3336,8 +3420,14 @@ type TransactionInputAction12Call27Type string
 
 // TransactionInputAction12Call28 defines model for TransactionInput.Action.12.Call.28.
 type TransactionInputAction12Call28 struct {
-	Lease string                             `json:"lease"`
-	Type  TransactionInputAction12Call28Type `json:"type"`
+	Manifests string                             `json:"manifests"`
+	Node      string                             `json:"node"`
+	Number    int64                              `json:"number"`
+	Price     Amount                             `json:"price"`
+	Product   string                             `json:"product"`
+	Rounds    int64                              `json:"rounds"`
+	Terms     string                             `json:"terms"`
+	Type      TransactionInputAction12Call28Type `json:"type"`
 }
 
 // TransactionInputAction12Call28Type defines model for TransactionInput.Action.12.Call.28.Type.
@@ -3345,9 +3435,8 @@ type TransactionInputAction12Call28Type string
 
 // TransactionInputAction12Call29 defines model for TransactionInput.Action.12.Call.29.
 type TransactionInputAction12Call29 struct {
-	Artifact []Bytes                            `json:"artifact"`
-	Lease    string                             `json:"lease"`
-	Type     TransactionInputAction12Call29Type `json:"type"`
+	Lease string                             `json:"lease"`
+	Type  TransactionInputAction12Call29Type `json:"type"`
 }
 
 // TransactionInputAction12Call29Type defines model for TransactionInput.Action.12.Call.29.Type.
@@ -3355,7 +3444,7 @@ type TransactionInputAction12Call29Type string
 
 // TransactionInputAction12Call30 defines model for TransactionInput.Action.12.Call.30.
 type TransactionInputAction12Call30 struct {
-	Artifact string                             `json:"artifact"`
+	Artifact []Bytes                            `json:"artifact"`
 	Lease    string                             `json:"lease"`
 	Type     TransactionInputAction12Call30Type `json:"type"`
 }
@@ -3365,9 +3454,9 @@ type TransactionInputAction12Call30Type string
 
 // TransactionInputAction12Call31 defines model for TransactionInput.Action.12.Call.31.
 type TransactionInputAction12Call31 struct {
-	Lease  string                             `json:"lease"`
-	Reason string                             `json:"reason"`
-	Type   TransactionInputAction12Call31Type `json:"type"`
+	Artifact string                             `json:"artifact"`
+	Lease    string                             `json:"lease"`
+	Type     TransactionInputAction12Call31Type `json:"type"`
 }
 
 // TransactionInputAction12Call31Type defines model for TransactionInput.Action.12.Call.31.Type.
@@ -3375,12 +3464,46 @@ type TransactionInputAction12Call31Type string
 
 // TransactionInputAction12Call32 defines model for TransactionInput.Action.12.Call.32.
 type TransactionInputAction12Call32 struct {
-	Lease string                             `json:"lease"`
-	Type  TransactionInputAction12Call32Type `json:"type"`
+	Lease  string                             `json:"lease"`
+	Reason string                             `json:"reason"`
+	Type   TransactionInputAction12Call32Type `json:"type"`
 }
 
 // TransactionInputAction12Call32Type defines model for TransactionInput.Action.12.Call.32.Type.
 type TransactionInputAction12Call32Type string
+
+// TransactionInputAction12Call33 defines model for TransactionInput.Action.12.Call.33.
+type TransactionInputAction12Call33 struct {
+	Lease string                             `json:"lease"`
+	Type  TransactionInputAction12Call33Type `json:"type"`
+}
+
+// TransactionInputAction12Call33Type defines model for TransactionInput.Action.12.Call.33.Type.
+type TransactionInputAction12Call33Type string
+
+// TransactionInputAction12Call34 defines model for TransactionInput.Action.12.Call.34.
+type TransactionInputAction12Call34 struct {
+	Lease string                             `json:"lease"`
+	Round int64                              `json:"round"`
+	Type  TransactionInputAction12Call34Type `json:"type"`
+}
+
+// TransactionInputAction12Call34Type defines model for TransactionInput.Action.12.Call.34.Type.
+type TransactionInputAction12Call34Type string
+
+// TransactionInputAction12Call35 defines model for TransactionInput.Action.12.Call.35.
+type TransactionInputAction12Call35 struct {
+	Finding TransactionInputAction12Call35Finding `json:"finding"`
+	Lease   string                                `json:"lease"`
+	Round   int64                                 `json:"round"`
+	Type    TransactionInputAction12Call35Type    `json:"type"`
+}
+
+// TransactionInputAction12Call35Finding defines model for TransactionInput.Action.12.Call.35.Finding.
+type TransactionInputAction12Call35Finding string
+
+// TransactionInputAction12Call35Type defines model for TransactionInput.Action.12.Call.35.Type.
+type TransactionInputAction12Call35Type string
 
 // TransactionInput_Action_12_Call defines model for TransactionInput.Action.12.Call.
 type TransactionInput_Action_12_Call struct {
@@ -3534,6 +3657,7 @@ type MarketCancel200JSONResponseBody_Result_Spent struct {
 
 // MarketCancelLeaseJSONBody defines body for MarketCancelLease for application/json ContentType.
 type MarketCancelLeaseJSONBody struct {
+	Joint any                             `json:"joint,omitempty"`
 	Lease MarketCancelLeaseJSONBody_Lease `json:"lease"`
 }
 
@@ -3591,13 +3715,31 @@ type MarketJobs200JSONResponseBody_Result_Jobs_Spent struct {
 // MarketJoinJSONBody defines body for MarketJoin for application/json ContentType.
 type MarketJoinJSONBody = map[string]any
 
+// MarketJointResultJSONBody defines body for MarketJointResult for application/json ContentType.
+type MarketJointResultJSONBody struct {
+	Lease MarketJointResultJSONBody_Lease `json:"lease"`
+}
+
+// MarketJointResultJSONBodyLease0 defines model for MarketJointResultJSONBody.Lease.0.
+type MarketJointResultJSONBodyLease0 = string
+
+// MarketJointResultJSONBodyLease1 defines model for MarketJointResultJSONBody.Lease.1.
+type MarketJointResultJSONBodyLease1 = int64
+
+// MarketJointResultJSONBody_Lease defines model for MarketJointResultJSONBody.Lease.
+type MarketJointResultJSONBody_Lease struct {
+	union json.RawMessage
+}
+
 // MarketLeaseJSONBody defines body for MarketLease for application/json ContentType.
 type MarketLeaseJSONBody struct {
-	Name     any     `json:"name,omitempty"`
-	PriceMax *Amount `json:"priceMax,omitempty"`
-	Product  any     `json:"product"`
-	Start    *Bytes  `json:"start,omitempty"`
-	Training *struct {
+	MoreProducts   any     `json:"moreProducts,omitempty"`
+	Name           any     `json:"name,omitempty"`
+	PriceMax       *Amount `json:"priceMax,omitempty"`
+	Product        any     `json:"product"`
+	RequirePrivate any     `json:"requirePrivate,omitempty"`
+	Start          *Bytes  `json:"start,omitempty"`
+	Training       *struct {
 		Clip         any                                 `json:"clip,omitempty"`
 		Delta        any                                 `json:"delta,omitempty"`
 		Epsilon      any                                 `json:"epsilon,omitempty"`
@@ -3667,12 +3809,18 @@ type MarketLeaseResultJSONBody_Lease struct {
 // MarketLeasesJSONBody defines body for MarketLeases for application/json ContentType.
 type MarketLeasesJSONBody = map[string]any
 
+// MarketLeasesNamedJSONBody defines body for MarketLeasesNamed for application/json ContentType.
+type MarketLeasesNamedJSONBody struct {
+	Name string `json:"name"`
+}
+
 // MarketLeaveJSONBody defines body for MarketLeave for application/json ContentType.
 type MarketLeaveJSONBody = map[string]any
 
 // MarketModelJSONBody defines body for MarketModel for application/json ContentType.
 type MarketModelJSONBody struct {
-	Job string `json:"job"`
+	Job   string  `json:"job"`
+	Piece *string `json:"piece,omitempty"`
 }
 
 // MarketModel200JSONResponseBodyResultReward0 defines model for MarketModel200JSONResponseBody.Result.Reward.0.
@@ -3718,9 +3866,11 @@ type MarketPostJSONBody struct {
 	Layers     *[]MarketPostJSONBody_Layers_Item `json:"layers,omitempty"`
 	LifeBlocks *int64                            `json:"lifeBlocks,omitempty"`
 	Name       *string                           `json:"name,omitempty"`
+	Providers  *int64                            `json:"providers,omitempty"`
 	Queue      *bool                             `json:"queue,omitempty"`
 	Rate       *float64                          `json:"rate,omitempty"`
 	Reward     *int64                            `json:"reward,omitempty"`
+	Rounds     *int64                            `json:"rounds,omitempty"`
 	Seed       *int64                            `json:"seed,omitempty"`
 	StepGas    *int64                            `json:"stepGas,omitempty"`
 	Steps      *int64                            `json:"steps,omitempty"`
@@ -3927,6 +4077,9 @@ type MarketJobsJSONRequestBody = MarketJobsJSONBody
 // MarketJoinJSONRequestBody defines body for MarketJoin for application/json ContentType.
 type MarketJoinJSONRequestBody = MarketJoinJSONBody
 
+// MarketJointResultJSONRequestBody defines body for MarketJointResult for application/json ContentType.
+type MarketJointResultJSONRequestBody MarketJointResultJSONBody
+
 // MarketLeaseJSONRequestBody defines body for MarketLease for application/json ContentType.
 type MarketLeaseJSONRequestBody MarketLeaseJSONBody
 
@@ -3938,6 +4091,9 @@ type MarketLeaseResultJSONRequestBody MarketLeaseResultJSONBody
 
 // MarketLeasesJSONRequestBody defines body for MarketLeases for application/json ContentType.
 type MarketLeasesJSONRequestBody = MarketLeasesJSONBody
+
+// MarketLeasesNamedJSONRequestBody defines body for MarketLeasesNamed for application/json ContentType.
+type MarketLeasesNamedJSONRequestBody MarketLeasesNamedJSONBody
 
 // MarketLeaveJSONRequestBody defines body for MarketLeave for application/json ContentType.
 type MarketLeaveJSONRequestBody = MarketLeaveJSONBody
@@ -6120,6 +6276,84 @@ func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call32(v 
 	return err
 }
 
+// AsTransactionInputAction12Call33 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call33
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call33() (TransactionInputAction12Call33, error) {
+	var body TransactionInputAction12Call33
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call33 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call33
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call33(v TransactionInputAction12Call33) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call33 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call33
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call33(v TransactionInputAction12Call33) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction12Call34 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call34
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call34() (TransactionInputAction12Call34, error) {
+	var body TransactionInputAction12Call34
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call34 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call34
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call34(v TransactionInputAction12Call34) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call34 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call34
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call34(v TransactionInputAction12Call34) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction12Call35 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call35
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call35() (TransactionInputAction12Call35, error) {
+	var body TransactionInputAction12Call35
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call35 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call35
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call35(v TransactionInputAction12Call35) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call35 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call35
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call35(v TransactionInputAction12Call35) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
 func (t TransactionInput_Action_12_Call) MarshalJSON() ([]byte, error) {
 	b, err := t.union.MarshalJSON()
 	return b, err
@@ -6812,6 +7046,96 @@ func (t MarketJobs200JSONResponseBody_Result_Jobs_Spent) MarshalJSON() ([]byte, 
 }
 
 func (t *MarketJobs200JSONResponseBody_Result_Jobs_Spent) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketJointResultJSONBodyLease0 returns the union data inside the MarketJointResultJSONBody_Lease as a MarketJointResultJSONBodyLease0
+func (t MarketJointResultJSONBody_Lease) AsMarketJointResultJSONBodyLease0() (MarketJointResultJSONBodyLease0, error) {
+	var body MarketJointResultJSONBodyLease0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketJointResultJSONBodyLease0 overwrites any union data inside the MarketJointResultJSONBody_Lease as the provided MarketJointResultJSONBodyLease0
+func (t *MarketJointResultJSONBody_Lease) FromMarketJointResultJSONBodyLease0(v MarketJointResultJSONBodyLease0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketJointResultJSONBodyLease0 performs a merge with any union data inside the MarketJointResultJSONBody_Lease, using the provided MarketJointResultJSONBodyLease0
+func (t *MarketJointResultJSONBody_Lease) MergeMarketJointResultJSONBodyLease0(v MarketJointResultJSONBodyLease0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketJointResultJSONBodyLease1 returns the union data inside the MarketJointResultJSONBody_Lease as a MarketJointResultJSONBodyLease1
+func (t MarketJointResultJSONBody_Lease) AsMarketJointResultJSONBodyLease1() (MarketJointResultJSONBodyLease1, error) {
+	var body MarketJointResultJSONBodyLease1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketJointResultJSONBodyLease1 overwrites any union data inside the MarketJointResultJSONBody_Lease as the provided MarketJointResultJSONBodyLease1
+func (t *MarketJointResultJSONBody_Lease) FromMarketJointResultJSONBodyLease1(v MarketJointResultJSONBodyLease1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketJointResultJSONBodyLease1 performs a merge with any union data inside the MarketJointResultJSONBody_Lease, using the provided MarketJointResultJSONBodyLease1
+func (t *MarketJointResultJSONBody_Lease) MergeMarketJointResultJSONBodyLease1(v MarketJointResultJSONBodyLease1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// UnmarshalText sets the union from the text of a path, query, header or cookie
+// parameter, which carries no JSON type.
+// Text that is exactly a JSON integer, with nothing around it, is taken as one; anything else is a string.
+func (t *MarketJointResultJSONBody_Lease) UnmarshalText(text []byte) error {
+	var value any
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	if len(bytes.TrimSpace(text)) == len(text) && json.Valid(text) && decoder.Decode(&value) == nil {
+		if number, ok := value.(json.Number); ok {
+			if _, err := number.Int64(); err == nil {
+				t.union = json.RawMessage(number.String())
+				return nil
+			}
+		}
+	}
+	b, err := runtime.JSONMarshal(string(text))
+	if err != nil {
+		return err
+	}
+	t.union = b
+	return nil
+}
+
+// Bind implements runtime.Binder, which binds exploded query parameters; see UnmarshalText.
+func (t *MarketJointResultJSONBody_Lease) Bind(src string) error {
+	return t.UnmarshalText([]byte(src))
+}
+
+func (t MarketJointResultJSONBody_Lease) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketJointResultJSONBody_Lease) UnmarshalJSON(b []byte) error {
 	err := t.union.UnmarshalJSON(b)
 	return err
 }
@@ -7880,6 +8204,20 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/operations/market.join (the `MarketJoin` operationId).
 	MarketJoin(ctx context.Context, body MarketJoinJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// MarketJointResultWithBody The merged model of a joint lease, which a member's lease may name, and each member's files. Declined as `unknownLease` or `noModel`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.jointResult (the `MarketJointResult` operationId).
+	MarketJointResultWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketJointResult The merged model of a joint lease, which a member's lease may name, and each member's files. Declined as `unknownLease` or `noModel`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.jointResult (the `MarketJointResult` operationId).
+	MarketJointResult(ctx context.Context, body MarketJointResultJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// MarketLeaseWithBody Leases a data product for a private training, and answers once the request is on the disk. A repetition gives the earlier lease, unless that has ended without cost.
 	//
 	// Takes any type of body and a specified content type.
@@ -7894,14 +8232,14 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/operations/market.lease (the `MarketLease` operationId).
 	MarketLease(ctx context.Context, body MarketLeaseJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// MarketLeaseFileWithBody Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+	// MarketLeaseFileWithBody Up to 4 MiB of a file of `market.leaseResult` or `jointResult`. Declined as `unknownFile` once a later round has replaced it.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/operations/market.leaseFile (the `MarketLeaseFile` operationId).
 	MarketLeaseFileWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// MarketLeaseFile Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+	// MarketLeaseFile Up to 4 MiB of a file of `market.leaseResult` or `jointResult`. Declined as `unknownFile` once a later round has replaced it.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -7936,6 +8274,20 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/operations/market.leases (the `MarketLeases` operationId).
 	MarketLeases(ctx context.Context, body MarketLeasesJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// MarketLeasesNamedWithBody The node's data leases of one name. A single lease without a name has that of its product.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.leasesNamed (the `MarketLeasesNamed` operationId).
+	MarketLeasesNamedWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketLeasesNamed The node's data leases of one name. A single lease without a name has that of its product.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.leasesNamed (the `MarketLeasesNamed` operationId).
+	MarketLeasesNamed(ctx context.Context, body MarketLeasesNamedJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// MarketLeaveWithBody Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too.
 	//
 	// Takes any type of body and a specified content type.
@@ -7950,14 +8302,14 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/operations/market.leave (the `MarketLeave` operationId).
 	MarketLeave(ctx context.Context, body MarketLeaveJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// MarketModelWithBody The last state of an ended job, and its layers. It needs the owner's token.
+	// MarketModelWithBody The last state of an ended job or of an averaged `piece` of it, and its layers. It needs the owner's token.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/operations/market.model (the `MarketModel` operationId).
 	MarketModelWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// MarketModel The last state of an ended job, and its layers. It needs the owner's token.
+	// MarketModel The last state of an ended job or of an averaged `piece` of it, and its layers. It needs the owner's token.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -8962,6 +9314,40 @@ func (c *Client) MarketJoin(ctx context.Context, body MarketJoinJSONRequestBody,
 	return c.Client.Do(req)
 }
 
+// MarketJointResultWithBody The merged model of a joint lease, which a member's lease may name, and each member's files. Declined as `unknownLease` or `noModel`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.jointResult (the `MarketJointResult` operationId).
+func (c *Client) MarketJointResultWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketJointResultRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketJointResult The merged model of a joint lease, which a member's lease may name, and each member's files. Declined as `unknownLease` or `noModel`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.jointResult (the `MarketJointResult` operationId).
+func (c *Client) MarketJointResult(ctx context.Context, body MarketJointResultJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketJointResultRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // MarketLeaseWithBody Leases a data product for a private training, and answers once the request is on the disk. A repetition gives the earlier lease, unless that has ended without cost.
 //
 // Takes any type of body and a specified content type.
@@ -8996,7 +9382,7 @@ func (c *Client) MarketLease(ctx context.Context, body MarketLeaseJSONRequestBod
 	return c.Client.Do(req)
 }
 
-// MarketLeaseFileWithBody Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+// MarketLeaseFileWithBody Up to 4 MiB of a file of `market.leaseResult` or `jointResult`. Declined as `unknownFile` once a later round has replaced it.
 //
 // Takes any type of body and a specified content type.
 //
@@ -9013,7 +9399,7 @@ func (c *Client) MarketLeaseFileWithBody(ctx context.Context, contentType string
 	return c.Client.Do(req)
 }
 
-// MarketLeaseFile Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+// MarketLeaseFile Up to 4 MiB of a file of `market.leaseResult` or `jointResult`. Declined as `unknownFile` once a later round has replaced it.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -9098,6 +9484,40 @@ func (c *Client) MarketLeases(ctx context.Context, body MarketLeasesJSONRequestB
 	return c.Client.Do(req)
 }
 
+// MarketLeasesNamedWithBody The node's data leases of one name. A single lease without a name has that of its product.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.leasesNamed (the `MarketLeasesNamed` operationId).
+func (c *Client) MarketLeasesNamedWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketLeasesNamedRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketLeasesNamed The node's data leases of one name. A single lease without a name has that of its product.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.leasesNamed (the `MarketLeasesNamed` operationId).
+func (c *Client) MarketLeasesNamed(ctx context.Context, body MarketLeasesNamedJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketLeasesNamedRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // MarketLeaveWithBody Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too.
 //
 // Takes any type of body and a specified content type.
@@ -9132,7 +9552,7 @@ func (c *Client) MarketLeave(ctx context.Context, body MarketLeaveJSONRequestBod
 	return c.Client.Do(req)
 }
 
-// MarketModelWithBody The last state of an ended job, and its layers. It needs the owner's token.
+// MarketModelWithBody The last state of an ended job or of an averaged `piece` of it, and its layers. It needs the owner's token.
 //
 // Takes any type of body and a specified content type.
 //
@@ -9149,7 +9569,7 @@ func (c *Client) MarketModelWithBody(ctx context.Context, contentType string, bo
 	return c.Client.Do(req)
 }
 
-// MarketModel The last state of an ended job, and its layers. It needs the owner's token.
+// MarketModel The last state of an ended job or of an averaged `piece` of it, and its layers. It needs the owner's token.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -10755,6 +11175,46 @@ func NewMarketJoinRequestWithBody(server string, contentType string, body io.Rea
 	return req, nil
 }
 
+// NewMarketJointResultRequest calls the generic MarketJointResult builder with application/json body
+func NewMarketJointResultRequest(server string, body MarketJointResultJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketJointResultRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketJointResultRequestWithBody constructs an http.Request for the MarketJointResult method, with any body, and a specified content type
+func NewMarketJointResultRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.jointResult"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewMarketLeaseRequest calls the generic MarketLease builder with application/json body
 func NewMarketLeaseRequest(server string, body MarketLeaseJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -10896,6 +11356,46 @@ func NewMarketLeasesRequestWithBody(server string, contentType string, body io.R
 	}
 
 	operationPath := "/v1/operations/market.leases"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketLeasesNamedRequest calls the generic MarketLeasesNamed builder with application/json body
+func NewMarketLeasesNamedRequest(server string, body MarketLeasesNamedJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketLeasesNamedRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketLeasesNamedRequestWithBody constructs an http.Request for the MarketLeasesNamed method, with any body, and a specified content type
+func NewMarketLeasesNamedRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.leasesNamed"
 	if operationPath[0] == '/' {
 		operationPath = "." + operationPath
 	}
@@ -12228,6 +12728,20 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/operations/market.join (the `MarketJoin` operationId).
 	MarketJoinWithResponse(ctx context.Context, body MarketJoinJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketJoinResponse, error)
 
+	// MarketJointResultWithBodyWithResponse The merged model of a joint lease, which a member's lease may name, and each member's files. Declined as `unknownLease` or `noModel`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.jointResult (the `MarketJointResult` operationId).
+	MarketJointResultWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketJointResultResponse, error)
+
+	// MarketJointResultWithResponse The merged model of a joint lease, which a member's lease may name, and each member's files. Declined as `unknownLease` or `noModel`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.jointResult (the `MarketJointResult` operationId).
+	MarketJointResultWithResponse(ctx context.Context, body MarketJointResultJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketJointResultResponse, error)
+
 	// MarketLeaseWithBodyWithResponse Leases a data product for a private training, and answers once the request is on the disk. A repetition gives the earlier lease, unless that has ended without cost.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -12242,14 +12756,14 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/operations/market.lease (the `MarketLease` operationId).
 	MarketLeaseWithResponse(ctx context.Context, body MarketLeaseJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeaseResponse, error)
 
-	// MarketLeaseFileWithBodyWithResponse Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+	// MarketLeaseFileWithBodyWithResponse Up to 4 MiB of a file of `market.leaseResult` or `jointResult`. Declined as `unknownFile` once a later round has replaced it.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/operations/market.leaseFile (the `MarketLeaseFile` operationId).
 	MarketLeaseFileWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketLeaseFileResponse, error)
 
-	// MarketLeaseFileWithResponse Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+	// MarketLeaseFileWithResponse Up to 4 MiB of a file of `market.leaseResult` or `jointResult`. Declined as `unknownFile` once a later round has replaced it.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -12284,6 +12798,20 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/operations/market.leases (the `MarketLeases` operationId).
 	MarketLeasesWithResponse(ctx context.Context, body MarketLeasesJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeasesResponse, error)
 
+	// MarketLeasesNamedWithBodyWithResponse The node's data leases of one name. A single lease without a name has that of its product.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.leasesNamed (the `MarketLeasesNamed` operationId).
+	MarketLeasesNamedWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketLeasesNamedResponse, error)
+
+	// MarketLeasesNamedWithResponse The node's data leases of one name. A single lease without a name has that of its product.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.leasesNamed (the `MarketLeasesNamed` operationId).
+	MarketLeasesNamedWithResponse(ctx context.Context, body MarketLeasesNamedJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeasesNamedResponse, error)
+
 	// MarketLeaveWithBodyWithResponse Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -12298,14 +12826,14 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/operations/market.leave (the `MarketLeave` operationId).
 	MarketLeaveWithResponse(ctx context.Context, body MarketLeaveJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeaveResponse, error)
 
-	// MarketModelWithBodyWithResponse The last state of an ended job, and its layers. It needs the owner's token.
+	// MarketModelWithBodyWithResponse The last state of an ended job or of an averaged `piece` of it, and its layers. It needs the owner's token.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/operations/market.model (the `MarketModel` operationId).
 	MarketModelWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketModelResponse, error)
 
-	// MarketModelWithResponse The last state of an ended job, and its layers. It needs the owner's token.
+	// MarketModelWithResponse The last state of an ended job or of an averaged `piece` of it, and its layers. It needs the owner's token.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13596,9 +14124,19 @@ type MarketCancelResponse struct {
 			Number       int64                                          `json:"number"`
 			Reason       *string                                        `json:"reason"`
 			Reward       *MarketCancel200JSONResponseBody_Result_Reward `json:"reward"`
-			Spent        *MarketCancel200JSONResponseBody_Result_Spent  `json:"spent"`
-			Status       string                                         `json:"status"`
-			Steps        *int64                                         `json:"steps"`
+			Sharding     *struct {
+				Averaged []string `json:"averaged"`
+				Pieces   []struct {
+					Job   string `json:"job"`
+					Round int64  `json:"round"`
+					Shard int64  `json:"shard"`
+				} `json:"pieces"`
+				Rounds int64 `json:"rounds"`
+				Shards int64 `json:"shards"`
+			} `json:"sharding,omitempty"`
+			Spent  *MarketCancel200JSONResponseBody_Result_Spent `json:"spent"`
+			Status string                                        `json:"status"`
+			Steps  *int64                                        `json:"steps"`
 		} `json:"result"`
 	}
 }
@@ -13617,9 +14155,19 @@ func (r MarketCancelResponse) GetJSON200() *struct {
 		Number       int64                                          `json:"number"`
 		Reason       *string                                        `json:"reason"`
 		Reward       *MarketCancel200JSONResponseBody_Result_Reward `json:"reward"`
-		Spent        *MarketCancel200JSONResponseBody_Result_Spent  `json:"spent"`
-		Status       string                                         `json:"status"`
-		Steps        *int64                                         `json:"steps"`
+		Sharding     *struct {
+			Averaged []string `json:"averaged"`
+			Pieces   []struct {
+				Job   string `json:"job"`
+				Round int64  `json:"round"`
+				Shard int64  `json:"shard"`
+			} `json:"pieces"`
+			Rounds int64 `json:"rounds"`
+			Shards int64 `json:"shards"`
+		} `json:"sharding,omitempty"`
+		Spent  *MarketCancel200JSONResponseBody_Result_Spent `json:"spent"`
+		Status string                                        `json:"status"`
+		Steps  *int64                                        `json:"steps"`
 	} `json:"result"`
 } {
 	return r.JSON200
@@ -13663,6 +14211,7 @@ type MarketCancelLeaseResponse struct {
 			Done       int64   `json:"done"`
 			HasEnded   bool    `json:"hasEnded"`
 			Lease      string  `json:"lease"`
+			Members    any     `json:"members,omitempty"`
 			ModelRound *int64  `json:"modelRound"`
 			Price      Amount  `json:"price"`
 			Product    string  `json:"product"`
@@ -13680,6 +14229,7 @@ func (r MarketCancelLeaseResponse) GetJSON200() *struct {
 		Done       int64   `json:"done"`
 		HasEnded   bool    `json:"hasEnded"`
 		Lease      string  `json:"lease"`
+		Members    any     `json:"members,omitempty"`
 		ModelRound *int64  `json:"modelRound"`
 		Price      Amount  `json:"price"`
 		Product    string  `json:"product"`
@@ -13790,9 +14340,19 @@ type MarketJobsResponse struct {
 				Number       int64                                             `json:"number"`
 				Reason       *string                                           `json:"reason"`
 				Reward       *MarketJobs200JSONResponseBody_Result_Jobs_Reward `json:"reward"`
-				Spent        *MarketJobs200JSONResponseBody_Result_Jobs_Spent  `json:"spent"`
-				Status       string                                            `json:"status"`
-				Steps        *int64                                            `json:"steps"`
+				Sharding     *struct {
+					Averaged []string `json:"averaged"`
+					Pieces   []struct {
+						Job   string `json:"job"`
+						Round int64  `json:"round"`
+						Shard int64  `json:"shard"`
+					} `json:"pieces"`
+					Rounds int64 `json:"rounds"`
+					Shards int64 `json:"shards"`
+				} `json:"sharding,omitempty"`
+				Spent  *MarketJobs200JSONResponseBody_Result_Jobs_Spent `json:"spent"`
+				Status string                                           `json:"status"`
+				Steps  *int64                                           `json:"steps"`
 			} `json:"jobs"`
 		} `json:"result"`
 	}
@@ -13813,9 +14373,19 @@ func (r MarketJobsResponse) GetJSON200() *struct {
 			Number       int64                                             `json:"number"`
 			Reason       *string                                           `json:"reason"`
 			Reward       *MarketJobs200JSONResponseBody_Result_Jobs_Reward `json:"reward"`
-			Spent        *MarketJobs200JSONResponseBody_Result_Jobs_Spent  `json:"spent"`
-			Status       string                                            `json:"status"`
-			Steps        *int64                                            `json:"steps"`
+			Sharding     *struct {
+				Averaged []string `json:"averaged"`
+				Pieces   []struct {
+					Job   string `json:"job"`
+					Round int64  `json:"round"`
+					Shard int64  `json:"shard"`
+				} `json:"pieces"`
+				Rounds int64 `json:"rounds"`
+				Shards int64 `json:"shards"`
+			} `json:"sharding,omitempty"`
+			Spent  *MarketJobs200JSONResponseBody_Result_Jobs_Spent `json:"spent"`
+			Status string                                           `json:"status"`
+			Steps  *int64                                           `json:"steps"`
 		} `json:"jobs"`
 	} `json:"result"`
 } {
@@ -13900,6 +14470,125 @@ func (r MarketJoinResponse) ContentType() string {
 	return ""
 }
 
+type MarketJointResultResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Chain   string `json:"chain"`
+			Members []struct {
+				Artifact struct {
+					Sha256 string `json:"sha256"`
+					Size   int64  `json:"size"`
+				} `json:"artifact"`
+				Earlier   any `json:"earlier"`
+				Manifests struct {
+					Sha256 string `json:"sha256"`
+					Size   int64  `json:"size"`
+				} `json:"manifests"`
+				Model struct {
+					Sha256 string `json:"sha256"`
+					Size   int64  `json:"size"`
+				} `json:"model"`
+				Proved struct {
+					Certificate Certificate `json:"certificate"`
+					Header      Header      `json:"header"`
+					Key         string      `json:"key"`
+					Proof       struct {
+						Other *struct {
+							Path  Bytes `json:"path"`
+							Value Bytes `json:"value"`
+						} `json:"other"`
+						Siblings []*Bytes `json:"siblings"`
+					} `json:"proof"`
+					Value any `json:"value"`
+				} `json:"proved"`
+			} `json:"members"`
+			Model struct {
+				Sha256 string `json:"sha256"`
+				Size   int64  `json:"size"`
+			} `json:"model"`
+
+			// Terms All settings of the training.
+			Terms any `json:"terms"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketJointResultResponse) GetJSON200() *struct {
+	Result struct {
+		Chain   string `json:"chain"`
+		Members []struct {
+			Artifact struct {
+				Sha256 string `json:"sha256"`
+				Size   int64  `json:"size"`
+			} `json:"artifact"`
+			Earlier   any `json:"earlier"`
+			Manifests struct {
+				Sha256 string `json:"sha256"`
+				Size   int64  `json:"size"`
+			} `json:"manifests"`
+			Model struct {
+				Sha256 string `json:"sha256"`
+				Size   int64  `json:"size"`
+			} `json:"model"`
+			Proved struct {
+				Certificate Certificate `json:"certificate"`
+				Header      Header      `json:"header"`
+				Key         string      `json:"key"`
+				Proof       struct {
+					Other *struct {
+						Path  Bytes `json:"path"`
+						Value Bytes `json:"value"`
+					} `json:"other"`
+					Siblings []*Bytes `json:"siblings"`
+				} `json:"proof"`
+				Value any `json:"value"`
+			} `json:"proved"`
+		} `json:"members"`
+		Model struct {
+			Sha256 string `json:"sha256"`
+			Size   int64  `json:"size"`
+		} `json:"model"`
+
+		// Terms All settings of the training.
+		Terms any `json:"terms"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketJointResultResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketJointResultResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketJointResultResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketJointResultResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type MarketLeaseResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -13910,6 +14599,7 @@ type MarketLeaseResponse struct {
 			HasEnded   bool    `json:"hasEnded"`
 			IsNew      any     `json:"isNew"`
 			Lease      string  `json:"lease"`
+			Members    any     `json:"members,omitempty"`
 			ModelRound *int64  `json:"modelRound"`
 			Price      Amount  `json:"price"`
 			Product    string  `json:"product"`
@@ -13928,6 +14618,7 @@ func (r MarketLeaseResponse) GetJSON200() *struct {
 		HasEnded   bool    `json:"hasEnded"`
 		IsNew      any     `json:"isNew"`
 		Lease      string  `json:"lease"`
+		Members    any     `json:"members,omitempty"`
 		ModelRound *int64  `json:"modelRound"`
 		Price      Amount  `json:"price"`
 		Product    string  `json:"product"`
@@ -14129,6 +14820,19 @@ type MarketLeasesResponse struct {
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *struct {
 		Result struct {
+			Joint *[]struct {
+				Done       int64   `json:"done"`
+				HasEnded   bool    `json:"hasEnded"`
+				Lease      string  `json:"lease"`
+				Members    any     `json:"members,omitempty"`
+				ModelRound *int64  `json:"modelRound"`
+				Price      Amount  `json:"price"`
+				Product    string  `json:"product"`
+				Reason     *string `json:"reason"`
+				Rounds     int64   `json:"rounds"`
+				Spent      Amount  `json:"spent"`
+				Status     any     `json:"status"`
+			} `json:"joint,omitempty"`
 			Leases []struct {
 				Done       int64   `json:"done"`
 				HasEnded   bool    `json:"hasEnded"`
@@ -14148,6 +14852,19 @@ type MarketLeasesResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r MarketLeasesResponse) GetJSON200() *struct {
 	Result struct {
+		Joint *[]struct {
+			Done       int64   `json:"done"`
+			HasEnded   bool    `json:"hasEnded"`
+			Lease      string  `json:"lease"`
+			Members    any     `json:"members,omitempty"`
+			ModelRound *int64  `json:"modelRound"`
+			Price      Amount  `json:"price"`
+			Product    string  `json:"product"`
+			Reason     *string `json:"reason"`
+			Rounds     int64   `json:"rounds"`
+			Spent      Amount  `json:"spent"`
+			Status     any     `json:"status"`
+		} `json:"joint,omitempty"`
 		Leases []struct {
 			Done       int64   `json:"done"`
 			HasEnded   bool    `json:"hasEnded"`
@@ -14188,6 +14905,103 @@ func (r MarketLeasesResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r MarketLeasesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketLeasesNamedResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Joint *[]struct {
+				Done       int64   `json:"done"`
+				HasEnded   bool    `json:"hasEnded"`
+				Lease      string  `json:"lease"`
+				Members    any     `json:"members,omitempty"`
+				ModelRound *int64  `json:"modelRound"`
+				Price      Amount  `json:"price"`
+				Product    string  `json:"product"`
+				Reason     *string `json:"reason"`
+				Rounds     int64   `json:"rounds"`
+				Spent      Amount  `json:"spent"`
+				Status     any     `json:"status"`
+			} `json:"joint,omitempty"`
+			Leases []struct {
+				Done       int64   `json:"done"`
+				HasEnded   bool    `json:"hasEnded"`
+				Lease      string  `json:"lease"`
+				ModelRound *int64  `json:"modelRound"`
+				Price      Amount  `json:"price"`
+				Product    string  `json:"product"`
+				Reason     *string `json:"reason"`
+				Rounds     int64   `json:"rounds"`
+				Spent      Amount  `json:"spent"`
+				Status     any     `json:"status"`
+			} `json:"leases"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketLeasesNamedResponse) GetJSON200() *struct {
+	Result struct {
+		Joint *[]struct {
+			Done       int64   `json:"done"`
+			HasEnded   bool    `json:"hasEnded"`
+			Lease      string  `json:"lease"`
+			Members    any     `json:"members,omitempty"`
+			ModelRound *int64  `json:"modelRound"`
+			Price      Amount  `json:"price"`
+			Product    string  `json:"product"`
+			Reason     *string `json:"reason"`
+			Rounds     int64   `json:"rounds"`
+			Spent      Amount  `json:"spent"`
+			Status     any     `json:"status"`
+		} `json:"joint,omitempty"`
+		Leases []struct {
+			Done       int64   `json:"done"`
+			HasEnded   bool    `json:"hasEnded"`
+			Lease      string  `json:"lease"`
+			ModelRound *int64  `json:"modelRound"`
+			Price      Amount  `json:"price"`
+			Product    string  `json:"product"`
+			Reason     *string `json:"reason"`
+			Rounds     int64   `json:"rounds"`
+			Spent      Amount  `json:"spent"`
+			Status     any     `json:"status"`
+		} `json:"leases"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketLeasesNamedResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketLeasesNamedResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketLeasesNamedResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketLeasesNamedResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -14257,6 +15071,7 @@ type MarketModelResponse struct {
 				Inputs   int64    `json:"inputs"`
 				Layers   []string `json:"layers"`
 				Outputs  int64    `json:"outputs"`
+				Shape    *[]int64 `json:"shape,omitempty"`
 			} `json:"form"`
 			IsCancelling bool                                          `json:"isCancelling"`
 			IsOpen       bool                                          `json:"isOpen"`
@@ -14266,10 +15081,20 @@ type MarketModelResponse struct {
 			Number       int64                                         `json:"number"`
 			Reason       *string                                       `json:"reason"`
 			Reward       *MarketModel200JSONResponseBody_Result_Reward `json:"reward"`
-			Spent        *MarketModel200JSONResponseBody_Result_Spent  `json:"spent"`
-			State        Bytes                                         `json:"state"`
-			Status       string                                        `json:"status"`
-			Steps        *int64                                        `json:"steps"`
+			Sharding     *struct {
+				Averaged []string `json:"averaged"`
+				Pieces   []struct {
+					Job   string `json:"job"`
+					Round int64  `json:"round"`
+					Shard int64  `json:"shard"`
+				} `json:"pieces"`
+				Rounds int64 `json:"rounds"`
+				Shards int64 `json:"shards"`
+			} `json:"sharding,omitempty"`
+			Spent  *MarketModel200JSONResponseBody_Result_Spent `json:"spent"`
+			State  Bytes                                        `json:"state"`
+			Status string                                       `json:"status"`
+			Steps  *int64                                       `json:"steps"`
 		} `json:"result"`
 	}
 }
@@ -14285,6 +15110,7 @@ func (r MarketModelResponse) GetJSON200() *struct {
 			Inputs   int64    `json:"inputs"`
 			Layers   []string `json:"layers"`
 			Outputs  int64    `json:"outputs"`
+			Shape    *[]int64 `json:"shape,omitempty"`
 		} `json:"form"`
 		IsCancelling bool                                          `json:"isCancelling"`
 		IsOpen       bool                                          `json:"isOpen"`
@@ -14294,10 +15120,20 @@ func (r MarketModelResponse) GetJSON200() *struct {
 		Number       int64                                         `json:"number"`
 		Reason       *string                                       `json:"reason"`
 		Reward       *MarketModel200JSONResponseBody_Result_Reward `json:"reward"`
-		Spent        *MarketModel200JSONResponseBody_Result_Spent  `json:"spent"`
-		State        Bytes                                         `json:"state"`
-		Status       string                                        `json:"status"`
-		Steps        *int64                                        `json:"steps"`
+		Sharding     *struct {
+			Averaged []string `json:"averaged"`
+			Pieces   []struct {
+				Job   string `json:"job"`
+				Round int64  `json:"round"`
+				Shard int64  `json:"shard"`
+			} `json:"pieces"`
+			Rounds int64 `json:"rounds"`
+			Shards int64 `json:"shards"`
+		} `json:"sharding,omitempty"`
+		Spent  *MarketModel200JSONResponseBody_Result_Spent `json:"spent"`
+		State  Bytes                                        `json:"state"`
+		Status string                                       `json:"status"`
+		Steps  *int64                                       `json:"steps"`
 	} `json:"result"`
 } {
 	return r.JSON200
@@ -14400,6 +15236,7 @@ type MarketOffersResponse struct {
 				Status     any              `json:"status"`
 				TurnBlocks any              `json:"turnBlocks"`
 			} `json:"products"`
+			Stake *Amount `json:"stake,omitempty"`
 		} `json:"result"`
 	}
 }
@@ -14420,6 +15257,7 @@ func (r MarketOffersResponse) GetJSON200() *struct {
 			Status     any              `json:"status"`
 			TurnBlocks any              `json:"turnBlocks"`
 		} `json:"products"`
+		Stake *Amount `json:"stake,omitempty"`
 	} `json:"result"`
 } {
 	return r.JSON200
@@ -14477,11 +15315,21 @@ type MarketPostResponse struct {
 				Layers  *[]string `json:"layers"`
 				StepGas int64     `json:"stepGas"`
 			} `json:"quote"`
-			Reason *string                                      `json:"reason"`
-			Reward *MarketPost200JSONResponseBody_Result_Reward `json:"reward"`
-			Spent  *MarketPost200JSONResponseBody_Result_Spent  `json:"spent"`
-			Status string                                       `json:"status"`
-			Steps  *int64                                       `json:"steps"`
+			Reason   *string                                      `json:"reason"`
+			Reward   *MarketPost200JSONResponseBody_Result_Reward `json:"reward"`
+			Sharding *struct {
+				Averaged []string `json:"averaged"`
+				Pieces   []struct {
+					Job   string `json:"job"`
+					Round int64  `json:"round"`
+					Shard int64  `json:"shard"`
+				} `json:"pieces"`
+				Rounds int64 `json:"rounds"`
+				Shards int64 `json:"shards"`
+			} `json:"sharding,omitempty"`
+			Spent  *MarketPost200JSONResponseBody_Result_Spent `json:"spent"`
+			Status string                                      `json:"status"`
+			Steps  *int64                                      `json:"steps"`
 		} `json:"result"`
 	}
 }
@@ -14506,11 +15354,21 @@ func (r MarketPostResponse) GetJSON200() *struct {
 			Layers  *[]string `json:"layers"`
 			StepGas int64     `json:"stepGas"`
 		} `json:"quote"`
-		Reason *string                                      `json:"reason"`
-		Reward *MarketPost200JSONResponseBody_Result_Reward `json:"reward"`
-		Spent  *MarketPost200JSONResponseBody_Result_Spent  `json:"spent"`
-		Status string                                       `json:"status"`
-		Steps  *int64                                       `json:"steps"`
+		Reason   *string                                      `json:"reason"`
+		Reward   *MarketPost200JSONResponseBody_Result_Reward `json:"reward"`
+		Sharding *struct {
+			Averaged []string `json:"averaged"`
+			Pieces   []struct {
+				Job   string `json:"job"`
+				Round int64  `json:"round"`
+				Shard int64  `json:"shard"`
+			} `json:"pieces"`
+			Rounds int64 `json:"rounds"`
+			Shards int64 `json:"shards"`
+		} `json:"sharding,omitempty"`
+		Spent  *MarketPost200JSONResponseBody_Result_Spent `json:"spent"`
+		Status string                                      `json:"status"`
+		Steps  *int64                                      `json:"steps"`
 	} `json:"result"`
 } {
 	return r.JSON200
@@ -16114,6 +16972,32 @@ func (c *ClientWithResponses) MarketJoinWithResponse(ctx context.Context, body M
 	return ParseMarketJoinResponse(rsp)
 }
 
+// MarketJointResultWithBodyWithResponse The merged model of a joint lease, which a member's lease may name, and each member's files. Declined as `unknownLease` or `noModel`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.jointResult (the `MarketJointResult` operationId).
+func (c *ClientWithResponses) MarketJointResultWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketJointResultResponse, error) {
+	rsp, err := c.MarketJointResultWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketJointResultResponse(rsp)
+}
+
+// MarketJointResultWithResponse The merged model of a joint lease, which a member's lease may name, and each member's files. Declined as `unknownLease` or `noModel`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.jointResult (the `MarketJointResult` operationId).
+func (c *ClientWithResponses) MarketJointResultWithResponse(ctx context.Context, body MarketJointResultJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketJointResultResponse, error) {
+	rsp, err := c.MarketJointResult(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketJointResultResponse(rsp)
+}
+
 // MarketLeaseWithBodyWithResponse Leases a data product for a private training, and answers once the request is on the disk. A repetition gives the earlier lease, unless that has ended without cost.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -16140,7 +17024,7 @@ func (c *ClientWithResponses) MarketLeaseWithResponse(ctx context.Context, body 
 	return ParseMarketLeaseResponse(rsp)
 }
 
-// MarketLeaseFileWithBodyWithResponse Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+// MarketLeaseFileWithBodyWithResponse Up to 4 MiB of a file of `market.leaseResult` or `jointResult`. Declined as `unknownFile` once a later round has replaced it.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16153,7 +17037,7 @@ func (c *ClientWithResponses) MarketLeaseFileWithBodyWithResponse(ctx context.Co
 	return ParseMarketLeaseFileResponse(rsp)
 }
 
-// MarketLeaseFileWithResponse Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+// MarketLeaseFileWithResponse Up to 4 MiB of a file of `market.leaseResult` or `jointResult`. Declined as `unknownFile` once a later round has replaced it.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16218,6 +17102,32 @@ func (c *ClientWithResponses) MarketLeasesWithResponse(ctx context.Context, body
 	return ParseMarketLeasesResponse(rsp)
 }
 
+// MarketLeasesNamedWithBodyWithResponse The node's data leases of one name. A single lease without a name has that of its product.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.leasesNamed (the `MarketLeasesNamed` operationId).
+func (c *ClientWithResponses) MarketLeasesNamedWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketLeasesNamedResponse, error) {
+	rsp, err := c.MarketLeasesNamedWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketLeasesNamedResponse(rsp)
+}
+
+// MarketLeasesNamedWithResponse The node's data leases of one name. A single lease without a name has that of its product.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.leasesNamed (the `MarketLeasesNamed` operationId).
+func (c *ClientWithResponses) MarketLeasesNamedWithResponse(ctx context.Context, body MarketLeasesNamedJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeasesNamedResponse, error) {
+	rsp, err := c.MarketLeasesNamed(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketLeasesNamedResponse(rsp)
+}
+
 // MarketLeaveWithBodyWithResponse Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -16244,7 +17154,7 @@ func (c *ClientWithResponses) MarketLeaveWithResponse(ctx context.Context, body 
 	return ParseMarketLeaveResponse(rsp)
 }
 
-// MarketModelWithBodyWithResponse The last state of an ended job, and its layers. It needs the owner's token.
+// MarketModelWithBodyWithResponse The last state of an ended job or of an averaged `piece` of it, and its layers. It needs the owner's token.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16257,7 +17167,7 @@ func (c *ClientWithResponses) MarketModelWithBodyWithResponse(ctx context.Contex
 	return ParseMarketModelResponse(rsp)
 }
 
-// MarketModelWithResponse The last state of an ended job, and its layers. It needs the owner's token.
+// MarketModelWithResponse The last state of an ended job or of an averaged `piece` of it, and its layers. It needs the owner's token.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17432,9 +18342,19 @@ func ParseMarketCancelResponse(rsp *http.Response) (*MarketCancelResponse, error
 				Number       int64                                          `json:"number"`
 				Reason       *string                                        `json:"reason"`
 				Reward       *MarketCancel200JSONResponseBody_Result_Reward `json:"reward"`
-				Spent        *MarketCancel200JSONResponseBody_Result_Spent  `json:"spent"`
-				Status       string                                         `json:"status"`
-				Steps        *int64                                         `json:"steps"`
+				Sharding     *struct {
+					Averaged []string `json:"averaged"`
+					Pieces   []struct {
+						Job   string `json:"job"`
+						Round int64  `json:"round"`
+						Shard int64  `json:"shard"`
+					} `json:"pieces"`
+					Rounds int64 `json:"rounds"`
+					Shards int64 `json:"shards"`
+				} `json:"sharding,omitempty"`
+				Spent  *MarketCancel200JSONResponseBody_Result_Spent `json:"spent"`
+				Status string                                        `json:"status"`
+				Steps  *int64                                        `json:"steps"`
 			} `json:"result"`
 		}
 		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
@@ -17467,6 +18387,7 @@ func ParseMarketCancelLeaseResponse(rsp *http.Response) (*MarketCancelLeaseRespo
 				Done       int64   `json:"done"`
 				HasEnded   bool    `json:"hasEnded"`
 				Lease      string  `json:"lease"`
+				Members    any     `json:"members,omitempty"`
 				ModelRound *int64  `json:"modelRound"`
 				Price      Amount  `json:"price"`
 				Product    string  `json:"product"`
@@ -17546,9 +18467,19 @@ func ParseMarketJobsResponse(rsp *http.Response) (*MarketJobsResponse, error) {
 					Number       int64                                             `json:"number"`
 					Reason       *string                                           `json:"reason"`
 					Reward       *MarketJobs200JSONResponseBody_Result_Jobs_Reward `json:"reward"`
-					Spent        *MarketJobs200JSONResponseBody_Result_Jobs_Spent  `json:"spent"`
-					Status       string                                            `json:"status"`
-					Steps        *int64                                            `json:"steps"`
+					Sharding     *struct {
+						Averaged []string `json:"averaged"`
+						Pieces   []struct {
+							Job   string `json:"job"`
+							Round int64  `json:"round"`
+							Shard int64  `json:"shard"`
+						} `json:"pieces"`
+						Rounds int64 `json:"rounds"`
+						Shards int64 `json:"shards"`
+					} `json:"sharding,omitempty"`
+					Spent  *MarketJobs200JSONResponseBody_Result_Jobs_Spent `json:"spent"`
+					Status string                                           `json:"status"`
+					Steps  *int64                                           `json:"steps"`
 				} `json:"jobs"`
 			} `json:"result"`
 		}
@@ -17592,6 +18523,71 @@ func ParseMarketJoinResponse(rsp *http.Response) (*MarketJoinResponse, error) {
 	return response, nil
 }
 
+// ParseMarketJointResultResponse parses an HTTP response from a MarketJointResultWithResponse call
+func ParseMarketJointResultResponse(rsp *http.Response) (*MarketJointResultResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketJointResultResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Chain   string `json:"chain"`
+				Members []struct {
+					Artifact struct {
+						Sha256 string `json:"sha256"`
+						Size   int64  `json:"size"`
+					} `json:"artifact"`
+					Earlier   any `json:"earlier"`
+					Manifests struct {
+						Sha256 string `json:"sha256"`
+						Size   int64  `json:"size"`
+					} `json:"manifests"`
+					Model struct {
+						Sha256 string `json:"sha256"`
+						Size   int64  `json:"size"`
+					} `json:"model"`
+					Proved struct {
+						Certificate Certificate `json:"certificate"`
+						Header      Header      `json:"header"`
+						Key         string      `json:"key"`
+						Proof       struct {
+							Other *struct {
+								Path  Bytes `json:"path"`
+								Value Bytes `json:"value"`
+							} `json:"other"`
+							Siblings []*Bytes `json:"siblings"`
+						} `json:"proof"`
+						Value any `json:"value"`
+					} `json:"proved"`
+				} `json:"members"`
+				Model struct {
+					Sha256 string `json:"sha256"`
+					Size   int64  `json:"size"`
+				} `json:"model"`
+
+				// Terms All settings of the training.
+				Terms any `json:"terms"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseMarketLeaseResponse parses an HTTP response from a MarketLeaseWithResponse call
 func ParseMarketLeaseResponse(rsp *http.Response) (*MarketLeaseResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -17613,6 +18609,7 @@ func ParseMarketLeaseResponse(rsp *http.Response) (*MarketLeaseResponse, error) 
 				HasEnded   bool    `json:"hasEnded"`
 				IsNew      any     `json:"isNew"`
 				Lease      string  `json:"lease"`
+				Members    any     `json:"members,omitempty"`
 				ModelRound *int64  `json:"modelRound"`
 				Price      Amount  `json:"price"`
 				Product    string  `json:"product"`
@@ -17737,6 +18734,73 @@ func ParseMarketLeasesResponse(rsp *http.Response) (*MarketLeasesResponse, error
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest struct {
 			Result struct {
+				Joint *[]struct {
+					Done       int64   `json:"done"`
+					HasEnded   bool    `json:"hasEnded"`
+					Lease      string  `json:"lease"`
+					Members    any     `json:"members,omitempty"`
+					ModelRound *int64  `json:"modelRound"`
+					Price      Amount  `json:"price"`
+					Product    string  `json:"product"`
+					Reason     *string `json:"reason"`
+					Rounds     int64   `json:"rounds"`
+					Spent      Amount  `json:"spent"`
+					Status     any     `json:"status"`
+				} `json:"joint,omitempty"`
+				Leases []struct {
+					Done       int64   `json:"done"`
+					HasEnded   bool    `json:"hasEnded"`
+					Lease      string  `json:"lease"`
+					ModelRound *int64  `json:"modelRound"`
+					Price      Amount  `json:"price"`
+					Product    string  `json:"product"`
+					Reason     *string `json:"reason"`
+					Rounds     int64   `json:"rounds"`
+					Spent      Amount  `json:"spent"`
+					Status     any     `json:"status"`
+				} `json:"leases"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketLeasesNamedResponse parses an HTTP response from a MarketLeasesNamedWithResponse call
+func ParseMarketLeasesNamedResponse(rsp *http.Response) (*MarketLeasesNamedResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketLeasesNamedResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Joint *[]struct {
+					Done       int64   `json:"done"`
+					HasEnded   bool    `json:"hasEnded"`
+					Lease      string  `json:"lease"`
+					Members    any     `json:"members,omitempty"`
+					ModelRound *int64  `json:"modelRound"`
+					Price      Amount  `json:"price"`
+					Product    string  `json:"product"`
+					Reason     *string `json:"reason"`
+					Rounds     int64   `json:"rounds"`
+					Spent      Amount  `json:"spent"`
+					Status     any     `json:"status"`
+				} `json:"joint,omitempty"`
 				Leases []struct {
 					Done       int64   `json:"done"`
 					HasEnded   bool    `json:"hasEnded"`
@@ -17816,6 +18880,7 @@ func ParseMarketModelResponse(rsp *http.Response) (*MarketModelResponse, error) 
 					Inputs   int64    `json:"inputs"`
 					Layers   []string `json:"layers"`
 					Outputs  int64    `json:"outputs"`
+					Shape    *[]int64 `json:"shape,omitempty"`
 				} `json:"form"`
 				IsCancelling bool                                          `json:"isCancelling"`
 				IsOpen       bool                                          `json:"isOpen"`
@@ -17825,10 +18890,20 @@ func ParseMarketModelResponse(rsp *http.Response) (*MarketModelResponse, error) 
 				Number       int64                                         `json:"number"`
 				Reason       *string                                       `json:"reason"`
 				Reward       *MarketModel200JSONResponseBody_Result_Reward `json:"reward"`
-				Spent        *MarketModel200JSONResponseBody_Result_Spent  `json:"spent"`
-				State        Bytes                                         `json:"state"`
-				Status       string                                        `json:"status"`
-				Steps        *int64                                        `json:"steps"`
+				Sharding     *struct {
+					Averaged []string `json:"averaged"`
+					Pieces   []struct {
+						Job   string `json:"job"`
+						Round int64  `json:"round"`
+						Shard int64  `json:"shard"`
+					} `json:"pieces"`
+					Rounds int64 `json:"rounds"`
+					Shards int64 `json:"shards"`
+				} `json:"sharding,omitempty"`
+				Spent  *MarketModel200JSONResponseBody_Result_Spent `json:"spent"`
+				State  Bytes                                        `json:"state"`
+				Status string                                       `json:"status"`
+				Steps  *int64                                       `json:"steps"`
 			} `json:"result"`
 		}
 		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
@@ -17901,6 +18976,7 @@ func ParseMarketOffersResponse(rsp *http.Response) (*MarketOffersResponse, error
 					Status     any              `json:"status"`
 					TurnBlocks any              `json:"turnBlocks"`
 				} `json:"products"`
+				Stake *Amount `json:"stake,omitempty"`
 			} `json:"result"`
 		}
 		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
@@ -17947,11 +19023,21 @@ func ParseMarketPostResponse(rsp *http.Response) (*MarketPostResponse, error) {
 					Layers  *[]string `json:"layers"`
 					StepGas int64     `json:"stepGas"`
 				} `json:"quote"`
-				Reason *string                                      `json:"reason"`
-				Reward *MarketPost200JSONResponseBody_Result_Reward `json:"reward"`
-				Spent  *MarketPost200JSONResponseBody_Result_Spent  `json:"spent"`
-				Status string                                       `json:"status"`
-				Steps  *int64                                       `json:"steps"`
+				Reason   *string                                      `json:"reason"`
+				Reward   *MarketPost200JSONResponseBody_Result_Reward `json:"reward"`
+				Sharding *struct {
+					Averaged []string `json:"averaged"`
+					Pieces   []struct {
+						Job   string `json:"job"`
+						Round int64  `json:"round"`
+						Shard int64  `json:"shard"`
+					} `json:"pieces"`
+					Rounds int64 `json:"rounds"`
+					Shards int64 `json:"shards"`
+				} `json:"sharding,omitempty"`
+				Spent  *MarketPost200JSONResponseBody_Result_Spent `json:"spent"`
+				Status string                                      `json:"status"`
+				Steps  *int64                                      `json:"steps"`
 			} `json:"result"`
 		}
 		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {

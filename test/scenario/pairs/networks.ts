@@ -81,7 +81,7 @@ export const networks: Readonly<Record<SystemName, Network>> = {
     nodes: { 'swarm-peer': 4 },
     sites: 'swarm-peer',
     words: { swarm: learning },
-    patience: ['swarm.minGroup=4', 'swarm.slack=2m'],
+    patience: ['swarm.minGroup=4', 'swarm.slack=2m', 'swarm.requestTimeout=20s'],
     result: resultOf(4, 'swarm-finished', 'node', 'round', 'digest'),
   },
   'gossip averaging': {
@@ -102,7 +102,7 @@ export const networks: Readonly<Record<SystemName, Network>> = {
   'private swarm': {
     ...privateSites('swarm-peer'),
     words: { swarm: privately },
-    patience: ['swarm.minGroup=3', 'swarm.slack=2m'],
+    patience: ['swarm.minGroup=3', 'swarm.slack=2m', 'swarm.requestTimeout=20s'],
   },
   'private gossip averaging': {
     ...privateSites('gossip-learner'),

@@ -1170,6 +1170,64 @@ class MarketLeasesResult(_MarketLeasesResult):
     leases: List[MarketLeasesResultLeasesItem]
 
 
+class MarketLeasesNamedResultLeasesItem(TypedDict):
+    lease: str
+    product: str
+    status: str
+    reason: Optional[str]
+    hasEnded: bool
+    rounds: int
+    done: int
+    price: Union[int, bytes]
+    spent: Union[int, bytes]
+    modelRound: Optional[int]
+
+
+class MarketLeasesNamedResultJointItemMembersItemLease(TypedDict):
+    lease: str
+    product: str
+    status: str
+    reason: Optional[str]
+    hasEnded: bool
+    rounds: int
+    done: int
+    price: Union[int, bytes]
+    spent: Union[int, bytes]
+    modelRound: Optional[int]
+
+
+class MarketLeasesNamedResultJointItemMembersItem(TypedDict):
+    name: str
+    leftBecause: Optional[str]
+    merged: int
+    lease: Optional[MarketLeasesNamedResultJointItemMembersItemLease]
+
+
+class _MarketLeasesNamedResultJointItem(TypedDict, total=False):
+    members: List[MarketLeasesNamedResultJointItemMembersItem]
+
+
+class MarketLeasesNamedResultJointItem(_MarketLeasesNamedResultJointItem):
+    lease: str
+    product: str
+    status: str
+    reason: Optional[str]
+    hasEnded: bool
+    rounds: int
+    done: int
+    price: Union[int, bytes]
+    spent: Union[int, bytes]
+    modelRound: Optional[int]
+
+
+class _MarketLeasesNamedResult(TypedDict, total=False):
+    joint: List[MarketLeasesNamedResultJointItem]
+
+
+class MarketLeasesNamedResult(_MarketLeasesNamedResult):
+    leases: List[MarketLeasesNamedResultLeasesItem]
+
+
 class MarketCancelLeaseResultMembersItemLease(TypedDict):
     lease: str
     product: str
@@ -1787,13 +1845,14 @@ class NodeClient(Connection):
         )
         return result
 
-    def market_leases(self, *, name: Optional[str] = None) -> MarketLeasesResult:
+    def market_leases(self) -> MarketLeasesResult:
         """The node's data leases, oldest first. Roles: requester."""
-        result: MarketLeasesResult = self._operate(
-            MarketLeasesResult,
-            "market.leases",
-            {**({} if name is None else {"name": name})},
-        )
+        result: MarketLeasesResult = self._operate(MarketLeasesResult, "market.leases", {})
+        return result
+
+    def market_leases_named(self, *, name: str) -> MarketLeasesNamedResult:
+        """The node's data leases of one name. A single lease without a name has that of its product. Roles: requester."""
+        result: MarketLeasesNamedResult = self._operate(MarketLeasesNamedResult, "market.leasesNamed", {"name": name})
         return result
 
     def market_cancel_lease(self, *, lease: Union[str, int], joint: Optional[bool] = None) -> MarketCancelLeaseResult:
