@@ -15,9 +15,9 @@ const cutAt = (observe: string, role: string) => ({
   restart: '200ms',
 });
 
-async function leaseAmongAuditors(sections: object, rounds = 1, seconds = 12) {
+async function leaseAmongAuditors(sections: object, rounds = 1, seconds = 12, calls: readonly object[] = []) {
   const questions = [{ at: `${seconds - 1}s`, name: 'market.leases' }, { name: 'market.offers' }];
-  const run = await clinicRun([...offering(), shortTurns, lease({ rounds }, '2s'), ...questions], {
+  const run = await clinicRun([...offering(), shortTurns, lease({ rounds }, '2s'), ...calls, ...questions], {
     nodes: { ...clinic.nodes, auditor: 2 },
     ledger: { market },
     limits: { virtualTime: `${seconds}s` },
@@ -45,6 +45,14 @@ test('auditors pass on what the owner gives only to them, also after a power cut
   const { leases } = await leaseAmongAuditors({ ...wrapping('owner', 'lease-only-auditors'), faults }, 1, 9);
 
   expect(leases).toMatchObject({ leases: [{ status: 'settled', modelRound: 1 }] });
+});
+
+test('a requester that cancels during a dispute first fetches the round that it must pay', async () => {
+  const faults = [{ ...cutAt('data-dispute-resolved', 'auditor'), restart: '1s' }];
+  const calls = [{ at: { observe: 'data-round-disputed' }, name: 'market.cancelLease', input: { lease: 0 } }];
+  const { leases } = await leaseAmongAuditors({ ...wrapping('owner', 'lease-only-auditors'), faults }, 2, 12, calls);
+
+  expect(leases).toMatchObject({ leases: [{ status: 'cancelled', spent: 100, modelRound: 1 }] });
 });
 
 test('a false dispute costs the round and the deposit, though the owner restarts; the third ends the lease', async () => {

@@ -22,7 +22,7 @@ import { definePart, type Happened, type Own } from '../../chain/client/part.ts'
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf, mayOrder, outcomeUnknown, placeAction } from '../../chain/client/wallet.ts';
-import { dueDispute, pollBalance } from './disputes.ts';
+import { dueDispute, pollBalance, sourcesOf } from './disputes.ts';
 import { advanceInquiries, declineInquiry, lookAgain, noteEntry, weightsKept } from './inquiries.ts';
 import {
   advanceJoints,
@@ -74,7 +74,9 @@ function dueCall(step: Step, held: Held, endedAt: number): DataCall | undefined 
   if (lease === null) return isOnDisk(held) && refusal === null ? request : undefined;
   if (cancelling !== null && !isDisputed(lease)) {
     // The end of a lease makes its auditors erase the files.
-    return lease.dispute === undefined || isOnDisk(held) ? { type: 'cancel-lease', lease: id } : undefined;
+    const awaitsFiles = lackingRound(held) !== undefined && sourcesOf(held).some((node) => node !== lease.ownerNode);
+    const mayEnd = lease.dispute === undefined || (isOnDisk(held) && !awaitsFiles);
+    return mayEnd ? { type: 'cancel-lease', lease: id } : undefined;
   }
   const dispute = dueDispute(step, held);
   if (dispute !== undefined) return dispute;
