@@ -71,6 +71,15 @@ test('privacy verify follows the stored model to every lease, and states the ε 
   expect(stdout.match(/has 1 of them/gu)).toHaveLength(3);
 });
 
+test("privacy verify of one owner's folder says that the other leases are not checked", async () => {
+  const { exitCode, stdout } = await runAfter(
+    () => undefined,
+    'privacy verify fruit/lease-1 --checkpoint genesis.json',
+  );
+  expect(exitCode).toBe(0);
+  expect(stdout).toContain('Not checked:\n  The other leases and consents of joint lease');
+});
+
 test.each<[string, Change, string]>([
   ['an altered model', altering('model.safetensors'), 'is not the merge'],
   ["one owner's model as the result", copying('lease-1/model.safetensors', 'model.safetensors'), 'is not the merge'],

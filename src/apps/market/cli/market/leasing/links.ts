@@ -140,12 +140,18 @@ export async function checkLinks(artifactFile: string, modelFile: string, checkp
   return { artifact, artifactLines, lease, height, round, terms, listed: new Set(hashes) };
 }
 
+/** From its second round on, one owner's model has also learned from the persons of the others. */
+const partLines = (joint: string): string[] => [
+  'Not checked:',
+  `  The other leases and consents of joint lease ${shortId(joint)}, of which this is one part. Verify its whole folder.`,
+];
+
 /** Checks the links of a single lease and the given consents, and says what they prove. */
 export async function followLinks(artifactFile: string, given: Given): Promise<string[]> {
   const beside = (name: keyof typeof leaseFiles): string => join(dirname(artifactFile), leaseFiles[name]);
   const { checkpoint, model: modelFile = beside('model') } = given;
   const linked = await checkLinks(artifactFile, modelFile, checkpoint);
-  const { artifact, artifactLines, lease, height, round } = linked;
+  const { artifact, artifactLines, lease, height, round, terms } = linked;
 
   const place = `round ${round} of ${lease.rounds}${round > lease.done ? ', which the requester had not confirmed' : ''}`;
   const links = tableLines([
@@ -161,5 +167,6 @@ export async function followLinks(artifactFile: string, given: Given): Promise<s
     'Proved:',
     ...links,
     ...trustLines('The owner', checkpoint),
+    ...(terms.joint === undefined ? [] : partLines(terms.joint.id)),
   ];
 }
