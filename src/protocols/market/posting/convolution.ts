@@ -1,3 +1,9 @@
+/**
+ * Convolution in a generated contract, on the planes that window-indices.ts describes.
+ *
+ * The values under each window become a row of *patches*, so that the layer and its gradients are matrix products
+ * (Chellapilla, Puri and Simard, "High performance convolutional neural networks for document processing", 2006).
+ */
 import {
   digitsOf,
   errorDigitsOf,
@@ -8,12 +14,6 @@ import {
   widened,
   type Operand,
 } from './fixed-point.ts';
-/**
- * Convolution in a generated contract, on the planes that window-indices.ts describes.
- *
- * The values under each window become a row of *patches*, so that the layer and its gradients are matrix products
- * (Chellapilla, Puri and Simard, "High performance convolutional neural networks for document processing", 2006).
- */
 import type { Convolution } from './layers.ts';
 import {
   asColumn,
