@@ -95,6 +95,13 @@ test('owners with their own scaling and order of classes finish through power cu
   expect(run.seen('data-lease-requested')).toHaveLength(3);
 });
 
+test('a repetition finds its joint lease though a product is no longer offered', async () => {
+  const withdrawal = { at: merged, node: 'owner-02', name: 'market.offer', input: { product: 'c', withdraw: true } };
+  const run = await jointRun({ calls: [withdrawal, lease({}, '5s', products)] });
+  expect(run.seen('product-withdrawn')).toHaveLength(1);
+  expect(run.calls.at(-2)!.result).toMatchObject({ isNew: false, lease: run.report!.lease });
+});
+
 const otherShape = { shape: enrolment.shape.replace('pulse', 'age'), rows: rows.replace('pulse', 'age') };
 /** The owner with five rows ignores the common model. */
 const selfish = replaceTask<RoundInput>(owner, trainRoundTask, (input, context) => {
@@ -106,7 +113,6 @@ test.each<[reason: string, rounds: number, pay: number | null, Story]>([
   ['otherColumns', 0, null, { enrol: otherShape }],
   ['deltaTooHigh', 0, null, { enrol: { delta: 1e-7 } }],
   ['priceTooHigh', 0, null, { offer: { price: 101 }, input: { priceMax: 100 } }],
-  ['unknownProduct', 0, null, { input: { moreProducts: ['b', 'd'] }, seconds: 10 }],
   ['noAnswer', 0, null, { offer: { turnBlocks: 4 }, sections: killingC('900ms'), seconds: 9 }],
   ['consentRevoked', 1, 100, { calls: [{ ...revocation(merged), node: 'owner-02' }] }],
   ['budgetSpent', 1, 100, { enrol: { epsilon: 1.4 } }],
@@ -120,9 +126,7 @@ test.each<[reason: string, rounds: number, pay: number | null, Story]>([
     expect(run.findings).toEqual([]);
     expect(run.members).toEqual([whole(3), whole(3), [reason, rounds, pay]]);
     expect(run.report).toMatchObject({ status: 'settled', modelRound: 3 });
-    expect(run.seen('joint-product-left')).toMatchObject([
-      { product: expect.stringMatching(/^(c@owner-02|d)$/u), reason },
-    ]);
+    expect(run.seen('joint-product-left')).toMatchObject([{ product: 'c@owner-02', reason }]);
     expect(run.seen('data-lease-requested')).toHaveLength(pay === null ? 2 : 3);
   },
 );
@@ -152,12 +156,13 @@ test.each([
 const personal = { $bytes: toHex(writeSafetensors([], { 'orrery.personal': 'true' })) };
 
 test.each<[string, Story]>([
+  ['unknownProduct', { input: { moreProducts: ['b', 'typo'] }, seconds: 10 }],
   ['repeatedProduct', { input: { moreProducts: ['a@owner-00'] } }],
   ['ambiguousProduct', { enrol: { product: 'b' }, offer: { product: 'b' } }],
   ['insufficientFunds', { sections: { ledger: { market: { rules: 2 }, balances: { 'requester-00': 599 } } } }],
   ['personalStart', { input: { start: personal, requirePrivate: true } }],
 ])('a call is declined as %s before any transaction', async (reason, story) => {
-  const run = await jointRun({ ...story, seconds: 2 });
+  const run = await jointRun({ seconds: 2, ...story });
   expect(run.calls.at(-2)).toMatchObject({ outcome: 'declined', reason });
   expect(run.observations.filter(({ role, kind }) => role === 'requester' && kind === 'order-signed')).toEqual([]);
 });

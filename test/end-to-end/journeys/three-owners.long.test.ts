@@ -124,7 +124,9 @@ test('market: three owners sell one model, one of them revokes, and all tokens a
   expect(left).toBeLessThan(rounds);
   expectToRecogniseFruit(user, 'fruit/model.safetensors');
 
-  // Neither of these costs anything.
+  // None of these costs anything.
+  const mistyped = await user.start('market lease north east suoth').ended;
+  expect(mistyped).toMatchObject({ exitCode: 20, stderr: expect.stringContaining('no product is "suoth"') });
   expect(await persist(user, lease)).toContain('is not paid again');
   const continued = await user.start('market lease north east --start fruit/model.safetensors --require-private').ended;
   expect(continued).toMatchObject({ exitCode: 20, stderr: expect.stringContaining('will not be private') });

@@ -38,8 +38,6 @@ import {
 
 /** Less than a caller waits, so that no lease begins after its caller has given up. */
 const patienceUs = 7_000_000;
-/** With this much of that time left, a joint lease goes on without the products that it has not found. */
-const reserveUs = 4_000_000;
 
 export function inquire(step: Step, own: Own<Leasing>, call: string, input: LeaseInput): void {
   const { inquiries } = own.state;
@@ -209,9 +207,9 @@ function decide(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
   hold(step, own, call, { ...unbegun, ...given, id, request, training, start });
 }
 
-/** A product that cannot be leased is left out. What is wrong with the call as a whole declines it. */
+/** A product that does not allow the terms is left out. An unknown name may be mistyped, so it declines the call. */
 function decideJoint(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
-  const { call, start, until } = inquiry;
+  const { call, start } = inquiry;
   const requester = accountOf(step, step.profile.self).key;
   const names = [inquiry.product, ...inquiry.moreProducts!];
   const found = names.map((written) => productsFor(step, inquiry, written));
@@ -224,15 +222,13 @@ function decideJoint(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
   const ids = found.flat().map(({ id }) => id);
   if (found.some(({ length }) => length > 1)) return decline('ambiguousProduct');
   if (new Set(ids).size < ids.length) return decline('repeatedProduct');
-  if (ids.length === 0 || (ids.length < names.length && step.now < until - reserveUs)) {
-    return changeFirst(own, { missedIn: inquiry.missedIn ?? step.context.ticks });
-  }
+  if (ids.length < names.length) return changeFirst(own, { missedIn: inquiry.missedIn ?? step.context.ticks });
 
-  const members = found.map(([product = null], place): Member => {
-    const objection = product === null ? 'unknownProduct' : objectionTo(inquiry, product, noLessee);
-    return { written: names[place]!, product, leftBecause: objection ?? null, parts: [], last: null };
+  const members = found.flat().map((product): Member => {
+    const objection = objectionTo(inquiry, product, noLessee);
+    return { product, leftBecause: objection ?? null, parts: [], last: null };
   });
-  const products = members.filter(isActive).map(({ product }) => product!);
+  const products = members.filter(isActive).map(({ product }) => product);
   if (!canAfford(step, account, products, inquiry.training.rounds)) return decline('insufficientFunds');
   const open = (lessee ?? noLessee).leases.length + products.length;
   if (open > dataLeaseLimits.openOfRequester || !makeRoomForJoint(step, own)) return decline('tooManyLeases');

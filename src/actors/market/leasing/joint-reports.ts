@@ -43,7 +43,7 @@ export function reportOfJoint(state: Leasing, joint: Joint): LeaseReport {
   return {
     ...standingOf(state, joint),
     lease: joint.id,
-    product: joint.members.find(({ product }) => product !== null)!.product!.id,
+    product: joint.members[0]!.product.id,
     rounds: joint.training.rounds,
     done: joint.round,
     price: total('price'),

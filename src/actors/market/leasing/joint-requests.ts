@@ -15,7 +15,6 @@ import {
   leaseOfMember,
   type HeldJoint,
   type Joint,
-  type Member,
 } from './joint-state.ts';
 import { endedWithoutCost, type Inquiry, type Leasing } from './state.ts';
 
@@ -27,9 +26,6 @@ function jointEndedWithoutCost(state: Leasing, joint: Joint): boolean {
   return !isTraining(joint) && leases.every(({ kept }) => endedWithoutCost(kept));
 }
 
-const isMeant = (member: Member, written: string): boolean =>
-  member.written === written || (member.product !== null && isProductNamed(member.product, written));
-
 /** The joint lease that an inquiry repeats. The order of its products does not count. */
 export function findRepeatedJoint(state: Leasing, inquiry: Inquiry, training: LeaseTraining): HeldJoint | undefined {
   const written = [inquiry.product, ...inquiry.moreProducts!];
@@ -37,8 +33,8 @@ export function findRepeatedJoint(state: Leasing, inquiry: Inquiry, training: Le
     const { joint: _, ...asked } = joint.training;
     return (
       joint.name === inquiry.name &&
-      written.every((one) => joint.members.some((member) => isMeant(member, one))) &&
-      joint.members.every((member) => written.some((one) => isMeant(member, one))) &&
+      written.every((one) => joint.members.some((member) => isProductNamed(member.product, one))) &&
+      joint.members.every((member) => written.some((one) => isProductNamed(member.product, one))) &&
       trainingDigest(asked) === trainingDigest(training) &&
       !jointEndedWithoutCost(state, joint)
     );

@@ -65,7 +65,7 @@ export function cancelIfUnneeded(own: Own<Leasing>, held: Held): void {
   const { joint: terms } = kept.training;
   if (terms === undefined || hasEnded(kept) || kept.cancelling !== null || jointServedBy(own.state, kept)) return;
 
-  const member = own.state.joints?.[terms.id]?.saved?.members.find((one) => one.product?.id === kept.request.product);
+  const member = own.state.joints?.[terms.id]?.saved?.members.find((one) => one.product.id === kept.request.product);
   const isOwing = kept.lease?.status === 'running' || lackingRound(held) !== undefined;
   if (!isOwing || (member !== undefined && isActive(member))) keep(own, kept.id, { cancelling: 'byRequester' });
 }
@@ -108,8 +108,8 @@ function advanceRound(step: Step, own: Own<Leasing>, joint: Joint): void {
 
   for (const { member, held } of awaited) {
     const reason = whyNotAwaited(held, joint.round + 1, isUrgent);
-    if (reason !== null) leaveOut(own, joint.id, member.product!.id, reason);
-    else if (held === undefined) inquireForMember(step, own, joint, member.product!);
+    if (reason !== null) leaveOut(own, joint.id, member.product.id, reason);
+    else if (held === undefined) inquireForMember(step, own, joint, member.product);
   }
   if (awaited.length > 0 || !active.every(({ held }) => isOnDisk(held!))) return;
 

@@ -10,7 +10,7 @@ import type { Leasing } from './state.ts';
 /** An owner has this long to answer, or its turn if that is shorter. */
 const patienceUs = 60_000_000;
 
-const activeProducts = ({ members }: Joint) => members.filter(isActive).map(({ product }) => product!);
+const activeProducts = ({ members }: Joint) => members.filter(isActive).map(({ product }) => product);
 
 /** Asks once in each status period, and has the encoding chosen when all have answered or are left out. */
 export function collectShapes(step: Step, own: Own<Leasing>, held: HeldJoint): void {
@@ -36,8 +36,8 @@ export function collectShapes(step: Step, own: Own<Leasing>, held: HeldJoint): v
 export function takeShape(step: Step, own: Own<Leasing>, from: NodeId, given: ShapeGiven): void {
   const { joint: id, product, encoding, refusal } = given;
   const held = own.state.joints?.[id];
-  const member = held?.joint.members.find((one) => one.product?.id === product);
-  if (held === undefined || member?.product?.node !== from) return step.reject('unknownLease', { from });
+  const member = held?.joint.members.find((one) => one.product.id === product);
+  if (held === undefined || member?.product.node !== from) return step.reject('unknownLease', { from });
   if (held.joint.encoding !== null || product in held.shapes) return;
 
   if (encoding === null) leaveOut(own, id, product, refusal ?? 'notOffered');

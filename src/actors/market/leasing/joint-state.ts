@@ -16,9 +16,8 @@ import { allHeld, type Held, type Leasing, type Result } from './state.ts';
 
 /** One of the products that the user named. */
 export type Member = {
-  readonly written: string;
-  /** As it was offered; null if it was not. */
-  readonly product: Product | null;
+  /** As it was offered. */
+  readonly product: Product;
   /** Why the others go on without it. */
   readonly leftBecause: string | null;
   /** Its merged models, from the first round on, and the files and proof of the last. */
@@ -78,15 +77,14 @@ export const isTraining = (joint: Joint): boolean =>
   !isComplete(joint) && !joint.isCancelled && joint.members.some(isActive);
 
 export const needsProduct = (joint: Joint | undefined, product: Digest): boolean =>
-  joint?.isCancelled === false && joint.members.some((member) => member.product?.id === product && isActive(member));
+  joint?.isCancelled === false && joint.members.some((member) => member.product.id === product && isActive(member));
 
 /** Owners may give their products the same name. */
-export const nameOfMember = ({ product, written }: Member): string =>
-  product === null ? written : `${product.name}@${product.node}`;
+export const nameOfMember = ({ product }: Member): string => `${product.name}@${product.node}`;
 
 /** The member's own lease, once it is requested. */
 export const leaseOfMember = (state: Leasing, { id }: Joint, { product }: Member): Held | undefined =>
-  allHeld(state).find(({ kept }) => kept.training.joint?.id === id && kept.request.product === product?.id);
+  allHeld(state).find(({ kept }) => kept.training.joint?.id === id && kept.request.product === product.id);
 
 function put(own: Own<Leasing>, held: HeldJoint): void {
   own.set({ joints: { ...own.state.joints, [held.joint.id]: held } });
@@ -116,7 +114,7 @@ export function keepJoint(own: Own<Leasing>, id: Digest, changes: Partial<Joint>
 
 export function leaveOut(own: Own<Leasing>, id: Digest, product: Digest, reason: string): void {
   const { members } = own.state.joints![id]!.joint;
-  const place = members.findIndex((member) => member.product?.id === product && isActive(member));
+  const place = members.findIndex((member) => member.product.id === product && isActive(member));
   if (place >= 0) keepJoint(own, id, { members: members.with(place, { ...members[place]!, leftBecause: reason }) });
 }
 

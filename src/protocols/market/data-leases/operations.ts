@@ -42,7 +42,7 @@ const SingleReport = Schema.Struct({
 });
 
 const MemberReport = Schema.Struct({
-  name: described(Schema.String, 'PRODUCT@NODE, or as it was written if no such product is offered.'),
+  name: described(Schema.String, 'PRODUCT@NODE.'),
   leftBecause: described(Schema.NullOr(Schema.String), 'Why the others go on without it.'),
   merged: described(CountSchema, 'Its rounds that are in the model.'),
   lease: Schema.NullOr(SingleReport),

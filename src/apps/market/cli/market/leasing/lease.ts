@@ -80,11 +80,15 @@ async function readOffered(call: Call): Promise<Product[]> {
   return state.under(productKey('')).flatMap(([, product]) => (product.isOffered ? [product] : []));
 }
 
+function unknownProductWords(offered: readonly Product[], unknown: readonly string[]): string {
+  const quoted = unknown.map((written) => `"${printable(written)}"`).join(' or ');
+  return `no product is ${quoted}; offered are: ${offered.map(({ name }) => name).join(', ') || 'none'}`;
+}
+
 function productNamed(offered: readonly Product[], written: string): Product {
   const [product, ...others] = offered.filter((one) => isProductNamed(one, written));
   if (product === undefined) {
-    const names = offered.map(({ name }) => name).join(', ') || 'none';
-    const words = `no product is "${printable(written)}"; offered are: ${names}`;
+    const words = unknownProductWords(offered, [written]);
     throw new ChainFailed('declined', 'unknownProduct', `${words}. \`orrery market jobs\` lists your earlier leases`);
   }
   if (others.length === 0) return product;
@@ -131,18 +135,25 @@ function chooseOne(offered: readonly Product[], written: string, rounds: number)
   return { input: { product: product.id, priceMax: product.price }, advice: adviceFor(product, rounds), awaited };
 }
 
-/** A product that is not offered is passed on: the node leaves it out, or knows it from the lease that is repeated. */
+/** A product that is not offered is passed on: the node declines it, unless the call repeats an earlier lease. */
 function chooseSeveral(offered: readonly Product[], written: readonly string[], rounds: number): Choice {
   if (written.length > jointProductsMax) throw new CommandRefused(`name at most ${jointProductsMax} products`);
   const isPassedOn = (name: string): boolean =>
     decodeStrictly(Name, name).kind === 'decoded' && !offered.some((one) => isProductNamed(one, name));
   const products = written.filter((name) => !isPassedOn(name)).map((name) => productNamed(offered, name));
 
+  const unknown = written.filter(isPassedOn);
+  const unknownProduct = `${unknownProductWords(offered, unknown)}. Nothing is leased: name only those`;
+
   const escrow = products.reduce((sum, { price }) => sum + toBigInt(price) * BigInt(rounds), 0n);
   const purposes = [...new Set(products.map(({ purpose }) => purpose))].join(' and ');
   return {
     input: { product: written[0]!, moreProducts: written.slice(1) },
-    advice: { ...reasonWords, insufficientFunds: fundingAdvice(escrow, rounds) },
+    advice: {
+      ...reasonWords,
+      insufficientFunds: fundingAdvice(escrow, rounds),
+      ...(unknown.length > 0 && { unknownProduct }),
+    },
     awaited: `${counted(products.length, 'owner')}, for ${purposes}. A person pays its ε at each owner that has them`,
   };
 }
