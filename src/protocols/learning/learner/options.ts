@@ -155,7 +155,8 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
     const trainings = definition.plannedTrainings?.(options) ?? options.rounds;
     return {
       ...options,
-      ...prepareWeighing(words, prepared, { ...input, way }),
+      // Unlike a federated round, a learner has no limit on its weight unless the scenario declares one.
+      ...((words as LocalWords).consent?.rowsAt && prepareWeighing(words, prepared, { ...input, way })),
       ...prepareProtection(words, options, { rowsPerWorker, trainings }),
       ...(options.privacy && { plannedTrainings: trainings }),
     };

@@ -52,6 +52,14 @@ describe.for([
     expect(() => flower.opening({ files: new Map(), gunzip: (bytes) => bytes })).toThrow(remedy);
   });
 
+  test('gives `privacy enrol` no limit of a weight to warn of, unless the scenario declares one', () => {
+    const weightsWith = (consent: object) =>
+      prepare({ dataset: 'digits', consent: { rows: 'enrolled', ...consent } }).enrolledWeights;
+    const rowsAt = { [`${role}-00`]: 10, [`${role}-01`]: 20, [`${role}-02`]: 30 };
+    expect(weightsWith({})).toBeUndefined();
+    expect(weightsWith({ rowsAt })).toMatchObject({ rowsMax: rowsAt });
+  });
+
   test('names itself and its role', () => {
     const withdrawals = [{ round: 1, workers: ['worker-00'] }];
     expect(() => prepare({ model: 'bowl', consent: { withdrawals } })).toThrow(`expected ${role}-00 to ${role}-02`);
