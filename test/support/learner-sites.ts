@@ -45,10 +45,12 @@ export async function runSites(
   sites: readonly (string | object)[],
   section: object = {},
   words: object = {},
+  policy?: string,
 ) {
   const data = typeof sites[0] === 'string' ? tableSites : readingSites;
   const project = new SiteProject(data, sites);
   project.write('reading.mjs', shiftingTrainer);
+  if (policy !== undefined) project.write('sites/policy.yaml', policy);
   const scenario = {
     name: 'sites',
     draws: 4,

@@ -73,7 +73,7 @@ export function passToLearner(step: WorkerStep, event: LearnerEvent): void {
   const refusal = handleLearnerEvent(step, event);
   if (refusal === undefined) return;
   step.set({ failures: step.state.failures + 1 });
-  if (refusal.isFinal) leaveIfFinal(step, leaveFor(step, refusal.reason));
+  leaveIfFinal(step, refusal);
 }
 
 /** Counts the trainings in a row that failed for another reason than the device. */

@@ -10,12 +10,10 @@ import {
   type Writable,
 } from '../define.ts';
 import { ModelReportSchema } from '../learning/learner/pooling.ts';
+import { WordsSchema } from '../learning/training/messages.ts';
 import { swarmOptionsOf } from './options.ts';
 import { missesMax, speedMax } from './rules.ts';
 import { stateBytes } from './state.ts';
-
-/** Of the reason for which a site is left out, or a swarm stops. */
-export const reasonLengthMax = 512;
 
 /** What a peer with sites, consents or noise adds to its standing. */
 export type SiteStanding = typeof SiteStandingSchema.Type;
@@ -23,7 +21,7 @@ const SiteStandingSchema = Schema.Struct({
   /** The most noisy steps that it knows any site to have paid for. */
   stepsCharged: CountSchema,
   /** Why it trains no more. */
-  leftOut: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(reasonLengthMax))),
+  leftOut: Schema.optionalKey(WordsSchema),
   /** Its latest evaluation, where figures may leave sites. */
   evaluated: Schema.optionalKey(ModelReportSchema),
 });

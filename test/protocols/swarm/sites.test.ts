@@ -210,13 +210,15 @@ describe('a swarm with too few sites that can train', () => {
       swarm: { ...tight, minGroup: 3 },
       faults: [{ ...crash(third, 'budget-charged', 2), kill: 'observer' }],
     });
-    const stopped = expect.stringMatching(/^2 of 3 sites can train, and a group needs 3\. swarm-peer-0\d: .*spent/u);
+    const stopped = expect.stringMatching(
+      /^2 of 3 sites can train, and a group needs 3\. "swarm-peer-0\d".*: .*spent/u,
+    );
     expect(models).toMatchObject(atAll({ round: 3, stepsCharged: 8, stopped }));
   });
 
   it('does not wait for ever for a dead site', async () => {
     const { models } = await passing({ files: otherColumns, faults: [{ at: 'round 2', kill: { id: second } }] });
-    const stopped = expect.stringContaining('swarm-peer-01: no answer');
+    const stopped = expect.stringContaining('"swarm-peer-01": no answer');
     expect(models).toMatchObject([{ stopped }, undefined, { stopped }]);
   });
 

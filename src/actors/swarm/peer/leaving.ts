@@ -1,7 +1,6 @@
 /** A site that cannot train is *left out*: it tells the others why, joins no groups, and follows their state. */
-import { releaseRefusal } from '../../../protocols/learning/learner/local-learner.ts';
-import { reasonLengthMax } from '../../../protocols/swarm/messages.ts';
-import { observe } from '../../define.ts';
+import { leaveFor, releaseRefusal } from '../../../protocols/learning/learner/local-learner.ts';
+import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { announce, othersOf } from './presence.ts';
 import { changeSite, localStep } from './site.ts';
 import type { Turn } from './turn.ts';
@@ -9,7 +8,7 @@ import type { Turn } from './turn.ts';
 /** Ends this peer's training until its next start. The others hear `reason`, so it must quote nothing of the rows. */
 export function leaveOut(turn: Turn, reason: string): void {
   const { peer } = turn;
-  const told = reason.slice(0, reasonLengthMax).toWellFormed();
+  const told = wordsOf(reason);
   changeSite(turn, { leftOut: { ...peer.site!.leftOut, [peer.self]: told } });
   Object.assign(peer, { update: null, failures: 0 });
 
@@ -19,7 +18,6 @@ export function leaveOut(turn: Turn, reason: string): void {
 
 /** `leaveOut` for a reason of which the local learner has not warned the owner. */
 export function warnAndLeaveOut(turn: Turn, reason: string): void {
-  const warning = `this site trains no more, because ${reason}. It still gets the model`;
-  turn.commands.push(observe('site-left', { reason, warning }));
+  leaveFor(localStep(turn), reason);
   leaveOut(turn, reason);
 }

@@ -3,8 +3,9 @@
  * after the last round. Until it closes, it goes on if enough sites return.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
+import { describeMissingSites } from '../../../protocols/learning/learner/attendance.ts';
+import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
-import { reasonLengthMax } from '../../../protocols/swarm/messages.ts';
 import { observe, save } from '../../define.ts';
 import { announce } from './presence.ts';
 import { proceed } from './rounds.ts';
@@ -64,9 +65,10 @@ function resumeIfStopped(turn: Turn): void {
 
 function describeShortage({ setup, site }: Peer, remaining: readonly NodeId[]): string {
   const lacking = setup.peers.filter((node) => !remaining.includes(node));
-  const byReason = Map.groupBy(lacking, (node) => site!.leftOut[node] ?? 'no answer');
-  const reasons = [...byReason].map(([reason, nodes]) => `${nodes.join(', ')}: ${reason}`);
+  const missing = lacking.map((node) => {
+    const reason = site!.leftOut[node];
+    return { site: node, leftOut: reason === undefined ? null : { reason } };
+  });
   const count = `${remaining.length} of ${setup.peers.length} sites can train`;
-  const whole = `${count}, and a group needs ${leastMembers(setup)}. ${reasons.join('; ')}`;
-  return whole.slice(0, reasonLengthMax).toWellFormed();
+  return wordsOf(`${count}, and a group needs ${leastMembers(setup)}. ${describeMissingSites(missing)}`);
 }

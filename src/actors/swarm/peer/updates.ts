@@ -1,4 +1,5 @@
 /** How a peer's training ends: with an update, a refusal of the local learner, or a failed task. */
+import { failedTrainingsMax, failedTrainingsReason } from '../../../protocols/learning/learner/attendance.ts';
 import type { Trained } from '../../../protocols/learning/learner/commands.ts';
 import { checkUpdate, type Refusal } from '../../../protocols/learning/learner/local-learner.ts';
 import { costsBudget } from '../../../protocols/learning/learner/site.ts';
@@ -42,11 +43,9 @@ const countedRows = ({ self, options }: Peer, rows: number): number =>
 /** Takes the vault's refusal to open the rows for a training. */
 export function takeRefusal(turn: Turn, { reason, isFinal }: Refusal): void {
   if (!isFinal) return rest(turn, reason);
-  warnAndLeaveOut(turn, reason);
+  leaveOut(turn, reason);
   proceed(turn);
 }
-
-const chargedFailuresMax = 3;
 
 /** Each attempt of a private training is charged, so a site warns of every failure and soon gives up. */
 export function takeFailedTraining(turn: Turn, reason: string): void {
@@ -55,10 +54,10 @@ export function takeFailedTraining(turn: Turn, reason: string): void {
 
   const chargedFailures = site!.chargedFailures + 1;
   changeSite(turn, { chargedFailures });
-  const warning = `a training failed after its budget was charged (attempt ${chargedFailures} of ${chargedFailuresMax})`;
+  const warning = `a training failed after its budget was charged (attempt ${chargedFailures} of ${failedTrainingsMax})`;
   turn.commands.push(observe('swarm-charge-lost', { steps, warning }));
-  if (chargedFailures < chargedFailuresMax) return rest(turn, reason);
+  if (chargedFailures < failedTrainingsMax) return rest(turn, reason);
 
-  warnAndLeaveOut(turn, `its training failed ${chargedFailuresMax} times in a row, and each attempt costs budget`);
+  warnAndLeaveOut(turn, failedTrainingsReason);
   proceed(turn);
 }

@@ -1,4 +1,4 @@
-/** Which sites FedBuff and gossip wait for and how long, and how a site says that it trains no more. */
+/** Which sites FedBuff and gossip wait for and how long, and how any learner says that it trains no more. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
@@ -71,11 +71,15 @@ export function leaveTraining(step: LocalStep, { hasTrained, ...refusal }: Leavi
 }
 
 /** A site that does not train: it is left out, or else silent. */
-type Missing = { readonly site: NodeId; readonly leftOut: LeftOut | null };
+type Missing = { readonly site: NodeId; readonly leftOut: Pick<LeftOut, 'reason'> | null };
 
-/** The reason of a training that stops for lack of sites. It names those with the same reason together. */
-export function describeLackOfSites(missing: readonly Missing[]): string {
+/** Names the sites, those with the same reason together. */
+export function describeMissingSites(missing: readonly Missing[]): string {
   const byReason = Map.groupBy(missing, ({ leftOut }) => leftOut?.reason ?? 'no answer');
   const parts = [...byReason].map(([reason, alike]) => `${fewOf(alike.map(({ site }) => site))}: ${reason}`);
-  return wordsOf(`too few sites can train (${parts.join('; ')})`);
+  return parts.join('; ');
 }
+
+/** The reason of a training that stops for lack of sites. */
+export const describeLackOfSites = (missing: readonly Missing[]): string =>
+  wordsOf(`too few sites can train (${describeMissingSites(missing)})`);

@@ -100,15 +100,17 @@ export function ownShardOf(options: LocalOptions): OwnShard | null {
   return { shard: train, samples: Math.max(1, samples) };
 }
 
-/** Observes that the site trains no more, if there is a reason. */
-export function leaveFor({ commands }: LocalStep, reason: string | undefined): Refusal | undefined {
-  if (reason === undefined) return undefined;
+/** Observes that the site trains no more. Every final refusal comes from here. */
+export function leaveFor({ commands }: LocalStep, reason: string): Refusal {
   commands.push(observation('site-left', { reason, warning: `this site trains no more, because ${reason}` }));
   return { reason, isFinal: true };
 }
 
 /** Checks the site's data and policy against the scenario. Call it once at each start: it observes a refusal. */
-export const checkSiteFits = (step: LocalStep): Refusal | undefined => leaveFor(step, whyNoUpdate(step.state.options));
+export function checkSiteFits(step: LocalStep): Refusal | undefined {
+  const reason = whyNoUpdate(step.state.options);
+  return reason === undefined ? undefined : leaveFor(step, reason);
+}
 
 /**
  * Begins a training. It ends with `computed` (a `Trained`) or `computeFailed` under this key, unless
@@ -222,13 +224,14 @@ function takeVaultRefusal(step: LocalStep, event: Extract<VaultEvent, { type: 'v
   const reason = refusalWords(event.reason);
   const hasDiskFailed = event.call < 0;
   step.commands.push(observation('release-refused', { round, reason }));
-  return { key, reason, isFinal: !hasDiskFailed };
+  return hasDiskFailed ? { key, reason, isFinal: false } : { key, ...leaveFor(step, reason) };
 }
 
 /** Checks a training's count of rows against the site's policy. With a refusal, the update must be dropped. */
 export function checkUpdate(step: LocalStep, { samples }: Pick<Trained, 'samples'>): Refusal | undefined {
   step.commands.push(...warnOfSmallCount(step.state, samples));
-  return leaveFor(step, whyNoUpdate(step.state.options, samples));
+  const reason = whyNoUpdate(step.state.options, samples);
+  return reason === undefined ? undefined : leaveFor(step, reason);
 }
 
 /** Where something goes, for the owner's log. */

@@ -29,6 +29,7 @@ import {
 import { roundOpened, taskFailed } from '../../learning/learner/observations.ts';
 import { isEvaluated } from '../../learning/learner/options.ts';
 import { poolReports, roundPooled } from '../../learning/learner/pooling.ts';
+import { logRelease, updateEntry } from '../../learning/learner/releases.ts';
 import type { PooledEvaluation, SiteReport } from '../../learning/training/site-figures.ts';
 import {
   computed,
@@ -108,9 +109,9 @@ function leave(step: SiteStep, { reason }: Refusal): void {
 function restOrLeave(step: SiteStep): void {
   const failures = step.state.failures + 1;
   step.set({ phase: 'rest', failures });
-  if (siteOf(step.state).failedTrainings >= failedTrainingsMax) leave(step, leaveFor(step, failedTrainingsReason)!);
+  if (siteOf(step.state).failedTrainings >= failedTrainingsMax) leave(step, leaveFor(step, failedTrainingsReason));
   else if (failures >= failuresMax) {
-    leave(step, leaveFor(step, `its device or disk failed ${failures} times in a row`)!);
+    leave(step, leaveFor(step, `its device or disk failed ${failures} times in a row`));
   }
 }
 
@@ -118,7 +119,7 @@ function restOrLeave(step: SiteStep): void {
 export function passToLearner(step: SiteStep, event: LearnerEvent): void {
   const refusal = handleLearnerEvent(step, event);
   if (refusal === undefined) return;
-  if (refusal.isFinal) leave(step, leaveFor(step, refusal.reason)!);
+  if (refusal.isFinal) leave(step, refusal);
   else restOrLeave(step);
 }
 
@@ -188,10 +189,14 @@ export function takeModel(step: SiteStep, from: NodeId, message: ModelGossiped):
 
 /** Sends the public model again, which costs no budget. During a round's own work, its next message brings it. */
 export function resendModel(step: SiteStep, to: NodeId): void {
-  const { links, round, name, copy, difference } = step.state;
+  const { options, links, round, name, copy, difference } = step.state;
   if (!links.some(({ node }) => node === to)) return;
   step.set({ links: links.map((link) => (link.node === to ? { ...link, wantsWhole: true } : link)) });
   if (round === 0 || publicRoundOf(step.state) < round) return;
+
+  // The receiver may be a new neighbour, which the owner's log does not name yet.
+  const { samples } = siteOf(step.state);
+  if (samples !== null) step.issue(...logRelease(options, to, updateEntry(options, { round, update: copy!, samples })));
   step.send(to, { kind: 'ModelGossiped', round, base: '', name, whole: copy, difference, ...siteFieldsOf(step.state) });
 }
 

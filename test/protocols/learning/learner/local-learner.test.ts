@@ -102,8 +102,9 @@ describe.each([
         const { update, reason } = pupil.train({ overrides: { localSteps } });
         const isAffordable = taken + localSteps <= 3;
         expect(reason).toBe(isAffordable ? undefined : 'the privacy budget is spent, so nothing is released');
-        const last = isAffordable ? { input: { privacy: { steps: localSteps } } } : { kind: 'release-refused' };
-        expect(pupil.commands.at(-1)).toMatchObject(last);
+        const refused = [{ kind: 'release-refused' }, { kind: 'site-left' }];
+        const last = isAffordable ? [{ input: { privacy: { steps: localSteps } } }] : refused;
+        expect(pupil.commands.slice(-last.length)).toMatchObject(last);
         expect(updates).not.toContain(update?.blob);
         if (update !== undefined) {
           updates.add(update.blob);

@@ -52,3 +52,11 @@ it('the others stay for a site whose last model is not on its disk', async () =>
   expect(last.at).toBeGreaterThan(18e6);
   expect(last.data['round']).toBe(8);
 });
+
+it("the owner's log names a site that gets the model only after the last round", async () => {
+  const late = 'gossip-learner-00';
+  const faults = [{ id: 'away', at: 'round 2', kill: { id: late }, restart: '38s' }];
+  const { of } = await runSites(gossiping, tables, {}, { faults }, 'personsMin: 5');
+  const logged = of('site-released', 1).map(({ data }) => data);
+  expect(logged).toContainEqual(expect.objectContaining({ what: 'update', round: 8, to: late }));
+});
