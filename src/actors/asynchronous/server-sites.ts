@@ -187,6 +187,13 @@ export function closePool(step: ServerStep): void {
 
 // Ending
 
+/** The server has seen an update even if it never applies it, so the artifact must count its steps. */
+export function noteStepsCharged(step: ServerStep, stepsCharged: number = 0): void {
+  const ending = step.state.attendance?.ending;
+  if (ending === undefined || stepsCharged <= (ending.stepsCharged ?? 0)) return;
+  change(step, { ending: { ...ending, stepsCharged } });
+}
+
 /** Keeps the reason of an early end for the sites. */
 export function keepStopReason(step: ServerStep, reason: string): void {
   const { attendance } = step.state;
@@ -202,7 +209,9 @@ export function stopForLackOfSites(step: ServerStep): void {
 
 /** The sites leave once they have the model, so a restarted server could not ask them again. */
 export function saveEnding(step: ServerStep): void {
-  step.save(endingKey, { ...attendanceOf(step.state).ending, version: step.state.model!.version });
+  const { version, stepsCharged: stepsInModel = 0 } = step.state.model!;
+  const { stepsCharged = 0, ...ending } = attendanceOf(step.state).ending;
+  step.save(endingKey, { ...ending, version, ...(stepsCharged > stepsInModel && { stepsCharged }) });
 }
 
 /** The training goes on if `rounds` has changed, or if it had stopped without a model. */
@@ -216,12 +225,12 @@ export function restoreEnding(step: ServerStep, records: ValueMap): void {
 /** Undefined if nothing was learned. */
 function finalModelOf(server: Server): (FinalModel & { stepsCharged: number }) | undefined {
   if (server.model === null || server.model.version === 0) return undefined;
-  const { version: round, weights, stepsCharged = 0 } = server.model;
-  const { evaluation, stopped } = attendanceOf(server).ending;
+  const { version: round, weights, stepsCharged: stepsInModel = 0 } = server.model;
+  const { evaluation, stopped, stepsCharged = 0 } = attendanceOf(server).ending;
   return {
     round,
     weights,
-    stepsCharged,
+    stepsCharged: Math.max(stepsInModel, stepsCharged),
     ...(evaluation?.round === round && { evaluation }),
     ...(stopped !== undefined && { stopped }),
   };

@@ -269,6 +269,7 @@ export function receive(step: ServerStep, { from, message }: EventOf<'ResultSubm
   const { state } = step;
   const { assignment, version } = message;
   const [submission, latest] = [submissionOf({ ...message, worker: from }), state.latest[from]];
+  sites.noteStepsCharged(step, message.stepsCharged);
   if (!awaits(state, from, assignment)) {
     const isRepeated = assignment === state.counted[from] || assignment === latest?.number;
     if (!isRepeated) {

@@ -79,6 +79,8 @@ const Ending = Schema.Struct({
   version: CountSchema,
   evaluation: Schema.optionalKey(PooledEvaluationSchema),
   stopped: Schema.optionalKey(Schema.String),
+  /** The highest count among all updates that have arrived. It is saved only if the model's is lower. */
+  stepsCharged: updateCounts.stepsCharged,
 });
 export type Ending = typeof Ending.Type;
 

@@ -44,3 +44,11 @@ it('a robust rule takes a smaller buffer of the remaining sites, but none that i
   expect(two.of('buffer-applied')).toEqual([]);
   expect(two.of('parameter-server-stopped')[0]!.data['words']).toMatch(/async-worker-00.*async-worker-01.*lacks/u);
 });
+
+it.each([2, 3])('the model of round %i counts the steps of updates that were seen and not applied', async (rounds) => {
+  const { of } = await runSites(buffered, tables, { ...privately, rounds, stalenessMax: 1 });
+  const submitted = tables.map((_, index) => of('result-submitted', index).length);
+  expect(of('model-received').map(({ data }) => data['stepsCharged'])).toEqual(
+    Array(5).fill(2 * Math.max(...submitted)),
+  );
+});
