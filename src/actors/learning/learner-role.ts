@@ -1,6 +1,6 @@
+/** What the roles and systems that train in local steps (protocols/learning/learner) have in common. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { RecoveryRule } from '../../kernel/recovery.ts';
-/** What the roles and systems that train in local steps (protocols/learning/learner) have in common. */
 import type { TaskDefinition } from '../../kernel/tasks.ts';
 import { sumVectorsTask } from '../../ml/tasks/sum-vectors.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';

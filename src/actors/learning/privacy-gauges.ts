@@ -1,5 +1,5 @@
-import { hostSettingsOf } from '../../protocols/learning/learner/site.ts';
 /** The privacy budget among the metrics of a live worker. They name no person. */
+import { hostSettingsOf } from '../../protocols/learning/learner/site.ts';
 import type { PrivateOptions } from '../../protocols/learning/private-training/options.ts';
 import { siteAccountHandle, type SiteAccount } from '../../protocols/learning/private-training/site-budget.ts';
 import { findWayOfRole } from '../../protocols/learning/training/site-options.ts';

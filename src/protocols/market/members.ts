@@ -53,6 +53,8 @@ export const join: Handler<'join'> = (books, from, call) => {
   if (former?.standing === 'banned') return 'banned';
   if (former !== undefined && (former.standing !== 'left' || former.stake !== 0)) return 'alreadyMember';
   if (former !== undefined && hasDuties(books, from, former)) return 'dutiesOpen';
+  // An owner can raise its reputation by leasing its own products, which must not win it jobs.
+  if (former?.role === 'owner' && role !== 'owner') return 'alreadyMember';
   const refusal = settingsRefusal(books, role, stake, call) ?? draft.debit(from, stake);
   if (refusal !== undefined) return refusal;
   const admitted = role === 'worker' ? admit(books, from, call.ticket) : { ticket: null, target: null };

@@ -1,10 +1,10 @@
-import * as Result from 'effect/Result';
 /**
  * The roster of format 2, which has a version and the signature of one node, the registrar.
  *
  * The registrar's public key names the network. An entry is invited, then a member, then removed, and never goes back.
  * Entries stay for ever, so no id and no key is used twice.
  */
+import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import * as Parser from 'effect/SchemaParser';
 import type { Signer, VerifySignature } from '../../crypto/identity.ts';

@@ -1,8 +1,8 @@
+/** What the local learner observes and promises under the protocols of local steps. It has no messages of its own. */
 import { defineProtocol } from '../../define.ts';
 import { onlyWithConsent, repeatedWorkIsCharged } from '../private-training/invariants.ts';
 import { epsilonMeasure, rowAccessRecords } from '../private-training/protocol.ts';
 import { siteRecords } from '../training/site-delivery.ts';
-/** What the local learner observes and promises under the protocols of local steps. It has no messages of its own. */
 import { federatedRounds, trainingWays } from '../training/site-options.ts';
 
 const sectionKeys = trainingWays.filter((way) => way !== federatedRounds).map(({ key }) => key);

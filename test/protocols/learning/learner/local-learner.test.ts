@@ -83,7 +83,7 @@ class Pupil implements learner.LocalStep {
 
   observed(kind: string): ValueMap[] {
     return this.commands.flatMap((command) =>
-      command.type === 'record' && command.kind === kind ? (command.data as ValueMap) : [],
+      command.type === 'record' && command.kind === kind ? [command.data] : [],
     );
   }
 }

@@ -102,6 +102,18 @@ test('no party escapes a dispute, and no other takes part', () => {
   expectNothingLeft(chain);
 });
 
+test("an owner's reputation never serves it in another role", () => {
+  const chain = new TestDisputes();
+  chain.move('owner', { type: 'leave' });
+  chain.runOut();
+  chain.until(chain.member('owner').freeAt!);
+  chain.move('owner', { type: 'withdraw' });
+  const refusals = ['worker', 'auditor', 'owner'].map((role) =>
+    chain.refusalOf('owner', { ...joining(400), role } as Call),
+  );
+  expect(refusals).toEqual(['alreadyMember', 'alreadyMember', undefined]);
+});
+
 test('a confirmation withdraws a dispute for nothing, and the lease goes on', () => {
   const chain = new TestDisputes().disputeWith('--');
   chain.move('requester', confirm(1));

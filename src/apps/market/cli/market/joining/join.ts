@@ -83,6 +83,9 @@ async function prepare(given: JoinCall, plan: Plan): Promise<Watching | undefine
   const fees = reserve.transactions * Number(toBigInt(parameters.minimumFee)) + reserve.disputes * plan.depositMin;
   if (plan.hasOwnersStake && member?.role !== 'owner') checkMember(member, node, account);
   if (stake !== undefined) {
+    if (member?.role === 'owner') {
+      throw new CommandRefused(`the account ${account} has served an owner: join in another folder, with a new wallet`);
+    }
     checkMember(member, node, account);
     if (isBonded(member)) await updateMember(call, role, member, settings);
     else await waitForTokens(call, account, stake, fees);

@@ -13,7 +13,7 @@ import { decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, type Shown } from '../../../../chain/cli/outcomes.ts';
 import type { Reader } from '../../../../chain/cli/reader.ts';
 import { walletOf } from '../../../../chain/cli/wallets.ts';
-import { PartyNode, partyPlaceOf } from '../party.ts';
+import { PartyNode, partyPlaceOf, partyPlacesOf } from '../party.ts';
 import { pollMs } from './progress.ts';
 import { isBonded, readChain, sendCall, takesOffers } from './staking.ts';
 
@@ -62,7 +62,9 @@ function waitingWords({ stake, freeAt, jobs }: Member): string {
 
 export async function leave(call: Call): Promise<Shown> {
   const { flags, terminal } = call;
-  const place = partyPlaceOf(call, ['provider', 'auditor', 'owner']);
+  // A folder's only provider or auditor needs no --party, even beside an owner.
+  const [only, ...others] = partyPlacesOf(call, ['provider', 'auditor']);
+  const place = only !== undefined && others.length === 0 ? only : partyPlaceOf(call, ['provider', 'auditor', 'owner']);
   const node = new PartyNode(call, place, memberOperations);
   const wallet = isStrangerId(place.node) ? parseNodeId(place.node)!.role : place.node;
   const { account } = walletOf(wallet, call);
