@@ -218,6 +218,7 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
 
 const wordsForFounder = (founder: NodeId): string[] => [
   `${founder} is your own peer, and signs the roster. The training begins when all invited peers run.`,
+  'A swarm then trains with the first `minGroup` peers that are ready, so a slow one can miss rounds.',
   'Peers dial each other, so each one without a tunnel joins with --listen /ip4/ADDRESS/tcp/PORT.',
 ];
 

@@ -138,6 +138,13 @@ const timeouts: readonly CarriedTimeout[] = [
   { ...amongPeers, key: 'stateTimeout', roundTrips: 4, transfer: transferOfState, ifTooShort: 'warning' },
 ];
 
+/** No other peer has a site's rows, so a round without it is not made up for. */
+function groupAdvice({ dataset, minGroup: least }: typeof Words.Type, peers: number): string[] {
+  if (dataset !== 'sites' || 2 * least > peers) return [];
+  const effect = `With swarm.minGroup ${least}, any ${least} of the ${peers} sites train on, and may finish without the others' rows.`;
+  return [`${effect} Raise it to the number of sites that every round must have.`];
+}
+
 export const swarmSection = learnerSection({
   key: 'swarm',
   about: 'What a swarm learns, and how its peers average it.',
@@ -154,7 +161,7 @@ export const swarmSection = learnerSection({
       'set crossCheck to true',
     ),
   ],
-  advise: sparsityAdvice,
+  advise: (words, counts) => [...sparsityAdvice(words), ...groupAdvice(words, counts['swarm-peer'] ?? 0)],
   timeouts,
   prepare(options) {
     const {

@@ -111,6 +111,9 @@ export class PartyNode<Operations extends OperationDefinitions> {
 
   #failureOf(name: string, error: NodeApiError, advice: Advice): Error {
     const kind = this.#isIdentified && error.mayHaveBeenDone ? 'pending' : 'unavailable';
+    if (error instanceof NoAnswer && this.#call.terminal.interrupted.aborted) {
+      return new ChainFailed(kind, 'unreachable', `interrupted before ${this.name} answered: repeat the command`);
+    }
     if (error instanceof NoAnswer) {
       const how = 'start it with `orrery chain start`, or repeat its `orrery market join`';
       return new ChainFailed(kind, 'unreachable', `${this.name} does not answer (${error.reason}): ${how}`);
