@@ -40,7 +40,7 @@ test.each([[[]], [['src/actors/learning/worker.ts', 'src/live/a.ts', 'package.js
       sometimes.filter(
         (file) =>
           (!isLong(file) && !(costs[file]! > 10)) ||
-          /^test\/scenarios\.|tour\/|compatibility|journeys\/|\/package\./u.test(file),
+          /^test\/scenarios\.|tour\/|compatibility|journeys\/(?!three-owners|invited-swarm)|\/package\./u.test(file),
       ),
     ).toEqual([]);
     expect(files.filter((file) => !runs.some((run) => run.has(file)))).toEqual([]);

@@ -40,6 +40,9 @@ const alwaysInCi = [
   'test/end-to-end/main-job.long.test.ts',
 ];
 
+/** Costly journeys that rotate as other long files do. Each of their systems has another one that always runs. */
+const rotatingJourneys = ['test/end-to-end/journeys/three-owners', 'test/end-to-end/journeys/invited-swarm'];
+
 /** The tests that cover the pure folders. Those that explore thousands of states add no line, and are left out. */
 const covering = [
   'test/judge/',
@@ -76,6 +79,7 @@ export const isLong = (file: string): boolean => file.endsWith('.long.test.ts');
 
 /** Whether `.ci/run` takes a file only after a change near it, or in its turn (long-files.ts). */
 export function isRotating(file: string, costs: Costs): boolean {
+  if (isAmong(rotatingJourneys, file)) return true;
   if (tierOf(file, costs) === 'quick' || isCovering(file) || isAmong(alwaysInCi, file)) return false;
   return isLong(file) || secondsOf(file, costs) > alwaysSlowSecondsMax;
 }

@@ -5,6 +5,7 @@
 import { Step as SharedStep } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { act, type IssuedCommand, type RoleAction } from '../define.ts';
+import * as ending from './server-ending.ts';
 import * as serving from './serving.ts';
 import type { AsynchronousEvent, AsynchronousStep } from './step.ts';
 
@@ -53,6 +54,6 @@ export const publish = withFormerStep(serving.publish);
 export const evaluate = withFormerStep(serving.evaluate);
 export const report = withFormerStep(serving.report);
 export const watch = withFormerStep(serving.watch);
-export const noteFailure = withFormerStep(serving.noteFailure);
-export const noteDivergence = withFormerStep(serving.noteDivergence);
-export const dismiss = withFormerStep(serving.dismiss);
+export const noteFailure = withFormerStep(ending.noteFailure);
+export const noteDivergence = withFormerStep(ending.noteDivergence);
+export const dismiss = withFormerStep(ending.dismiss);

@@ -12,6 +12,7 @@ import { defineRole, roleSetup } from '../define.ts';
 import { periodMs } from '../delays.ts';
 import { learnerTasks } from '../learning/learner-role.ts';
 import { stepActions } from '../step-actions.ts';
+import * as ending from './server-ending.ts';
 import * as sites from './server-sites.ts';
 import * as serving from './serving.ts';
 import type { Server } from './serving.ts';
@@ -103,11 +104,11 @@ const machine = roleSetup<Server, AsynchronousEvent>()
       evaluate: serving.evaluate,
       report: serving.report,
       watch: serving.watch,
-      noteFailure: serving.noteFailure,
-      noteDivergence: serving.noteDivergence,
-      dismiss: serving.dismiss,
-      finish: serving.finish,
-      dismissSender: serving.dismissSender,
+      noteFailure: ending.noteFailure,
+      noteDivergence: ending.noteDivergence,
+      dismiss: ending.dismiss,
+      finish: ending.finish,
+      dismissSender: ending.dismissSender,
       poll: serving.poll,
       hearSite: serving.hearSite,
       beginFlush: (step) => step.set({ isFlushing: true }),

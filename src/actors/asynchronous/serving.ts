@@ -4,7 +4,6 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { counted } from '../../kernel/plain-words.ts';
-import { deviceFailed } from '../../kernel/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { leastUpdates } from '../../ml/rules/aggregation-rule.ts';
 import type { BufferApplied } from '../../protocols/asynchronous/invariants.ts';
@@ -33,12 +32,7 @@ import {
 } from '../../protocols/asynchronous/rules.ts';
 import { applyBufferTask, checkUpdateTask, readTallyTask } from '../../protocols/asynchronous/tasks.ts';
 import { evaluateCommand, firstWeightsCommand } from '../../protocols/learning/learner/commands.ts';
-import {
-  roundEvaluated,
-  roundFinished,
-  roundOpened,
-  taskFailed,
-} from '../../protocols/learning/learner/observations.ts';
+import { roundEvaluated, roundFinished, roundOpened } from '../../protocols/learning/learner/observations.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import { faultOfCount } from '../../protocols/learning/training/site-options.ts';
 import { mergeFields } from '../../protocols/learning/training/strategy.ts';
@@ -328,7 +322,7 @@ export function discardChecked(step: ServerStep, { result }: EventOf<'computed'>
 }
 
 /** One bad update may come from an unlucky batch. */
-const unfitMax = 3;
+export const unfitMax = 3;
 
 /** It takes every worker, so Byzantine ones cannot end a training while an honest one is left. */
 export function hasDiverged(server: Server): boolean {
@@ -428,7 +422,7 @@ export function publish(step: ServerStep): void {
   assign(step);
 }
 
-// Evaluating, waiting and ending
+// Evaluating and waiting
 
 /** A version that is made during an evaluation may be passed over for a later one. */
 export function isEvaluationDue(server: Server): boolean {
@@ -464,39 +458,4 @@ export function watch(step: ServerStep): void {
   const unfit = senders === 0 ? '' : ` Since an update last counted, ${counted(senders, 'worker')} sent bad values.`;
   const words = `The server has been at version ${model!.version} for longer than its patience: ${held}, and it waits for ${cause}.`;
   step.observe('parameter-server-waiting', { version: model!.version, words: words + unfit });
-}
-
-const roundOf = ({ model }: Server): number => (model?.version ?? 0) + 1;
-
-function noteStop(step: ServerStep, reason: string): void {
-  const round = roundOf(step.state);
-  sites.keepStopReason(step, reason);
-  step.observe('parameter-server-stopped', { round, words: `the server stopped in round ${round}: ${reason}` });
-}
-
-export function noteFailure(step: ServerStep, { task, reason }: EventOf<'computeFailed'>): void {
-  step.issue(taskFailed(task, reason, roundOf(step.state)));
-  if (reason !== deviceFailed) noteStop(step, reason);
-}
-
-export function noteDivergence(step: ServerStep): void {
-  const found = `the last ${unfitMax} updates of every worker had bad values, so the training has diverged`;
-  noteStop(step, `${found}; lower asynchronous.rate, momentum or serverRate`);
-}
-
-/** Observes that the training has reached its last round, or why it has not. */
-export function finish(step: ServerStep): void {
-  const stopped = step.state.attendance?.ending.stopped;
-  if (stopped === undefined) step.observe('parameter-server-finished', {});
-  else noteStop(step, stopped);
-}
-
-export function dismissSender(step: ServerStep, { from }: EventOf<'ResultQueried'>): void {
-  if (step.state.attendance === undefined) step.send(from, { kind: 'AssignmentsEnded' });
-  else sites.pollLateSite(step, from);
-}
-
-export function dismiss(step: ServerStep): void {
-  if (step.state.attendance !== undefined) return sites.deliver(step);
-  for (const worker of learnersOf(step.state.options)) step.send(worker, { kind: 'AssignmentsEnded' });
 }

@@ -29,8 +29,8 @@ export type FinalModel = Omit<FinishedModel, 'best'> & { readonly stepsCharged?:
 type Receiver = Pick<LocalStep['state'], 'options' | 'local'>;
 
 /**
- * The observation `model-received`; none without sites, noise or consents. The node must hold the weights. Whatever it
- * has heard, the count of steps is at least its own.
+ * The observation `model-received`; none without sites, noise or consents. The node must hold the weights. The count
+ * of steps is at least the node's own.
  */
 export function observeFinalModel({ options, local }: Receiver, model: FinalModel): RecordCommand[] {
   if (!guardsRows(options)) return [];

@@ -16,7 +16,7 @@ export const localLearnerProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any node; a training that it repeats is charged again',
-    byzantine: 'a site keeps its budget whatever all other nodes do',
+    byzantine: 'a site keeps its budget even if all other nodes lie',
     liars: ['swarm-peer', 'async-worker', 'gossip-learner'],
   },
   messages: [],

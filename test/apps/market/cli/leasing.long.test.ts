@@ -38,8 +38,7 @@ async function fetchAsAuditor(folder: string, file: string): Promise<void> {
   await auditor.fetch(owner.id, [{ blob: hash('sha256', bytes), bytes: bytes.length }]).finally(() => auditor.abort());
 }
 
-test('a leased model verifies offline, after a change of validators, and bad input costs nothing', async () => {
-  const folder = temporaryFolder();
+function commandsIn(folder: string) {
   const run = (line: string, ...more: string[]) => orreryHere([...line.split(' '), ...more], { folder });
   async function passes(line: string, ...more: string[]): Promise<string> {
     const { exitCode, stdout, stderr } = await run(line, ...more);
@@ -51,6 +50,12 @@ test('a leased model verifies offline, after a change of validators, and bad inp
   const fails = async (line: string, exitCode: number, words: string): Promise<void> =>
     expect(await run(line)).toMatchObject({ exitCode, stderr: expect.stringContaining(words) });
 
+  return { run, passes, json, fails };
+}
+
+test('a leased model verifies offline, after a change of validators, and bad input costs nothing', async () => {
+  const folder = temporaryFolder();
+  const { run, passes, json, fails } = commandsIn(folder);
   const files = { 'package.json': '{}', 'rows.csv': rows, 'shape.yaml': JSON.stringify(shape) };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   await passes('chain init --market --validators 1 --set nodes.owner=1 --set ledger.epochBlocks=10');

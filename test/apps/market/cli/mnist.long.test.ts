@@ -57,7 +57,6 @@ test.skipIf(dataFolder === undefined || !hasModule('numpy'))(
   'four providers train a CNN to 0.95 on held-out images (needs MNIST in ORRERY_DATA, and NumPy)',
   async () => {
     const user = createUser();
-    const polling = { ...patiently, interval: 5_000 };
     writeImages(join(user.folder, 'scans'));
 
     // No deadline passes, however slow the machine is.
@@ -67,7 +66,9 @@ test.skipIf(dataFolder === undefined || !hasModule('numpy'))(
     await user.run(`chain init --market --validators 1 --set nodes.provider=4 ${deadlines.join(' ')}`);
     await user.start(`chain start --port ${await freeRange(18)}`).waitFor(/validator-00 is process/u);
     const { control } = parse(user.read('chain/127.0.0.1/requester-00/node.yaml'));
-    await expect.poll(async () => (await fetch(`http://${control}/readyz`)).status, polling).toBe(200);
+    await expect
+      .poll(async () => (await fetch(`http://${control}/readyz`)).status, { ...patiently, interval: 5_000 })
+      .toBe(200);
 
     // The user's command lines are split at their spaces, so tabs stand between the words of a layer.
     const layers = 'conv 12 5 stride=2, relu, maxpool 2, dense 10'.replaceAll(' ', '\t');
@@ -79,6 +80,8 @@ test.skipIf(dataFolder === undefined || !hasModule('numpy'))(
 
     expect(model.accuracy).toBeGreaterThanOrEqual(0.95);
     expect(accuracyInPython(user, model.module)).toBeCloseTo(model.accuracy, 3);
-    await expect.poll(async () => (await countPaidLeases(user)).filter((paid) => paid > 0), polling).toHaveLength(4);
+    await expect
+      .poll(async () => (await countPaidLeases(user)).filter((paid) => paid > 0), { ...patiently, interval: 5_000 })
+      .toHaveLength(4);
   },
 );

@@ -145,3 +145,11 @@ describe('a deployed node', () => {
     }
   });
 });
+
+test('a swarm warns if half of its sites can finish without the others', () => {
+  const warns = (minGroup: number) => {
+    const words = Schema.decodeUnknownSync(swarmSection.schema)({ ...atSites, minGroup }) as ValueMap;
+    return swarmSection.advise!(words, { 'swarm-peer': 4 }).join().includes('of the 4 sites train on');
+  };
+  expect([2, 3].map(warns)).toEqual([true, false]);
+});

@@ -116,7 +116,7 @@ function composeEpsilon(members: readonly Member[]): number {
   return epsilonOf(charges.reduce<readonly Charge[]>(withCharge, []), members[0]!.terms.delta);
 }
 
-/** Nobody can tell from pseudonyms whether a person is at several owners, so both bounds are stated. */
+/** Pseudonyms do not show whether a person is at several owners, so both bounds are stated. */
 function privacyLines(members: readonly Member[]): string[] {
   const bound = (epsilon: number): string => `${boundWords(epsilon)} at δ = ${members[0]!.terms.delta} for a person`;
   const atOne = Math.max(...members.map((member) => composeEpsilon([member])));

@@ -1,0 +1,42 @@
+/** How a parameter server ends a training: after its last round, or early and with a reason. */
+import { deviceFailed } from '../../kernel/tasks.ts';
+import { taskFailed } from '../../protocols/learning/learner/observations.ts';
+import { learnersOf } from '../../protocols/learning/learner/options.ts';
+import * as sites from './server-sites.ts';
+import { unfitMax, type Server, type ServerStep } from './serving.ts';
+import type { EventOf } from './step.ts';
+
+const roundOf = ({ model }: Server): number => (model?.version ?? 0) + 1;
+
+function noteStop(step: ServerStep, reason: string): void {
+  const round = roundOf(step.state);
+  sites.keepStopReason(step, reason);
+  step.observe('parameter-server-stopped', { round, words: `the server stopped in round ${round}: ${reason}` });
+}
+
+export function noteFailure(step: ServerStep, { task, reason }: EventOf<'computeFailed'>): void {
+  step.issue(taskFailed(task, reason, roundOf(step.state)));
+  if (reason !== deviceFailed) noteStop(step, reason);
+}
+
+export function noteDivergence(step: ServerStep): void {
+  const found = `the last ${unfitMax} updates of every worker had bad values, so the training has diverged`;
+  noteStop(step, `${found}; lower asynchronous.rate, momentum or serverRate`);
+}
+
+/** Observes that the training has reached its last round, or why it has not. */
+export function finish(step: ServerStep): void {
+  const stopped = step.state.attendance?.ending.stopped;
+  if (stopped === undefined) step.observe('parameter-server-finished', {});
+  else noteStop(step, stopped);
+}
+
+export function dismissSender(step: ServerStep, { from }: EventOf<'ResultQueried'>): void {
+  if (step.state.attendance === undefined) step.send(from, { kind: 'AssignmentsEnded' });
+  else sites.pollLateSite(step, from);
+}
+
+export function dismiss(step: ServerStep): void {
+  if (step.state.attendance !== undefined) return sites.deliver(step);
+  for (const worker of learnersOf(step.state.options)) step.send(worker, { kind: 'AssignmentsEnded' });
+}
