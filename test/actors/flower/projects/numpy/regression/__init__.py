@@ -1,0 +1,1 @@
+"""Linear regression by FedAvg, with the Message API."""

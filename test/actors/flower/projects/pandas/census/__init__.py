@@ -1,0 +1,1 @@
+"""Means and counts of groups across tables, without a strategy."""

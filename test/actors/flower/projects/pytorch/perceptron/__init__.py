@@ -1,0 +1,1 @@
+"""A perceptron with batch normalisation, trained by FedAvg."""

@@ -1,0 +1,1 @@
+"""Linear regression behind the masks of SecAgg+."""

@@ -1,0 +1,1 @@
+"""Linear regression by FedAvg, with server_fn and NumPyClient."""

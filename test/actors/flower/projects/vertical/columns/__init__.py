@@ -1,0 +1,1 @@
+"""Vertical learning: each node has some columns, and the server has the labels."""
