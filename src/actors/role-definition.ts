@@ -105,6 +105,10 @@ export interface RoleDefinition {
     readonly clients: readonly NodeId[];
     readonly fallback: 'none' | 'direct';
   };
+  /** @internal Set on a role that exists only in the simulator. Live worlds and deployments refuse it with this. */
+  readonly whyNotLive?: string;
+  /** @internal Why a scenario is refused whose faults stop such a node, or fail its tasks. */
+  readonly whyNotStopped?: string;
   /** Whether a run is over once every living node of this role has reached a final state. */
   readonly concludes?: boolean;
   /** Whether a node of a role that concludes stays to serve calls instead. A run with calls does not await its end. */

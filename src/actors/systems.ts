@@ -6,6 +6,7 @@
  */
 import { asynchronous } from './asynchronous/system.ts';
 import { chain } from './chain/system.ts';
+import { flower } from './flower/system.ts';
 import { gossip } from './gossip/system.ts';
 import { inference } from './inference/system.ts';
 import { learning } from './learning/system.ts';
@@ -29,4 +30,5 @@ export const systems: readonly SystemDefinition[] = [
   asynchronous,
   swarm,
   inference,
+  flower,
 ];

@@ -299,8 +299,8 @@ export class Evaluation {
 
 function findingOf(property: Property, observation: Observation, outcome: Outcome): Finding {
   const { at, node, sequence } = outcome.failedAt ?? observation;
-  const { timeline } = outcome;
-  const verdict = outcome.isUndecided === true ? 'bounded' : 'fail';
+  const { timeline, signature } = outcome;
+  const verdict = outcome.isUndecided === true ? 'bounded' : (outcome.verdict ?? 'fail');
   const facts = outcome.facts ?? [wordlessFact(observation, node)];
   const message = outcome.because ?? `${property.name} does not hold`;
   return {
@@ -311,6 +311,7 @@ function findingOf(property: Property, observation: Observation, outcome: Outcom
     event: sequence,
     message,
     facts,
+    ...(signature !== undefined && { signature }),
     ...(timeline && { timeline }),
   };
 }

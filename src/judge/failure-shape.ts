@@ -19,7 +19,7 @@ export interface FailureShape {
   readonly roles: readonly string[];
   /** Kinds of the causing events; sorted, each once. */
   readonly kinds: readonly string[];
-  /** The message of a crash, which has no property, with every number and node left open. Otherwise empty. */
+  /** The message of a crash, which has no property, with every number and node left open; or a signature. */
   readonly words: string;
   /**
    * The pattern of nodes that the message names more than once: `A, A` where it names one twice, `A, …, A`
@@ -42,8 +42,8 @@ const wordsMax = 160;
 /** The shape of a finding; `causes` are its causal ancestors, nearest first. */
 export function failureShape(finding: Finding, causes: readonly Cause[]): FailureShape {
   // Which calls show a wrong history, at which nodes and after which events, is a matter of chance.
-  if (finding.timeline !== undefined) {
-    return { class: finding.class, property: finding.property, roles: [], kinds: [], words: '' };
+  if (finding.timeline !== undefined || finding.signature !== undefined) {
+    return { class: finding.class, property: finding.property, roles: [], kinds: [], words: finding.signature ?? '' };
   }
   const near = isCausedByItsEvent(finding) ? causes.slice(0, shapeDepth) : [];
   const isLack = finding.class === 'stalled' || finding.class === 'vacuous';
@@ -117,6 +117,7 @@ export type RecordedFinding = Pick<Finding, 'class' | 'property'> & Partial<Pick
 export function isFoundAgain({ message, facts = [], ...recorded }: RecordedFinding, finding: Finding): boolean {
   if (recorded.class !== finding.class || recorded.property !== finding.property) return false;
   if (message === undefined || finding.timeline !== undefined) return true;
+  if (finding.signature !== undefined) return message.startsWith(finding.signature);
   const [was, is] = [nodePatterns({ ...finding, message, facts }), nodePatterns(finding)];
   return was.named === is.named && was.facts === is.facts;
 }
@@ -128,7 +129,7 @@ export function failsTheSameWay(a: FailureShape, b: FailureShape): boolean {
 
 /** A shape on one line; equal lines are equal shapes. */
 export function shapeText({ class: verdict, property, roles, kinds, words, named, facts }: FailureShape): string {
-  const parts = [verdict, property === '' ? words : `"${property}"`];
+  const parts = [verdict, property === '' ? '' : `"${property}"`, words];
   if (roles.length > 0) parts.push(`at ${roles.join(', ')}`);
   if (kinds.length > 0) parts.push(`after ${kinds.join(', ')}`);
   if (named !== undefined) parts.push(`naming ${named}`);

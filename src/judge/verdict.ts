@@ -51,6 +51,8 @@ export interface Finding {
   readonly event: number;
   readonly message: string;
   readonly facts: readonly Fact[];
+  /** What identifies the failure, where its property says so: the type and place of an exception, for example. */
+  readonly signature?: string;
   /** The calls of operations that conflict. */
   readonly timeline?: CallTimeline;
 }

@@ -56,6 +56,10 @@ export interface Outcome {
    * An `eventually` that ends so is always `vacuous`.
    */
   readonly isInconclusive?: boolean;
+  /** @internal The start of `because` that identifies a violation. Those with equal signatures are one failure. */
+  readonly signature?: string;
+  /** @internal The class of a violation, where it is not `fail`. */
+  readonly verdict?: 'crash' | 'nondeterministic';
   /** The calls of operations that conflict. */
   readonly timeline?: CallTimeline;
 }

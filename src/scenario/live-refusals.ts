@@ -43,6 +43,9 @@ export function liveRefusals(
       refusals.push(`nodes.${name}: live nodes use a real proxy, set by --proxy`);
     }
   }
+  for (const { name, whyNotLive } of roles.values()) {
+    if (whyNotLive !== undefined && (cast[name]?.length ?? 0) > 0) refusals.unshift(`nodes.${name}: ${whyNotLive}`);
+  }
   return refusals.map((refusal) => `${refusal}. The world sim can do it.`);
 }
 

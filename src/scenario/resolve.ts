@@ -39,6 +39,7 @@ import { codeFiles, versionFilesIn, withOptionsOfVersions, wrongWithVersion } fr
 import { decodeStrictly, keysOf } from './schema-problems.ts';
 import { expandShortForms } from './short-forms.ts';
 import { nodeAt, parseSource, placeOf, type SourceNode } from './source.ts';
+import { checkStops } from './stop-refusals.ts';
 import { checkWarm, warmStartOf, type WarmWords } from './warm.ts';
 import { scenarioSchema, type ScenarioWords } from './words.ts';
 import { resolveWrap } from './wrap.ts';
@@ -306,10 +307,10 @@ class Resolver {
     context: ResolveContext,
   ): ResolvedScenario['faults'] {
     const written = resolveWrittenFaults(words.faults ?? [], virtualTimeMaxUs, context, this.#notes);
-    if (words.chaos === undefined) return written;
-    const plan = readChaos(words.chaos, virtualTimeMaxUs, context);
+    const plan = words.chaos && readChaos(words.chaos, virtualTimeMaxUs, context);
+    checkStops(written, plan, context);
     // Mistakes in the file would only be reported again, for faults that the file does not contain.
-    if (this.#problems.length > 0) return written;
+    if (plan === undefined || this.#problems.length > 0) return written;
     this.#options.onChaos?.(plan, context, written);
     const drawn = drawChaos(plan, context, fromUs, this.#draws(words));
     const taken = new Set(drawn.map(({ id }) => id));
@@ -318,7 +319,7 @@ class Resolver {
         this.#report(['faults', index, 'id'], `the id "${id}" is already used by a fault that chaos draws`);
       }
     }
-    return [...written, ...(words.chaos.kinds === undefined ? this.#possibleOf(drawn, words) : drawn)];
+    return [...written, ...(words.chaos?.kinds === undefined ? this.#possibleOf(drawn, words) : drawn)];
   }
 
   /** The drawn faults that the world can inject. All are drawn first, so that the rest are those of the simulator. */

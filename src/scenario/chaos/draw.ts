@@ -252,7 +252,18 @@ class Drawing {
       return { kind: 'state', role: role.role, state: role.aim! };
     }
     const nodes = manner === 'the same' ? this.#same(role) : role.nodes;
+    const { together } = this.#plan;
+    if (together !== undefined && role.atOnceMax === Infinity && this.#draws.chance(`${name} together`, together)) {
+      return { kind: 'nodes', nodes: this.#group(name, nodes) };
+    }
     return { kind: 'nodes', nodes: [this.#draws.pick(`${name} victim`, nodes)] };
+  }
+
+  /** Several nodes. Groups that leave none or one are likely at any size, because code tends to forget those cases. */
+  #group(name: string, nodes: readonly NodeId[]): NodeId[] {
+    const some = this.#draws.between(`${name} some`, 2, nodes.length);
+    const count = this.#draws.pick(`${name} group`, [nodes.length, Math.max(1, nodes.length - 1), some]);
+    return inIdOrder(this.#ranked(name, nodes).slice(0, count));
   }
 
   #lasting(name: string, maxUs: Micros): Micros {

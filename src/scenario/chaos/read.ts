@@ -40,6 +40,8 @@ export interface ChaosPlan {
   readonly kinds: readonly ChaosKind[];
   readonly swarm: number;
   readonly strikes: Range;
+  /** The chance that a fault strikes several nodes; absent for none. */
+  readonly together?: number;
   readonly lastingUs: Range;
   readonly recoveryUs: Micros;
   readonly records: readonly string[];
@@ -84,6 +86,7 @@ export function readChaos(words: ChaosWords, virtualTimeMaxUs: Micros, context: 
     kinds,
     swarm: words.swarm,
     strikes: words.strikes,
+    ...(words.together !== undefined && { together: words.together }),
     lastingUs: words.lasting,
     recoveryUs: words.recovery,
     records: words.at ?? [],
@@ -133,8 +136,11 @@ function checkKinds(
   }
 }
 
-function checkRoles({ atOnce, dead = {}, aim = {} }: ChaosWords, context: ResolveContext): void {
+function checkRoles({ atOnce, together = 0, dead = {}, aim = {} }: ChaosWords, context: ResolveContext): void {
   const { report } = context;
+  if (together > 0 && !Object.values(atOnce).includes('all')) {
+    report(['chaos', 'together'], 'applies only to roles whose atOnce is all: write that for a role, or together: 0%');
+  }
   if (Object.keys(atOnce).length === 0) report(['chaos', 'atOnce'], 'names no role, so no node would get a fault');
   for (const [role, count] of Object.entries(atOnce)) {
     const there = context.nodes.get(role)?.length ?? 0;

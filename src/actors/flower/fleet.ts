@@ -1,0 +1,106 @@
+/** The SuperLink's side towards SuperNodes: registration, heartbeats, delivery and replies. */
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import {
+  acceptsReply,
+  isDeliverable,
+  makeFlowerId,
+  onlineForUs,
+  type Registration,
+} from '../../protocols/flower/link-state.ts';
+import { listOnline, type LinkStep } from './link-context.ts';
+import type { EventOf } from './step.ts';
+
+/** Flower refuses to activate an id that is online, and the SuperNode exits. Starting it again takes this long. */
+const reactivateAfterUs: Micros = 5_000_000;
+
+function idOf({ state: { options } }: LinkStep, node: NodeId, life: number): number {
+  return makeFlowerId(node, options.ids === 'kept' ? 0 : life, options.seed);
+}
+
+function putNode(step: LinkStep, registration: Registration): void {
+  step.set({ nodes: { ...step.state.nodes, [registration.nodeId]: registration } });
+}
+
+/** Registers and activates a node, or keeps it online. */
+export function takeHeartbeat(step: LinkStep, { from: node, message: { life } }: EventOf<'FlowerHeartbeat'>): void {
+  const nodeId = idOf(step, node, life);
+  const known = step.state.nodes[nodeId];
+  const isRestart = known !== undefined && known.life !== life;
+  if (isRestart && step.mono < known.onlineUntilUs + reactivateAfterUs) return;
+
+  const session = known?.life === life ? known : { nodeId, node, life, answered: 0, pulled: null };
+  const registration: Registration = { ...session, status: 'online', onlineUntilUs: step.mono + onlineForUs };
+  putNode(step, registration);
+  if (known?.status !== 'online') step.observe('flower-node-online', { node, nodeId });
+  promptNode(step, registration);
+}
+
+/** Prompts a node that has a message to pull, or owes a reply. */
+export function promptNode(step: LinkStep, { nodeId, node, life, answered, pulled }: Registration): void {
+  const hasWork = pulled !== null || step.state.messages.some((one) => isDeliverable(one, nodeId, step.mono));
+  if (hasWork) step.send(node, { kind: 'FlowerPrompt', life, answered });
+}
+
+function setOffline(step: LinkStep, registration: Registration, status: Registration['status']): void {
+  const { node, nodeId, onlineUntilUs } = registration;
+  putNode(step, { ...registration, status, onlineUntilUs: Math.min(onlineUntilUs, step.mono) });
+  step.observe('flower-node-offline', { node, nodeId });
+}
+
+/** Marks the nodes whose heartbeats are overdue. */
+export function expireNodes(step: LinkStep): void {
+  for (const registration of listOnline(step.state)) {
+    if (registration.onlineUntilUs <= step.mono) setOffline(step, registration, 'offline');
+  }
+}
+
+/** A node that stops gracefully deactivates its id, and unregisters it unless it has a key. A crash says nothing. */
+export function takeLeave(step: LinkStep, { peer, reason }: EventOf<'linkDown'>): void {
+  if (reason !== 'closed') return;
+
+  const lives = listOnline(step.state).filter(({ node }) => node === peer);
+  const latest = lives.sort((a, b) => a.life - b.life).at(-1);
+  if (latest !== undefined) setOffline(step, latest, step.state.options.ids === 'kept' ? 'offline' : 'unregistered');
+}
+
+/** The sender of a pull or a reply; undefined if the frame is a repetition, or comes from another life. */
+function findSender(step: LinkStep, { from, message }: EventOf<'FlowerPull' | 'FlowerReply'>): Registration | undefined {
+  const sender = step.state.nodes[idOf(step, from, message.life)];
+  return sender?.life === message.life && message.serial === sender.answered + 1 ? sender : undefined;
+}
+
+/** Gives a node its oldest message, or again the one that a broken connection has lost. */
+export function deliverMessage(step: LinkStep, event: EventOf<'FlowerPull'>): void {
+  const sender = findSender(step, event);
+  if (sender === undefined) return;
+
+  const { messages } = step.state;
+  const instruction = sender.pulled ?? messages.find((one) => isDeliverable(one, sender.nodeId, step.mono))?.instruction;
+  if (instruction === undefined) return;
+
+  const { id } = instruction;
+  step.set({ messages: messages.map((one) => (one.instruction.id === id ? { ...one, isDelivered: true } : one)) });
+  putNode(step, { ...sender, pulled: instruction });
+  step.send(sender.node, { ...event.message, kind: 'FlowerMessage', nowUs: step.mono, instruction });
+}
+
+/** Stores a reply, unless its message has expired or the ServerApp has pulled an error in its place. */
+export function storeReply(step: LinkStep, event: EventOf<'FlowerReply'>): void {
+  const sender = findSender(step, event);
+  if (sender === undefined || sender.pulled === null) return;
+
+  const { reply, serial } = event.message;
+  const { messages } = step.state;
+  const { id } = sender.pulled;
+  const stored = messages.find(({ instruction }) => instruction.id === id);
+  if (stored !== undefined && acceptsReply(stored.instruction, reply, step.mono)) {
+    step.set({ messages: [...messages.filter((other) => other !== stored), { ...stored, reply }] });
+  } else {
+    step.reject('lateReply', sender.node);
+  }
+
+  const idle = { ...sender, answered: serial, pulled: null };
+  putNode(step, idle);
+  promptNode(step, idle);
+}

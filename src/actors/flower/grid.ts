@@ -1,0 +1,152 @@
+/** The SuperLink's side towards the ServerApp: it resumes the app with nodes and replies, and stores its messages. */
+import { present } from '../../kernel/assert.ts';
+import { abridged } from '../../kernel/plain-words.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { errorCodes, pullResultOf, type PullResult, type StoredMessage } from '../../protocols/flower/link-state.ts';
+import {
+  serverTask,
+  settingsOf,
+  type PythonFailure,
+  type ServerInput,
+  type ServerResult,
+  type ToldReply,
+  type Wait,
+} from '../../protocols/flower/tasks.ts';
+import { promptNode } from './fleet.ts';
+import { listOnline, type LinkStep } from './link-context.ts';
+import { advanceRound, closeRound, observeResult } from './rounds.ts';
+import { describeException, observeFailure, type EventOf } from './step.ts';
+
+const summaryLengthMax = 300;
+
+const linkErrors = {
+  messageUnavailable: 'the message has expired, or its node is not registered',
+  replyUnavailable: 'the reply has expired',
+  nodeUnavailable: 'the node is offline',
+} as const;
+
+function resultOf(step: LinkStep, message: StoredMessage): PullResult {
+  return pullResultOf(message, step.state.nodes[message.instruction.nodeId], step.mono);
+}
+
+/** Queues a changed result for Python, where it replaces one that the app has not pulled. */
+function queueResult(step: LinkStep, message: StoredMessage, result: PullResult): void {
+  if (result === message.told) return;
+
+  const { id, nodeId, round } = message.instruction;
+  const queue = (reply: ToldReply): void => step.set({ untold: [...step.state.untold, reply] });
+  if (result === 'pending') return queue({ to: id, content: null, withdrawn: true });
+
+  const about = { round, id, node: step.state.nodes[nodeId]?.node ?? '' };
+  if (result !== 'reply') {
+    const code = errorCodes[result];
+    step.observe('flower-replied', { ...about, code, summary: linkErrors[result] });
+    return queue({ to: id, content: null, error: { code }, fromLink: true });
+  }
+
+  const { content, error, createdUs, ttlUs, summary } = present(message.reply, 'the stored reply');
+  const shown = abridged(error?.reason ?? summary, summaryLengthMax);
+  step.observe('flower-replied', { ...about, code: error?.code ?? null, summary: shown });
+  queue({ to: id, content, ...(error && { error }), ...(ttlUs !== null && { createdUs, ttlUs }) });
+  if (error === null) step.set({ round: { ...step.state.round, replies: step.state.round.replies + 1 } });
+}
+
+/** Pulls for an app that waits in `send_and_receive`, so that Python need not run for each reply. */
+export function pullAwaited(step: LinkStep, { ids }: Wait): void {
+  const awaited = new Set(ids);
+  const messages: StoredMessage[] = [];
+  for (const message of step.state.messages) {
+    const result = awaited.has(message.instruction.id) ? resultOf(step, message) : 'pending';
+    if (result === 'pending') messages.push(message);
+    else queueResult(step, message, result);
+  }
+  if (messages.length < step.state.messages.length) step.set({ messages });
+}
+
+/** Whether the replies or the change that the app waits for have come. */
+export function isWaitOver(step: LinkStep, { ids, onChange }: Wait): boolean {
+  const { messages, untold, history } = step.state;
+  if (ids.length > 0 && !messages.some(({ instruction }) => ids.includes(instruction.id))) return true;
+  if (!onChange) return false;
+  if (untold.length > 0 || messages.some((message) => resultOf(step, message) !== message.told)) return true;
+
+  const online = listOnline(step.state).map(({ nodeId }) => nodeId);
+  return online.join() !== history.at(-1)?.nodes.join();
+}
+
+/** Lets the ServerApp run until it next waits. */
+export function resumeServer(step: LinkStep, nowUs: Micros): void {
+  const messages: StoredMessage[] = [];
+  for (const message of step.state.messages) {
+    const told = resultOf(step, message);
+    queueResult(step, message, told);
+    if (told !== 'messageUnavailable') messages.push({ ...message, told });
+  }
+
+  const nodes = listOnline(step.state).map(({ nodeId }) => nodeId);
+  const history = [...step.state.history, { nowUs, nodes, replies: step.state.untold }];
+  step.set({ messages, history, untold: [], wait: null });
+
+  const input: ServerInput = { settings: settingsOf(step.state.options), after: step.state.digest, history };
+  step.compute(serverTask.name, `step-${history.length}`, input);
+}
+
+/** Handles what the ServerApp did. */
+export function takeResult(step: LinkStep, event: EventOf<'computed'>): void {
+  const result = event.result as ServerResult | PythonFailure;
+  if ('failure' in result) {
+    observeFailure(step, result);
+    return endServer(step, []);
+  }
+
+  const pulled = new Set(result.pulled);
+  const messages = step.state.messages.filter(({ instruction }) => !pulled.has(instruction.id));
+  step.set({ messages, digest: result.at });
+  observeResult(step, result);
+  storePushed(step, result);
+
+  const { wait, end, contents } = result;
+  if (wait !== undefined) {
+    step.set({ wait });
+    const online = listOnline(step.state).length;
+    return step.observe('flower-waiting', { place: wait.place, replies: wait.ids.length, online });
+  }
+
+  const { exception, files = [] } = present(end, 'the end of a ServerApp that does not wait');
+  if (exception === undefined) closeRound(step);
+  else step.observe('flower-server-raised', describeException(exception));
+  const written = files.map(({ path, content }) => ({ path, content: contents[content]!.ref }));
+  endServer(step, written);
+}
+
+/** Ends the run where the ServerApp could not be resumed. */
+export function takeFailure(step: LinkStep, { reason }: EventOf<'computeFailed'>): void {
+  step.observe('flower-python-failed', { reason, traceback: [] });
+  endServer(step, []);
+}
+
+function endServer(step: LinkStep, files: NonNullable<LinkStep['state']['end']>['files']): void {
+  step.set({ end: { files } });
+  step.observe('flower-ended', { files });
+}
+
+function storePushed(step: LinkStep, { pushed, contents }: ServerResult): void {
+  const [first] = pushed;
+  if (first === undefined) return;
+
+  advanceRound(step, first);
+  const { options, history, messages } = step.state;
+  const round = step.state.round.number;
+  const createdUs = history.at(-1)!.nowUs;
+  const stored = pushed.map(({ id, node: nodeId, type, group, ...message }): StoredMessage => {
+    const { ref: content, summary } = contents[message.content]!;
+    const ttlUs = Math.min(message.ttlUs, options.ttl ?? Infinity);
+    const instruction = { id, nodeId, type, group, round, createdUs, ttlUs, content, summary };
+    return { instruction, isDelivered: false, reply: null, told: 'pending' };
+  });
+  step.set({ messages: [...messages, ...stored] });
+
+  const { type, summary } = stored[0]!.instruction;
+  step.observe('flower-pushed', { round, count: pushed.length, type, summary });
+  for (const node of listOnline(step.state)) if (node.pulled === null) promptNode(step, node);
+}

@@ -1,0 +1,57 @@
+/** The state of the SuperLink. */
+import type { StartInput } from '../../kernel/contract.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { Registration, StoredMessage } from '../../protocols/flower/link-state.ts';
+import type { FlowerData } from '../../protocols/flower/observations.ts';
+import { flowerOptionsOf, type FlowerOptions } from '../../protocols/flower/options.ts';
+import type { Resumption, ToldReply, Wait } from '../../protocols/flower/tasks.ts';
+import type { FlowerStep } from './step.ts';
+
+export interface LinkContext {
+  readonly options: FlowerOptions;
+  /** By Flower's id. */
+  readonly nodes: { readonly [nodeId: string]: Registration };
+  /** In the order of their pushes. One that gets its reply moves to the end. */
+  readonly messages: readonly StoredMessage[];
+  /** What Python will be told at the next resumption. */
+  readonly untold: readonly ToldReply[];
+  /** All that the ServerApp has learned, from which Python can rebuild it. */
+  readonly history: readonly Resumption[];
+  /** Python's digest of the ServerApp's inputs and outputs so far. */
+  readonly digest: string;
+  /** Null while the ServerApp runs. */
+  readonly wait: Wait | null;
+  readonly alarmAtUs: Micros | null;
+  /** The open round, the type of its last messages, and its replies without an error. */
+  readonly round: { readonly number: number; readonly type: string; readonly replies: number };
+  /** Null until the ServerApp has ended. */
+  readonly end: FlowerData['flower-ended'] | null;
+}
+
+export type LinkStep = FlowerStep<LinkContext>;
+
+/** SuperNodes that start with the link have registered by then. */
+const serverStartUs: Micros = 2_000_000;
+
+/** The state before any node has registered. */
+export function firstContext({ config }: StartInput): LinkContext {
+  return {
+    options: flowerOptionsOf(config),
+    nodes: {},
+    messages: [],
+    untold: [],
+    history: [],
+    digest: '',
+    wait: { untilUs: serverStartUs, ids: [], onChange: false, place: 'its start' },
+    alarmAtUs: null,
+    round: { number: 0, type: '', replies: 0 },
+    end: null,
+  };
+}
+
+/** The nodes that are online, in the order of their ids. */
+export function listOnline({ nodes }: LinkContext): Registration[] {
+  return Object.values(nodes)
+    .filter(({ status }) => status === 'online')
+    .sort((a, b) => a.nodeId - b.nodeId);
+}

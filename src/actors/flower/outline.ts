@@ -1,0 +1,8 @@
+/** What the framework knows of the system `flower` without loading its roles. */
+import type { SystemOutline } from '../system.ts';
+
+export const flowerOutline: SystemOutline = {
+  name: 'flower',
+  about: 'A Flower project runs unchanged on a simulated SuperLink and SuperNodes.',
+  progress: { opened: 'flower-round-opened', closed: 'flower-round-closed', field: 'round', count: 'rounds' },
+};

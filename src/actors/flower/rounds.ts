@@ -1,0 +1,45 @@
+/** The rounds and metrics of a ServerApp. Flower's runtime has no rounds, so they are read from its messages. */
+import type { Pushed, ServerResult } from '../../protocols/flower/tasks.ts';
+import type { LinkContext, LinkStep } from './link-context.ts';
+
+/** Where a message names no round, each batch opens one, except for set-up and an evaluation after training. */
+function roundOf({ round, group, type }: Pushed, open: LinkContext['round']): number {
+  if (round !== undefined) return round;
+  if (/^\d{1,9}$/u.test(group)) return Number(group);
+
+  const endsTraining = type.startsWith('evaluate') && open.type.startsWith('train');
+  return endsTraining || type.startsWith('get_') ? open.number : open.number + 1;
+}
+
+/** Opens the round of a batch's first message, unless it is open. */
+export function advanceRound(step: LinkStep, first: Pushed): void {
+  const { round } = step.state;
+  const number = roundOf(first, round);
+  if (number <= round.number) return step.set({ round: { ...round, type: first.type } });
+
+  closeRound(step);
+  step.set({ round: { number, type: first.type, replies: 0 } });
+  step.observe('flower-round-opened', { round: number });
+}
+
+/** Closes the open round, if there is one. */
+export function closeRound(step: LinkStep): void {
+  const { number: round, replies } = step.state.round;
+  if (round === 0) return;
+
+  step.observe('flower-measured', { round, metrics: {}, replies });
+  step.observe('flower-round-closed', { round });
+}
+
+/** Observes the metrics of a result as `SOURCE.NAME`, and whether its arrays are finite. */
+export function observeResult(step: LinkStep, { metrics, contents, finite }: ServerResult): void {
+  for (const { source, round, values } of metrics) {
+    const named = Object.entries(values).flatMap(([name, value]) =>
+      value === null ? [] : [[`${source}.${name}`, value] as const],
+    );
+    step.observe('flower-measured', { round, metrics: Object.fromEntries(named) });
+  }
+
+  const isFinite = finite && !contents.some((content) => content.finite === false);
+  if (!isFinite || contents.length > 0) step.observe('flower-weights', { round: step.state.round.number, isFinite });
+}

@@ -1,0 +1,203 @@
+/**
+ * The SuperNode: it sends heartbeats, pulls one message at a time, and pushes the reply of its ClientApp.
+ *
+ * As in Flower, the app's state and the pulled message are in memory, so a restart loses both.
+ */
+import { present } from '../../kernel/assert.ts';
+import type { BlobRef } from '../../kernel/blobs.ts';
+import type { StartInput } from '../../kernel/contract.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { abridged } from '../../kernel/plain-words.ts';
+import { Step } from '../../kernel/step.ts';
+import { deviceFailed } from '../../kernel/tasks.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { errorCodes, heartbeatEveryUs } from '../../protocols/flower/link-state.ts';
+import type { Reply } from '../../protocols/flower/messages.ts';
+import { flowerOptionsOf, type FlowerOptions } from '../../protocols/flower/options.ts';
+import { flowerProtocol } from '../../protocols/flower/protocol.ts';
+import {
+  clientTask,
+  settingsOf,
+  type ClientInput,
+  type ClientResult,
+  type PythonFailure,
+} from '../../protocols/flower/tasks.ts';
+import { timerId } from '../alarms.ts';
+import { defineRole, roleSetup } from '../define.ts';
+import { stepActions } from '../step-actions.ts';
+import {
+  describeException,
+  floorToSecond,
+  observeFailure,
+  whyNotLive,
+  type EventOf,
+  type FlowerEvent,
+  type FlowerStep,
+} from './step.ts';
+
+interface NodeContext {
+  readonly link: NodeId;
+  readonly life: number;
+  readonly options: FlowerOptions;
+  readonly site: ClientInput['site'];
+  /** The ClientApp's `Context.state`. */
+  readonly appState: BlobRef | null;
+  /** The serial and round of the last message that it pulled. */
+  readonly serial: number;
+  readonly round: number;
+  /** The link's clock minus this node's. */
+  readonly clockOffsetUs: Micros;
+  readonly isBusy: boolean;
+  /** The last reply, which is pushed again if a broken connection has lost it. */
+  readonly reply: Reply | null;
+}
+
+type NodeStep = FlowerStep<NodeContext>;
+
+const heartbeatTimer = timerId('supernode', 'heartbeat');
+const sleepTimer = timerId('supernode', 'sleep');
+/** A fault that strikes within this time after the start makes the node come late. */
+const registerAfterUs: Micros = 600_000;
+const retryAfterUs: Micros = 3_000_000;
+/** Keeps an error reply within one frame. */
+const reasonLengthMax = 8_000;
+
+function firstContext({ self, incarnation, config }: StartInput): NodeContext {
+  const { superlink = [], supernode = [] } = config['known'] as { readonly [role: string]: readonly NodeId[] };
+  const options = flowerOptionsOf(config);
+  return {
+    link: present(superlink[0], 'the superlink'),
+    life: incarnation,
+    options,
+    site: { partition: supernode.indexOf(self), partitions: supernode.length, nodeConfig: options.nodeConfig },
+    appState: null,
+    serial: 0,
+    round: 0,
+    clockOffsetUs: 0,
+    isBusy: false,
+    reply: null,
+  };
+}
+
+function begin(step: NodeStep): void {
+  step.observe('flower-node-started', {});
+  step.arm(heartbeatTimer, registerAfterUs);
+}
+
+function sendHeartbeat(step: NodeStep): void {
+  step.send(step.state.link, { kind: 'FlowerHeartbeat', life: step.state.life });
+  step.arm(heartbeatTimer, heartbeatEveryUs);
+}
+
+/** The link answers a heartbeat with a prompt if a frame may have been lost. */
+function retrySoon(step: NodeStep): void {
+  step.arm(heartbeatTimer, retryAfterUs);
+}
+
+function answerPrompt(step: NodeStep, { message }: EventOf<'FlowerPrompt'>): void {
+  const { link, life, serial, isBusy } = step.state;
+  if (message.life !== life || isBusy) return;
+
+  if (message.answered < serial) pushReply(step);
+  else step.send(link, { kind: 'FlowerPull', life, serial: serial + 1 });
+}
+
+function callClient(step: NodeStep, { message }: EventOf<'FlowerMessage'>): void {
+  const { life, options, site, appState, isBusy } = step.state;
+  const { serial, nowUs, instruction } = message;
+  if (message.life !== life || isBusy || serial !== step.state.serial + 1) return;
+
+  const { round, id, type, summary } = instruction;
+  step.set({ serial, round, clockOffsetUs: nowUs - step.mono, isBusy: true, reply: null });
+  step.observe('flower-pulled', { round, id, type, summary });
+  step.compute(clientTask.name, `message-${serial}`, {
+    settings: settingsOf(options),
+    site,
+    nowUs: Math.max(instruction.createdUs, floorToSecond(nowUs)),
+    durationUs: options.clientTime,
+    instruction,
+    state: appState,
+  } satisfies ClientInput);
+}
+
+function takeResult(step: NodeStep, event: EventOf<'computed'>): void {
+  const result = event.result as ClientResult | PythonFailure;
+  if ('failure' in result) {
+    observeFailure(step, result);
+    return replyWithCrash(step);
+  }
+
+  if (result.exception !== undefined) {
+    const isAllowed = step.state.options.clientsMayRaise;
+    step.observe('flower-client-raised', { ...describeException(result.exception), isAllowed });
+  }
+  finishCall(step, result);
+}
+
+function takeFailure(step: NodeStep, { reason }: EventOf<'computeFailed'>): void {
+  if (reason !== deviceFailed) step.observe('flower-python-failed', { reason, traceback: [] });
+  replyWithCrash(step);
+}
+
+/** Replies as a SuperNode does whose ClientApp's process has died. */
+function replyWithCrash(step: NodeStep): void {
+  const error = { code: errorCodes.clientCrashed, reason: 'ClientApp stopped responding.' };
+  finishCall(step, { content: null, state: step.state.appState, error });
+}
+
+function finishCall(step: NodeStep, result: ClientResult): void {
+  const { content, state, summary = '', sleptUs = 0, ttlUs = null } = result;
+  const error = result.error && { code: result.error.code, reason: abridged(result.error.reason ?? '', reasonLengthMax) };
+  const createdUs = step.mono + step.state.clockOffsetUs + sleptUs;
+  step.set({ appState: state, reply: { content, error: error ?? null, createdUs, ttlUs, summary } });
+
+  if (sleptUs > 0) step.arm(sleepTimer, sleptUs);
+  else pushReply(step);
+}
+
+function pushReply(step: NodeStep): void {
+  const { link, life, serial, round, reply } = step.state;
+  step.set({ isBusy: false });
+  step.send(link, { kind: 'FlowerReply', life, serial, round, reply: present(reply, 'the reply to push') });
+}
+
+const { actions } = stepActions(
+  (context: NodeContext, event: FlowerEvent): NodeStep => new Step({ ...context }, event),
+);
+
+const machine = roleSetup<NodeContext, FlowerEvent>()
+  .extend({
+    actions: actions({ begin, sendHeartbeat, retrySoon, answerPrompt, callClient, takeResult, takeFailure, pushReply }),
+  })
+  .createMachine({
+    id: 'supernode',
+    context: ({ input }) => firstContext(input),
+    initial: 'running',
+    states: {
+      running: {
+        on: {
+          restored: { actions: 'begin' },
+          linkDown: { actions: 'retrySoon' },
+          sendRefused: { actions: 'retrySoon' },
+          FlowerPrompt: { actions: 'answerPrompt' },
+          FlowerMessage: { actions: 'callClient' },
+          computed: { actions: 'takeResult' },
+          computeFailed: { actions: 'takeFailure' },
+          [heartbeatTimer]: { actions: 'sendHeartbeat' },
+          [sleepTimer]: { actions: 'pushReply' },
+        },
+      },
+    },
+  });
+
+/** The role `supernode`. */
+export const supernode = defineRole({
+  name: 'supernode',
+  about: "Runs a Flower project's ClientApp on one partition.",
+  machine,
+  protocols: [flowerProtocol],
+  knows: ['superlink', 'supernode'],
+  tasks: [clientTask],
+  ticks: true,
+  whyNotLive,
+});

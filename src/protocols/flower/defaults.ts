@@ -1,0 +1,24 @@
+/** The keys of a scenario that a Flower project gets where its user writes none. */
+
+/** A wait for a message's default TTL of 12 hours is no stall, so only the end of a day stops a run. */
+export const projectDefaults = {
+  draws: 4,
+  nodes: { superlink: 1, supernode: 4 },
+  limits: { virtualTime: '24h', stalledAfter: 'off' },
+  expect: [{ eventually: 'the ServerApp ends' }],
+} as const;
+
+/**
+ * The `chaos` of a hunt. No node stays dead, because an app may rightly wait for it. Outages last up to three times the
+ * minute after which a node is offline, and the slowest calls exceed the hour for which Flower's strategies wait.
+ */
+export const projectChaos = {
+  until: '6m',
+  atOnce: { supernode: 'all' },
+  kinds: ['kill', 'leave', 'pause', 'compute', 'slow'],
+  strikes: '2..8',
+  together: '50%',
+  lasting: '1s..3m',
+  at: ['flower-pushed', 'flower-replied', 'flower-node-started'],
+  strength: { fail: '100%', slow: 300 },
+} as const;

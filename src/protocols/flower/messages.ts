@@ -1,0 +1,50 @@
+/**
+ * The frames between SuperNodes and the SuperLink, after Flower's Fleet API.
+ *
+ * A real SuperNode polls. Here the link prompts it, which saves the idle polls. `life` is the node's incarnation, and
+ * `serial` counts the messages that this life has pulled, so that a frame of a broken connection can be sent again.
+ */
+import * as Schema from 'effect/Schema';
+import { BlobRefSchema, CountSchema, defineMessage, type MessageIn } from '../define.ts';
+
+const Instruction = Schema.Struct({
+  id: Schema.String,
+  nodeId: Schema.Finite,
+  type: Schema.String,
+  group: Schema.String,
+  round: CountSchema,
+  createdUs: CountSchema,
+  ttlUs: Schema.Finite,
+  content: BlobRefSchema,
+  summary: Schema.String,
+});
+
+/** A message of the ServerApp. */
+export type Instruction = typeof Instruction.Type;
+
+const Reply = Schema.Struct({
+  content: Schema.NullOr(BlobRefSchema),
+  error: Schema.NullOr(Schema.Struct({ code: Schema.Int, reason: Schema.String })),
+  createdUs: CountSchema,
+  /** Null for a reply that expires with its instruction. */
+  ttlUs: Schema.NullOr(Schema.Finite),
+  summary: Schema.String,
+});
+
+/** A SuperNode's reply to an instruction. */
+export type Reply = typeof Reply.Type;
+
+const life = CountSchema;
+const serial = CountSchema;
+
+/** All kinds of frames. */
+export const flowerMessages = [
+  defineMessage('FlowerHeartbeat', { life }, [], { isUrgent: () => true }),
+  defineMessage('FlowerPrompt', { life, answered: serial }, ['answered']),
+  defineMessage('FlowerPull', { life, serial }, ['serial']),
+  defineMessage('FlowerMessage', { life, serial, nowUs: CountSchema, instruction: Instruction }, ['serial']),
+  defineMessage('FlowerReply', { life, serial, round: CountSchema, reply: Reply }, ['serial']),
+] as const;
+
+/** Any frame. */
+export type FlowerMessage = MessageIn<typeof flowerMessages>;

@@ -1,0 +1,51 @@
+/** What the SuperLink and the SuperNodes observe. */
+import * as Schema from 'effect/Schema';
+import { BlobRefSchema, CountSchema, NodeIdSchema, type DataByKind } from '../define.ts';
+
+const Text = Schema.String;
+const round = CountSchema;
+const traceback = Schema.Array(Text);
+const exception = { type: Text, error: Text, place: Text, traceback };
+
+/** The fields of each kind. */
+export const flowerRecordFields = {
+  'flower-node-started': {},
+  'flower-node-online': { node: NodeIdSchema, nodeId: CountSchema },
+  'flower-node-offline': { node: NodeIdSchema, nodeId: CountSchema },
+  'flower-round-opened': { round },
+  'flower-round-closed': { round },
+  'flower-pushed': { round, count: CountSchema, type: Text, summary: Text },
+  'flower-pulled': { round, id: Text, type: Text, summary: Text },
+  'flower-replied': { round, id: Text, node: Text, code: Schema.NullOr(Schema.Int), summary: Text },
+  'flower-waiting': { place: Text, replies: CountSchema, online: CountSchema },
+  'flower-measured': { round, metrics: Schema.Record(Text, Schema.Finite), replies: Schema.optionalKey(CountSchema) },
+  'flower-weights': { round, isFinite: Schema.Boolean },
+  'flower-client-raised': { ...exception, isAllowed: Schema.Boolean },
+  'flower-server-raised': exception,
+  'flower-ended': { files: Schema.Array(Schema.Struct({ path: Text, content: BlobRefSchema })) },
+  'flower-unrepeatable': { reason: Text, traceback },
+  'flower-python-failed': { reason: Text, traceback },
+};
+
+/** The data of each kind. */
+export type FlowerData = DataByKind<typeof flowerRecordFields>;
+
+/** What each kind says. */
+export const flowerRecords: Readonly<Record<keyof FlowerData, string>> = {
+  'flower-node-started': 'a SuperNode started with an empty state, and has yet to register',
+  'flower-node-online': 'the SuperLink counts a `node` as online, under its `nodeId`',
+  'flower-node-offline': 'a `node` has left, or has sent no heartbeat for a minute',
+  'flower-round-opened': 'the ServerApp pushed the first messages of a `round`',
+  'flower-round-closed': 'the ServerApp began a later round, or returned',
+  'flower-pushed': 'the ServerApp pushed `count` messages of a `type`',
+  'flower-pulled': 'a SuperNode gave a message to its ClientApp',
+  'flower-replied': "the SuperLink has a reply for the ServerApp; `code` is Flower's error code, or null",
+  'flower-waiting': 'the ServerApp waits at a `place` in its code',
+  'flower-measured': 'the ServerApp has aggregated or central `metrics`, or a round closed with so many `replies`',
+  'flower-weights': 'whether the arrays that the ServerApp aggregated, sent or returned are finite',
+  'flower-client-raised': 'a ClientApp raised an exception, which becomes an error reply',
+  'flower-server-raised': 'the ServerApp raised an exception, which ends it',
+  'flower-ended': 'the ServerApp ended, and has written these `files`',
+  'flower-unrepeatable': 'the app gave another result for the same input',
+  'flower-python-failed': 'Python could not load the app, did not return, or died',
+};

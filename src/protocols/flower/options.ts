@@ -1,0 +1,59 @@
+/** What a scenario may set under `flower`. Durations decode to microseconds, and `off` to null. */
+import * as Schema from 'effect/Schema';
+import type { ValueMap } from '../../kernel/codec.ts';
+import { AnyValueSchema, CountSchema, SectionRefused, type SectionDefinition } from '../define.ts';
+import { described, DurationUs, DurationUsOrOff, withDefault } from '../quantities.ts';
+import { flowerProgram } from './program.ts';
+
+const Scalar = Schema.Union([Schema.String, Schema.Finite, Schema.Boolean]);
+
+const FlowerSection = Schema.Struct({
+  project: described(withDefault(Schema.String, '.'), 'The folder with pyproject.toml, as seen from the scenario.'),
+  config: described(
+    withDefault(Schema.Record(Schema.String, AnyValueSchema), {}),
+    'Replaces values of `[tool.flwr.app.config]`.',
+  ),
+  nodeConfig: described(
+    withDefault(Schema.Record(Schema.String, Scalar), {}),
+    'The `node_config` of every SuperNode, beside `partition-id` and `num-partitions`.',
+  ),
+  ids: described(
+    withDefault(Schema.Literals(['new', 'kept']), 'new'),
+    'The id of a SuperNode after a restart. Flower keeps it only if the node authenticates with a key.',
+  ),
+  ttl: described(withDefault(DurationUsOrOff, 'off'), 'Lets messages expire after this time, if their TTL is longer.'),
+  clientTime: described(
+    withDefault(DurationUs, '20s'),
+    'The virtual time that a ClientApp takes for a message, on a device of 1 GFLOP/s.',
+  ),
+  clientsMayRaise: described(
+    withDefault(Schema.Boolean, false),
+    'Whether an exception of a ClientApp is only an error reply, and does not fail the run.',
+  ),
+  seed: described(withDefault(CountSchema, 0), "Seeds the app's generators. The run's seed decides faults and timing."),
+  timeout: described(withDefault(DurationUs, '10m'), 'The real time that one call into the app may take.'),
+});
+
+/** `config.flower` of both roles. */
+export type FlowerOptions = typeof FlowerSection.Type;
+
+/** The section `flower`. */
+export const flowerSection: SectionDefinition = {
+  key: 'flower',
+  about: 'A Flower project, whose ServerApp and ClientApp run unchanged.',
+  schema: FlowerSection,
+  program: (section) => flowerProgram(section as FlowerOptions),
+  prepare(section, { counts: { superlink = 0, supernode = 0 } }) {
+    if (superlink !== 1 || supernode === 0) {
+      const remedy = 'write nodes: { superlink: 1, supernode: 4 }';
+      throw new SectionRefused(`needs one superlink and at least one supernode: ${remedy}`, []);
+    }
+    if (section['ttl'] === 0) throw new SectionRefused('must be longer than 0us, or off', ['ttl']);
+
+    // The path differs between machines, so it must not reach the actors.
+    return { ...section, project: '' };
+  },
+};
+
+/** The options of a node's configuration. */
+export const flowerOptionsOf = (config: ValueMap): FlowerOptions => config[flowerSection.key] as FlowerOptions;

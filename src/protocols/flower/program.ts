@@ -1,0 +1,23 @@
+/** The Python process that runs a project's apps: sdk/python/orrery_trainer/flower_app. */
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { ProgramDefinition } from '../define.ts';
+
+type ProgramOptions = { readonly project: string; readonly config: ValueMap; readonly timeout: Micros };
+
+/** The time that Python gets beyond its own limit, to say where the app hangs. */
+const graceMs = 10_000;
+
+/** The program of the section `flower`. */
+export function flowerProgram({ project, config, timeout }: ProgramOptions): ProgramDefinition {
+  const limitMs = Math.ceil(timeout / 1_000);
+  const quoted = `'${project.replaceAll("'", String.raw`'\''`)}'`;
+  return {
+    key: 'project',
+    command: `exec "\${ORRERY_PYTHON:-python3}" -m orrery_trainer.flower_app ${quoted}`,
+    timeoutMs: limitMs + graceMs,
+    processes: 1,
+    opening: () => ({ head: { call: 'open', config, limitMs }, body: [] }),
+    advise: ({ warnings }) => (Array.isArray(warnings) ? warnings.map(String) : []),
+  };
+}

@@ -1,0 +1,180 @@
+/** The two calls into Python: resuming the ServerApp until it waits, and giving one message to a ClientApp. */
+import type { BlobRef } from '../../kernel/blobs.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { askProgram, type ProgramReply, type ProgramRequest } from '../../kernel/programs.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/tasks.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { Instruction, Reply } from './messages.ts';
+import type { FlowerOptions } from './options.ts';
+
+/** An uncaught exception of the app. */
+export type PythonException = {
+  readonly type: string;
+  readonly message: string;
+  readonly place: string;
+  readonly traceback: readonly string[];
+};
+
+/** The result of either task where Python could not serve the call. */
+export type PythonFailure = {
+  readonly failure: { readonly kind: string; readonly reason: string; readonly traceback: readonly string[] };
+};
+
+/** What Python is told of the message `to`. Its other fields go on the wire as they are. */
+export type ToldReply = { readonly to: string; readonly content: BlobRef | null } & ValueMap;
+
+/** What the ServerApp learns when it is resumed. */
+export type Resumption = {
+  readonly nowUs: Micros;
+  readonly nodes: readonly number[];
+  readonly replies: readonly ToldReply[];
+};
+
+/** The app goes on at `untilUs`, once all `ids` have replies, or with `onChange` at any reply or change of nodes. */
+export type Wait = {
+  readonly untilUs?: Micros;
+  readonly ids: readonly string[];
+  readonly onChange: boolean;
+  readonly place: string;
+};
+
+type Settings = { readonly config: ValueMap; readonly seed: number; readonly limitMs: number };
+
+/** `after` is the `at` of the last result, which all of `history` but its last entry has led to. */
+export type ServerInput = {
+  readonly settings: Settings;
+  readonly after: string;
+  readonly history: readonly Resumption[];
+};
+
+/** A message as the ServerApp pushes it. */
+export type Pushed = Pick<Instruction, 'id' | 'type' | 'group' | 'ttlUs'> & {
+  readonly node: number;
+  readonly round?: number;
+  readonly content: number;
+};
+
+/** What the ServerApp did until it waited or ended. `content` and `arrays` are indices into `contents`. */
+export type ServerResult = {
+  readonly at: string;
+  readonly pushed: readonly Pushed[];
+  readonly pulled?: readonly string[];
+  readonly contents: readonly { readonly ref: BlobRef; readonly summary: string; readonly finite: boolean }[];
+  readonly metrics: readonly {
+    readonly source: string;
+    readonly round: number;
+    readonly values: { readonly [name: string]: number | null };
+  }[];
+  readonly finite: boolean;
+  readonly wait?: Wait;
+  readonly end?: {
+    readonly exception?: PythonException;
+    readonly arrays?: number;
+    readonly files?: readonly { readonly path: string; readonly content: number }[];
+  };
+};
+
+/** One message for a ClientApp, with the state that its last one left. */
+export type ClientInput = {
+  readonly settings: Settings;
+  readonly site: { readonly partition: number; readonly partitions: number; readonly nodeConfig: ValueMap };
+  readonly nowUs: Micros;
+  readonly durationUs: Micros;
+  readonly instruction: Instruction;
+  readonly state: BlobRef | null;
+};
+
+/** What a ClientApp made of a message. */
+export type ClientResult = {
+  readonly content: BlobRef | null;
+  readonly state: BlobRef | null;
+  readonly summary?: string;
+  readonly sleptUs?: Micros;
+  readonly ttlUs?: Micros;
+  readonly error?: NonNullable<Reply['error']>;
+  readonly exception?: PythonException;
+};
+
+/** The options that every call carries. */
+export function settingsOf({ config, seed, timeout }: FlowerOptions): Settings {
+  return { config, seed, limitMs: Math.ceil(timeout / 1_000) };
+}
+
+function askPython(request: () => ProgramRequest): ProgramReply | PythonFailure {
+  const answer = askProgram(request);
+  if ('fault' in answer) {
+    const remedy = 'Look for a call that ends the process, a crash of a native library, or a lack of memory';
+    return { failure: { kind: 'died', reason: `Python ${answer.fault}. ${remedy}`, traceback: [] } };
+  }
+
+  const { error, kind, traceback } = answer.head;
+  if (typeof error !== 'string') return answer;
+  return { failure: { kind: String(kind), reason: error, traceback: Array.isArray(traceback) ? traceback : [] } };
+}
+
+/** Cuts the body of a reply into blobs of these sizes. */
+function storeParts(body: Uint8Array, sizes: readonly number[], context: TaskContext): BlobRef[] {
+  const total = sizes.reduce((sum, size) => sum + size, 0);
+  if (total !== body.length) throw new TaskRefused(`Python announced ${total} bytes, and sent ${body.length}`);
+
+  let offset = 0;
+  return sizes.map((size) => context.write(new Uint8Array(body.subarray(offset, (offset += size)))));
+}
+
+function serverRequest(head: ValueMap, resumptions: readonly Resumption[], context: TaskContext): ProgramRequest {
+  const steps = resumptions.map((resumption) => ({
+    ...resumption,
+    replies: resumption.replies.map(({ content, ...reply }) => ({ ...reply, size: content?.bytes ?? 0 })),
+  }));
+  const contents = resumptions.flatMap(({ replies }) => replies.flatMap(({ content }) => content ?? []));
+  return { head: { call: 'server', ...head, steps }, body: contents.map((content) => context.read(content)) };
+}
+
+function resumeServer({ settings, after, history }: ServerInput, context: TaskContext): Value {
+  let answer = askPython(() => serverRequest({ ...settings, after }, history.slice(-1), context));
+  if ('head' in answer && answer.head['unknown'] === true) {
+    // Python is at another point, as after a branch, and needs the history to get here.
+    answer = askPython(() => serverRequest({ ...settings, after: '', expect: after }, history, context));
+  }
+  if ('failure' in answer) return answer;
+
+  const head = answer.head as ValueMap;
+  const parts = head['contents'] as readonly { readonly size: number }[];
+  const sizes = parts.map(({ size }) => size);
+  const refs = storeParts(answer.body, sizes, context);
+  return { ...head, contents: parts.map((part, index) => ({ ...part, ref: refs[index]! })) };
+}
+
+function callClient({ settings, site, nowUs, instruction, state }: ClientInput, context: TaskContext): Value {
+  const { id, nodeId: node, type, group, createdUs, ttlUs, content } = instruction;
+  const message = { id, type, group, createdUs, ttlUs, size: content.bytes };
+  const answer = askPython(() => ({
+    head: { call: 'client', ...settings, ...site, nowUs, node, message, stateSize: state?.bytes ?? 0 },
+    body: state === null ? [context.read(content)] : [context.read(content), context.read(state)],
+  }));
+  if ('failure' in answer) return answer;
+
+  const { size, stateSize, ...head } = answer.head as ValueMap;
+  const [reply, next] = storeParts(answer.body, [Number(size), Number(stateSize)], context);
+  return { ...head, content: size === 0 ? null : reply!, state: stateSize === 0 ? null : next! };
+}
+
+const inPython = { version: 1, small: () => false, asksProgram: () => true };
+/** At the default speed of a device. */
+const operationsPerUs = 1_000;
+
+/** From `ServerInput` to `ServerResult` or `PythonFailure`. It takes no virtual time. */
+export const serverTask: TaskDefinition = {
+  ...inPython,
+  name: 'flower/resume-server',
+  work: () => 0,
+  run: (input, context) => resumeServer(input as ServerInput, context),
+};
+
+/** From `ClientInput` to `ClientResult` or `PythonFailure`. */
+export const clientTask: TaskDefinition = {
+  ...inPython,
+  name: 'flower/call-client',
+  work: (input) => (input as ClientInput).durationUs * operationsPerUs,
+  run: (input, context) => callClient(input as ClientInput, context),
+};
