@@ -11,6 +11,7 @@ import { meshOutline } from '../actors/mesh/outline.ts';
 import { asynchronousOutline } from '../actors/asynchronous/outline.ts';
 import { swarmOutline } from '../actors/swarm/outline.ts';
 import { inferenceOutline } from '../actors/inference/outline.ts';
+import { flowerOutline } from '../actors/flower/outline.ts';
 import type { OpenProvenance } from '../protocols/provenance.ts';
 import type { UnloadedSystem } from './needed-systems.ts';
 
@@ -80,6 +81,12 @@ export const systemsOnDemand: readonly UnloadedSystem[] = [
     roles: [],
     roleNames: ['layer-server', 'inference-client'],
     load: async () => (await import('../actors/inference/system.ts')).inference,
+  },
+  {
+    ...flowerOutline,
+    roles: [],
+    roleNames: ['superlink', 'supernode'],
+    load: async () => (await import('../actors/flower/system.ts')).flower,
   },
 ];
 

@@ -65,7 +65,10 @@ export function takeLeave(step: LinkStep, { peer, reason }: EventOf<'linkDown'>)
 }
 
 /** The sender of a pull or a reply; undefined if the frame is a repetition, or comes from another life. */
-function findSender(step: LinkStep, { from, message }: EventOf<'FlowerPull' | 'FlowerReply'>): Registration | undefined {
+function findSender(
+  step: LinkStep,
+  { from, message }: EventOf<'FlowerPull' | 'FlowerReply'>,
+): Registration | undefined {
   const sender = step.state.nodes[idOf(step, from, message.life)];
   return sender?.life === message.life && message.serial === sender.answered + 1 ? sender : undefined;
 }
@@ -76,7 +79,8 @@ export function deliverMessage(step: LinkStep, event: EventOf<'FlowerPull'>): vo
   if (sender === undefined) return;
 
   const { messages } = step.state;
-  const instruction = sender.pulled ?? messages.find((one) => isDeliverable(one, sender.nodeId, step.mono))?.instruction;
+  const instruction =
+    sender.pulled ?? messages.find((one) => isDeliverable(one, sender.nodeId, step.mono))?.instruction;
   if (instruction === undefined) return;
 
   const { id } = instruction;

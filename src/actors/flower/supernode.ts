@@ -147,7 +147,10 @@ function replyWithCrash(step: NodeStep): void {
 
 function finishCall(step: NodeStep, result: ClientResult): void {
   const { content, state, summary = '', sleptUs = 0, ttlUs = null } = result;
-  const error = result.error && { code: result.error.code, reason: abridged(result.error.reason ?? '', reasonLengthMax) };
+  const error = result.error && {
+    code: result.error.code,
+    reason: abridged(result.error.reason ?? '', reasonLengthMax),
+  };
   const createdUs = step.mono + step.state.clockOffsetUs + sleptUs;
   step.set({ appState: state, reply: { content, error: error ?? null, createdUs, ttlUs, summary } });
 

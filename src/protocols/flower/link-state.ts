@@ -69,6 +69,5 @@ export function acceptsReply(instruction: Instruction, { createdUs, ttlUs }: Rep
 
 /** An id that, like Flower's random ones, is large and unrelated to the partition. 0 and 1 are reserved. */
 export function makeFlowerId(node: NodeId, life: number, seed: number): number {
-  const [high, low] = ['high', 'low'].map((half) => hashOfText(`${half} ${seed} ${life} ${node}`) & 0xff_ffff);
-  return 2 + high! * 0x100_0000 + low!;
+  return Math.max(2, hashOfText(`${seed} ${life} ${node}`));
 }

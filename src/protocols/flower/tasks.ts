@@ -107,9 +107,9 @@ function askPython(request: () => ProgramRequest): ProgramReply | PythonFailure 
     return { failure: { kind: 'died', reason: `Python ${answer.fault}. ${remedy}`, traceback: [] } };
   }
 
-  const { error, kind, traceback } = answer.head;
-  if (typeof error !== 'string') return answer;
-  return { failure: { kind: String(kind), reason: error, traceback: Array.isArray(traceback) ? traceback : [] } };
+  const { problem, kind, traceback } = answer.head;
+  if (typeof problem !== 'string') return answer;
+  return { failure: { kind: String(kind), reason: problem, traceback: Array.isArray(traceback) ? traceback : [] } };
 }
 
 /** Cuts the body of a reply into blobs of these sizes. */

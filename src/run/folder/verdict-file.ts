@@ -50,6 +50,7 @@ export const FindingEntry = Schema.Struct({
   event: Schema.Int,
   message: Schema.String,
   facts: Schema.optionalKey(Schema.Array(FactEntry)),
+  signature: Schema.optionalKey(Schema.String),
   timeline: Schema.optionalKey(TimelineEntry),
 });
 
