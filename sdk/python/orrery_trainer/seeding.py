@@ -26,14 +26,19 @@ def unseed():
 def seed_imports():
     """Covers what a script draws at its top level, before any request has brought a seed."""
     seed_all(0)
+    seed_torch_on_import(lambda: 0)
+
+
+def seed_torch_on_import(get_seed):
     if "torch" not in sys.modules:
-        sys.meta_path.insert(0, _TorchSeeder())
+        sys.meta_path.insert(0, _TorchSeeder(get_seed))
 
 
 class _TorchSeeder:
     """Seeds PyTorch when the script imports it. Importing it here would cost NumPy trainers seconds."""
 
-    def __init__(self):
+    def __init__(self, get_seed):
+        self._get_seed = get_seed
         self._is_searching = False
 
     def find_spec(self, name, _path=None, _target=None):
@@ -51,7 +56,7 @@ class _TorchSeeder:
         def execute_and_seed(module):
             execute(module)
             if module.__name__ == name:  # The loader of an archive serves other modules too.
-                module.manual_seed(0)
+                module.manual_seed(self._get_seed())
 
         spec.loader.exec_module = execute_and_seed
         return spec

@@ -1,0 +1,63 @@
+"""Checks that Flower is there, and serves the calls of `host.py` until the input ends."""
+import gc
+import importlib.metadata
+import os
+import re
+import sys
+import traceback
+
+from ..channel import open_channel
+from .problems import Problem
+
+FLWR_MIN = (1, 23)
+
+
+def _start_host(folder: str):
+    wanted = "flwr>={}.{}".format(*FLWR_MIN)
+    remedy = f'Run pip install "{wanted}", or set ORRERY_PYTHON to the Python of the project'
+    try:
+        version = importlib.metadata.version("flwr")
+    except importlib.metadata.PackageNotFoundError:
+        raise Problem("setup", f"flwr is not installed for {sys.executable}. {remedy}")
+    if tuple(map(int, re.findall(r"\d+", version)[:2])) < FLWR_MIN:
+        raise Problem("setup", f"flwr {version} is too old. {remedy}")
+
+    os.environ.update(FLWR_TELEMETRY_ENABLED="0", FLWR_DISABLE_UPDATE_CHECK="1", WANDB_MODE="disabled")
+    os.environ.setdefault("MPLBACKEND", "Agg")  # `pyplot.show` would wait for a window to be closed.
+    try:
+        from . import patches
+
+        patches.install()
+        from .host import Host
+    except ImportError as error:
+        raise Problem("setup", f"flwr {version} cannot be used: {error}. {remedy}")
+    return Host(folder)
+
+
+def _serve(folder: str) -> None:
+    channel, host = open_channel(), None
+    channel.greet()
+    while received := channel.receive(bytearray):
+        request, body = received
+        number = request.pop("id")
+        try:
+            host = host or _start_host(folder)
+            head, parts = host.answer(request, bytes(body))
+        except Problem as problem:
+            head, parts = problem.head, []
+        sys.stderr.flush()
+        channel.send({**head, "id": number}, [memoryview(part) for part in parts])
+
+    if host is not None:
+        host.project.workspace.close()
+
+
+if __name__ == "__main__":
+    gc.disable()  # Until the libraries are imported.
+    # `_exit` does not wait for the threads that apps have left.
+    try:
+        _serve(sys.argv[1] if len(sys.argv) > 1 else ".")
+    except BaseException:
+        traceback.print_exc()
+        os._exit(1)
+    os._exit(0)

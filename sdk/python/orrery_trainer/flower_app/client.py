@@ -1,0 +1,60 @@
+"""Lets a ClientApp handle one message, in a fresh virtual process."""
+import math
+
+from flwr.app import Context, Message
+from flwr.common.constant import ErrorCode
+
+from .grid import make_metadata
+from .problems import describe, portable
+from .process import VirtualProcess
+from .project import LINK_NODE_ID, RUN_ID, Project, act_as, refuse_missing_package
+from .records import Blob, decode, encode, metrics_of
+
+TTL_TOLERANCE_S = 0.001
+
+
+def handle_message(project: Project, request: dict, body: bytes, limit_s: float) -> "tuple[dict, list[bytes]]":
+    """The body of the request and of the answer is the content of a message, then the node's state."""
+    fields, node = request["message"], request["node"]
+    message = Message(content=decode(body[: fields["size"]])[0], metadata=make_metadata(fields, LINK_NODE_ID, node))
+    state, files = decode(body[fields["size"] :])
+    own = {"partition-id": request["partition"], "num-partitions": request["partitions"], **request.get("nodeConfig", {})}
+    context = Context(RUN_ID, node, own, state, project.configure(request["config"]))
+
+    def main() -> "tuple[dict, Blob]":
+        reply = project.load("clientapp")(message=message, context=context)
+        if not isinstance(reply, Message):
+            raise TypeError(f"the ClientApp's {fields['type']} function returned {type(reply).__name__}, not a Message")
+        return _describe_reply(reply, message)
+
+    seed = f"{request['seed']} {node} {fields['id']}"
+    process = VirtualProcess(project.workspace, "ClientApp", seed, request["nowUs"], main)
+    try:
+        process.activate()
+        project.workspace.write(files)
+        act_as(node)
+        process.run(math.inf, limit_s)
+        if not process.main.is_done:
+            raise process.endless(process.main, "waits forever")
+    finally:
+        files = process.end()
+
+    refuse_missing_package(process.error)
+    head, content = process.result or (_describe_failure(process.error), Blob(b""))
+    # A SuperNode keeps the context even when the app has raised an exception.
+    kept = encode(context.state, files).data if context.state or files else b""
+    slept_us = process.now_us - request["nowUs"]
+    return {"metrics": {}, **head, **content.head(), "stateSize": len(kept), "sleptUs": slept_us}, [content.data, kept]
+
+
+def _describe_reply(reply: Message, message: Message) -> "tuple[dict, Blob]":
+    left_s = message.metadata.created_at + message.metadata.ttl - reply.metadata.created_at
+    head = {"ttlUs": round(reply.metadata.ttl * 1e6)} if reply.metadata.ttl < left_s - TTL_TOLERANCE_S else {}
+    if reply.has_error():
+        return {**head, "error": {"code": reply.error.code, "reason": portable(reply.error.reason or "")}}, Blob(b"")
+    return {**head, "metrics": metrics_of(reply.content)}, encode(reply.content)
+
+
+def _describe_failure(error: BaseException) -> dict:
+    reason = portable(f"{type(error)}:<'{error}'>")  # The form that a SuperNode gives it.
+    return {"error": {"code": ErrorCode.CLIENT_APP_RAISED_EXCEPTION, "reason": reason}, "exception": describe(error)}

@@ -1,0 +1,190 @@
+"""The Grid of a simulated ServerApp. The `superlink` role decides which nodes and replies it sees, and when."""
+import copy
+import math
+from typing import Iterable
+
+from flwr.app import Error, Message, Metadata, RecordDict
+from flwr.common.constant import ErrorCode
+from flwr.server.superlink.linkstate import utils as link
+from flwr.serverapp import Grid
+
+from .problems import Problem
+from .project import LINK_NODE_ID, RUN_ID
+from .records import Blob, decode, encode
+from .scheduler import EPOCH_S, VirtualThread, local
+
+try:
+    from flwr.supercore.run import Run
+except ImportError:  # Earlier releases.
+    from flwr.common.typing import Run
+
+# A real poll takes time, so a loop that polls without sleeping is not endless.
+FREE_POLLS = 1000
+POLL_S = 0.1
+PUSHED_MAX = 5000
+TTL_US_MAX = 10**15
+
+_REASONS = {
+    ErrorCode.MESSAGE_UNAVAILABLE: link.MESSAGE_UNAVAILABLE_ERROR_REASON,
+    ErrorCode.REPLY_MESSAGE_UNAVAILABLE: link.REPLY_MESSAGE_UNAVAILABLE_ERROR_REASON,
+    ErrorCode.NODE_UNAVAILABLE: link.NODE_UNAVAILABLE_ERROR_REASON,
+}
+_UNAVAILABLE = {"error": {"code": ErrorCode.MESSAGE_UNAVAILABLE}, "fromLink": True}
+
+
+def make_metadata(fields: dict, source: int, destination: int, reply_to: str = "") -> Metadata:
+    """Flower's metadata for a message's `id`, `type`, `group`, `createdUs` and `ttlUs`."""
+    return Metadata(
+        run_id=RUN_ID, message_id=fields["id"], src_node_id=source, dst_node_id=destination,
+        reply_to_message_id=reply_to, group_id=fields["group"], message_type=fields["type"],
+        created_at=EPOCH_S + fields["createdUs"] / 1e6, ttl=fields["ttlUs"] / 1e6,
+    )
+
+
+def _round_of(message: Message) -> dict:
+    """Strategies put the round into a ConfigRecord, and workflows and `server_fn` apps into the group."""
+    in_records = [record.get("server-round") for record in message.content.config_records.values()]
+    texts = map(str, [*in_records, message.metadata.group_id])
+    return next(({"round": int(text)} for text in texts if text.isdecimal() and len(text) < 10), {})
+
+
+class VirtualGrid(Grid):
+    """Collects what the app pushes, and keeps replies until it pulls them."""
+
+    def __init__(self):
+        self.nodes: list[int] = []
+        self.later: "dict | None" = None  # The `nodes` that the app sees after `afterCalls` further calls.
+        self.now_us = 0  # The simulator's time. The app's clock is behind it while it catches up on polls.
+        self.replies: dict[str, dict] = {}
+        self.pushed: list[tuple[dict, Blob]] = []
+        self.pulled: list[str] = []
+        self.awaited: dict[VirtualThread, list[str]] = {}
+        self.problem: "Problem | None" = None
+        self._sent: dict[str, dict] = {}
+        self._count = 0
+        self._run = Run.create_empty(RUN_ID)
+
+    def set_nodes(self, nodes: "list[int]", threads: "list[VirtualThread]") -> None:
+        for thread in threads:
+            thread.has_stale_nodes |= nodes != self.nodes
+        self.nodes = nodes
+
+    def receive(self, reply: dict) -> None:
+        if reply.get("withdrawn"):  # The node is back before the app has learned that it was unavailable.
+            self.replies.pop(reply["to"], None)
+        elif reply["to"] in self._sent:
+            self.replies[reply["to"]] = {"createdUs": self.now_us, **reply}
+
+    def set_run(self, run: Run) -> None:
+        self._run = run
+
+    @property
+    def run(self) -> Run:
+        return copy.copy(self._run)
+
+    def create_message(self, content: RecordDict, message_type: str, dst_node_id: int, group_id: str, ttl=None) -> Message:
+        return Message(content, dst_node_id, message_type, ttl=ttl, group_id=group_id)
+
+    def get_node_ids(self) -> "list[int]":
+        thread = self._poll()
+        if self.later is not None:
+            if self.later["afterCalls"] == 0:
+                self.set_nodes(self.later["nodes"], thread.scheduler.threads)
+            self.later = {**self.later, "afterCalls": self.later["afterCalls"] - 1}
+        thread.has_stale_nodes = False
+        return list(self.nodes)
+
+    def push_messages(self, messages: Iterable[Message]) -> "list[str]":
+        thread, messages = self._thread(), list(messages)
+        for message in messages:
+            if not message.metadata.ttl > 0:
+                raise ValueError(f"Invalid message: {message}")
+        if len(self.pushed) + len(messages) > PUSHED_MAX:
+            raise Problem("limit", f"the ServerApp pushed more than {PUSHED_MAX} messages at once. Let it wait for replies")
+
+        ids, blobs = [], {}
+        for message in messages:
+            thread.polls, thread.scheduler.now_us = 0, max(thread.scheduler.now_us, self.now_us)
+            self._count += 1
+            metadata, name = message.metadata, f"m{self._count}"
+            vars(metadata).update(_message_id=name, _run_id=RUN_ID, _src_node_id=LINK_NODE_ID)
+            fields = {
+                "id": name, "node": metadata.dst_node_id, "type": metadata.message_type, "group": metadata.group_id,
+                "ttlUs": math.ceil(min(metadata.ttl * 1e6, TTL_US_MAX)), **_round_of(message),
+            }
+            if id(message.content) not in blobs:
+                blobs[id(message.content)] = encode(message.content)
+            self.pushed.append((fields, blobs[id(message.content)]))
+            self._sent[name] = {**fields, "expiresUs": self.now_us + fields["ttlUs"]}
+            ids.append(name)
+        return ids
+
+    def pull_messages(self, message_ids: Iterable[str]) -> "list[Message]":
+        ids, now_us = list(message_ids), self._poll().scheduler.now_us
+        for name in ids:
+            reply = self.replies.get(name, {})
+            if self._expiry_us(name) < now_us:
+                self.replies.pop(name, None)
+            elif "ttlUs" in reply and reply["createdUs"] + reply["ttlUs"] < now_us:
+                self.replies[name] = {"error": {"code": ErrorCode.REPLY_MESSAGE_UNAVAILABLE}, "fromLink": True}
+        return self._take(ids, now_us)
+
+    def send_and_receive(self, messages: Iterable[Message], *, timeout: "float | None" = None) -> "list[Message]":
+        """Returns as soon as all replies are there, where a real Grid would notice them at its next poll."""
+        ids, thread = self.push_messages(messages), self._thread()
+        scheduler = thread.scheduler
+        end_us = scheduler.now_us + (math.inf if timeout is None else timeout * 1e6)
+        if not ids:
+            self._poll()
+
+        while scheduler.now_us < end_us:
+            missing = [name for name in ids if name not in self.replies and self._expiry_us(name) >= scheduler.now_us]
+            if not missing:
+                break
+            until_us = min(end_us, 1 + min(map(self._expiry_us, missing)))
+            self.awaited[thread] = missing
+            thread.wait(lambda: all(name in self.replies for name in missing), (until_us - scheduler.now_us) / 1e6)
+            del self.awaited[thread]
+        return self._take(ids, scheduler.now_us)
+
+    def _thread(self) -> VirtualThread:
+        if local.thread is None:
+            cause = "the ServerApp uses its Grid on a thread that a library started, which cannot be simulated"
+            self.problem = Problem("limit", f"{cause}. Use threading.Thread or ThreadPoolExecutor")
+            raise RuntimeError(cause)
+        return local.thread
+
+    def _poll(self) -> VirtualThread:
+        thread = self._thread()
+        polls = thread.polls + 1
+        if polls > FREE_POLLS:
+            thread.wait(seconds=POLL_S)
+        thread.polls = polls
+        return thread
+
+    def _expiry_us(self, name: str) -> int:
+        return self._sent[name]["expiresUs"] if name in self._sent else -1
+
+    def _take(self, ids: "list[str]", now_us: int) -> "list[Message]":
+        wanted = dict.fromkeys(ids)
+        arrived = [name for name in self.replies if name in wanted]
+        expired = [name for name in wanted if name not in self.replies and self._expiry_us(name) < now_us]
+        return [self._take_reply(name, now_us) for name in arrived + expired]
+
+    def _take_reply(self, name: str, now_us: int) -> Message:
+        reply, sent = self.replies.pop(name, _UNAVAILABLE), self._sent.pop(name, None)
+        if sent is not None:
+            self.pulled.append(name)
+
+        error, created_us = reply.get("error"), reply.get("createdUs", now_us)
+        is_from_link = reply.get("fromLink", False)
+        if is_from_link and error["code"] == ErrorCode.MESSAGE_UNAVAILABLE:
+            sent = {"type": "system", "group": "", "expiresUs": 0}
+
+        ttl_us = reply.get("ttlUs", max(0, sent["expiresUs"] - created_us))
+        fields = {**sent, "id": f"reply-{name}", "createdUs": created_us, "ttlUs": ttl_us}
+        metadata = make_metadata(fields, LINK_NODE_ID if is_from_link else sent["node"], LINK_NODE_ID, name)
+        if error is None:
+            return Message(content=decode(reply["data"])[0], metadata=metadata)
+        reason = _REASONS.get(error["code"]) if is_from_link else None
+        return Message(error=Error(error["code"], reason or error.get("reason")), metadata=metadata)

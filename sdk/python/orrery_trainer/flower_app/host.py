@@ -1,0 +1,136 @@
+"""Answers the simulator's calls, and checks that equal calls get equal answers.
+
+- `open` imports the project and describes it.
+- `server` resumes the ServerApp with `steps`, from the point `after`. A host that is not there answers `unknown`, and
+  is then sent all steps, with the point that it must `expect` before the last one.
+- `client` gives the ClientApp a message.
+"""
+import gc
+import io
+import math
+import os
+from pathlib import Path
+
+import flwr
+from flwr.server.client_proxy import ClientProxy
+
+from .client import handle_message
+from .patches import seed_hashes
+from .problems import Problem
+from .project import Project
+from .results import watch_results
+from .server import ServerRun, digest
+
+LIMIT_MS = 60_000
+REMEMBERED_MAX = 50_000
+
+Answer = tuple[dict, list[bytes]]
+
+
+def _unrepeatable(what: str) -> Problem:
+    causes = "a file outside the project, the network, a process id, state in a library, or a set ordered by addresses"
+    return Problem("unrepeatable", f"the Python code is not repeatable: {what}. Remove what it depends on, such as {causes}")
+
+
+class Host:
+    def __init__(self, folder: str):
+        self._folder = os.path.relpath(folder)
+        self.project = Project(Path(folder).resolve())
+        self._is_imported = False
+        self._server: "ServerRun | None" = None
+        self._steps: list[dict] = []
+        self._runs = 0
+        self._answers: dict[str, str] = {}
+        watch_results()
+        seed_hashes(ClientProxy)
+
+    def answer(self, request: dict, body: bytes) -> Answer:
+        limit_s = request.pop("limitMs", LIMIT_MS) / 1000
+        config = self.project.configure(request["config"])
+        if not self._is_imported:
+            self.project.check_imports(limit_s)
+            self._is_imported = True
+            gc.freeze()  # Later collections skip the libraries.
+            gc.enable()
+
+        if request["call"] == "open":
+            return self._describe(config), []
+        if request["call"] == "client":
+            return self._call_client(request, body, limit_s)
+        try:
+            return self._call_server(request, config, io.BytesIO(body), limit_s)
+        except Problem:
+            self._end_server()
+            raise
+
+    def _describe(self, config: dict) -> dict:
+        project = self.project
+        not_finite = {key: str(value) for key, value in config.items() if type(value) is float and not math.isfinite(value)}
+        return {
+            "name": project.name,
+            "flwr": flwr.__version__,
+            "config": {**config, **not_finite},
+            **({"nodes": project.nodes} if type(project.nodes) is int else {}),
+            "files": [os.path.normpath(os.path.join(self._folder, path)) for path in project.sources()],
+            "warnings": project.warnings,
+        }
+
+    def _repeats_run(self) -> bool:
+        """Runs 2, 4, 8 and so on of a hunt are computed twice. A single run is not."""
+        return self._runs > 1 and self._runs.bit_count() == 1
+
+    def _require_same(self, question: str, answer: str, what: str) -> None:
+        if len(self._answers) >= REMEMBERED_MAX:
+            self._answers.clear()
+        if self._answers.setdefault(question, answer) != answer:
+            raise _unrepeatable(what)
+
+    def _call_client(self, request: dict, body: bytes, limit_s: float) -> Answer:
+        what = f"the ClientApp gave two results for the same {request['message']['type']} message, state and seed"
+        for _ in range(2 if self._repeats_run() else 1):
+            answer = handle_message(self.project, request, body, limit_s)
+            self._require_same(digest(request, body), digest(answer), what)
+        return answer
+
+    def _call_server(self, request: dict, config: dict, body: io.BytesIO, limit_s: float) -> Answer:
+        steps, seed = request["steps"], request["seed"]
+        for step in steps:
+            for reply in step["replies"]:
+                reply["data"] = body.read(reply["size"])
+
+        point = request["after"] or request.get("expect")
+        if self._server is None or self._server.at != point:
+            if request["after"]:
+                return {"unknown": True}, []
+            self._runs += 1
+            self._start_server(config, seed, steps[0]["nowUs"], steps[:-1], limit_s)
+            if point and self._server.at != point:
+                raise _unrepeatable("the ServerApp acted differently on the same replies and seed")
+
+        head, parts = self._resume(steps[-1], limit_s)
+        if "end" in head and self._repeats_run():
+            self._start_server(config, seed, self._steps[0]["nowUs"], self._steps, limit_s)
+        return head, parts
+
+    def _start_server(self, config: dict, seed: object, now_us: int, steps: "list[dict]", limit_s: float) -> None:
+        self._end_server()
+        self._server = ServerRun(self.project, config, seed, now_us)
+        for step in steps:
+            self._resume(step, limit_s)
+
+    def _resume(self, step: dict, limit_s: float) -> Answer:
+        if self._server.process.is_closed:
+            raise _unrepeatable("the ServerApp ended earlier than before on the same replies and seed")
+        if self._repeats_run():
+            self._steps.append(step)
+
+        question = digest(self._server.at, step)
+        head, parts = self._server.resume(step, limit_s)
+        where = f"before {head['wait']['place']}" if "wait" in head else "at its end or in the files that it wrote"
+        self._require_same(question, head["at"], f"the ServerApp acted differently on the same replies and seed, {where}")
+        return head, parts
+
+    def _end_server(self) -> None:
+        if self._server is not None:
+            self._server.process.end()
+        self._server, self._steps = None, []

@@ -1,0 +1,232 @@
+"""Routes the standard library's clocks, waits, threads and entropy to the scheduler of the calling thread.
+
+Waits and threads are virtual where the user's code or Flower's asks for them. Those of other libraries stay real,
+because a data loader or a progress bar waits for real work.
+"""
+import _thread
+import concurrent.futures
+import ctypes
+import datetime
+import functools
+import gc
+import hashlib
+import logging
+import math
+import os
+import queue
+import random
+import signal
+import sys
+import threading
+import time
+import timeit
+import uuid
+from typing import Callable
+
+from .problems import is_app, is_library
+from .scheduler import EPOCH_S, VirtualThread, local
+
+# The user's code sees time pass between two readings of a clock, since it may divide by their difference.
+READING_US = 100
+POOL_THREADS = 32  # Python's default depends on the machine's cores.
+
+# These modules act for their caller.
+_AGENTS = {__name__, "threading", "queue", "sched", "random", "secrets", "uuid"}
+_AGENTS |= {"concurrent.futures._base", "concurrent.futures.thread"}
+# These loops of Flower do nothing until the set of nodes changes.
+_NODE_POLLS = {"sample_nodes", "_update_client_manager"}
+
+
+def _caller():
+    frame = sys._getframe(1)
+    while frame.f_back and frame.f_globals.get("__name__") in _AGENTS:
+        frame = frame.f_back
+    return frame
+
+
+def _app_thread() -> "VirtualThread | None":
+    """The calling thread, if it is scheduled and the call is not a library's."""
+    if local.thread is None:
+        return None
+    code = _caller().f_code
+    return local.thread if is_app(code.co_filename) or code.co_name == "_run_thread" else None
+
+
+def replace(owner: object, name: str, virtual: Callable, applies: Callable = lambda: local.thread) -> None:
+    """Calls `virtual(original, …)` in the place of a function, whenever `applies()`."""
+    original = getattr(owner, name)
+
+    def either(*arguments, **named):
+        return virtual(original, *arguments, **named) if applies() else original(*arguments, **named)
+
+    # Like a built-in function, a static method does not bind when a class has it as an attribute.
+    wrapped = functools.wraps(original)(either)
+    setattr(owner, name, wrapped if isinstance(owner, type) else _Unbound(wrapped))
+
+
+class _Unbound(staticmethod):
+    def __reduce__(self) -> str:
+        return self.__name__
+
+
+def _wait(thread: VirtualThread, is_ready: Callable[[], bool], seconds: float) -> bool:
+    code = _caller().f_code
+    if code.co_name in _NODE_POLLS and "/flwr/" in code.co_filename and seconds < math.inf:
+        since_us, thread.watches_nodes = thread.scheduler.now_us, True
+        thread.wait(lambda: thread.has_stale_nodes or is_ready())
+        thread.watches_nodes = False
+        seconds -= (thread.scheduler.now_us - since_us) / 1e6 % seconds
+    return thread.wait(is_ready, seconds)
+
+
+def _sleep(original: Callable, seconds: float) -> None:
+    if seconds < 0 or not (_app_thread() or local.thread.polls):
+        original(seconds)
+    else:
+        _wait(local.thread, bool, max(float(seconds), 0.001))
+
+
+def _read_clock_us() -> int:
+    path = _caller().f_code.co_filename
+    if not is_library(path) and "/flwr/" not in path:
+        local.thread.scheduler.now_us += READING_US
+    return EPOCH_S * 1_000_000 + local.thread.scheduler.now_us
+
+
+def _patch_clocks() -> None:
+    for name in ("time", "monotonic", "perf_counter", "process_time", "thread_time"):
+        # Libraries write the date into their results, and measure their real waits with the other clocks.
+        applies = (lambda: local.thread) if name == "time" else _app_thread
+        replace(time, name, lambda _: _read_clock_us() / 1e6, applies)
+        replace(time, f"{name}_ns", lambda _: _read_clock_us() * 1000, applies)
+    for name in ("gmtime", "localtime", "ctime"):
+        replace(time, name, lambda original, at=None: original(time.time() if at is None else at))
+    replace(time, "strftime", lambda original, form, at=None: original(form, at or time.localtime()))
+    replace(time, "sleep", _sleep)
+    threading._time = queue.time = time.monotonic
+    timeit.default_timer = time.perf_counter
+
+    # The type is changed in place: compiled libraries such as pandas break if a subclass takes its name.
+    methods = gc.get_referents(datetime.datetime.__dict__)[0]
+    methods["now"] = classmethod(lambda cls, tz=None: cls.fromtimestamp(time.time(), tz))
+    methods["utcnow"] = classmethod(lambda cls: cls.now(datetime.timezone.utc).replace(tzinfo=None))
+    ctypes.pythonapi.PyType_Modified(ctypes.py_object(datetime.datetime))
+
+
+class _Lock:
+    """A lock that waits in virtual time. Python builds events, conditions, queues and futures on it."""
+
+    def __new__(cls):
+        return super().__new__(cls) if _app_thread() else _thread.allocate_lock()
+
+    def __init__(self):
+        real = self._real = _thread.allocate_lock()
+        self.release, self.locked, self._at_fork_reinit = real.release, real.locked, real._at_fork_reinit
+
+    def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
+        thread = local.thread
+        if thread is None or not blocking or not self.locked():
+            return self._real.acquire(blocking, timeout)
+        if timeout < 0 and len(thread.scheduler.threads) == 1 and not thread.scheduler.is_closed:
+            return self._real.acquire()  # Only a library's thread can release it, such as that of a process pool.
+        return _wait(thread, lambda: not self.locked(), math.inf if timeout < 0 else timeout) and self._real.acquire()
+
+    __enter__ = acquire
+
+    def __exit__(self, *_) -> None:
+        self.release()
+
+
+class _SimpleQueue(queue.SimpleQueue):
+    def __new__(cls):
+        return queue._PySimpleQueue() if _app_thread() else super().__new__(cls)
+
+
+def _start(_, real: threading.Thread) -> None:
+    local.thread.scheduler.start(real)
+
+
+def _join(original: Callable, real: threading.Thread, timeout: "float | None" = None) -> None:
+    other = next((one for one in local.thread.scheduler.threads if one.real is real), None)
+    if other is None:
+        original(real, timeout)
+    else:
+        local.thread.wait(lambda: other.is_done, math.inf if timeout is None else timeout)
+
+
+def _make_pool(original: Callable, pool: object, max_workers: "int | None" = None, *rest, **named) -> None:
+    original(pool, POOL_THREADS if max_workers is None else max_workers, *rest, **named)
+
+
+def _add_handler(original: Callable, logger: logging.Logger, hdlr: logging.Handler) -> None:
+    original(logger, hdlr)
+    local.thread.scheduler.cleanups.append(lambda: logger.removeHandler(hdlr))
+
+
+def _patch_threads() -> None:
+    threading.Lock = threading._allocate_lock = _Lock
+    queue.SimpleQueue = _SimpleQueue
+    replace(threading, "RLock", lambda _: threading._PyRLock(), _app_thread)
+    replace(threading.Thread, "start", _start, _app_thread)
+    replace(threading.Thread, "join", _join)
+    replace(concurrent.futures.ThreadPoolExecutor, "__init__", _make_pool, _app_thread)
+    seed_hashes(concurrent.futures.Future)
+
+    # An app's set-up runs again for each message, and never on the main thread, which alone may handle signals.
+    replace(signal, "signal", lambda _, number, handler: signal.getsignal(number))
+    replace(logging.Logger, "addHandler", _add_handler, lambda: _app_thread() or _configures_logging())
+
+
+def _configures_logging() -> bool:
+    return local.thread is not None and _caller().f_code.co_name == "basicConfig"
+
+
+def _draw_bytes(original: Callable, size: int) -> bytes:
+    """Each calling function has its own stream, so what a library draws on first use shifts no other draw."""
+    frame, scheduler = _caller(), local.thread.scheduler
+    stream = f"{frame.f_globals.get('__name__')}:{frame.f_code.co_name}"
+    if stream.startswith(("tempfile:", "multiprocessing.")):  # Their names and keys protect real resources.
+        return original(size)
+    scheduler.draws[stream] += 1
+    return hashlib.shake_256(f"{scheduler.seed} {stream} {scheduler.draws[stream]}".encode()).digest(size)
+
+
+def _draw_integer(size: int) -> int:
+    return int.from_bytes(os.urandom(size), "little")
+
+
+def seed_hashes(kind: type) -> None:
+    """Makes the order of a set of such objects depend on the seed instead of their addresses."""
+    def initialize(original: Callable, self: object, *arguments, **named) -> None:
+        self._seeded_hash = _draw_integer(7)
+        original(self, *arguments, **named)
+
+    replace(kind, "__init__", initialize)
+    kind.__hash__ = lambda self: getattr(self, "_seeded_hash", None) or object.__hash__(self)
+
+
+def _seed(original: Callable, generator: random.Random, a: object = None, version: int = 2) -> None:
+    original(generator, _draw_integer(16) if a is None else a, version)
+
+
+def _patch_entropy() -> None:
+    from cryptography.hazmat.primitives.asymmetric import ec, ed25519, x25519
+
+    def make_key(_, curve, backend=None):
+        return ec.derive_private_key(1 + _draw_integer(curve.key_size // 8 - 1), curve)
+
+    replace(os, "urandom", _draw_bytes)
+    random._urandom = os.urandom  # `secrets` and NumPy's unseeded generators draw from here.
+    replace(random.Random, "seed", _seed)
+    random.seed = random._inst.seed
+    replace(uuid, "uuid1", lambda *_, **__: uuid.UUID(bytes=os.urandom(16), version=1))
+    replace(ec, "generate_private_key", make_key)
+    for kind in (ed25519.Ed25519PrivateKey, x25519.X25519PrivateKey):
+        replace(kind, "generate", lambda _, kind=kind: kind.from_private_bytes(os.urandom(32)))
+
+
+def install() -> None:
+    """Must precede the import of Flower, which binds some of these functions to names of its own."""
+    _patch_clocks()
+    _patch_threads()
+    _patch_entropy()

@@ -1,0 +1,72 @@
+"""Describes what went wrong, in words that are the same on every machine."""
+import os
+import re
+import sysconfig
+import traceback
+
+OWN_FOLDER = os.path.dirname(os.path.dirname(__file__)) + os.sep
+STANDARD_FOLDER = sysconfig.get_path("stdlib") + os.sep
+LINES_MAX = 80
+TEXT_MAX = 1000
+
+_PREFIXES = re.compile(r"""/[^\s'"]*/(?:(?:site|dist)-packages/|orrery-flower-\w+/(?:up/)*project/?)""")
+
+
+class Problem(BaseException):
+    """The project cannot be simulated. No `except Exception` of the app catches this."""
+
+    def __init__(self, kind: str, message: str, lines: "list[str] | None" = None):
+        super().__init__(message)
+        self.head = {"problem": message, "kind": kind, **({"traceback": lines} if lines else {})}
+
+
+def portable(text: str) -> str:
+    """The text without this machine's folders and memory addresses."""
+    text = _PREFIXES.sub("", text[: 4 * TEXT_MAX]).replace(STANDARD_FOLDER, "")
+    return re.sub(r" at 0x[0-9a-f]+", "", text)[:TEXT_MAX].encode(errors="replace").decode()
+
+
+def is_library(path: str) -> bool:
+    return "-packages/" in path or path.startswith((STANDARD_FOLDER, OWN_FOLDER, "<")) or path.endswith((".pyx", ".pxi"))
+
+
+def is_app(path: str) -> bool:
+    """Whether a source file is the user's or Flower's."""
+    return "/flwr/" in path or not is_library(path)
+
+
+def _short(path: str) -> str:
+    return portable(re.sub(r"^.*/(?=flwr/)", "", path))
+
+
+def place_of(frames: list) -> str:
+    """The innermost line of the app among (frame, line) pairs, outermost first."""
+    for frame, line in reversed(frames):
+        if is_app(frame.f_code.co_filename):
+            return f"{_short(frame.f_code.co_filename)}:{line}"
+    return "pyproject.toml"
+
+
+def lines_of(frames: list) -> "list[str]":
+    """A traceback without the frames of the simulator and of Python's import and thread start."""
+    lines = []
+    for frame in traceback.StackSummary.extract(frames[-LINES_MAX:]):
+        hidden = (OWN_FOLDER, "<frozen importlib", STANDARD_FOLDER + "importlib", STANDARD_FOLDER + "threading")
+        if not frame.filename.startswith(hidden):
+            lines.append(f'  File "{_short(frame.filename)}", line {frame.lineno}, in {frame.name}')
+            lines.extend([f"    {frame.line[:TEXT_MAX]}"] if frame.line else [])
+    return ["Traceback (most recent call last):", *lines]
+
+
+def describe(error: BaseException, causes_max: int = 2) -> dict:
+    """An exception's type, message, place and traceback."""
+    frames = list(traceback.walk_tb(error.__traceback__))
+    kind, message, place = type(error).__name__, portable(str(error)), place_of(frames)
+    if isinstance(error, SyntaxError) and error.filename:
+        message, place = error.msg, f"{_short(error.filename)}:{error.lineno}"
+
+    lines = [*lines_of(frames), *f"{kind}: {message}".splitlines()]
+    cause = error.__cause__ or (None if error.__suppress_context__ else error.__context__)
+    if cause is not None and causes_max > 0:
+        lines = [*describe(cause, causes_max - 1)["traceback"], "This led to another exception:", *lines]
+    return {"type": kind, "message": message, "place": place, "traceback": lines[-LINES_MAX:]}

@@ -1,0 +1,180 @@
+"""Runs the threads of an app one at a time, in a fixed order and in virtual time.
+
+A thread runs until it waits. The interpreter's main thread then chooses the next one, and watches the real time.
+"""
+import _thread
+import contextlib
+import ctypes
+import math
+import os
+import sys
+import threading
+import time
+import traceback
+from collections import Counter
+from typing import Callable, Iterator
+
+from .problems import Problem, lines_of, place_of
+
+EPOCH_S = 1_767_225_600  # Virtual time 0 is the start of 2026, UTC.
+THREADS_MAX = 2000
+KILLS_MAX = 100
+
+
+class _Local(threading.local):
+    thread: "VirtualThread | None" = None
+
+
+local = _Local()
+os.register_at_fork(after_in_child=lambda: setattr(local, "thread", None))
+
+
+class Killed(BaseException):
+    """Unwinds a thread whose virtual process has ended."""
+
+
+@contextlib.contextmanager
+def unscheduled() -> Iterator[None]:
+    """Gives the calling thread real time and real waits."""
+    thread, local.thread = local.thread, None
+    try:
+        yield
+    finally:
+        local.thread = thread
+
+
+def _held_lock():
+    lock = _thread.allocate_lock()
+    lock.acquire()
+    return lock
+
+
+class VirtualThread:
+    """A real thread that runs only in its turns."""
+
+    def __init__(self, scheduler: "Scheduler", real: threading.Thread):
+        self.scheduler, self.real = scheduler, real
+        self.turn, self.pause = _held_lock(), _held_lock()
+        self.is_ready: Callable[[], bool] = lambda: True
+        self.until_us = math.inf
+        self.is_done = False
+        self.polls = 0  # Questions to the Grid since the last wait or message.
+        self.has_stale_nodes = True
+        self.watches_nodes = False
+        self._kills = 0
+
+    def wait(self, is_ready: Callable[[], bool] = bool, seconds: float = math.inf) -> bool:
+        """Waits for a condition, at most for a virtual duration, and says whether it holds."""
+        scheduler = self.scheduler
+        self.is_ready, self.polls = is_ready, 0
+        self.until_us = math.inf if seconds == math.inf else scheduler.now_us + max(1, round(seconds * 1e6))
+
+        # A thread that catches `Killed` again and again never gets another turn.
+        is_paused = self._kills > KILLS_MAX if scheduler.is_closed else scheduler.advance() is not self
+        if is_paused:
+            self.pause.release()
+            self.turn.acquire()
+        if scheduler.is_closed:
+            self._kills += 1
+            raise Killed
+        return is_ready()
+
+    def frames(self) -> list:
+        frame = sys._current_frames().get(self.real.ident)
+        return list(traceback.walk_stack(frame))[::-1] if frame else []
+
+
+class Scheduler:
+    """The clock and the threads of one virtual process. It ends when `main` does."""
+
+    def __init__(self, name: str, seed: str, now_us: int, main: Callable[[], object]):
+        self.name, self.seed, self.now_us = name, seed, now_us
+        self.horizon_us = now_us
+        self.draws: Counter = Counter()
+        self.cleanups: list[Callable[[], object]] = []
+        self.threads: list[VirtualThread] = []
+        self.is_closed = False
+        self.result = self.error = self.problem = self._stuck = None
+        self.main = self.start(threading.Thread(target=lambda: setattr(self, "result", main()), daemon=True))
+
+    def start(self, real: threading.Thread) -> VirtualThread:
+        if len(self.threads) >= THREADS_MAX:
+            raise Problem("limit", f"the {self.name} has more than {THREADS_MAX} threads. Use a pool of threads")
+        thread, body = VirtualThread(self, real), real.run
+        real.run = lambda: self._run_thread(thread, body)
+        with unscheduled():
+            real.start()
+        self.threads.append(thread)
+        return thread
+
+    def _run_thread(self, thread: VirtualThread, body: Callable[[], None]) -> None:
+        thread.turn.acquire()
+        local.thread = thread
+        try:
+            if not self.is_closed:
+                body()
+        except Killed:
+            pass
+        except Problem as problem:
+            self.problem = problem
+        except BaseException as error:
+            if thread is self.main:
+                self.error = error
+            else:
+                traceback.print_exc()
+        finally:
+            local.thread, thread.is_done = None, True
+            thread.pause.release()
+
+    def advance(self) -> "VirtualThread | None":
+        """Moves the clock to the next turn within the horizon, and gives its thread."""
+        for thread in self.threads:
+            if thread.is_ready():
+                return thread
+
+        thread = min(self.threads, key=lambda one: one.until_us)
+        if thread.until_us > self.horizon_us or thread.until_us == math.inf:
+            return None
+        self.now_us = max(self.now_us, thread.until_us)
+        return thread
+
+    def run(self, horizon_us: float, limit_s: float) -> None:
+        """Runs until `main` has ended or all threads wait beyond the horizon."""
+        self.horizon_us = horizon_us
+        deadline = time.monotonic() + limit_s
+        while not self.main.is_done and (thread := self.advance()):
+            thread.turn.release()
+            if not thread.pause.acquire(timeout=max(0.1, deadline - time.monotonic())):
+                self._stuck = thread
+            if self._stuck or (time.monotonic() > deadline and not thread.is_done):
+                raise self.endless(thread, f"was still running after {limit_s:g} s of real time")
+
+            if thread.is_done:
+                thread.real.join()
+                self.threads.remove(thread)
+            if self.problem:
+                raise self.problem
+
+    def endless(self, thread: VirtualThread, what: str) -> Problem:
+        frames = thread.frames()
+        remedy = "End the loop or wait there; if the work needs that long, raise flower.timeout"
+        return Problem("endless", f"the {self.name} {what}, at {place_of(frames)}. {remedy}", lines_of(frames))
+
+    def close(self) -> None:
+        """Unwinds the threads that are left."""
+        self.is_closed = True
+        for thread in self.threads:
+            if thread is self._stuck and not thread.is_done:
+                _interrupt(thread)
+            if thread.turn.locked():
+                thread.turn.release()
+            if not thread.pause.acquire(timeout=1):
+                _interrupt(thread)
+
+        self.threads.clear()
+        while self.cleanups:
+            self.cleanups.pop()()
+
+
+def _interrupt(thread: VirtualThread) -> None:
+    ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread.real.ident), ctypes.py_object(Killed))

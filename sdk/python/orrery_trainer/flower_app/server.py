@@ -1,0 +1,113 @@
+"""One run of a ServerApp, resumed step by step."""
+import hashlib
+import json
+import math
+
+from flwr.app import Context, RecordDict
+
+from .grid import VirtualGrid
+from .problems import describe, place_of
+from .process import VirtualProcess
+from .project import LINK_NODE_ID, RUN_ID, Project, act_as, refuse_missing_package
+from .records import Blob, encode
+from .results import as_npz, as_record, model_of, take_metrics
+
+# After so many steps without news, a polling app is resumed less often, and catches up on its polls.
+IDLE_STEPS_MIN = 10
+# What it then does of its own accord is late by at most this share of the idle time.
+IDLE_DELAY_SHARE = 1 / 8
+
+
+def digest(*values: object) -> str:
+    """A digest of JSON values, which may hold bytes."""
+    text = json.dumps(values, sort_keys=True, default=lambda data: hashlib.sha256(data).hexdigest())
+    return hashlib.sha256(text.encode()).hexdigest()[:32]
+
+
+class ServerRun:
+    """`at` is a digest of all that the app has been given and has answered."""
+
+    def __init__(self, project: Project, config: dict, seed: object, now_us: int):
+        self.at = digest(config, seed)
+        self.steps = 0
+        self._grid = VirtualGrid()
+        self._metric_counts: dict = {}
+        self._model: dict[str, bytes] = {}
+        self._idle_steps, self._idle_since_us = 0, now_us
+
+        context = Context(RUN_ID, LINK_NODE_ID, {}, RecordDict(), dict(config))
+        self.process = VirtualProcess(
+            project.workspace, "ServerApp", f"{seed}", now_us, lambda: project.load("serverapp")(self._grid, context)
+        )
+
+    def resume(self, step: dict, limit_s: float) -> "tuple[dict, list[bytes]]":
+        """Runs the app with the step's time, nodes and replies, until it waits or ends."""
+        has_news = bool(step["replies"]) or step["nodes"] != self._grid.nodes
+        self._run(step, limit_s)
+        self._idle_steps += 1
+        if has_news or self._grid.pushed:
+            self._idle_steps, self._idle_since_us = 0, step["nowUs"]
+
+        blobs: dict[Blob, int] = {}
+        model = model_of(self.process.result_holders)
+        head = {
+            "pushed": [{**fields, "content": blobs.setdefault(blob, len(blobs))} for fields, blob in self._grid.pushed],
+            "pulled": self._grid.pulled,
+            "metrics": take_metrics(self.process.result_holders, self._metric_counts),
+            "finite": model == self._model or _encode_model(model).finite,
+        }
+        self._grid.pushed, self._grid.pulled, self._model = [], [], model
+        head.update({"end": self._end(blobs)} if self.process.main.is_done else {"wait": self._wait()})
+
+        self.steps += 1
+        self.at = digest(self.at, step, head, [blob.data for blob in blobs])
+        return {**head, "at": self.at, "contents": [blob.head() for blob in blobs]}, [blob.data for blob in blobs]
+
+    def _run(self, step: dict, limit_s: float) -> None:
+        process, grid = self.process, self._grid
+        process.activate()
+        act_as(LINK_NODE_ID)
+        grid.now_us = step["nowUs"]
+        if self.steps > 0:
+            process.run(grid.now_us - 1, limit_s)  # The polls that were due before the news.
+
+        grid.set_nodes(step["nodes"], process.threads)
+        grid.later = step.get("later")
+        for reply in step["replies"]:
+            grid.receive(reply)
+        process.now_us = max(process.now_us, grid.now_us)
+        process.run(grid.now_us, limit_s)
+        if grid.problem:
+            raise grid.problem
+
+    def _wait(self) -> dict:
+        threads, grid = self.process.threads, self._grid
+        timer_us = min((thread.until_us for thread in threads if thread not in grid.awaited), default=math.inf)
+        is_idle = self._idle_steps >= IDLE_STEPS_MIN
+        if is_idle:
+            timer_us = max(timer_us, grid.now_us + int((grid.now_us - self._idle_since_us) * IDLE_DELAY_SHARE))
+
+        until_us = min([timer_us, *(thread.until_us for thread in grid.awaited)])
+        return {
+            **({"untilUs": until_us} if until_us < 2**53 else {}),
+            "ids": [name for ids in grid.awaited.values() for name in ids if name not in grid.replies],
+            "onChange": is_idle or len(grid.awaited) > 1 or any(thread.watches_nodes for thread in threads),
+            "place": place_of(self.process.main.frames()),
+        }
+
+    def _end(self, blobs: "dict[Blob, int]") -> dict:
+        error, end = self.process.error, {}
+        refuse_missing_package(error)
+        if error is not None and not (isinstance(error, SystemExit) and not error.code):
+            end["exception"] = describe(error)
+
+        files = {path: data for path, data in self.process.end().items() if data is not None}
+        if self._model:
+            end["arrays"] = blobs.setdefault(_encode_model(self._model), len(blobs))
+            files.setdefault("final_arrays.npz", as_npz(self._model))
+        end["files"] = [{"path": path, "content": blobs.setdefault(Blob(data), len(blobs))} for path, data in files.items()]
+        return end
+
+
+def _encode_model(model: "dict[str, bytes]") -> Blob:
+    return encode(RecordDict({"arrays": as_record(model)}))
