@@ -1,0 +1,158 @@
+"""Apps that call the function which the configuration names. The server writes its result to result.json."""
+import concurrent.futures
+import datetime
+import json
+import os
+import queue
+import random
+import secrets
+import sys
+import threading
+import time
+import uuid
+from pathlib import Path
+
+import numpy as np
+from cryptography.hazmat.primitives.asymmetric import ec
+from flwr.app import ArrayRecord, ConfigRecord, Message, MetricRecord, RecordDict
+from flwr.clientapp import ClientApp
+from flwr.serverapp import ServerApp
+from flwr.serverapp.strategy import FedAvg
+
+server, client = ServerApp(), ClientApp()
+calls = []
+
+
+@server.lifespan()
+def lifespan(_):
+    yield
+    Path("lifespan.txt").write_text("left")
+
+
+@server.main()
+def main(grid, context):
+    Path("result.json").write_text(json.dumps(globals()[context.run_config["server"]](grid)))
+
+
+@client.query()
+def query(message, context):
+    value = globals()[context.run_config["client"]](context)
+    return Message(RecordDict({"out": ConfigRecord({"json": json.dumps(value)})}), reply_to=message)
+
+
+@client.train()
+def train(message, context):
+    weights = message.content["arrays"]["0"].numpy() + float(context.run_config["client"])
+    metrics = MetricRecord({"num-examples": 1, "part": context.node_config["partition-id"]})
+    return Message(RecordDict({"arrays": ArrayRecord([weights]), "metrics": metrics}), reply_to=message)
+
+
+def ask(grid, nodes=(2, 3), ttl=None, timeout=None):
+    replies = grid.send_and_receive([Message(RecordDict(), node, "query", ttl=ttl) for node in nodes], timeout=timeout)
+    return [one.error.code if one.has_error() else json.loads(one.content["out"]["json"]) for one in replies]
+
+
+def average(grid):
+    def evaluate(_, arrays):
+        return MetricRecord({"first": float(arrays["0"].numpy()[0])})
+
+    FedAvg(fraction_evaluate=0.0).start(grid, ArrayRecord([np.zeros(2)]), num_rounds=2, evaluate_fn=evaluate)
+
+
+def count(context):
+    calls.append(1)
+    record = context.state.setdefault("kept", ConfigRecord({"calls": 0}))
+    record["calls"] += 1
+    with open("notes.txt", "a") as file:
+        file.write("+")
+    return [len(calls), record["calls"], Path("notes.txt").read_text()]
+
+
+def write(grid):
+    calls.append(1)
+    Path(__file__).with_name("output").mkdir()
+    os.system("echo new > model.pt")  # Unseen by Python, like torch.save.
+    os.remove("notes.txt")
+    with open("output/log.txt", "w", buffering=1) as log:
+        for nodes in ((2,), (2, 3)):
+            print(json.dumps(ask(grid, nodes)), file=log)
+    return [len(calls), os.path.exists("notes.txt"), Path("../neighbour.txt").read_text()]
+
+
+def draw(_):
+    key = ec.generate_private_key(ec.SECP256R1()).private_numbers().private_value
+    floats = [random.random(), random.Random().random(), np.random.rand(), np.random.default_rng().random()]
+    return [*floats, str(uuid.uuid4()), os.urandom(8).hex(), secrets.token_hex(), key]
+
+
+def draw_around(grid):
+    return [draw(grid), *ask(grid), draw(grid)]
+
+
+def draw_torch(_):
+    import torch
+
+    return [torch.rand(1).item()]
+
+
+def draw_torch_around(grid):
+    return [draw_torch(grid), *ask(grid), draw_torch(grid)]
+
+
+def sleep(_):
+    before = time.perf_counter()
+    time.sleep(3600)
+    return [round(time.perf_counter() - before), datetime.datetime.now(datetime.timezone.utc).strftime("%F %R")]
+
+
+def give_up(grid):
+    return [ask(grid, timeout=5), ask(grid, ttl=5.0), [one.error.code for one in grid.pull_messages(["unknown"])]]
+
+
+def poll(grid):
+    polls = 0
+    while not grid.get_node_ids():
+        time.sleep(1)
+        polls += 1
+    return polls
+
+
+def poll_without_sleep(grid):
+    while not grid.get_node_ids():
+        pass
+    return len(grid.get_node_ids())
+
+
+def use_threads(grid):
+    lock, events, start = threading.RLock(), queue.Queue(), time.monotonic()
+
+    def work(node):
+        with lock:
+            ask(grid, [node])
+        return node
+
+    threading.Timer(60, events.put, ["timer"]).start()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        done = [future.result() for future in {pool.submit(work, node) for node in grid.get_node_ids()}]
+    return [done, round(time.monotonic() - start), events.get(timeout=100), round(time.monotonic() - start)]
+
+
+def fail(_):
+    Path(__file__).with_name("absent.csv").read_text()
+
+
+def spin(_):
+    while True: calls.clear()
+
+
+def import_absent(_):
+    import absent_package
+
+
+def leak(_):
+    sys.leaked = getattr(sys, "leaked", 0) + 1
+    return sys.leaked
+
+
+def locate(_):
+    return os.getcwd()

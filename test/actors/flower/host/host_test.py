@@ -1,0 +1,183 @@
+"""The Flower host, through its calls."""
+import io
+import json
+import shutil
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+import numpy as np
+from driver import Host, Refused
+
+CASES = Path(__file__).with_name("cases")
+
+
+def place_of(text):
+    lines = (CASES / "apps.py").read_text().splitlines()
+    return f"apps.py:{next(number for number, line in enumerate(lines, 1) if text in line)}"
+
+
+class InProject(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        top = Path(tempfile.mkdtemp())
+        cls.addClassCleanup(shutil.rmtree, top)
+        cls.folder = shutil.copytree(CASES, top / "my app")
+        for path in ("notes.txt", "model.pt", "../neighbour.txt"):
+            (cls.folder / path).write_text("old")
+        cls.host = cls.start()
+
+    @classmethod
+    def start(cls, **options):
+        host = Host(cls.folder, **options)
+        cls.addClassCleanup(host.close)
+        return host
+
+    def run_case(self, server, client="count", **options):
+        return self.host.run(config={"server": server, "client": client}, **options)
+
+    def result(self, *case, **options):
+        run = self.run_case(*case, **options)
+        self.assertIsNone(run.end.get("exception"))
+        return json.loads(run.files["result.json"])
+
+    def check_draws(self, server, client):
+        first = self.result(server, client)
+        self.assertEqual(self.result(server, client), first)
+        self.assertEqual(self.result(server, "count")[-1], first[-1])
+        values = sum(first + self.result(server, client, seed=1), [])
+        self.assertEqual(len(set(values)), len(values))
+
+
+class Apps(InProject):
+    def test_overrides_keep_floats_and_must_be_known(self):
+        head, _ = self.host.call("open", config={"optimizer": {"rate": 1}})
+        self.assertEqual(repr(head["config"]["optimizer.rate"]), "1.0")
+        with self.assertRaisesRegex(Refused, 'has no "rounds".*optimizer.rate'):
+            self.host.call("open", config={"rounds": 1})
+
+    def test_metrics_and_model(self):
+        run = self.run_case("average", "1.5")
+        rows = [(row["source"], row["round"], row["values"]) for head in run.answers for row in head["metrics"]]
+        self.assertEqual(rows[-2:], [("train", 2, {"part": 1.5}), ("central", 2, {"first": 3})])
+        self.assertEqual(len(rows), 5)
+        self.assertEqual(list(np.load(io.BytesIO(run.files["final_arrays.npz"]))["0"]), [3, 3])
+        self.assertTrue(all(head["finite"] for head in run.answers + run.clients))
+
+        run = self.run_case("average", "nan")
+        self.assertFalse(run.answers[1]["finite"] or run.clients[0]["finite"])
+
+    def test_globals_and_files_reach_no_other_node_run_or_user(self):
+        before = {path: path.read_bytes() for path in self.folder.iterdir()}
+        for _ in range(2):
+            self.assertEqual(self.run_case("write").files, {
+                "lifespan.txt": b"left",
+                "model.pt": b"new\n",
+                "output/log.txt": b'[[1, 1, "old+"]]\n[[1, 2, "old++"], [1, 1, "old+"]]\n',
+                "result.json": b'[1, false, "old"]',
+            })
+        self.assertEqual({path: path.read_bytes() for path in self.folder.iterdir()}, before)
+
+    def test_draws_depend_on_seed_and_node_alone(self):
+        self.check_draws("draw_around", "draw")
+
+    def test_time_is_virtual(self):
+        self.assertEqual(self.result("sleep"), [3600, "2026-01-01 01:00"])
+        self.assertEqual(self.result("ask", "sleep")[0], [3600, "2026-01-01 01:00"])
+        self.assertEqual(self.result("give_up", "sleep"), [[], [3, 3], [3]])
+
+    def test_idle_polls_cost_few_calls(self):
+        run = self.run_case("poll", online_s=3600)
+        self.assertEqual(run.files["result.json"], b"3600")
+        self.assertLess(len(run.steps), 70)
+        self.assertLess(len(self.run_case("average", "1", online_s=3600).steps), 7)
+        self.assertEqual(self.result("poll_without_sleep", online_s=60), 4)
+
+    def test_threads_wait_in_virtual_time_and_repeat(self):
+        results = [self.result("use_threads", seed=seed % 3) for seed in range(6)]
+        self.assertEqual(results[0][1:], [4, "timer", 60])
+        self.assertEqual(results[:3], results[3:])
+        self.assertGreater(len(set(map(str, results))), 1)
+
+    def test_a_history_is_replayed_and_checked(self):
+        run = self.run_case("use_threads")
+        common = {"seed": 0, "config": {"server": "use_threads"}}
+        head, _ = self.host.call("server", run.bodies[2], after=run.answers[1]["at"], steps=run.steps[2:3], **common)
+        self.assertTrue(head["unknown"])
+
+        common.update(body=b"".join(run.bodies[:3]), after="", steps=run.steps[:3])
+        self.assertEqual(self.host.call("server", expect=run.answers[1]["at"], **common)[0], run.answers[2])
+        with self.assertRaisesRegex(Refused, "unrepeatable"):
+            self.host.call("server", expect="other", **common)
+
+    def test_exceptions_have_a_place_and_no_path_of_this_machine(self):
+        for found in (self.run_case("fail").end["exception"], self.run_case("ask", "fail").clients[0]["exception"]):
+            self.assertEqual((found["type"], found["place"]), ("FileNotFoundError", place_of("absent.csv")))
+            self.assertNotRegex("\n".join(found["traceback"]), """["']/|orrery""")
+
+    def test_problems_name_their_line_and_leave_the_host_usable(self):
+        for name, text, kind in (("spin", "while True", "endless"), ("import_absent", "import absent", "setup")):
+            for case in ((name,), ("ask", name)):
+                with self.assertRaisesRegex(Refused, f"{kind}.*{place_of(text)}"):
+                    self.run_case(*case, limitMs=500 if name == "spin" else 60_000)
+        self.assertEqual(self.result("ask")[0], [1, 1, "old+"])
+
+
+class Starts(InProject):
+    def test_unrepeatable_code_is_found_although_no_run_comes_twice(self):
+        for case, app in ((("leak",), "ServerApp"), (("ask", "leak"), "ClientApp")):
+            with self.assertRaisesRegex(Refused, f"unrepeatable.*{app}"):
+                for seed in range(2):
+                    self.run_case(*case, seed=seed)
+
+    def change(self, name, text):
+        path = self.folder / name
+        self.addCleanup(path.write_text, path.read_text())
+        path.write_text(text)
+
+    def test_bad_projects(self):
+        host, toml = self.start(), (CASES / "pyproject.toml").read_text()
+        self.change("apps.py", "x = 1\ndef broken(:\n")
+        for text, message in (
+            ("[tool", "not valid TOML"),
+            ("tool = 1", "not a table"),
+            ("", "names no serverapp"),
+            (toml + "sizes = [1]", '"sizes" is a list'),
+            (toml, "SyntaxError at apps.py:2"),
+        ):
+            self.change("pyproject.toml", text)
+            with self.assertRaisesRegex(Refused, message):
+                host.call("open")
+
+    def test_an_old_flwr(self):
+        metadata = self.folder.parent / "old" / "flwr-1.9.0.dist-info" / "METADATA"
+        metadata.parent.mkdir(parents=True)
+        metadata.write_text("Name: flwr\nVersion: 1.9.0\n")
+        with self.assertRaisesRegex(Refused, "flwr 1.9.0 is too old.*flwr>=1.23"):
+            self.start(path=str(metadata.parents[1])).call("open")
+
+    def test_a_module_that_runs_only_once_is_shared_with_a_warning(self):
+        once = "import multiprocessing; multiprocessing.set_start_method('spawn')\n"
+        self.change("apps.py", once + (CASES / "apps.py").read_text())
+        self.host = self.start()
+        self.assertRegex(self.host.call("open")[0]["warnings"][0], "apps.py:1 cannot run twice")
+        self.assertEqual(self.result("poll"), 0)
+
+    def test_a_killed_host_leaves_no_copy(self):
+        self.host = self.start()
+        copy = Path(self.result("locate"))
+        self.assertTrue(copy.exists())
+        self.host.child.kill()
+        while copy.parents[2].exists():
+            time.sleep(0.05)
+        self.assertTrue((self.folder / "../neighbour.txt").exists())
+
+
+class Torch(InProject):
+    def test_draws_are_seeded_after_a_late_import(self):
+        self.check_draws("draw_torch_around", "draw_torch")
+
+
+if __name__ == "__main__":
+    unittest.main()
