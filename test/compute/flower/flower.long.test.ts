@@ -18,7 +18,7 @@ const adaptive = {
 };
 
 test('the scenario of the manual runs a project, with a variance of hundreds and a state at each site', async () => {
-  const manual = readFileSync(join(repositoryRoot, 'docs/start/from-flower.md'), 'utf8');
+  const manual = readFileSync(join(repositoryRoot, 'docs/learning/flower-bridge.md'), 'utf8');
   const project = new FlowerProject().withPyproject('messages');
   project.write(
     'small.yaml',

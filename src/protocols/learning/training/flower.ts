@@ -1,4 +1,4 @@
-/** What `flower:…` means under `trainer` and `strategy` (docs/start/from-flower.md). */
+/** What `flower:…` means under `trainer` and `strategy` (docs/learning/flower-bridge.md). */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { compareText } from '../../../kernel/ids.ts';
