@@ -24,6 +24,43 @@ export interface SystemDefinition extends SystemOutline {
   /** Its own tab in the explorer. */
   readonly view?: ViewDefinition;
   readonly gauges?: readonly GaugeDefinition[];
+  /** Required with `projectKind`. */
+  readonly projectDefaults?: ProjectDefaults;
+  /**
+   * An observation as a line of `why`; undefined for one that is not worth a line. These lines replace the steps of the
+   * system's roles, which mean nothing to a user whose own code runs in their tasks.
+   */
+  readonly narrate?: (observation: SeenObservation) => Narrated | undefined;
+}
+
+/** What a node did, in the terms of the user's code. */
+export interface Narrated {
+  readonly words: string;
+  /** Whether a run without faults has no such line. These are the last to be left out. */
+  readonly isUnusual?: boolean;
+}
+
+/** The projects of another framework that a system runs (scenario/projects.ts). */
+export interface ProjectKind {
+  /** The TOML file at the top of a project, and a text that it contains. */
+  readonly file: string;
+  readonly mark: string;
+  /** The section whose key `project` names the folder. */
+  readonly section: string;
+  /** The observation kind whose `files` lists what the project wrote, each with a `path` and a blob as `content`. */
+  readonly wrote: string;
+}
+
+/** What a scenario that names a project need not write. All values are written as in a scenario file. */
+export interface ProjectDefaults {
+  readonly words: ValueMap;
+  /** What `chaos: true` means, which a hunt assumes. */
+  readonly chaos: ValueMap;
+  /** Reads the text of the project's file. */
+  readonly read: (text: string) => {
+    readonly name: string | undefined;
+    readonly nodes: Readonly<Record<string, number>>;
+  };
 }
 
 /** A metric of live nodes that only grows: the largest value of a field in some kinds of observation. */
@@ -53,6 +90,7 @@ export interface SystemOutline {
   readonly work?: WorkDefinition;
   readonly duties?: RoleDuties;
   readonly foundings?: readonly Founding[];
+  readonly projectKind?: ProjectKind;
 }
 
 /** A network with invitations that takes submitted work, although it lacks the role that asks for it. */

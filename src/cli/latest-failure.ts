@@ -6,7 +6,7 @@ import { huntFailure, type HuntFailure } from '../report/hunt/latest-failure.ts'
 import { followLink } from '../run/folder/links.ts';
 import { latestPath, runFiles } from '../run/folder/place.ts';
 import { parseVerdictFile } from '../run/folder/verdict-file.ts';
-import { onlyScenario, scenarioFile } from '../terminal/scenario-names.ts';
+import { onlyScenario, projectFileIn, scenarioFile } from '../terminal/scenario-names.ts';
 import type { RunFlags } from '../terminal/surroundings.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
@@ -35,7 +35,9 @@ export async function subjectOf<Flags extends Pick<RunFlags, 'seed' | 'set' | 'q
 ): Promise<readonly [run: string, flags: Flags]> {
   if (argument !== undefined) {
     const isPath = argument === 'latest' || existsSync(followLink(argument));
-    return [isPath ? argument : await scenarioFile(argument, true), flags];
+    // Without these flags a folder is taken as a run, which starts no command.
+    const project = flags.seed !== undefined || flags.set.length > 0 ? await projectFileIn(argument) : undefined;
+    return [isPath ? (project ?? argument) : await scenarioFile(argument, true), flags];
   }
   if (flags.seed !== undefined || flags.set.length > 0) return [await onlyScenario(verb, terminal), flags];
   const failure = huntFailure();

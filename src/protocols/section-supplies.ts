@@ -26,6 +26,13 @@ export interface ProgramDefinition {
   /** The wall-clock limit of one call. */
   readonly timeoutMs: number;
   readonly processes: number;
+  /**
+   * Whether it is the code under test, and must give the same answers in every process. `--twice` and hunts then ask it
+   * again, and so may the variants of a run that this user has made (scenario/own-runs.ts).
+   */
+  readonly isRepeatable?: boolean;
+  /** The folder of the Python project that it runs. The command then finds that project's Python in ORRERY_PYTHON. */
+  readonly pythonProject?: string;
   /** What a run folder keeps of its replies; by their size if left out. */
   readonly keeps?: KeptAnswers | undefined;
   /** Set where the program reads a site for each node of a role. In a run, `folder` has those sites. */
@@ -43,6 +50,10 @@ export interface ProgramDefinition {
     node: string,
     hasSummary: boolean,
   ) => readonly { readonly key: string; readonly name: string }[];
+  /** Why no run can begin, if the head of the first reply says so. `lines` are shown below the message. */
+  readonly refuse?: (
+    head: Readonly<Record<string, unknown>>,
+  ) => { readonly message: string; readonly lines: readonly string[] } | undefined;
   /** Warnings about the head of the first reply, one sentence each. */
   readonly advise?: (head: Readonly<Record<string, unknown>>) => readonly string[];
 }

@@ -1,19 +1,20 @@
-/** Concludes a run in any world: writes its verdict and moves its folder into place. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { toHex } from '../kernel/bytes.ts';
-import { counted, shellWord } from '../kernel/plain-words.ts';
+import { abridged, counted, printable, shellWord } from '../kernel/plain-words.ts';
 import { addVersion } from '../platform/model-version.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { version } from '../platform/version.ts';
 import type { RunArtifact } from '../protocols/define.ts';
 import { runId } from '../scenario/identity.ts';
+/** Concludes a run in any world: writes its verdict and moves its folder into place. */
+import { programOf, repeatablePoolOf } from '../scenario/programs.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { roleFilesOf } from '../scenario/role-files.ts';
 import { expectationResults } from './expectation-results.ts';
 import { RunFolder } from './folder.ts';
-import { modelsFolder, runFiles, type Settled } from './folder/place.ts';
+import { modelsFolder, outputFolder, runFiles, type Settled } from './folder/place.ts';
 import { replaceVerdict } from './folder/replace-verdict.ts';
 import type { FinishedRun } from './judged-run.ts';
 import { withoutFinal, type Outcome } from './outcome.ts';
@@ -54,15 +55,18 @@ export async function concludeRun(
   const modelFile = execution.outcome.modelFile && addVersion(execution.outcome.modelFile);
   const artifact = artifactOf(scenario, execution, modelFile, verdict.virtualSeconds);
   const { statistics, jobs = [] } = execution.outcome;
+  let outputNotes: readonly string[] = [];
   let reportLines: readonly string[] = [];
   if (folder !== undefined) {
     if (modelFile !== null) folder.writeModel(modelFile);
     if (artifact !== undefined) folder.writeArtifact(artifact.document);
     if (statistics !== undefined) folder.writeStatistics(statistics);
     writeJobs(folder, scenario, jobs, verdict.virtualSeconds);
+    outputNotes = writeOutput(folder, execution.outcome);
     folder.close(verdict, execution.hashes);
     reportLines = await reportWhatCanBe(options, folder.writtenPath, registry);
     const settled = folder.settle();
+    await rememberIfOwn(settled.path, options);
     if (options.shownFolder === undefined) {
       const named = (path: string): string =>
         path === folder.path ? options.folder! : join(dirname(options.folder!), basename(path));
@@ -91,7 +95,7 @@ export async function concludeRun(
     verdict,
     report: reportOf(scenario, execution, verdict, shown),
     folder: shown,
-    notes: [...notesOnInputs, ...(execution.outcome.warnings ?? []), ...notes],
+    notes: [...notesOnInputs, ...(execution.outcome.warnings ?? []), ...outputNotes, ...notes],
     expectations: expectationResults(scenario, registry, execution),
     ...(execution.calls && { calls: execution.calls }),
     stopReason: execution.stopReason,
@@ -104,6 +108,24 @@ export async function concludeRun(
     ...(artifact && { artifactLines: artifact.lines }),
     ...(statistics && { statisticsLines: statistics.lines }),
   };
+}
+
+/** A run that took answers from another folder is no more the user's own than that folder. */
+async function rememberIfOwn(folder: string, { files }: RunOptions): Promise<void> {
+  const pool = repeatablePoolOf(files);
+  if (pool === undefined || programOf(files)?.isForeign === true) return;
+
+  const { rememberOwnRun } = await import('../scenario/own-runs.ts');
+  rememberOwnRun(join(folder, runFiles.scenario), pool.folder);
+}
+
+/** Writes the files of a project, and returns a note that names them. */
+function writeOutput(folder: RunFolder, { files = [] }: Outcome): string[] {
+  // In a replay the paths come from stored answers, and must not lead out of the folder.
+  for (const { path, bytes } of files) folder.writeInput(join(outputFolder, join('/', path)), bytes);
+
+  const names = abridged(printable(files.map(({ path }) => path).join(', ')), 200);
+  return files.length === 0 ? [] : [`The folder ${outputFolder} of the run has ${names}.`];
 }
 
 type Job = NonNullable<Outcome['jobs']>[number];

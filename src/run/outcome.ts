@@ -1,6 +1,6 @@
 /** Tracks the outcome of a run: rounds, measures, and the final model. */
 import type { ProgressDefinition } from '../actors/system.ts';
-import type { BlobStore } from '../kernel/blobs.ts';
+import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
 import { factOf, type Fact, type Observation, type Scorer } from '../kernel/properties.ts';
@@ -34,6 +34,8 @@ export interface Outcome {
   readonly modelFile: Uint8Array | null;
   /** Where the rounds have computed these in place of a model. */
   readonly statistics?: RunStatistics;
+  /** What a user's project wrote. The paths are as the project gave them. */
+  readonly files?: readonly { readonly path: string; readonly bytes: Uint8Array }[];
   /** What the model lacks although the run may have passed, a sentence each. */
   readonly warnings?: readonly string[];
   /** Makes the artifact of the final model; missing where the scenario asks for none. */
@@ -58,6 +60,8 @@ function figuresOf(scorer: Scorer, observations: readonly Observation[]): Readon
 
 const warningsMax = 20;
 
+type WrittenFile = { readonly path: string; readonly content: BlobRef };
+
 export class OutcomeWatch {
   readonly #protocol: ProtocolDefinition | undefined;
   readonly #section: ValueMap;
@@ -75,6 +79,8 @@ export class OutcomeWatch {
   readonly #counts = new Map<string, number>();
   readonly #scored: { readonly scorer: Scorer; readonly kept: Observation[] }[] = [];
   readonly #warnings = new Set<string>();
+  readonly #wroteKind: string | undefined;
+  #files: readonly WrittenFile[] = [];
   #opened: number | null = null;
   #finished: number | null = null;
   #model: string | null = null;
@@ -101,7 +107,10 @@ export class OutcomeWatch {
     const outcome = this.#protocol?.outcome;
     this.#artifact = outcome?.artifact?.isWanted(this.#section) === true ? outcome.artifact : undefined;
     this.#statistics = outcome?.statistics?.isWanted(this.#section) === true ? outcome.statistics : undefined;
+    const projectKinds = registry.own.size === 0 ? registry.systems.flatMap((system) => system.projectKind ?? []) : [];
+    this.#wroteKind = projectKinds.find(({ section }) => section in scenario.sections)?.wrote;
     this.#kinds = new Set([
+      this.#wroteKind,
       ...this.#measures.keys(),
       this.#progress?.opened,
       outcome?.kind,
@@ -118,6 +127,7 @@ export class OutcomeWatch {
       if (scorer.watches.includes(kind) && kept.length < limits.scoredObservationsMax) kept.push(observation);
     }
     if (!honest || !this.#kinds.has(kind)) return;
+    if (kind === this.#wroteKind) this.#files = data['files'] as readonly WrittenFile[];
     if (kind === this.#artifact?.kind) this.#counts.set(node, (this.#counts.get(node) ?? 0) + 1);
     for (const measure of this.#measures.get(kind) ?? []) {
       for (const [named, value] of namedValuesIn(measure, data)) this.#latest[named.name] = value;
@@ -190,7 +200,12 @@ export class OutcomeWatch {
     const statistics = bytes && this.#statistics?.make(this.#section, bytes);
     const [artifact, section] = [this.#artifact, this.#section];
     const counted = { round: this.#finished ?? 0, mostOfOneNode: Math.max(0, ...this.#counts.values()) };
+    const files = this.#files.flatMap(({ path, content }) => {
+      const kept = blobs.named(content.blob);
+      return kept === undefined ? [] : { path, bytes: kept };
+    });
     return {
+      ...(files.length > 0 && { files }),
       ...(artifact && { artifact: (run) => artifact.make(section, { ...run, ...counted }) }),
       ...(statistics && { statistics }),
       ...(this.#warnings.size > 0 && { warnings: [...this.#warnings] }),

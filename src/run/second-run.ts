@@ -13,7 +13,7 @@ import type { Finding } from '../judge/verdict.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { guardProcess, temporaryPlace } from '../platform/guard.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import { programOf, trustVariable } from '../scenario/programs.ts';
+import { programOf, repeatablePoolOf, unrepeatableWords, trustVariable } from '../scenario/programs.ts';
 import { findingOfDifference } from './difference.ts';
 import { openRunFolder, type OpenRun } from './folder/open.ts';
 import { runFiles } from './folder/place.ts';
@@ -47,7 +47,8 @@ export async function findingOfSecondRun(
       '--quiet',
       '--no-report',
     ];
-    const arguments_ = ['run', scenario, '--out', second, '--kept-answers', ...flags];
+    const asksAgain = files !== undefined && repeatablePoolOf(files) !== undefined;
+    const arguments_ = ['run', scenario, '--out', second, ...(asksAgain ? [] : ['--kept-answers']), ...flags];
     // Answers that are kept as checksums need the program, which may start again if this run was allowed to start it.
     const isTrusted = files !== undefined && typeof programOf(files)?.pool === 'object';
     const env = { ...process.env, ...(isTrusted && { [trustVariable]: '1' }) };
@@ -59,7 +60,10 @@ export async function findingOfSecondRun(
     if (refused !== undefined) {
       return finding('nondeterministic', `the second run could not begin or go on: ${refused.message}`);
     }
-    return differenceOfRuns(folder, second);
+    const difference = differenceOfRuns(folder, second);
+    return difference && asksAgain
+      ? { ...difference, message: `${unrepeatableWords}\n${difference.message}` }
+      : difference;
   } finally {
     place.remove();
   }

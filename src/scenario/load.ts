@@ -13,13 +13,13 @@ import type { ValueMap } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
 import { isModulePath, type OwnModule } from '../kernel/modules.ts';
 import { programFileName } from '../kernel/programs.ts';
-import { encodingOf } from '../kernel/text-encoding.ts';
+import { decodeText } from '../kernel/text-encoding.ts';
 import { recordingName } from '../simulator/recording.ts';
 import { builtInName } from './beside-own.ts';
 import { isPublishedFile, isShipped } from './data/data-sources.ts';
 import { folderWords, otherKind } from './file-kinds.ts';
 import { nearestWord } from './nearest-word.ts';
-import { isUnloaded, loadStewards, loadSystems, roleNamesIn } from './needed-systems.ts';
+import { findProjectSystem, isUnloaded, loadStewards, loadSystems, roleNamesIn } from './needed-systems.ts';
 import { unknownKindsOf, type KindsKnown } from './observation-kinds.ts';
 import { withChange, type Change } from './overrides.ts';
 import type { KeyPath, Problem } from './problems.ts';
@@ -97,11 +97,13 @@ const needsPropertyCode = (registry: Registry, root: SourceNode): boolean =>
 /** Loads and resolves a scenario file. */
 export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   const { file, overrides, changes = [], givenRoles = [] } = request;
-  const text = request.text === undefined ? await readText(file) : { kind: 'read' as const, text: request.text };
+  const text =
+    request.text === undefined ? await readScenarioText(file) : { kind: 'read' as const, text: request.text };
   if (text.kind === 'refused') return text;
   const wrong = wrongWithMark(text.text);
   if (wrong !== undefined) return refused({ file }, '', wrong);
-  const written = withExpectation(withChanges(openScenario(text.text, file, overrides), changes), request.orExpects);
+  const changed = withChanges(openScenario(text.text, file, overrides), changes);
+  const written = withExpectation(await withProjectWords(changed, request), request.orExpects);
   if (written.kind === 'refused') return written;
   const own = await loadRoles(written.root, request, new Set(givenRoles.map(({ name }) => name)));
   if (own.kind === 'refused') return own;
@@ -117,6 +119,21 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   }
   if (loaded.kind === 'refused' || loaded.scenario.carry === undefined) return loaded;
   return (await import('./carrier-warnings.ts')).withCarrierWarnings(loaded, request.isDeployed === true);
+}
+
+/** The text of a scenario file, or of the scenario that the file of a project stands for. */
+export async function readScenarioText(file: string): ReturnType<typeof readText> {
+  const text = file.endsWith('.toml') ? (await import('./projects.ts')).scenarioTextOf(file) : undefined;
+  return text === undefined ? readText(file) : { kind: 'read', text };
+}
+
+async function withProjectWords(opened: Opened, { file, systems, givenRoles = [] }: LoadRequest): Promise<Opened> {
+  if (opened.kind === 'refused' || givenRoles.length > 0) return opened;
+  const system = findProjectSystem(opened.root, systems);
+  if (system === undefined) return opened;
+
+  const { addProjectWords } = await import('./projects.ts');
+  return { kind: 'opened', root: await addProjectWords(opened.root, file, system) };
 }
 
 interface ScenarioParts {
@@ -461,38 +478,4 @@ export function withRolesSeenFrom(
       ? {}
       : { programFolder: seenFrom(programFolder ?? '.') }),
   };
-}
-
-// From the bytes of a file that people write to its text: UTF-8, or UTF-16 as some editors of Windows save it.
-//
-// Older encodings cannot be told from one another, so such a file is refused with the place of its first letter that is
-// no UTF-8.
-
-export type DecodedText =
-  | { readonly kind: 'text'; readonly text: string }
-  /** `message` is the end of a sentence about the file. */
-  | {
-      readonly kind: 'refused';
-      readonly message: string;
-      readonly at: { readonly line?: number; readonly column?: number };
-    };
-
-/** The text of a file, without a byte-order mark. */
-export function decodeText(bytes: Uint8Array): DecodedText {
-  const label = encodingOf(bytes);
-  const isWhole = !label.startsWith('utf-16') || bytes.length % 2 === 0;
-  if (label !== 'windows-1252' && isWhole) return { kind: 'text', text: new TextDecoder(label).decode(bytes) };
-  if (!isWhole) return { kind: 'refused', message: 'is not UTF-8 text', at: {} };
-  if (bytes.subarray(0, 1_024).includes(0)) return { kind: 'refused', message: 'is not text', at: {} };
-  // The text as UTF-8 would have it is equal up to the first invalid byte.
-  const again = new TextEncoder().encode(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes));
-  const first = again.findIndex((byte, index) => byte !== bytes[index]);
-  const lines = new TextDecoder('utf-8').decode(bytes.subarray(0, first)).split('\n');
-  const byte = bytes[first]!;
-  // Most such files come from Windows in Western Europe; the letter helps to find the place even where it is another
-  // one.
-  const letter = new TextDecoder('windows-1252').decode(Uint8Array.of(byte));
-  const sign = `0x${byte.toString(16).toUpperCase()}, which is "${letter}" in Windows-1252`;
-  const message = `is not UTF-8 text: found the byte ${sign}; save the file as UTF-8`;
-  return { kind: 'refused', message, at: { line: lines.length, column: lines.at(-1)!.length + 1 } };
 }

@@ -8,6 +8,8 @@
  * A key under a word of a section turns that word into `{ name: WORD, KEY: VALUE }`. Where the schema has no `name`
  * there, decoding leaves it out, so that the keys replace the word.
  */
+import { assert } from '../kernel/assert.ts';
+import type { ValueMap } from '../kernel/codec.ts';
 import { isModulePath } from '../kernel/modules.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { Position, Problem } from './problems.ts';
@@ -87,6 +89,24 @@ export function withChange(root: SourceNode, { path, value }: Change): Overridde
 /** The tree with another seed; the tree given is left as it was. */
 export function withSeed(root: SourceNode, seed: number): SourceNode {
   return put(root, ['seed'], { kind: 'scalar', at: root.at, value: seed }, root.at);
+}
+
+/** The tree with the keys of `defaults` that it lacks, at its top and in its sections. */
+export function withDefaults(root: SourceNode, defaults: ValueMap): SourceNode {
+  const parsed = parseSource(JSON.stringify(defaults), root.at.file);
+  assert(parsed.kind === 'parsed', 'defaults written as JSON are YAML');
+  return merge(root, placedAt(parsed.root, { file: root.at.file }), 2);
+}
+
+function merge(written: SourceNode, defaults: SourceNode, levels: number): SourceNode {
+  if (levels === 0 || written.kind !== 'map' || defaults.kind !== 'map') return written;
+
+  const entries = new Map(written.entries);
+  for (const [key, entry] of defaults.entries) {
+    const own = entries.get(key);
+    entries.set(key, own === undefined ? entry : { ...own, node: merge(own.node, entry.node, levels - 1) });
+  }
+  return { ...written, entries };
 }
 
 /** The same tree, every place of it being the flag. */

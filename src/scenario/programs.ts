@@ -1,12 +1,3 @@
-/**
- * Opens the program that a section of a scenario names, and decides whether its command may be started.
- *
- * The program's first reply becomes one of the scenario's data files, with the digests of the program's own files. It
- * thereby enters the run's id and reaches the section's `prepare`; and every holder of the files finds the program by
- * `programOf`.
- *
- * A command in a run folder is untrusted until the user says otherwise: such a run is served by its kept answers.
- */
 import { readFileSync, statSync } from 'node:fs';
 import { basename, dirname, relative, resolve, sep } from 'node:path';
 import { toHex } from '../kernel/bytes.ts';
@@ -16,6 +7,16 @@ import { headLine, programFileName, type ProgramReply, type ProgramRequest } fro
 import { allocateBlob } from '../kernel/shared-bytes.ts';
 import { gunzipData } from '../platform/gunzip.ts';
 import { AnswersInFolder, answersFolder, openingKey } from '../platform/programs/kept-answers.ts';
+/**
+ * Opens the program that a section of a scenario names, and decides whether its command may be started.
+ *
+ * The program's first reply becomes one of the scenario's data files, with the digests of the program's own files. It
+ * thereby enters the run's id and reaches the section's `prepare`; and every holder of the files finds the program by
+ * `programOf`.
+ *
+ * A command in a run folder is untrusted until the user says otherwise: such a run is served by its kept answers.
+ */
+import { isCommand } from '../platform/programs/program-environment.ts';
 import { linesOf } from '../platform/programs/program-output.ts';
 import { ProgramPool, stopIdlePrograms, type ProgramSites } from '../platform/programs/program-pool.ts';
 import { commandWords } from '../platform/programs/site-command.ts';
@@ -40,6 +41,8 @@ export interface Program {
   readonly opening?: { readonly reply: ProgramReply; readonly output: string };
   /** The answers of the stored run that is repeated. */
   readonly stored?: AnswersInFolder;
+  /** Whether that run may come from someone else. */
+  readonly isForeign?: boolean;
 }
 
 export interface OpenOptions extends DeployedAs {
@@ -64,7 +67,14 @@ class StartFailed extends Error {
 }
 
 export const trustVariable = 'ORRERY_TRUST_RUN';
+/** What it means when two runs with a repeatable program differ. */
+export const unrepeatableWords =
+  'the project is not repeatable: look for a random generator that is not seeded, a process id, a thread, or a file ' +
+  'that an earlier run wrote';
 const opened = new WeakMap<Uint8Array, Program>();
+
+/** Whether a file is the scenario of a run folder. */
+export const isStoredScenario = (file: string): boolean => basename(file) === 'scenario.resolved.yaml';
 
 /** The program that a scenario names. It has one at most. */
 export function namedProgram({ sections }: ResolvedScenario, registry: Registry): NamedProgram | undefined {
@@ -79,6 +89,12 @@ export function namedProgram({ sections }: ResolvedScenario, registry: Registry)
 export function programOf(files: Files): Program | undefined {
   const bytes = files.get(programFileName);
   return bytes === undefined ? undefined : opened.get(bytes);
+}
+
+/** The processes of a repeatable program that may be started; undefined for any other. */
+export function repeatablePoolOf(files: Files): ProgramPool | undefined {
+  const { definition, pool } = programOf(files) ?? {};
+  return definition?.isRepeatable === true && typeof pool === 'object' ? pool : undefined;
 }
 
 /** Warnings about the first reply of the program that was opened with these files. */
@@ -156,10 +172,10 @@ export async function openProgram(
   if (definition === undefined) return undefined;
   const folder = folderOf(scenario, file);
   try {
-    const isStored = !fresh && basename(file) === 'scenario.resolved.yaml';
+    const isStored = !fresh && isStoredScenario(file);
     const findSites = (): ProgramSites | undefined => programSitesOf(definition, scenario, folder, deployed);
     const parts = isStored
-      ? fromRunFolder(definition, folder, dirname(file), findSites)
+      ? await fromRunFolder(definition, folder, file, findSites)
       : await started(
           { ...definition, isLive: deployed.node !== undefined },
           folder,
@@ -189,7 +205,7 @@ export async function openProgram(
   }
 }
 
-type Parts = Pick<Program, 'pool' | 'stored'> & Required<Pick<Program, 'opening'>>;
+type Parts = Pick<Program, 'pool' | 'stored' | 'isForeign'> & Required<Pick<Program, 'opening'>>;
 
 const noReply: ProgramReply = { head: {}, body: new Uint8Array(0) };
 
@@ -202,6 +218,11 @@ async function started(
 ): Promise<Parts> {
   const { key, command, timeoutMs } = definition;
   const pool = new ProgramPool({ ...definition, folder, sites });
+  if (pool.python !== undefined && !isCommand(pool.python)) {
+    const remedy = "install Python, activate the project's environment, or name its Python in ORRERY_PYTHON";
+    throw new StartFailed(`there is no Python "${pool.python}": ${remedy}`, []);
+  }
+
   const ofSites = sites && { sites: digestOfSites(sites) };
   let output = '';
   const answer =
@@ -215,12 +236,20 @@ async function started(
   if ('fault' in answer) {
     await stopIdlePrograms();
     const lines = linesOf(output).slice(-12);
-    const isSilent = answer.fault.startsWith('ended with code 0');
+    const isSilent = answer.fault.startsWith('ended with code 0') && definition.pythonProject === undefined;
     const advice = isSilent
       ? `. A ${key} must keep running and answer requests: docs/learning/trainers.md shows how`
       : '';
-    throw new StartFailed(`"${command}" ${answer.fault}${advice}`, lines.length > 1 ? lines : []);
+    const title = pool.python === undefined ? `"${command}"` : `Python (${pool.python})`;
+    throw new StartFailed(`${title} ${answer.fault}${advice}`, lines.length > 1 ? lines : []);
   }
+
+  const refusal = definition.refuse?.(answer.head);
+  if (refusal !== undefined) {
+    await stopIdlePrograms();
+    throw new StartFailed(printable(refusal.message), linesOf(refusal.lines.join('\n')).slice(-24));
+  }
+
   const { files: named } = answer.head;
   const words = Array.from(command.matchAll(commandWords), (match) => match[1] ?? match[2] ?? match[3]!);
   // Files behind a redirection are written, not read.
@@ -233,14 +262,14 @@ async function started(
   return { pool, opening: { reply: { head, body: answer.body }, output } };
 }
 
-function fromRunFolder(
+async function fromRunFolder(
   definition: ProgramDefinition,
   folder: string,
-  runFolder: string,
+  file: string,
   findSites: () => ProgramSites | undefined,
-): Parts {
+): Promise<Parts> {
   const { key, command } = definition;
-  const stored = new AnswersInFolder(runFolder);
+  const stored = new AnswersInFolder(dirname(file));
   const reply = stored.get(openingKey);
   if (reply === undefined || 'fault' in reply) {
     throw new SectionRefused(
@@ -248,8 +277,9 @@ function fromRunFolder(
       [key],
     );
   }
-  const parts = { stored, opening: { reply, output: '' } };
-  if (process.env[trustVariable] !== '1') {
+  const isOwn = definition.isRepeatable === true && (await import('./own-runs.ts')).isOwnRun(file, folder);
+  const parts = { stored, opening: { reply, output: '' }, isForeign: !isOwn };
+  if (process.env[trustVariable] !== '1' && !isOwn) {
     const allowed = printable(`${trustVariable}=1 allows "${command}" in ${folder}`);
     return { ...parts, pool: `The command of a run folder is not started without permission: ${allowed}` };
   }

@@ -1,10 +1,3 @@
-/**
- * From the text of a scenario file to a ResolvedScenario, or to everything that is wrong with it.
- *
- * The steps: parse (source.ts), apply `--set` (overrides.ts), decode keys and units by the schema of
- * the registry (words.ts), and decide what the words mean for the nodes of this scenario. Nothing is
- * read or written here; role files are loaded beforehand by run/load.
- */
 import { generatorsOf } from '../faults/calls/plan.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import type { ValueMap } from '../kernel/codec.ts';
@@ -25,6 +18,14 @@ import { resolveEnvironment } from './environment.ts';
 import { resolveExpectations } from './expectations.ts';
 import { modelFilesOf, resolveLinearizable } from './linearizable.ts';
 import { isUsable } from './misplaced-keys.ts';
+/**
+ * From the text of a scenario file to a ResolvedScenario, or to everything that is wrong with it.
+ *
+ * The steps: parse (source.ts), apply `--set` (overrides.ts), decode keys and units by the schema of
+ * the registry (words.ts), and decide what the words mean for the nodes of this scenario. Nothing is
+ * read or written here; role files are loaded beforehand by run/load.
+ */
+import { withProjectDefaults } from './needed-systems.ts';
 import { withOverride, withSeed } from './overrides.ts';
 import { castStandIns, withPlacedSections } from './placed-sections.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
@@ -104,7 +105,7 @@ export function openScenario(text: string, file: string, overrides: readonly str
 
 function decodeScenario(root: SourceNode, registry: Registry): DecodedSource {
   const schema = scenarioSchema(registry);
-  const expanded = expandShortForms(schema.ast, withOptionsOfVersions(root, registry));
+  const expanded = expandShortForms(schema.ast, withOptionsOfVersions(withProjectDefaults(root, registry), registry));
   return decodeSource(schema, expanded, (section, key) => isUsable(section, key, root, registry));
 }
 

@@ -73,11 +73,21 @@ function withoutShrunk(scenarios: readonly KnownScenario[]): readonly KnownScena
   return written.length > 0 ? written : scenarios;
 }
 
-/** The only scenario of the working folder. Throws `CommandRefused`, with a list if there are several. */
+/** The file that stands for the project in a folder (scenario/projects.ts); undefined for any other path. */
+export async function projectFileIn(path: string): Promise<string | undefined> {
+  if (!existsSync(path) || !statSync(path).isDirectory()) return undefined;
+  // A run folder must start no command, whatever else its sender has put into it.
+  if (['scenario.resolved.yaml', 'verdict.json'].some((name) => existsSync(join(path, name)))) return undefined;
+  return (await import('../scenario/projects.ts')).findProjectFile(path);
+}
+
+/** The only scenario of the working folder, or its project. Throws `CommandRefused`, with a list if there are several. */
 export async function onlyScenario(verb: string, terminal: Terminal): Promise<string> {
   const own = withoutShrunk(await ownScenarios());
   if (own.length === 1) return own[0]!.file;
   if (own.length === 0) {
+    const project = await projectFileIn('.');
+    if (project !== undefined) return project;
     throw new CommandRefused(
       'this folder has no scenario: "npx orrery init" creates one, and "npx orrery list" shows the shipped ones',
     );
@@ -89,13 +99,14 @@ export async function onlyScenario(verb: string, terminal: Terminal): Promise<st
 }
 
 /**
- * The file that an argument means. A path stays as it is. A name is that of a file or of the scenario in it, first in
+ * The file that an argument means. A path stays as it is, unless it is the folder of a project.
+ * A name is that of a file or of the scenario in it, first in
  * the working folder and then among the shipped ones. Throws `CommandRefused` for an ambiguous name, and for an unknown
  * one unless `mayBeRun`.
  */
 export async function scenarioFile(argument: string, mayBeRun: boolean = false): Promise<string> {
   const isPath = !/^[\w-][\w.-]{0,200}$/u.test(argument) || /\.(?:ya?ml|json|[cm]?[jt]s)$/u.test(argument);
-  if (isPath) return orMovedBenchmark(argument);
+  if (isPath) return (await projectFileIn(argument)) ?? orMovedBenchmark(argument);
   const there = statSync(argument, { throwIfNoEntry: false });
   if (there?.isDirectory() === false) return argument;
   for (const find of [ownScenarios, shippedScenarios]) {
@@ -106,7 +117,7 @@ export async function scenarioFile(argument: string, mayBeRun: boolean = false):
     const files = matches.map(({ file }) => file).join(', ');
     throw new CommandRefused(`${matches.length} scenarios are named "${argument}"; give the path of one: ${files}`);
   }
-  if (there !== undefined || mayBeRun) return argument;
+  if (there !== undefined || mayBeRun) return (await projectFileIn(argument)) ?? argument;
   const nearest = nearestWord(
     argument,
     (await knownScenarios()).map(({ name }) => name),

@@ -20,7 +20,7 @@ import type { Execution } from '../run/execute.ts';
 import { trialEnd, TrialRunner } from '../run/trial.ts';
 import { readDataFiles } from '../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../scenario/data/data-folders.ts';
-import { loadScenario, readText, type Loaded } from '../scenario/load.ts';
+import { loadScenario, readScenarioText, type Loaded } from '../scenario/load.ts';
 import type { Change } from '../scenario/overrides.ts';
 import { problemText } from '../scenario/problems.ts';
 import { openScenario } from '../scenario/resolve.ts';
@@ -201,7 +201,7 @@ async function textOf(
 ): Promise<{ readonly file: string; readonly text: string }> {
   if (typeof source !== 'string') return { file: join(folder, 'scenario.yaml'), text: JSON.stringify(source, null, 1) };
   if (source.includes('\n')) return { file: join(folder, 'scenario.yaml'), text: source };
-  const read = await readText(source);
+  const read = await readScenarioText(source);
   if (read.kind === 'refused') throw new ScenarioRefused(read.problems.map(problemText).join('\n'));
   return { file: source, text: read.text };
 }

@@ -1,11 +1,3 @@
-/**
- * Explains why a scenario's run failed: executes it again and computes the causal slice and the story of the failure.
- *
- * The execution finds the failure, keeps each step with its direct cause (step-log.ts), and keeps the details of the
- * steps that are predicted to matter (focus.ts). Only if the prediction was wrong does a second execution collect the
- * details; it ends right after the failure. Programs are always followed in such a second one. Memory is bounded:
- * 4,194,304 steps in the step log, 100,000 details and 50,000 disrupted frames, the newest of each.
- */
 import { isDeepStrictEqual } from 'node:util';
 import type { FailureShape } from '../../judge/failure-shape.ts';
 import type { Finding, VerdictClass } from '../../judge/verdict.ts';
@@ -33,6 +25,15 @@ import { StepLog } from './step-log.ts';
 import { keyFieldsOf } from './step-words.ts';
 import { FaultWatch } from './story/fault-watch.ts';
 import { rankOf } from './story/moments.ts';
+/**
+ * Explains why a scenario's run failed: executes it again and computes the causal slice and the story of the failure.
+ *
+ * The execution finds the failure, keeps each step with its direct cause (step-log.ts), and keeps the details of the
+ * steps that are predicted to matter (focus.ts). Only if the prediction was wrong does a second execution collect the
+ * details; it ends right after the failure. Programs are always followed in such a second one. Memory is bounded:
+ * 4,194,304 steps in the step log, 100,000 details and 50,000 disrupted frames, the newest of each.
+ */
+import { Narration } from './story/narration.ts';
 import { followPrograms, type FollowedPrograms } from './story/program-watch.ts';
 import { StepWatch, windowRecords } from './story/step-watch.ts';
 import { buildStory, type Story } from './story/story.ts';
@@ -99,6 +100,7 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
     watch: new StandstillWatch(keyFields, programNodesOf(scenario)),
     calls: new CallWatch(),
     hits: new FaultWatch(),
+    narration: Narration.of(scenario, registry),
     steps: new StepWatch(windowStart(predicted?.facts.at(-1) ?? 0), keyFields),
   };
   const execution = await trials.execute(scenario, {
@@ -188,6 +190,7 @@ interface Seen {
   readonly hits: FaultWatch;
   readonly watch: StandstillWatch;
   readonly calls: CallWatch;
+  readonly narration: Narration | undefined;
   programs?: FollowedPrograms | undefined;
 }
 
@@ -202,7 +205,7 @@ function witnessOfSteps(steps: StepWatch): Witness {
   };
 }
 
-function witnessOf({ log, details, watch, calls, hits }: Seen): Witness {
+function witnessOf({ log, details, watch, calls, hits, narration }: Seen): Witness {
   return {
     input: (step, at, node, input, cause) => {
       log.note(step, at, node, input, cause);
@@ -221,6 +224,7 @@ function witnessOf({ log, details, watch, calls, hits }: Seen): Witness {
       watch.observed(observation);
       hits.observed(observation);
       calls.observed(observation);
+      narration?.observed(observation);
     },
     fate: (at, frame, fate) => {
       details.fate(at, frame, fate);
@@ -258,7 +262,7 @@ function tell(
   const endAt = endOf(request, seen, finding, focus);
   const steps = seen.steps.stepsUpTo(endAt);
   const calls = seen.calls.before(finding);
-  const story = buildStory({
+  const built = buildStory({
     ...basis,
     finding,
     needs,
@@ -276,6 +280,7 @@ function tell(
     property: propertyNamed(request.scenario, request.registry, finding.property),
     carriers: new Set(request.scenario.carry?.flatMap(({ carriers }) => carriers)),
   });
+  const story = seen.narration?.retell(built, basis.facts, endAt) ?? built;
   const main = story.moments.filter(({ reason }) => rankOf(reason) <= rankOf('value'));
   const told = {
     steps: main.flatMap(({ event }) => event ?? []),

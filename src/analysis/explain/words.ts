@@ -15,6 +15,7 @@ import { usualMainFaultsMax } from './story/fault-impacts.ts';
 import { rankOf, type Moment } from './story/moments.ts';
 
 const twoScreens = 100;
+const tracebackLinesMax = 40;
 /** The room that each fault beyond `usualMainFaultsMax` adds. */
 const linesPerFault = 6;
 
@@ -48,9 +49,14 @@ function headLines(explanation: Explanation, { scenario, seed }: WhyNames): stri
   const { finding, ancestors, standstill, forgotten, needs, story, followedFrom } = explanation;
   const since = followedFrom === 0 ? '' : ` from ${toSecondsText(followedFrom)} s on`;
   const follows = story.disputed.length === 0 ? '' : `; the story${since} follows ${story.disputed.join(', ')}`;
-  const head = [
+  const title = [
     `WHY  ${finding.class} of ${scenario}, seed ${seed}, at ${toSecondsText(finding.at)} s`,
     ...(finding.property === '' ? [] : [`property: ${finding.property}`]),
+  ];
+  if (story.isNarrated === true) return [...title.map(shortened), ...narratedHeadLines(explanation)];
+
+  const head = [
+    ...title,
     // Later lines list the waiting nodes, which are shown below, or the last output of a process.
     ...(finding.timeline === undefined ? [`  ${finding.message.split('\n')[0]!}`] : wrapped(finding.message, '  ', 3)),
     ...timelineLines(finding.timeline),
@@ -63,6 +69,17 @@ function headLines(explanation: Explanation, { scenario, seed }: WhyNames): stri
   const ofCalls = explanation.calls === undefined ? '' : ' > a call,';
   const legend = `  time (s)  step, node, input → effects  (* a fact, ! a fault,${ofCalls} - never came)`;
   return [...head, legend];
+}
+
+/** The later lines of such a system's finding are a traceback. They keep their length, since they name files. */
+function narratedHeadLines({ finding, needs }: Explanation): string[] {
+  const [first = '', ...later] = finding.message.split('\n');
+  return [
+    ...wrapped(first, '  ', 6),
+    ...later.slice(-tracebackLinesMax).map((line) => abridged(printable(line), 2 * reportColumnsMax)),
+    ...needLines(needs).flatMap((line) => wrapped(line, '  ', 10)),
+    '  time (s)  step, node, what it did  (* a fact, ! a fault)',
+  ];
 }
 
 function needLines({ faults, areEnough, cut }: Needs): string[] {

@@ -1,11 +1,12 @@
+import { dirname, resolve } from 'node:path';
+import type { SystemDefinition } from '../../actors/system.ts';
 /**
  * Turns scenario files and seeds into a hunt plan that this machine or others can execute.
  *
  * Each scenario is resolved once, with the first seed, so that its errors are reported before anything runs. Nothing is
  * run here.
  */
-import { dirname, resolve } from 'node:path';
-import type { SystemDefinition } from '../../actors/system.ts';
+import { assert } from '../../kernel/assert.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { encode, type ValueMap } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
@@ -16,8 +17,11 @@ import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { faultKind } from '../../scenario/fault-kinds.ts';
 import { foreignCommand } from '../../scenario/foreign-command.ts';
 import { codeId } from '../../scenario/identity.ts';
-import { loadScenario, readText, type Loaded, type LoadRequest } from '../../scenario/load.ts';
+import { loadScenario, readScenarioText, type Loaded, type LoadRequest } from '../../scenario/load.ts';
+import { findProjectSystem, withProjectDefaults } from '../../scenario/needed-systems.ts';
+import { withDefaults } from '../../scenario/overrides.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
+import { programOf } from '../../scenario/programs.ts';
 import { wordsWithoutPaths, type Registry } from '../../scenario/registry.ts';
 import { openScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -97,12 +101,17 @@ export async function planScenario(
 ): Promise<Planned | Refused> {
   const { systems, dataFolder, seeds, refuseModule, variables } = request;
   const changes = [plainChange('seed', seeds[0]!, { file })];
-  const read = text === undefined ? await readText(file) : { kind: 'read' as const, text };
+  const read = text === undefined ? await readScenarioText(file) : { kind: 'read' as const, text };
   if (read.kind === 'refused') return read;
+  const written = openScenario(read.text, file, request.overrides);
+  if (written.kind === 'refused') return written;
+  const isProject = findProjectSystem(written.root, systems) !== undefined;
+  // As an override, the default faults of a project are part of each command that repeats a run.
+  const assumed = isProject && nodeAt(written.root, ['chaos']) === undefined ? ['chaos=true'] : [];
   const loaded = await loadScenario({
     file,
     text: read.text,
-    overrides: request.overrides,
+    overrides: [...request.overrides, ...assumed],
     changes,
     systems,
     refuseModule,
@@ -110,7 +119,7 @@ export async function planScenario(
   });
   if (loaded.kind === 'refused') return loaded;
   // The processes that make the runs, on other machines too, read no variables.
-  const overrides = [...request.overrides, ...overridesOf(loaded.switched)];
+  const overrides = [...request.overrides, ...assumed, ...overridesOf(loaded.switched)];
   const { scenario, registry, place } = loaded;
   if (scenario.world !== 'sim') {
     const message = `a hunt runs in the world "sim", not in "${scenario.world}"`;
@@ -124,8 +133,12 @@ export async function planScenario(
   if (foreign !== undefined) return { kind: 'refused', problems: [{ ...place([]), message: foreign }] };
   const data = await readDataFiles(scenario, registry, place, dataFolder, { isForeign: request.isForeign === true });
   if (data.kind === 'refused') return data;
-  const opened = openScenario(read.text, file, overrides);
+  // Nor do those processes read what a project states.
+  const stated = { name: scenario.name, nodes: loaded.words['nodes']! };
+  const wholeText = isProject ? addWords(read.text, file, stated) : read.text;
+  const opened = openScenario(wholeText, file, overrides);
   if (opened.kind === 'refused') return opened;
+  const root = withProjectDefaults(opened.root, registry);
   const digests = Object.fromEntries([...data.files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
   const roleFiles = roleFilesOf(scenario, file);
   return {
@@ -133,17 +146,25 @@ export async function planScenario(
     scenario: {
       name: scenario.name,
       file,
-      text: read.text,
+      text: wholeText,
       overrides,
       roleFiles,
-      digest: digestOf(opened.root, registry, roleFiles, digests),
+      digest: digestOf(root, registry, roleFiles, digests),
       data: digests,
       faultKinds: kindsOf(loaded),
       namesSeed: nodeAt(opened.root, ['seed']) !== undefined,
+      ...(programOf(data.files)?.definition.isRepeatable && { hasRepeatableProgram: true }),
     },
-    subject: { root: opened.root, registry, files: data.files, scenario },
+    subject: { root, registry, files: data.files, scenario },
     notes: [...loaded.notes, ...data.notes],
   };
+}
+
+/** The text of a valid scenario with further keys. */
+function addWords(text: string, file: string, words: ValueMap): string {
+  const opened = openScenario(text, file);
+  assert(opened.kind === 'opened', 'a scenario that was opened before opens again');
+  return JSON.stringify(plainValue(withDefaults(opened.root, words)));
 }
 
 function roleFilesOf({ roles }: ResolvedScenario, file: string): HuntRoleFile[] {

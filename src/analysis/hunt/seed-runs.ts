@@ -92,12 +92,12 @@ class SeedRuns {
     this.#progress();
     const phase = { repeats, isTimeUp: () => this.#isOver() };
     await this.#make(this.#work(), (scenario, entry) => this.#ended(scenario, entry), { jobs, ...phase });
-    // A user's program need not be deterministic across processes, so such runs are compared only on request.
-    const again = this.#made.map((seeds, scenario) =>
-      programFileName in this.#plan.scenarios[scenario]!.data
-        ? []
-        : [...this.#unrepeated[scenario]!, ...repeatedSeeds([...seeds])].toReversed(),
-    );
+    // A trainer need not be deterministic across processes, so its runs are compared only on request.
+    const again = this.#made.map((seeds, scenario) => {
+      const { data, hasRepeatableProgram = false } = this.#plan.scenarios[scenario]!;
+      if (programFileName in data && !hasRepeatableProgram) return [];
+      return [...this.#unrepeated[scenario]!, ...repeatedSeeds([...seeds])].toReversed();
+    });
     // A failed run was repeated when it was made.
     this.#repeats = this.#control.stop === 'first' ? 0 : again.flat().length;
     if (!signal.aborted && this.#repeats > 0) {

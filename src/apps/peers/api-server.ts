@@ -7,6 +7,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { OperationDefinition } from '../../actors/peers/part.ts';
+import { decodeText } from '../../kernel/text-encoding.ts';
 import { isAskedByLoopbackName, isFromForeignOrigin } from '../../live/node/control/loopback.ts';
 import { OperationRouter, type OperationRoute } from '../../live/node/control/operation-router.ts';
 import {
@@ -24,7 +25,6 @@ import {
   type Reply,
   type RunningServer,
 } from '../../platform/http/serving.ts';
-import { decodeText } from '../../scenario/load.ts';
 import { openApiOf } from './openapi.ts';
 import { OperationRefused, refusals, type RefusalKind } from './refused.ts';
 import { bodyBytesMax, pathOf, type Call, type Json } from './routes.ts';

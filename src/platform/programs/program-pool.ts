@@ -6,7 +6,9 @@
  * processes are therefore shared by the runs of a hunt or study, which spares each run a start of seconds. Only a program
  * that reads sites itself has processes for each site, because it may keep what it has read.
  */
+import { resolve as resolvePath } from 'node:path';
 import type { ProgramAnswer, ProgramRequest } from '../../kernel/programs.ts';
+import { choosePython } from './program-environment.ts';
 import { ProgramProcess, type CallOptions } from './program-process.ts';
 
 /** The absolute paths of the files or folders that a program reads. */
@@ -27,6 +29,8 @@ export interface PoolOptions {
   readonly sites?: ProgramSites | undefined;
   readonly command: string;
   readonly folder: string;
+  /** See `ProgramDefinition`. */
+  readonly pythonProject?: string;
   /** Maximum number of concurrent calls. */
   readonly processes: number;
 }
@@ -48,12 +52,19 @@ export async function stopIdlePrograms(): Promise<void> {
 }
 
 export class ProgramPool {
+  /** Where the command runs. */
+  readonly folder: string;
+  /** The Python that was chosen for `pythonProject`. */
+  readonly python: string | undefined;
   readonly #options: PoolOptions;
   readonly #queue: (() => void)[] = [];
   #busy = 0;
 
   constructor(options: PoolOptions) {
+    const { folder, pythonProject } = options;
     this.#options = options;
+    this.folder = folder;
+    this.python = pythonProject && choosePython(resolvePath(folder, pythonProject), process.env);
   }
 
   /** The time limit counts from when a process is free for the call. */
@@ -95,6 +106,6 @@ export class ProgramPool {
       if (child.isUsable) return child;
       retire(child);
     }
-    return new ProgramProcess(this.#options.command, this.#options.folder, site);
+    return new ProgramProcess(this.#options.command, this.folder, site, this.python);
   }
 }

@@ -70,7 +70,7 @@ export class ProgramProcess {
   #coming: { readonly reply: ProgramReply; filled: number } | undefined;
   #hasExited = false;
 
-  constructor(command: string, folder: string, site?: string) {
+  constructor(command: string, folder: string, site?: string, python?: string) {
     this.site = site;
     const launch = site === undefined ? { command, folder, variables: {} } : launchAt(site, command, folder);
     const modulePaths = [site === undefined ? '' : folder, process.env['PYTHONPATH'] ?? '', pythonPackage];
@@ -83,6 +83,7 @@ export class ProgramProcess {
       ...defaults,
       ...programEnvironment(process.env),
       ...launch.variables,
+      ...(python && { ORRERY_PYTHON: python }),
       PYTHONPATH,
       ORRERY_TRAINER_SHARED: this.#files.folder,
     };

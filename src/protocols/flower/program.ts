@@ -8,6 +8,8 @@ type ProgramOptions = { readonly project: string; readonly config: ValueMap; rea
 /** The time that Python gets beyond its own limit, to say where the app hangs. */
 const graceMs = 10_000;
 
+const textsOf = (list: unknown): string[] => (Array.isArray(list) ? list.map(String) : []);
+
 /** The program of the section `flower`. */
 export function flowerProgram({ project, config, timeout }: ProgramOptions): ProgramDefinition {
   const limitMs = Math.ceil(timeout / 1_000);
@@ -17,7 +19,11 @@ export function flowerProgram({ project, config, timeout }: ProgramOptions): Pro
     command: `exec "\${ORRERY_PYTHON:-python3}" -m orrery_trainer.flower_app ${quoted}`,
     timeoutMs: limitMs + graceMs,
     processes: 1,
+    isRepeatable: true,
+    pythonProject: project,
     opening: () => ({ head: { call: 'open', config, limitMs }, body: [] }),
-    advise: ({ warnings }) => (Array.isArray(warnings) ? warnings.map(String) : []),
+    refuse: ({ problem, traceback }) =>
+      typeof problem === 'string' ? { message: problem, lines: textsOf(traceback) } : undefined,
+    advise: ({ warnings }) => textsOf(warnings),
   };
 }

@@ -83,6 +83,9 @@ export const dataFolder = 'data';
 /** Has a folder with the results of each job, in a run with `invite`. */
 export const modelsFolder = 'trained-models';
 
+/** Has the files that a user's project wrote. */
+export const outputFolder = 'project-output';
+
 const ownNames = new Set<string>([
   ...Object.values(runFiles),
   checkpointFile,
@@ -93,6 +96,7 @@ const ownNames = new Set<string>([
   answersFolder,
   dataFolder,
   modelsFolder,
+  outputFolder,
   lockFileName,
   nextProgress,
   ...Object.values(traceFileNames).flatMap(({ records, segments }) => [records, segments]),
@@ -113,6 +117,7 @@ const folderNames = new Set<string>([
   programsFolder,
   dataFolder,
   modelsFolder,
+  outputFolder,
 ]);
 
 /** Where a run is written, and which links will point to it. */

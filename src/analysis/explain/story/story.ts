@@ -31,6 +31,8 @@ export interface Story {
   readonly moments: readonly Moment[];
   /** Present if the run has programs: whether their promises and callbacks could be followed. */
   readonly programs?: 'followed' | 'unfollowed';
+  /** Present if the system has told it in its own words (narration.ts). */
+  readonly isNarrated?: true;
 }
 
 /** What was recorded of the failing run. */

@@ -4,11 +4,11 @@
  */
 import { readFileSync, statSync } from 'node:fs';
 import { printable, printableJson } from '../../../../kernel/plain-words.ts';
+import { decodeText } from '../../../../kernel/text-encoding.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { createFile } from '../../../../platform/whole-file.ts';
 import { Consent, consentSchemaId } from '../../../../protocols/personal-data/consent.ts';
 import { hasOwnHash, timestampOf } from '../../../../protocols/personal-data/documents.ts';
-import { decodeText } from '../../../../scenario/load.ts';
 import { decodeStrictly } from '../../../../scenario/schema-problems.ts';
 import type { LooseSchema } from '../../../../scenario/words.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { toHex } from '../../../../../kernel/bytes.ts';
 import { counted } from '../../../../../kernel/plain-words.ts';
+import { decodeText } from '../../../../../kernel/text-encoding.ts';
 import { sha256Node } from '../../../../../platform/sha256.ts';
 import { Artifact, artifactSchemaId } from '../../../../../protocols/learning/private-training/artifact.ts';
 import { deliveryFaults, faultOfDelivery } from '../../../../../protocols/market/data-leases/delivery.ts';
@@ -15,7 +16,6 @@ import {
 import { LeaseTraining, manifestsFile } from '../../../../../protocols/market/home/terms.ts';
 import { consentFaults, faultOfConsent, type Consent } from '../../../../../protocols/personal-data/consent.ts';
 import { withHash } from '../../../../../protocols/personal-data/documents.ts';
-import { decodeText } from '../../../../../scenario/load.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { readFile } from '../../../../chain/cli/files.ts';
 import { decimal } from '../../../../chain/cli/flags.ts';

@@ -1,6 +1,7 @@
 /** Reads and checks the files of `orrery market offer`, before the node is asked anything. */
 import { encode } from '../../../../../kernel/codec.ts';
 import { limits } from '../../../../../kernel/limits.ts';
+import { decodeText } from '../../../../../kernel/text-encoding.ts';
 import { fewOf } from '../../../../../ml/data/own-samples.ts';
 import { SectionRefused } from '../../../../../protocols/define.ts';
 import { largeDelta } from '../../../../../protocols/learning/private-training/delta-advice.ts';
@@ -9,7 +10,6 @@ import { budgetDefaults, ownerAdvice, type InputOf } from '../../../../../protoc
 import { ProductShape, readingOf } from '../../../../../protocols/market/home/shape.ts';
 import type { Consent } from '../../../../../protocols/personal-data/consent.ts';
 import { personsMax } from '../../../../../protocols/personal-data/store.ts';
-import { decodeText } from '../../../../../scenario/load.ts';
 import { problemText, type KeyPath } from '../../../../../scenario/problems.ts';
 import { decodeStrictly } from '../../../../../scenario/schema-problems.ts';
 import { parseSource, placeOf, plainValue } from '../../../../../scenario/source.ts';
