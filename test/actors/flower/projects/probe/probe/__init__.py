@@ -1,0 +1,1 @@
+"""Records what a ServerApp can see of its SuperLink and SuperNodes."""

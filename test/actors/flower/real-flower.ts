@@ -1,0 +1,168 @@
+/** Flower's own SuperLink and SuperNodes on loopback, each with its SuperExec. They install and report nothing. */
+import { execFileSync, spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { onTestFinished, vi } from 'vitest';
+import { patiently } from '../../support/patience.ts';
+import { skipWithout } from '../../support/platform.ts';
+import { freePort } from '../../support/ports.ts';
+import { python } from '../../support/python.ts';
+
+export interface Federation {
+  /** How many SuperNodes are online at first. It is also their `num-partitions`. */
+  readonly nodes: number;
+  /** Costly modules, to be imported once instead of for each message. */
+  readonly imports?: readonly string[];
+  /** SuperNodes authenticate over TLS, and so keep their ids when they restart. Needs openssl and ssh-keygen. */
+  readonly hasKeys?: boolean;
+}
+
+const host = '127.0.0.1';
+
+export class RealFlower {
+  /** What all programs have printed. */
+  log = '';
+  readonly #folder = mkdtempSync(join(tmpdir(), 'orrery-flower-'));
+  readonly #certificate = join(this.#folder, 'link.pem');
+  readonly #federation: Federation;
+  readonly #port: number;
+  readonly #launcher: ChildProcessWithoutNullStreams;
+
+  /** Starts a federation, which ends with the test. */
+  static async start(federation: Federation): Promise<RealFlower> {
+    skipWithout('linux');
+    const flower = new RealFlower(federation, await freePort());
+    await flower.#startLink();
+    for (let index = 0; index < federation.nodes; index++) await flower.startNode(index);
+    return flower;
+  }
+
+  private constructor(federation: Federation, port: number) {
+    this.#federation = federation;
+    this.#port = port;
+    const env = {
+      PATH: process.env['PATH'],
+      PYTHONPATH: process.env['PYTHONPATH'],
+      HOME: this.#folder,
+      OMP_NUM_THREADS: '1',
+      FLWR_TELEMETRY_ENABLED: '0',
+      FLWR_DISABLE_UPDATE_CHECK: '1',
+      FLWR_DISABLE_RUNTIME_DEPENDENCY_INSTALLATION: '1',
+    };
+    const words = ['-u', join(import.meta.dirname, 'launcher.py'), ...(federation.imports ?? [])];
+    // Detached, so that it outlives a killed test for long enough to end its programs.
+    this.#launcher = spawn(python, words, { env, detached: true });
+    for (const stream of [this.#launcher.stdout, this.#launcher.stderr]) {
+      stream.setEncoding('utf8').on('data', (text: string) => (this.log += text));
+    }
+
+    // Every program holds the launcher's output, which therefore closes only when none is left.
+    const closed = once(this.#launcher, 'close');
+    onTestFinished(async ({ task }) => {
+      if (task.result?.state === 'fail') process.stderr.write(this.log);
+      this.#launcher.stdin.end();
+      await closed;
+      rmSync(this.#folder, { recursive: true });
+    });
+  }
+
+  /** Starts or restarts the SuperNode with this `partition-id`, and tells whether the SuperLink has admitted it. */
+  async startNode(index: number): Promise<boolean> {
+    const name = `node-${index}`;
+    const port = await freePort();
+    const identity = this.#federation.hasKeys ? [`--auth-supernode-private-key=${await this.#register(name)}`] : [];
+    const config = `--node-config=partition-id=${index} num-partitions=${this.#federation.nodes}`;
+    const link = [`--superlink=${host}:${this.#port}`, this.#trust(), ...identity];
+
+    this.#launch(name, ['flower-supernode', ...listeningAt(port), ...link, config]);
+    const [, id] = await this.printed(/SuperNode ID: (\d+)|flower-supernode exited/u, this.log.length);
+    if (id === undefined) return false;
+
+    this.#launch(name, ['flower-superexec', `--runtime-api-address=${host}:${port}`, '--insecure']);
+    return true;
+  }
+
+  /** Kills, pauses or resumes a SuperNode with its ClientApp. */
+  signalNode(index: number, signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {
+    this.#launcher.stdin.write(`${JSON.stringify({ signal, folder: this.#folderOf(`node-${index}`) })}\n`);
+  }
+
+  /** Submits a project by `flwr run`, and gives the exit code of its ServerApp. */
+  async run(project: string, config: Readonly<Record<string, string | number | boolean>> = {}): Promise<number> {
+    const from = this.log.length;
+    const overrides = Object.entries(config).map(([key, value]) => `--run-config=${key}=${JSON.stringify(value)}`);
+    await this.#flwr('run', project, ...overrides);
+    return Number((await this.printed(/flwr-serverapp exited with (-?\d+)/u, from))[1]);
+  }
+
+  /** Waits until the log matches, from the character `from` on. */
+  printed(pattern: RegExp, from = 0): Promise<RegExpExecArray> {
+    return vi.waitUntil(() => {
+      const hasEnded = this.#launcher.exitCode !== null || /flower-super(link|exec) exited/u.test(this.log);
+      if (hasEnded) throw new Error(`Flower ended before it printed ${pattern}`);
+      return pattern.exec(this.log.slice(from));
+    }, patiently);
+  }
+
+  /** Reads a file that the ServerApp has written. */
+  read(path: string): string {
+    return readFileSync(join(this.#folderOf('link'), path), 'utf8');
+  }
+
+  async #startLink(): Promise<void> {
+    const { hasKeys } = this.#federation;
+    const address = `${host}:${this.#port}`;
+    const trust = hasKeys ? `root-certificates = "${this.#certificate}"` : 'insecure = true';
+    const connection = `[superlink]\ndefault = "test"\n[superlink.test]\naddress = "${address}"\n${trust}\n`;
+    writeFileSync(join(this.#folderOf('user'), 'config.toml'), connection);
+
+    const security = hasKeys ? ['--enable-supernode-auth', ...this.#makeCertificate()] : ['--insecure'];
+    this.#launch('link', ['flower-superlink', ...listeningAt(this.#port), ...security]);
+    await this.printed(/Uvicorn running/u);
+    this.#launch('link', ['flower-superexec', `--runtime-api-address=${address}`, this.#trust()]);
+  }
+
+  /** Gives the SuperLink's flags for the certificate. */
+  #makeCertificate(): string[] {
+    const key = join(this.#folder, 'link.key');
+    const request = `req -x509 -nodes -newkey rsa:2048 -subj /CN=link -addext subjectAltName=IP:${host}`;
+    execFileSync('openssl', [...request.split(' '), '-keyout', key, '-out', this.#certificate], { stdio: 'pipe' });
+    return [`--ssl-keyfile=${key}`, `--ssl-certfile=${this.#certificate}`, `--ssl-ca-certfile=${this.#certificate}`];
+  }
+
+  /** Makes and registers a node's key at its first start, and gives the key's path. */
+  async #register(name: string): Promise<string> {
+    const key = join(this.#folderOf(name), 'key');
+    if (existsSync(key)) return key;
+
+    execFileSync('ssh-keygen', ['-q', '-t', 'ecdsa', '-b', '384', '-N', '', '-f', key]);
+    await this.#flwr('supernode', 'register', `${key}.pub`);
+    return key;
+  }
+
+  async #flwr(...words: readonly string[]): Promise<void> {
+    this.#launch('user', ['flwr', ...words]);
+    const [, code] = await this.printed(/flwr exited with (-?\d+)/u, this.log.length);
+    if (code !== '0') throw new Error(`flwr ${words.join(' ')} failed`);
+  }
+
+  #trust(): string {
+    return this.#federation.hasKeys ? `--root-certificates=${this.#certificate}` : '--insecure';
+  }
+
+  #launch(name: string, command: readonly string[]): void {
+    this.#launcher.stdin.write(`${JSON.stringify({ command, folder: this.#folderOf(name) })}\n`);
+  }
+
+  #folderOf(name: string): string {
+    const folder = join(this.#folder, name);
+    mkdirSync(folder, { recursive: true });
+    return folder;
+  }
+}
+
+function listeningAt(port: number): string[] {
+  return [`--host=${host}`, `--port=${port}`, '--isolation=process'];
+}
