@@ -28,9 +28,16 @@ def _start_host(folder: str):
         from . import patches
 
         patches.install()
+        # Orrery turns bytecode off to keep its own folder clean. Libraries that were installed without any, as uv
+        # installs them, would then be compiled at every start.
+        sys.dont_write_bytecode = False
+        importlib.import_module("flwr")
+        sys.dont_write_bytecode = True
         from .host import Host
     except ImportError as error:
         raise Problem("setup", f"flwr {version} cannot be used: {error}. {remedy}")
+
+    sys.dont_write_bytecode = False
     return Host(folder)
 
 

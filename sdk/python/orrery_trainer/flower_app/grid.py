@@ -5,7 +5,6 @@ from typing import Iterable
 
 from flwr.app import Error, Message, Metadata, RecordDict
 from flwr.common.constant import ErrorCode
-from flwr.server.superlink.linkstate import utils as link
 from flwr.serverapp import Grid
 
 from .problems import Problem
@@ -24,10 +23,11 @@ POLL_S = 0.1
 PUSHED_MAX = 5000
 TTL_US_MAX = 10**15
 
+# How Flower's reasons begin. The module that has them takes longer to import than all the rest of Flower.
 _REASONS = {
-    ErrorCode.MESSAGE_UNAVAILABLE: link.MESSAGE_UNAVAILABLE_ERROR_REASON,
-    ErrorCode.REPLY_MESSAGE_UNAVAILABLE: link.REPLY_MESSAGE_UNAVAILABLE_ERROR_REASON,
-    ErrorCode.NODE_UNAVAILABLE: link.NODE_UNAVAILABLE_ERROR_REASON,
+    ErrorCode.MESSAGE_UNAVAILABLE: "Error: Message Unavailable",
+    ErrorCode.REPLY_MESSAGE_UNAVAILABLE: "Error: Reply Message Unavailable",
+    ErrorCode.NODE_UNAVAILABLE: "Error: Node Unavailable",
 }
 _UNAVAILABLE = {"error": {"code": ErrorCode.MESSAGE_UNAVAILABLE}, "fromLink": True}
 
