@@ -135,6 +135,8 @@ export interface RoleDefinition {
   readonly measures?: readonly Measure[];
   /** Adversaries that a scenario with this role may name under `wrap`. */
   readonly adversaries?: readonly AdversaryDefinition[];
+  /** @internal The forms in which adversaries of other roles wrap this one, under the same names. */
+  readonly adaptedAdversaries?: readonly AdversaryDefinition[];
   /** Set on a built-in role if a scenario's own roles use some of its names (scenario/beside-own). */
   readonly goesBy?: OtherNames;
   /** Set on a role that the fault `upgrade` brings: the path of its file, as the scenario writes it. */

@@ -21,7 +21,7 @@ import { SectionRefused, withoutModules } from '../protocols/define.ts';
 import type { SimWorldOptions } from '../simulator/world-options.ts';
 import { fitTimeouts, type CarrierNote } from './carrier-timeouts.ts';
 import type { JobWatch } from './invitations/stewardship.ts';
-import { amongRoles, type Registry } from './registry.ts';
+import { amongRoles, findAdversary, type Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { versionsOf } from './role-versions.ts';
 
@@ -188,7 +188,7 @@ function wrappingsOf(
   role: string,
   { wrap }: ResolvedScenario,
   nodes: readonly NodeId[],
-  { adversaries }: Pick<Registry, 'adversaries'>,
+  registry: Registry,
 ): ReadonlyMap<NodeId, NodeSpecification['wrapping']> {
   const ofRole = wrap.filter((one) => one.role === role);
   const wrapped = new Set(ofRole.flatMap((one) => one.nodes));
@@ -197,7 +197,7 @@ function wrappingsOf(
     ofRole.flatMap(({ id, as, options, nodes: liars }) => {
       const wrapping = {
         id,
-        definition: present(adversaries.get(as), `the adversary "${as}"`),
+        definition: present(findAdversary(registry, role, as), `the adversary "${as}"`),
         options,
         liars,
         honest,

@@ -301,6 +301,15 @@ function roundBounds(
   return bounds;
 }
 
+/** The adversary that a name means for the nodes of a role. */
+export function findAdversary(
+  { roles, adversaries }: Pick<Registry, 'roles' | 'adversaries'>,
+  role: string,
+  name: string,
+): AdversaryDefinition | undefined {
+  return roles.get(role)?.adaptedAdversaries?.find((one) => one.name === name) ?? adversaries.get(name);
+}
+
 /** What the programs among the roles may observe without declaring it. */
 export const printedKindsIn = ({ roles, versions }: Registry): PrintedKinds[] =>
   [...roles.values(), ...(versions?.values() ?? [])].flatMap(({ printedKinds }) => printedKinds ?? []);

@@ -11,7 +11,7 @@ import { optionSchemas, type OptionName, type OptionValues } from '../actors/adv
 import { present } from '../kernel/assert.ts';
 import { compareNodeIds, type NodeId } from '../kernel/ids.ts';
 import type { KeyPath } from './problems.ts';
-import type { Registry } from './registry.ts';
+import { findAdversary, type Registry } from './registry.ts';
 import { allNodes, reportUnknown, type ResolveContext } from './resolve-context.ts';
 import type { Expectation, Wrap } from './resolved.ts';
 import { resolveSelector } from './selectors.ts';
@@ -93,7 +93,7 @@ class EntryResolver {
   /** Adds the wrapped nodes to `taken`. */
   resolve(taken: Set<NodeId>): Wrap {
     const adversary = present(
-      this.#context.vocabulary.adversaries.get(this.#words.as),
+      findAdversary(this.#context.vocabulary, this.#role, this.#words.as),
       'the adversary that the schema let pass',
     );
     this.#checkRole(adversary);

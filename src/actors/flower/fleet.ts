@@ -23,7 +23,8 @@ function putNode(step: LinkStep, registration: Registration): void {
 }
 
 /** Registers and activates a node, or keeps it online. */
-export function takeHeartbeat(step: LinkStep, { from: node, message: { life } }: EventOf<'FlowerHeartbeat'>): void {
+export function takeHeartbeat(step: LinkStep, { from: node, message }: EventOf<'FlowerHeartbeat'>): void {
+  const { life, isBusy } = message;
   const nodeId = idOf(step, node, life);
   const known = step.state.nodes[nodeId];
   const isRestart = known !== undefined && known.life !== life;
@@ -33,7 +34,7 @@ export function takeHeartbeat(step: LinkStep, { from: node, message: { life } }:
   const registration: Registration = { ...session, status: 'online', onlineUntilUs: step.mono + onlineForUs };
   putNode(step, registration);
   if (known?.status !== 'online') step.observe('flower-node-online', { node, nodeId });
-  promptNode(step, registration);
+  if (!isBusy) promptNode(step, registration);
 }
 
 /** Prompts a node that has a message to pull, or owes a reply. */

@@ -1,5 +1,6 @@
 /** The SuperLink's side towards the ServerApp: it resumes the app with nodes and replies, and stores its messages. */
 import { present } from '../../kernel/assert.ts';
+import { choose } from '../../kernel/draws.ts';
 import { abridged } from '../../kernel/plain-words.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { errorCodes, pullResultOf, type PullResult, type StoredMessage } from '../../protocols/flower/link-state.ts';
@@ -7,6 +8,7 @@ import {
   serverTask,
   settingsOf,
   type PythonFailure,
+  type Resumption,
   type ServerInput,
   type ServerResult,
   type ToldReply,
@@ -18,6 +20,7 @@ import { advanceRound, closeRound, observeResult } from './rounds.ts';
 import { describeException, observeFailure, type EventOf } from './step.ts';
 
 const summaryLengthMax = 300;
+const callsBeforeLeavingMax = 4;
 
 const linkErrors = {
   messageUnavailable: 'the message has expired, or its node is not registered',
@@ -60,7 +63,11 @@ export function pullAwaited(step: LinkStep, { ids }: Wait): void {
     if (result === 'pending') messages.push(message);
     else queueResult(step, message, result);
   }
-  if (messages.length < step.state.messages.length) step.set({ messages });
+  if (messages.length === step.state.messages.length) return;
+
+  step.set({ messages });
+  const isComplete = !messages.some(({ instruction }) => awaited.has(instruction.id));
+  if (isComplete) step.observe('flower-collected', { round: step.state.round.number });
 }
 
 /** Whether the replies or the change that the app waits for have come. */
@@ -74,6 +81,19 @@ export function isWaitOver(step: LinkStep, { ids, onChange }: Wait): boolean {
   return online.join() !== history.at(-1)?.nodes.join();
 }
 
+/**
+ * A real app takes time between counting nodes and sampling them, and a simulated one takes none. So nodes that have
+ * left just before the app goes on disappear between two of its calls of `get_node_ids`.
+ */
+function showNodes(step: LinkStep): Pick<Resumption, 'nodes' | 'later'> {
+  const nodes = listOnline(step.state).map(({ nodeId }) => nodeId);
+  const before = step.state.onlineAtWaking ?? [];
+  if (before.every((nodeId) => nodes.includes(nodeId))) return { nodes };
+
+  const afterCalls = choose(step.dice, 'calls before nodes leave', callsBeforeLeavingMax + 1);
+  return afterCalls === 0 ? { nodes } : { nodes: before, later: { afterCalls, nodes } };
+}
+
 /** Lets the ServerApp run until it next waits. */
 export function resumeServer(step: LinkStep, nowUs: Micros): void {
   const messages: StoredMessage[] = [];
@@ -83,9 +103,8 @@ export function resumeServer(step: LinkStep, nowUs: Micros): void {
     if (told !== 'messageUnavailable') messages.push({ ...message, told });
   }
 
-  const nodes = listOnline(step.state).map(({ nodeId }) => nodeId);
-  const history = [...step.state.history, { nowUs, nodes, replies: step.state.untold }];
-  step.set({ messages, history, untold: [], wait: null });
+  const history = [...step.state.history, { nowUs, ...showNodes(step), replies: step.state.untold }];
+  step.set({ messages, history, untold: [], wait: null, onlineAtWaking: null });
 
   const input: ServerInput = { settings: settingsOf(step.state.options), after: step.state.digest, history };
   step.compute(serverTask.name, `step-${history.length}`, input);

@@ -21,6 +21,8 @@ export interface LinkContext {
   readonly digest: string;
   /** Null while the ServerApp runs. */
   readonly wait: Wait | null;
+  /** The ids that were online when that wait was fulfilled; null before. */
+  readonly onlineAtWaking: readonly number[] | null;
   readonly alarmAtUs: Micros | null;
   /** The open round, the type of its last messages, and its replies without an error. */
   readonly round: { readonly number: number; readonly type: string; readonly replies: number };
@@ -43,6 +45,7 @@ export function firstContext({ config }: StartInput): LinkContext {
     history: [],
     digest: '',
     wait: { untilUs: serverStartUs, ids: [], onChange: false, place: 'its start' },
+    onlineAtWaking: null,
     alarmAtUs: null,
     round: { number: 0, type: '', replies: 0 },
     end: null,

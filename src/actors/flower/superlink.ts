@@ -10,7 +10,7 @@ import { defineRole, roleSetup } from '../define.ts';
 import { stepActions } from '../step-actions.ts';
 import { deliverMessage, expireNodes, storeReply, takeHeartbeat, takeLeave } from './fleet.ts';
 import { isWaitOver, pullAwaited, resumeServer, takeFailure, takeResult } from './grid.ts';
-import { firstContext, type LinkContext, type LinkStep } from './link-context.ts';
+import { firstContext, listOnline, type LinkContext, type LinkStep } from './link-context.ts';
 import { floorToSecond, whyNotLive, type FlowerEvent } from './step.ts';
 
 const alarmTimer = timerId('superlink', 'alarm');
@@ -34,10 +34,12 @@ function settle(step: LinkStep): void {
   let dueUs = wait.untilUs ?? Infinity;
   if (dueUs <= step.mono) return resumeServer(step, Math.max(dueUs, secondUs));
 
-  // Flower's Grid polls, so the app goes on a little later: here at the next whole second.
-  if (secondUs + microsPerSecond < dueUs && isWaitOver(step, wait)) {
-    dueUs = secondUs + microsPerSecond;
-    step.set({ wait: { ...wait, untilUs: dueUs } });
+  // Flower's Grid polls, so the app goes on a little later: here after one to two seconds.
+  const pollUs = secondUs + 2 * microsPerSecond;
+  if (pollUs < dueUs && isWaitOver(step, wait)) {
+    dueUs = pollUs;
+    const onlineAtWaking = listOnline(step.state).map(({ nodeId }) => nodeId);
+    step.set({ wait: { ...wait, untilUs: dueUs }, onlineAtWaking });
   }
 
   for (const { status, onlineUntilUs } of Object.values(nodes)) {

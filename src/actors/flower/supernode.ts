@@ -11,6 +11,7 @@ import { abridged } from '../../kernel/plain-words.ts';
 import { Step } from '../../kernel/step.ts';
 import { deviceFailed } from '../../kernel/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { forgeReplyTask } from '../../protocols/flower/forge-task.ts';
 import { errorCodes, heartbeatEveryUs } from '../../protocols/flower/link-state.ts';
 import type { Reply } from '../../protocols/flower/messages.ts';
 import { flowerOptionsOf, type FlowerOptions } from '../../protocols/flower/options.ts';
@@ -25,6 +26,7 @@ import {
 import { timerId } from '../alarms.ts';
 import { defineRole, roleSetup } from '../define.ts';
 import { stepActions } from '../step-actions.ts';
+import { supernodeAdversaries } from './adversaries.ts';
 import {
   describeException,
   floorToSecond,
@@ -42,9 +44,9 @@ interface NodeContext {
   readonly site: ClientInput['site'];
   /** The ClientApp's `Context.state`. */
   readonly appState: BlobRef | null;
-  /** The serial and round of the last message that it pulled. */
+  /** The serial of the last message that it pulled, and when the ServerApp pushed that. */
   readonly serial: number;
-  readonly round: number;
+  readonly askedUs: Micros;
   /** The link's clock minus this node's. */
   readonly clockOffsetUs: Micros;
   readonly isBusy: boolean;
@@ -72,7 +74,7 @@ function firstContext({ self, incarnation, config }: StartInput): NodeContext {
     site: { partition: supernode.indexOf(self), partitions: supernode.length, nodeConfig: options.nodeConfig },
     appState: null,
     serial: 0,
-    round: 0,
+    askedUs: 0,
     clockOffsetUs: 0,
     isBusy: false,
     reply: null,
@@ -85,7 +87,8 @@ function begin(step: NodeStep): void {
 }
 
 function sendHeartbeat(step: NodeStep): void {
-  step.send(step.state.link, { kind: 'FlowerHeartbeat', life: step.state.life });
+  const { link, life, isBusy } = step.state;
+  step.send(link, { kind: 'FlowerHeartbeat', life, isBusy });
   step.arm(heartbeatTimer, heartbeatEveryUs);
 }
 
@@ -108,7 +111,7 @@ function callClient(step: NodeStep, { message }: EventOf<'FlowerMessage'>): void
   if (message.life !== life || isBusy || serial !== step.state.serial + 1) return;
 
   const { round, id, type, summary } = instruction;
-  step.set({ serial, round, clockOffsetUs: nowUs - step.mono, isBusy: true, reply: null });
+  step.set({ serial, askedUs: instruction.createdUs, clockOffsetUs: nowUs - step.mono, isBusy: true, reply: null });
   step.observe('flower-pulled', { round, id, type, summary });
   step.compute(clientTask.name, `message-${serial}`, {
     settings: settingsOf(options),
@@ -159,9 +162,9 @@ function finishCall(step: NodeStep, result: ClientResult): void {
 }
 
 function pushReply(step: NodeStep): void {
-  const { link, life, serial, round, reply } = step.state;
+  const { link, life, serial, askedUs, reply } = step.state;
   step.set({ isBusy: false });
-  step.send(link, { kind: 'FlowerReply', life, serial, round, reply: present(reply, 'the reply to push') });
+  step.send(link, { kind: 'FlowerReply', life, serial, askedUs, reply: present(reply, 'the reply to push') });
 }
 
 const { actions } = stepActions(
@@ -200,7 +203,8 @@ export const supernode = defineRole({
   machine,
   protocols: [flowerProtocol],
   knows: ['superlink', 'supernode'],
-  tasks: [clientTask],
+  tasks: [clientTask, forgeReplyTask],
+  adaptedAdversaries: supernodeAdversaries,
   ticks: true,
   whyNotLive,
 });

@@ -19,7 +19,7 @@ import { printable } from '../../kernel/plain-words.ts';
 import { resolveEnvironment } from '../../scenario/environment.ts';
 import { modelFilesOf } from '../../scenario/linearizable.ts';
 import { roleWordsOf } from '../../scenario/program-roles.ts';
-import { youngerKey, type Registry } from '../../scenario/registry.ts';
+import { youngerKey, findAdversary, type Registry } from '../../scenario/registry.ts';
 import {
   eventsDefault,
   openScenario,
@@ -238,7 +238,7 @@ function withDefaults(scenario: ResolvedScenario, registry: Registry, network: P
     weather: resolveEnvironment({ network }, () => {}),
     wrap: scenario.wrap.map((wrap) => ({
       ...wrap,
-      options: present(registry.adversaries.get(wrap.as), wrap.as).reads,
+      options: present(findAdversary(registry, wrap.role, wrap.as), wrap.as).reads,
     })),
     virtualTimeMaxUs: virtualTimeDefaultUs,
     ...(calls && {

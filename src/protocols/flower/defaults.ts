@@ -13,12 +13,12 @@ export const projectDefaults = {
  * minute after which a node is offline, and the slowest calls exceed the hour for which Flower's strategies wait.
  */
 export const projectChaos = {
-  until: '6m',
+  until: '4m',
   atOnce: { supernode: 'all' },
   kinds: ['kill', 'leave', 'pause', 'compute', 'slow'],
   strikes: '2..8',
-  together: '50%',
+  together: '60%',
   lasting: '1s..3m',
-  at: ['flower-pushed', 'flower-replied', 'flower-node-started'],
-  strength: { fail: '100%', slow: 300 },
+  at: ['flower-pushed', 'flower-collected', 'flower-node-started'],
+  strength: { fail: '100%', slow: 600 },
 } as const;

@@ -39,11 +39,11 @@ const serial = CountSchema;
 
 /** All kinds of frames. */
 export const flowerMessages = [
-  defineMessage('FlowerHeartbeat', { life }, [], { isUrgent: () => true }),
+  defineMessage('FlowerHeartbeat', { life, isBusy: Schema.Boolean }, [], { isUrgent: () => true }),
   defineMessage('FlowerPrompt', { life, answered: serial }, ['answered']),
   defineMessage('FlowerPull', { life, serial }, ['serial']),
   defineMessage('FlowerMessage', { life, serial, nowUs: CountSchema, instruction: Instruction }, ['serial']),
-  defineMessage('FlowerReply', { life, serial, round: CountSchema, reply: Reply }, ['serial']),
+  defineMessage('FlowerReply', { life, serial, askedUs: CountSchema, reply: Reply }, ['serial']),
 ] as const;
 
 /** Any frame. */

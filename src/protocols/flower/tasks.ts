@@ -27,6 +27,8 @@ export type ToldReply = { readonly to: string; readonly content: BlobRef | null 
 export type Resumption = {
   readonly nowUs: Micros;
   readonly nodes: readonly number[];
+  /** The nodes that the app sees once it has asked for them so often. */
+  readonly later?: { readonly afterCalls: number; readonly nodes: readonly number[] };
   readonly replies: readonly ToldReply[];
 };
 
@@ -58,7 +60,7 @@ export type Pushed = Pick<Instruction, 'id' | 'type' | 'group' | 'ttlUs'> & {
 export type ServerResult = {
   readonly at: string;
   readonly pushed: readonly Pushed[];
-  readonly pulled?: readonly string[];
+  readonly pulled: readonly string[];
   readonly contents: readonly { readonly ref: BlobRef; readonly summary: string; readonly finite: boolean }[];
   readonly metrics: readonly {
     readonly source: string;

@@ -1,0 +1,168 @@
+/** The Byzantine workers of learning, in the forms in which they wrap a SuperNode. They leave evaluations honest. */
+import type { BlobRef } from '../../kernel/blobs.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { InputEvent } from '../../kernel/contract.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { Weakening } from '../../ml/attacks/forge.ts';
+import { forgeReplyTask, type ForgeResult } from '../../protocols/flower/forge-task.ts';
+import type { FlowerMessage, Instruction } from '../../protocols/flower/messages.ts';
+import { flowerOptionsOf } from '../../protocols/flower/options.ts';
+import type { ClientInput, ClientResult } from '../../protocols/flower/tasks.ts';
+import {
+  changedResult,
+  defineAdversary,
+  ownPrefix,
+  type AdversaryCommand,
+  type AdversaryDefinition,
+  type Turn,
+} from '../adversaries/define.ts';
+import { compute, observe, type IssuedCommand } from '../define.ts';
+import { forgeryKinds } from '../learning/adversaries/forgery-kinds.ts';
+import type { Forgery } from '../learning/adversaries/forging.ts';
+import { weakenedKind } from '../learning/adversaries/weakened.ts';
+
+const alone = { roles: ['supernode'], tap: 'own', overhears: [], copies: 1 } as const;
+const patienceTimer = `${ownPrefix}patience`;
+const patienceDefaultUs: Micros = 60_000_000;
+
+/** `instruction` is the message that the ClientApp handles. */
+type Watcher = { readonly instruction: Instruction | null };
+
+function watchCalls<Memory extends Watcher>(memory: Memory, command: IssuedCommand): Turn<Memory> | undefined {
+  if (command.type !== 'compute') return undefined;
+  return { memory: { ...memory, instruction: (command.input as ClientInput).instruction } };
+}
+
+/** The content in a ClientApp's result, unless that is an error, an evaluation or the first model. */
+function contentToAlter({ instruction }: Watcher, event: InputEvent): BlobRef | null {
+  if (event.type !== 'computed' || instruction === null || /^(?:evaluate|get_)/u.test(instruction.type)) return null;
+  return (event['result'] as Partial<ClientResult>).content ?? null;
+}
+
+type Forger = Watcher & {
+  /** The fields of `ForgeInput` that never change. */
+  readonly input: ValueMap;
+  readonly patienceUs: Micros;
+  /** The nodes whose replies it waits for, and the last reply of each. */
+  readonly honest: readonly NodeId[];
+  readonly overheard: { readonly [node: NodeId]: { readonly askedUs: Micros; readonly content: BlobRef | null } };
+  /** The ClientApp's result, withheld until it is forged. */
+  readonly held: InputEvent | null;
+  readonly isForging: boolean;
+};
+
+/** The honest nodes that have answered a message of the same batch. */
+function listHeard({ honest, overheard, instruction }: Forger): NodeId[] {
+  return honest.filter((node) => overheard[node]?.askedUs === instruction!.createdUs);
+}
+
+function beginForging(memory: Forger, isPatient: boolean): Turn<Forger> {
+  if (memory.held === null || memory.isForging) return { memory };
+  const heard = listHeard(memory);
+  if (isPatient && heard.length < memory.honest.length) return { memory };
+
+  const { content: sent, round } = memory.instruction!;
+  const honest = heard.flatMap((node) => memory.overheard[node]!.content ?? []);
+  const input = { ...memory.input, round, sent, honest, own: contentToAlter(memory, memory.held) };
+  return { memory: { ...memory, isForging: true }, say: [compute(forgeReplyTask.name, `${ownPrefix}forge`, input)] };
+}
+
+/** Gives the node the forged result, or the honest one if nothing could be forged. */
+function finishForging(attack: string, memory: Forger, event: InputEvent): Turn<Forger> {
+  const held = memory.held!;
+  const note = (weakening: Weakening): AdversaryCommand =>
+    observe(weakenedKind, { attack, round: memory.instruction!.round, ...weakening });
+  const unchanged = { memory: { ...memory, held: null, isForging: false }, give: [{ copy: 0, event: held }] };
+  if (event.type !== 'computed') {
+    const detail = `it sent its honest reply: ${String(event['reason'])}`;
+    return { ...unchanged, say: [note({ cause: 'not forged', detail })] };
+  }
+
+  const forged = event['result'] as ForgeResult;
+  if (forged === null) return unchanged;
+
+  const say: AdversaryCommand[] = [{ type: 'act', what: 'sent a forged update' }, ...forged.weakenings.map(note)];
+  const missing = memory.honest.length - listHeard(memory).length;
+  if (missing > 0) say.push(note({ cause: 'partial knowledge', detail: `honest nodes not overheard: ${missing}` }));
+  return { ...unchanged, give: [{ copy: 0, event: changedResult(held, { content: forged.content }) }], say };
+}
+
+function defineForger({ name, about, readsHonest, reads, refuses, attack }: Forgery): AdversaryDefinition {
+  return defineAdversary<Forger>({
+    ...alone,
+    ...(readsHonest && { tap: 'allHonest', overhears: ['FlowerReply'] }),
+    ...(refuses && { refuses }),
+    name,
+    about,
+    reads: readsHonest ? { ...reads, patience: patienceDefaultUs } : reads,
+    start: ({ self, config, options, honest, liars }) => ({
+      input: {
+        attack: attack(options, { name: 'mean' }),
+        seed: flowerOptionsOf(config).seed,
+        worker: self,
+        workers: honest.length + liars.length,
+        liars: liars.length,
+      },
+      patienceUs: options.patience ?? 0,
+      honest: readsHonest ? honest : [],
+      overheard: {},
+      instruction: null,
+      held: null,
+      isForging: false,
+    }),
+    speak: watchCalls,
+    hear(memory, { event }) {
+      if (contentToAlter(memory, event) === null) return undefined;
+      const turn = beginForging({ ...memory, held: event }, true);
+      const wait = { type: 'arm', id: patienceTimer, delayUs: memory.patienceUs, event: patienceTimer } as const;
+      return { ...turn, give: [], say: turn.say ?? [wait] };
+    },
+    notice(memory, event) {
+      if (event.type === patienceTimer) return beginForging(memory, false);
+      if (event.type !== 'overheard') return finishForging(name, memory, event);
+
+      const { askedUs, reply } = event['message'] as Extract<FlowerMessage, { kind: 'FlowerReply' }>;
+      const overheard = { ...memory.overheard, [event['from'] as NodeId]: { askedUs, content: reply.content } };
+      return beginForging({ ...memory, overheard }, true);
+    },
+  });
+}
+
+const staleReplay = defineAdversary<Watcher & { readonly lag: number; readonly past: readonly BlobRef[] }>({
+  ...alone,
+  name: 'stale-replay',
+  about: 'Sends its reply of `lag` trainings ago again.',
+  reads: { lag: 1 },
+  start: ({ options }) => ({ instruction: null, lag: options.lag ?? 1, past: [] }),
+  speak: watchCalls,
+  hear(memory, { copy, event }) {
+    const content = contentToAlter(memory, event);
+    if (content === null) return undefined;
+
+    const past = [...memory.past, content];
+    if (past.length <= memory.lag) return { memory: { ...memory, past } };
+    return {
+      memory: { ...memory, past: past.slice(1) },
+      give: [{ copy, event: changedResult(event, { content: past[0]! }) }],
+      say: [{ type: 'act', what: 'sent an old update' }],
+    };
+  },
+});
+
+const silence = defineAdversary<null>({
+  ...alone,
+  name: 'silence',
+  about: 'Sends heartbeats, but no reply.',
+  reads: {},
+  start: () => null,
+  hear: (_, { event }) =>
+    event.type === 'computed' ? { give: [], say: [{ type: 'act', what: 'kept a reply back' }] } : undefined,
+});
+
+/** Attacks that try out the aggregation rule are missing, because only the app knows that rule. */
+export const supernodeAdversaries: readonly AdversaryDefinition[] = [
+  ...forgeryKinds.filter(({ reads }) => reads.evaluations === undefined).map(defineForger),
+  staleReplay,
+  silence,
+];
