@@ -6,6 +6,7 @@ import json
 import os
 import sys
 
+from .flower_version import require_flower
 from .serving import answer_requests
 
 
@@ -30,4 +31,8 @@ class FlowerServer:
 if __name__ == "__main__":
     if len(sys.argv) != 2:
         sys.exit("Orrery starts this trainer. Name your app in a scenario: training: { trainer: flower:client_app:app }")
+    try:
+        require_flower()
+    except ImportError as error:
+        sys.exit(str(error))
     answer_requests(FlowerServer(sys.argv.pop().removeprefix("flower:")))

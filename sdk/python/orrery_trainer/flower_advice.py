@@ -1,7 +1,11 @@
-"""What of a strategy cannot work in Orrery, and what has no effect."""
+"""What of a strategy cannot work in Orrery, and what has no effect.
+
+What a user's code will do with later results cannot be known at the start. So a departure is named wherever such code
+could meet it, and not only where a trial has shown it.
+"""
 import re
 
-from .flower_code import FOLDER
+from .flower_code import FOLDER, WHOLE_APP, unsupported
 from .flower_strategies import ListStrategy, is_flowers
 
 SEED_AT_IMPORT = re.compile(rb"^[\w.]*seed\w*\(", re.MULTILINE)
@@ -9,6 +13,10 @@ AVERAGING = {"FedAvg", "FaultTolerantFedAvg"}
 OF_THE_MEAN = AVERAGING | {"FedAvgM", "FedAdam", "FedAdagrad", "FedYogi"}
 MINIMUMS = ("min_available_clients", "min_fit_clients", "min_evaluate_clients", "min_available_nodes", "min_train_nodes", "min_evaluate_nodes")
 POOLING = ("fit_metrics_aggregation_fn", "evaluate_metrics_aggregation_fn", "train_metrics_aggr_fn", "evaluate_metrics_aggr_fn")
+ADVICE_FOR_ALL = (
+    "Orrery leads the rounds: training.quorum says how many updates suffice, an update with malformed or unusual metrics "
+    f"can be left out, and a client keeps only what its training writes to context.state. {WHOLE_APP}"
+)
 
 
 def _aggregates_as(strategy, names):
@@ -16,19 +24,23 @@ def _aggregates_as(strategy, names):
     return is_flowers(author) and author.__name__ in names
 
 
+def _has_own_code(layer):
+    """Whether a strategy is of a user's class, or has had a method replaced."""
+    return not is_flowers(type(layer)) or any(callable(getattr(type(layer), key, None)) for key in vars(layer))
+
+
 def refuse_unfit(strategy, plan, asked):
     """`asked` is what the scenario says, as in the first request."""
     name, aggregates = type(strategy.own).__name__, "strategy" in asked
-    for kind in (kind for layer in strategy.layers for kind in type(layer).__mro__):
-        if is_flowers(kind) and kind.__name__.startswith(("DifferentialPrivacy", "DPFedAvg")):
-            raise ValueError(f"the noise of {kind.__name__} would be no secret, since members recompute it: use training.privacy")
+    if private := strategy.stock_class("DifferentialPrivacy", "DPFedAvg"):
+        raise unsupported(f"the noise of {private} would be no secret, since members recompute it: use training.privacy")
     for key in MINIMUMS:
         if strategy.setting(key, 0) > plan["workers"]:
             raise ValueError(f"{name} waits for {key}={strategy.setting(key)}, and the scenario has {plan['workers']} workers")
     if _aggregates_as(strategy, AVERAGING):
         return
     if not aggregates and not asked["choosesAggregation"]:
-        raise ValueError(f"the project's ServerApp aggregates with {name}: add strategy: flower:{plan['server']}, or strategy: fedavg for the mean")
+        raise unsupported(f"the project's ServerApp aggregates with {name}: add strategy: flower:{plan['server']}, or strategy: fedavg for the mean")
     is_known = is_flowers(strategy.author(strategy.aggregation))
     if aggregates and not asked["getsEach"] and is_known and not _aggregates_as(strategy, OF_THE_MEAN):
         raise ValueError(f"{name} needs each update, and behind masks or training.aggregate it gets only their aggregate: take a rule of training.aggregate in its place")
@@ -44,6 +56,13 @@ def advice_on(strategy, plan, asked, unkept):
     def is_own(method):
         return hasattr(strategy.own, method) and not is_flowers(strategy.author(method))
 
+    has_own_code = any(map(_has_own_code, strategy.layers))
+
+    if started.get("is_of_main"):
+        yield "main runs only up to its first strategy.start(): what follows, such as more training or saving, is not run."
+    if "strategy" in asked and (started.get("is_of_main") or "config" in started):
+        yield "the server's main, server_fn or script runs again in each aggregator: what it writes, it writes again."
+
     rounds = started.get("num_rounds", getattr(started.get("config"), "num_rounds", plan["rounds"]))
     if rounds != plan["rounds"]:
         yield f"num_rounds={rounds} has no effect: training.rounds is {plan['rounds']}."
@@ -51,9 +70,13 @@ def advice_on(strategy, plan, asked, unkept):
         yield "the server's time-out has no effect: set training.roundTimeout."
     if "train" in strategy.asks_some:
         yield f"{name} chooses some clients to train, which has no effect: set training.selection."
+    elif has_own_code:
+        yield f"any choice of clients by {name} has no effect: a client that it leaves out still trains, and counts."
     if "evaluate" in strategy.asks_some:
         yield f"{name} chooses some clients to evaluate, which has no effect: all sites evaluate."
-    if not strategy.setting("accept_failures", True) or strategy.setting("completion_rate_fit"):
+    if has_own_code or strategy.setting("on_evaluate_config_fn"):
+        yield f"{name} configures all evaluations before the first round, so they cannot depend on results."
+    if has_own_code or not strategy.setting("accept_failures", True) or strategy.setting("completion_rate_fit"):
         yield f"{name} is told of no failures: training.quorum says how many updates a round needs."
     if started.get("evaluate_fn") or strategy.setting("evaluate_fn") or is_own("evaluate"):
         yield "the server's own evaluation (evaluate_fn) is not run: the sites evaluate."
@@ -63,7 +86,7 @@ def advice_on(strategy, plan, asked, unkept):
     if is_own("start") or started.get("server") or started.get("client_manager"):
         yield "your own start(), Server or ClientManager is not run: Orrery leads the rounds."
     if "strategy" not in asked:
-        if is_own(strategy.configuration):
+        if has_own_code:
             yield f"{name}.{strategy.configuration} sees only the first weights, unless you add strategy: flower:{plan['server']}."
         if not _aggregates_as(strategy, AVERAGING):
             yield f"{name} gives only first weights and configuration: the scenario says how to aggregate."

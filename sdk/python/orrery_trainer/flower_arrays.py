@@ -6,6 +6,7 @@ from unittest.mock import patch
 import numpy as np
 from flwr.app import Array, ArrayRecord
 
+from .flower_code import unsupported
 from .job import split
 from .torch_state import EXACT_INTEGER_MAX
 
@@ -38,7 +39,7 @@ class Layout:
         """The parts of a vector, from arrays by key or by number."""
         keys = [key for key, _, _ in self._rows]
         if len(arrays) != len(keys):
-            raise ValueError(f"{who} returned {len(arrays)} arrays, and the model has {len(keys)}")
+            raise unsupported(f"{who} returned {len(arrays)} arrays, and the model has {len(keys)}")
         if set(arrays) != set(keys) and list(arrays) == list(numbered(keys)):
             arrays = dict(zip(keys, arrays.values()))
         if missing := [key for key in keys if key not in arrays]:
@@ -63,12 +64,12 @@ def _typed(array, dtype):
 
 def floats(name, array, shape):
     if array.shape != shape:
-        raise ValueError(f"array {name} has changed its shape from {shape} to {array.shape}, which Orrery cannot merge")
+        raise unsupported(f"array {name} has changed its shape from {shape} to {array.shape}, which Orrery cannot merge")
     if array.dtype.kind not in "fiub" or array.size == 0:
-        raise ValueError(f"array {name} has {array.size} values of type {array.dtype}: Orrery needs real numbers")
+        raise unsupported(f"array {name} has {array.size} values of type {array.dtype}: Orrery needs real numbers")
     values = np.ascontiguousarray(array, "<f4").reshape(-1)
     if array.dtype.kind != "f" and np.abs(values).max() >= EXACT_INTEGER_MAX:
-        raise ValueError(f"array {name} has integers from 2**24, which float32 would round: keep it out of the arrays")
+        raise unsupported(f"array {name} has integers from 2**24, which float32 would round: keep it out of the arrays")
     return values.data
 
 

@@ -12,7 +12,7 @@ from flwr.common import Code
 from flwr.common.config import flatten_dict
 
 from .flower_arrays import Layout, from_record, numbered, to_record
-from .flower_code import RUN_ID, Started, load, node_id, partition_of, read_toml
+from .flower_code import RUN_ID, Started, load, node_id, partition_of, read_toml, unsupported
 from .flower_orders import order_for, records_of, scheduled
 from .flower_values import pack, unpack
 from .job import Job
@@ -67,7 +67,7 @@ class Client:
         context, layout = _context(plan, head, arrays), Layout(plan, head)
         reply = self._ask(plan, head, arrays, context)
         if reply is None:
-            raise ValueError("the client has no fit or @app.train(), or the strategy asks no client to train")
+            raise unsupported("the client has no fit or @app.train(), or the strategy asks no client to train")
         if self.takes_lists:
             trained, keys = _listed(reply["fitres.parameters"]), ("arrays", "metrics")
             count, metrics = reply["fitres.num_examples"]["num_examples"], dict(reply["fitres.metrics"])
@@ -167,7 +167,7 @@ def _listed(record):
 
 def _only(records, kind):
     if len(records) != 1:
-        raise ValueError(f"the client's reply must have one {kind}, and has {list(records)}")
+        raise unsupported(f"the client's reply must have one {kind}, and has {list(records)}")
     return next(iter(records))
 
 

@@ -21,6 +21,7 @@ except ImportError:  # Before Python 3.11.
 FOLDER = Path(os.environ.get("ORRERY_TRAINER_FOLDER", ".")).resolve()
 RUN_ID = 1
 SERVER_NODE_ID = 1
+WHOLE_APP = "To simulate the whole app as Flower runs it: orrery run FOLDER"
 
 
 class Started(BaseException):
@@ -29,6 +30,11 @@ class Started(BaseException):
     def __init__(self, arguments):
         super().__init__()
         self.arguments = arguments
+
+
+def unsupported(reason: str) -> ValueError:
+    """The error for code that Flower runs, and a training of Orrery's cannot."""
+    return ValueError(f"{reason}. {WHOLE_APP}")
 
 
 def enter_project():

@@ -5,10 +5,10 @@ import json
 import numpy as np
 from flwr.app import ConfigRecord
 
-from .flower_advice import advice_on, advice_on_project, refuse_unfit
+from .flower_advice import ADVICE_FOR_ALL, advice_on, advice_on_project, refuse_unfit
 from .flower_arrays import floats, marks_of, names_of, numbered, watching_state_dicts
 from .flower_client import UNORDERED
-from .flower_code import files_of, quietly, read_project
+from .flower_code import files_of, quietly, read_project, unsupported
 from .flower_orders import order_of, schedule_of
 from .flower_rounds import attributes_of, refuse_hidden_state, training_orders
 from .flower_server import built_in, find_server, is_built_in, strategy_of
@@ -20,7 +20,7 @@ NO_WEIGHTS = "name a ServerApp or Strategy with first weights as strategy: flowe
 
 
 def plan_training(client, head):
-    asked, config, advice, seen = head["flower"], head.get("config", {}), [], []
+    asked, config, advice, seen = head["flower"], head.get("config", {}), [ADVICE_FOR_ALL], []
     run_config, project_server = read_project()
     plan = {key: asked[key] for key in ("workers", "rounds", "sharesMetrics", "isResumed")}
     plan.update(seed=Job(head, {}).seed, config=config, runConfig={**run_config, **config}, isOrdered=True)
@@ -75,6 +75,7 @@ def _borrow(project_server, plan, advice):
     except Exception as error:  # That may be why it is replaced.
         advice.append(f"{project_server} gives neither first weights nor configuration: {error}")
         return {}
+    advice.append(f"{project_server} gives only first weights and configuration: its strategy is replaced.")
     if strategy.setting("on_fit_config_fn") or strategy.setting("on_evaluate_config_fn"):
         advice.append(f"the functions that configure clients in {project_server} are not called: set training.trainerConfig.")
     plan["config"] = {**strategy.configs.evaluate, **strategy.configs.train, **plan["config"]}
@@ -95,7 +96,7 @@ def _arrays_without_server(client, plan, head, takes_lists):
     if arrays:
         return arrays
     if start is None:
-        raise ValueError(f"the client has no get_parameters: {NO_WEIGHTS}")
+        raise unsupported(f"the client has no get_parameters: {NO_WEIGHTS}")
     # Orrery takes the values from the file.
     arrays = {tensor["name"]: np.zeros(tensor["shape"], "int64" if tensor["isInteger"] else "float32") for tensor in start}
     plan["isOrdered"] = list(arrays) == names_of(numbered(arrays), [])

@@ -7,7 +7,7 @@ import warnings
 from flwr.app import ConfigRecord, MetricRecord, RecordDict
 
 from .flower_arrays import Layout
-from .flower_code import node_id, partition_of, quietly
+from .flower_code import node_id, partition_of, quietly, unsupported
 from .flower_server import find_server, strategy_of
 from .flower_state import Attributes
 from .flower_strategies import MessageStrategy
@@ -40,7 +40,7 @@ def refuse_hidden_state(strategy, attributes, plan, model):
 
     if trial() != trial():
         remedy = "compute it from the round and the strategy's attributes, and not from a global variable or the clock"
-        raise ValueError(f"the clients' configuration of one round differs from call to call: {remedy}")
+        raise unsupported(f"the clients' configuration of one round differs from call to call: {remedy}")
 
 
 class Aggregator:

@@ -9,7 +9,7 @@ from flwr.app import Context, RecordDict
 from flwr.server import ServerAppComponents
 from flwr.serverapp import ServerApp
 
-from .flower_code import RUN_ID, SERVER_NODE_ID, Started, load
+from .flower_code import RUN_ID, SERVER_NODE_ID, Started, load, unsupported
 from .flower_strategies import STRATEGIES, Grid, ListStrategy, MessageStrategy
 from .seeding import seed_all
 
@@ -83,9 +83,9 @@ def _started_by(app, context, workers):
             app(Grid(workers), context)
         except Started as started:
             return started
-    raise ValueError("the ServerApp ends without strategy.start(): name a Strategy as strategy: flower:MODULE:NAME")
+    raise unsupported("the ServerApp ends without strategy.start(), and a training runs only the rounds of a Strategy")
 
 
 def _start(strategy, *arguments, **options):
     names = ("grid", "initial_arrays", "num_rounds", "timeout", "train_config", "evaluate_config", "evaluate_fn")
-    raise Started({"strategy": strategy, **dict(zip(names, arguments)), **options})
+    raise Started({"strategy": strategy, "is_of_main": True, **dict(zip(names, arguments)), **options})

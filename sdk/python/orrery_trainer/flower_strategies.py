@@ -12,14 +12,14 @@ from flwr.server import SimpleClientManager
 from flwr.server.client_proxy import ClientProxy
 
 from .flower_arrays import from_record, numbered, to_record
-from .flower_code import node_id
+from .flower_code import node_id, unsupported
 from .flower_orders import order_of, orders_of
 
 STRATEGIES = (flwr.server.strategy.Strategy, flwr.serverapp.strategy.Strategy)
 
 
 def _unreachable(*_arguments, **_options):
-    raise RuntimeError("the server's code calls clients itself, and Orrery runs only the rounds of a Strategy: name one as strategy: flower:MODULE:NAME")
+    raise unsupported("the server's code calls clients itself, and a training runs only the rounds of a Strategy")
 
 
 class Grid:
@@ -53,7 +53,7 @@ def _are_same(arrays, others):
 
 def _require_same(sent, model):
     if not _are_same(sent, model):
-        raise ValueError("the strategy sends clients other arrays than the round's model, and Orrery sends only that")
+        raise unsupported("the strategy sends clients other arrays than the round's model, and Orrery sends only that")
 
 
 class _Strategy:
@@ -64,6 +64,8 @@ class _Strategy:
         self.layers = [strategy]  # With the strategies that it wraps.
         for layer in self.layers:
             self.layers += [inner for inner in vars(layer).values() if isinstance(inner, STRATEGIES) and inner not in self.layers]
+        if boosting := self.stock_class("FedXgb"):
+            raise unsupported(f"{boosting} grows trees, and a training needs arrays of a fixed shape")
         configs = {call: started.get(f"{call}_config") or ConfigRecord(config) for call in ("train", "evaluate")}
         self.configs = types.SimpleNamespace(**configs)
         self.progress = types.SimpleNamespace(rounds=0)
@@ -72,6 +74,11 @@ class _Strategy:
 
     def setting(self, name, default=None):
         return next((getattr(layer, name) for layer in self.layers if hasattr(layer, name)), default)
+
+    def stock_class(self, *prefixes):
+        """The name of a class of Flower's with such a prefix, of which the strategy or one that it wraps is an instance."""
+        kinds = (kind for layer in self.layers for kind in type(layer).__mro__ if is_flowers(kind))
+        return next((kind.__name__ for kind in kinds if kind.__name__.startswith(prefixes)), None)
 
     def author(self, method):
         """The class that defines a method."""

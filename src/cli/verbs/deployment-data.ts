@@ -10,6 +10,7 @@ import { SectionRefused } from '../../protocols/define.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { dataFoldersOf, lastFoldersOf, splitFolders } from '../../scenario/data/data-folders.ts';
 import { dataSourceOf, isShipped } from '../../scenario/data/data-sources.ts';
+import { warningsOfProgram } from '../../scenario/programs.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import type { DeployFlags } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
@@ -52,6 +53,8 @@ export async function findData(
   const isRead = spared.length > 0 || (target !== 'systemd' && needs.some(({ hasProgram }) => hasProgram));
   const read = isRead ? await readData(loaded, file, spared, dataFolders, terminal.interrupted) : {};
   if (terminal.interrupted.aborted) throw new CommandRefused('interrupted, and nothing was written');
+  for (const warning of warningsOfProgram(read.files ?? new Map())) terminal.words(warning);
+
   const uses = needs
     .filter(({ summary }) => summary === undefined || read.summary === undefined)
     .flatMap(({ files, node }) => files.map((name) => ({ name, node })))

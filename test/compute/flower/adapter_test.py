@@ -165,7 +165,38 @@ def strategy(): return Counting(fit_metrics_aggregation_fn=lambda each: {"sites"
 flwr.server.start_server(server_address="127.0.0.1:0", strategy=strategy, config=flwr.server.ServerConfig(9))""")
         advice = " ".join(Training("lists:client", strategy="idle.py").first["advice"])
         self.assertRegex(advice, "num_rounds=9.*training.selection.*training.quorum.*evaluate_fn.*aggregation_fn.*float64")
-        self.assertEqual(len(Training("lists:client", strategy="FedAvg").first["advice"]), 1)
+        self.assertEqual(len(Training("lists:client", strategy="FedAvg").first["advice"]), 2)
+
+    def test_departures_that_no_trial_shows_are_named(self):
+        written("late", """class Banning(FedAvg):
+    def configure_fit(self, *given): return super().configure_fit(*given)[hasattr(self, "banned"):]
+class Sampling(FedAvg):
+    def num_fit_clients(self, count): return count - hasattr(self, "banned"), 2
+patched = FedAvg()
+patched.aggregate_fit = lambda number, results, failures: 1 / (not failures)""")
+        for reference in ("late:Banning", "late:Sampling", "late:patched", "messages:Adaptive"):
+            advice = " ".join(Training("lists:client", {"lr": 1}, strategy=reference).first["advice"])
+            self.assertRegex(advice, "orrery run FOLDER.*choice of clients.*cannot depend on results.*told of no failures")
+
+    def test_a_server_that_is_cut_short_or_repeated_is_named(self):
+        for module, words in {"messages": r"first strategy.start\(\).*runs again", "lists": "runs again"}.items():
+            advice = " ".join(Training(f"{module}:client", {"strategy": "FedAvg"}, strategy=f"{module}:server").first["advice"])
+            self.assertRegex(advice, words)
+            self.assertNotRegex(advice, "choice of clients|no failures")
+
+    def test_an_app_that_no_strategy_can_serve_is_sent_to_the_whole_run(self):
+        written("other", """from flwr.serverapp import ServerApp, strategy
+trees, query, empty, old_trees = ServerApp(), ServerApp(), ServerApp(), FedXgbCyclic()
+trees.main()(lambda grid, _: strategy.FedXgbBagging().start(grid, flwr.app.ArrayRecord([np.zeros(0, "u1")])))
+query.main()(lambda grid, _: grid.send_and_receive([]))
+empty.main()(lambda grid, _: None)""")
+        project = Path("pyproject.toml")
+        self.addCleanup(project.unlink)
+        for name in ("trees", "query", "empty", "old_trees"):
+            project.write_text(f'tool.flwr.app.components.serverapp = "other:{name}"')
+            with self.assertRaisesRegex(ValueError, "orrery run FOLDER") as refusal:
+                Training("messages:client", choosesAggregation=False)
+            self.assertNotIn("strategy: ", str(refusal.exception))
 
     def test_what_cannot_work_is_refused(self):
         written("unfit", """private = DifferentialPrivacyServerSideFixedClipping(FedAvg(), 1, 1, 3)

@@ -101,7 +101,8 @@ test("deployed without data, a live committee gives a site Flower's model", asyn
   const flower = new FlowerProject({ ...adaptive, ...patient }).withPyproject('messages');
   const project = new Project(flower.folder);
   renameSync(project.path('sites'), project.path('far'));
-  await project.deploy('systemd', `--set nodes.aggregator=2 --port ${await freeRange(16)}`);
+  const said = await project.deploy('systemd', `--set nodes.aggregator=2 --port ${await freeRange(16)}`);
+  expect(said).toMatch(/orrery run FOLDER.*Adaptive is told of no failures/su);
   renameSync(project.path('far'), project.path('sites'));
   const start = (id: string, ...more: readonly string[]): Promise<Ended> =>
     orrery(['node', '--config', `net/127.0.0.1/${id}/node.yaml`, '--control', 'off', ...more], project);

@@ -1,4 +1,6 @@
 /** Unchanged Flower code, against the server of the real `flwr`. */
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { FlowerProject, named, needs } from './project.ts';
 
@@ -21,9 +23,17 @@ test("a strategy with state gives Flower's model, although a leader and a worker
   ];
   const training = { trainer: 'flower:messages:client', strategy: 'flower:messages:server', trainerConfig };
   const project = new FlowerProject(training, { faults }).withPyproject('messages');
-  await project.pass();
+  expect(await project.pass()).toMatch(/orrery run FOLDER.*Adaptive is told of no failures/su);
   expect(project.differenceFromFlower('messages', trainerConfig, named)).toBeLessThan(1e-5);
   expect((await project.orrery('replay', 'run')).stdout).toContain('verdict=pass');
+});
+
+test('a Flower that is too old is refused with the oldest version that works', async (context) => {
+  needs(context, 'numpy');
+  const project = new FlowerProject({ trainer: 'flower:lists:client', sites: undefined });
+  mkdirSync(join(project.folder, 'flwr-1.9.0.dist-info'));
+  project.write('flwr-1.9.0.dist-info/METADATA', 'Name: flwr\nVersion: 1.9.0\n');
+  expect((await project.run()).stderr).toContain('flwr 1.9.0 is too old. Run pip install "flwr>=1.23"');
 });
 
 test.for([

@@ -9,6 +9,7 @@ import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
 import { SectionRefused } from '../../../protocols/define.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
+import { warningsOfProgram } from '../../../scenario/programs.ts';
 import { openScenario } from '../../../scenario/resolve.ts';
 import { plainValue } from '../../../scenario/source.ts';
 
@@ -85,6 +86,7 @@ export async function makeSummary(
   loaded: LoadedScenario,
   dataFolders: string | undefined,
   signal: AbortSignal,
+  warn?: (warning: string) => void,
 ): Promise<Uint8Array | undefined> {
   const { scenario, registry, place } = loaded;
   const spared = nodeIdsOf(scenario.nodes).filter((id) => needsOf(loaded, id).some(({ summary }) => summary));
@@ -93,6 +95,8 @@ export async function makeSummary(
   const options = { fresh: true, isOffline: true, signal, node };
   const data = await readDataFiles(scenario, registry, place, dataFolders, options).finally(stopIdlePrograms);
   if (data.kind === 'refused') throw new TrainingRefused(data.problems);
+  for (const warning of warningsOfProgram(data.files)) warn?.(warning);
+
   try {
     return summaryBytes(loaded, place([]).at.file, data.files, spared);
   } catch (error) {

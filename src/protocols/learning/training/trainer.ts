@@ -92,7 +92,7 @@ function adviceOnBase(tensors: unknown): readonly string[] {
 }
 
 const ownAdvice = (advice: unknown): readonly string[] =>
-  Schema.is(Schema.Array(Schema.String))(advice) ? advice.slice(0, 20).map((line) => line.slice(0, 500)) : [];
+  Schema.is(Schema.Array(Schema.String))(advice) ? advice.slice(0, 30).map((line) => line.slice(0, 500)) : [];
 
 /** A site has the `prepared` plan, and only checks its client: it loads no code that the plan names. */
 function flowerRequest(

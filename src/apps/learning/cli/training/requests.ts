@@ -77,7 +77,8 @@ async function prepare(
     terminal.words(`The roster takes the place of the scenario's nodes: ${counts.join(', ')}.`);
   }
   const placed = { ...loaded, place: written.place };
-  return { words, summary: await makeSummary(placed, dataFoldersOf(terminal.environment), terminal.interrupted) };
+  const warn = (warning: string): void => terminal.words(warning);
+  return { words, summary: await makeSummary(placed, dataFoldersOf(terminal.environment), terminal.interrupted, warn) };
 }
 
 async function load(file: string, text: string, overrides: readonly string[]): Promise<LoadedScenario> {
