@@ -1,0 +1,1 @@
+"""Runs the strategy, workflow or mod of Flower that the configuration names."""

@@ -1,0 +1,67 @@
+import inspect
+
+import flwr.server.strategy
+import flwr.serverapp.strategy
+from flwr.app import ArrayRecord, Context
+from flwr.server import LegacyContext, ServerAppComponents, ServerConfig
+from flwr.server.workflow import DefaultWorkflow, SecAggPlusWorkflow, SecAggWorkflow
+from flwr.serverapp import Grid, ServerApp
+
+from stock import task
+from stock.subjects import encode, server_and_mod, takes_messages
+
+# A strategy gets those that it takes: required ones, and those without which it would be a plain mean.
+ARGUMENTS = {
+    "client_learning_rate": 0.5,
+    "clip_count_stddev": 1.0,
+    "clip_norm": 1.0,
+    "clipped_count_stddev": 1.0,
+    "clipping_norm": 1.0,
+    "noise_multiplier": 0.1,
+    "num_nodes_to_select": 2,
+    "num_sampled_clients": 4,
+    "proximal_mu": 0.1,
+    "server_momentum": 0.9,
+}
+
+app = ServerApp()
+
+
+def make_strategy(name: str, config: dict):
+    subject = config["subject"]
+    kind = getattr(flwr.serverapp.strategy if takes_messages(subject) else flwr.server.strategy, name)
+    taken = inspect.signature(kind).parameters
+    arguments = {key: value for key, value in ARGUMENTS.items() if key in taken}
+
+    if "strategy" in taken:
+        arguments["strategy"] = make_strategy("FedAvg", config)
+    elif not takes_messages(subject):
+        arguments["initial_parameters"] = encode(subject, task.first_model(subject))
+    if subject == "server.strategy.QFedAvg":
+        arguments["evaluate_fn"] = lambda _round, arrays, _config: (task.loss(arrays[0]), {})
+    if subject == "server.strategy.Bulyan":
+        arguments["to_keep"] = 0
+
+    arguments.pop(config["without"], None)
+    return kind(**arguments)
+
+
+@app.main()
+def main(grid: Grid, context: Context) -> None:
+    config = context.run_config
+    name, _ = server_and_mod(config["subject"])
+    rounds = ServerConfig(config["rounds"])
+    workflows = {
+        "DefaultWorkflow": None,
+        "SecAggWorkflow": SecAggWorkflow(2),
+        "SecAggPlusWorkflow": SecAggPlusWorkflow(config["shares"], 2),
+    }
+
+    if takes_messages(config["subject"]):
+        first = ArrayRecord([task.first_model(config["subject"])])
+        make_strategy(name, config).start(grid, first, config["rounds"], config["timeout"])
+    elif name in workflows:
+        DefaultWorkflow(workflows[name])(grid, LegacyContext(context, rounds, make_strategy("FedAvg", config)))
+    else:
+        components = ServerAppComponents(strategy=make_strategy(name, config), config=rounds)
+        ServerApp(server_fn=lambda _: components)(grid, context)
