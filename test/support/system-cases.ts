@@ -6,6 +6,8 @@ import type { IdleCase } from '../scenario/idle-case.ts';
 import type { CutNetwork } from './cut-networks.ts';
 
 export interface SystemCases {
+  /** A module that its runs need. Where Python lacks it, they are skipped. */
+  readonly pythonModule?: string;
   /** What the tour runs through `orrery run`. */
   readonly tour: PinnedStop | TinyStop;
   /**

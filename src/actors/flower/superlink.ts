@@ -98,6 +98,10 @@ export const superlink = defineRole({
   knows: [],
   tasks: [serverTask],
   concludes: true,
+  describeWait(context) {
+    const { wait } = context as LinkContext;
+    return wait === null ? undefined : `the ServerApp waits at ${wait.place}`;
+  },
   ticks: true,
   whyNotLive,
   whyNotStopped,

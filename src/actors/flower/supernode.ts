@@ -1,7 +1,7 @@
 /**
  * The SuperNode: it sends heartbeats, pulls one message at a time, and pushes the reply of its ClientApp.
  *
- * As in Flower, the app's state and the pulled message are in memory, so a restart loses both.
+ * As in Flower, a restart loses `Context.state` and the pulled message, and keeps the files that the app wrote.
  */
 import { present } from '../../kernel/assert.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';
@@ -42,8 +42,9 @@ interface NodeContext {
   readonly life: number;
   readonly options: FlowerOptions;
   readonly site: ClientInput['site'];
-  /** The ClientApp's `Context.state`. */
+  /** The ClientApp's `Context.state` and files, and whether the disk has any of those files. */
   readonly appState: BlobRef | null;
+  readonly hasFiles: boolean;
   /** The serial of the last message that it pulled, and when the ServerApp pushed that. */
   readonly serial: number;
   readonly askedUs: Micros;
@@ -56,6 +57,7 @@ interface NodeContext {
 
 type NodeStep = FlowerStep<NodeContext>;
 
+const filesKey = 'files';
 const heartbeatTimer = timerId('supernode', 'heartbeat');
 const sleepTimer = timerId('supernode', 'sleep');
 /** A fault that strikes within this time after the start makes the node come late. */
@@ -73,6 +75,7 @@ function firstContext({ self, incarnation, config }: StartInput): NodeContext {
     options,
     site: { partition: supernode.indexOf(self), partitions: supernode.length, nodeConfig: options.nodeConfig },
     appState: null,
+    hasFiles: false,
     serial: 0,
     askedUs: 0,
     clockOffsetUs: 0,
@@ -81,7 +84,9 @@ function firstContext({ self, incarnation, config }: StartInput): NodeContext {
   };
 }
 
-function begin(step: NodeStep): void {
+function begin(step: NodeStep, { records }: EventOf<'restored'>): void {
+  const files = (records[filesKey] ?? null) as BlobRef | null;
+  step.set({ appState: files, hasFiles: files !== null });
   step.observe('flower-node-started', {});
   step.arm(heartbeatTimer, registerAfterUs);
 }
@@ -134,6 +139,11 @@ function takeResult(step: NodeStep, event: EventOf<'computed'>): void {
     const isAllowed = step.state.options.clientsMayRaise;
     step.observe('flower-client-raised', { ...describeException(result.exception), isAllowed });
   }
+
+  // Apps do not sync their files, so the reply does not wait for the disk.
+  const { files = null } = result;
+  if (files !== null || step.state.hasFiles) step.save(filesKey, files);
+  step.set({ hasFiles: files !== null });
   finishCall(step, result);
 }
 

@@ -253,16 +253,16 @@ class Drawing {
     }
     const nodes = manner === 'the same' ? this.#same(role) : role.nodes;
     const { together } = this.#plan;
-    if (together !== undefined && role.atOnceMax === Infinity && this.#draws.chance(`${name} together`, together)) {
-      return { kind: 'nodes', nodes: this.#group(name, nodes) };
+    if (together !== undefined && this.#draws.chance(`${name} together`, together)) {
+      return { kind: 'nodes', nodes: this.#group(name, nodes, Math.min(nodes.length, role.atOnceMax)) };
     }
     return { kind: 'nodes', nodes: [this.#draws.pick(`${name} victim`, nodes)] };
   }
 
   /** Several nodes. Groups that leave none or one are likely at any size, because code tends to forget those cases. */
-  #group(name: string, nodes: readonly NodeId[]): NodeId[] {
-    const some = this.#draws.between(`${name} some`, 2, nodes.length);
-    const count = this.#draws.pick(`${name} group`, [nodes.length, Math.max(1, nodes.length - 1), some]);
+  #group(name: string, nodes: readonly NodeId[], most: number): NodeId[] {
+    const some = this.#draws.between(`${name} some`, Math.min(2, most), most);
+    const count = this.#draws.pick(`${name} group`, [most, Math.max(1, most - 1), some]);
     return inIdOrder(this.#ranked(name, nodes).slice(0, count));
   }
 

@@ -136,11 +136,8 @@ function checkKinds(
   }
 }
 
-function checkRoles({ atOnce, together = 0, dead = {}, aim = {} }: ChaosWords, context: ResolveContext): void {
+function checkRoles({ atOnce, dead = {}, aim = {} }: ChaosWords, context: ResolveContext): void {
   const { report } = context;
-  if (together > 0 && !Object.values(atOnce).includes('all')) {
-    report(['chaos', 'together'], 'applies only to roles whose atOnce is all: write that for a role, or together: 0%');
-  }
   if (Object.keys(atOnce).length === 0) report(['chaos', 'atOnce'], 'names no role, so no node would get a fault');
   for (const [role, count] of Object.entries(atOnce)) {
     const there = context.nodes.get(role)?.length ?? 0;

@@ -128,7 +128,7 @@ export function chaosWords(roleNames: readonly string[]) {
       about('How many faults are drawn; those that would strike too many at once are left out.'),
     ),
     together: optional(Share).annotateKey(
-      about('Chance that a fault strikes several or all nodes of a role whose `atOnce` is all; none when left out.'),
+      about('Chance that a fault strikes several nodes of a role, up to its `atOnce`; none when left out.'),
     ),
     lasting: withDefault(DurationRange, '100ms..3s').annotateKey(about('How long a fault lasts.')),
     recovery: withDefault(DurationUs, '0s').annotateKey(

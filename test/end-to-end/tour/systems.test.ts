@@ -5,11 +5,12 @@ import { parse } from 'yaml';
 import { systems } from '../../../src/actors/systems.ts';
 import type { VerdictFile } from '../../../src/run/folder/verdict-file.ts';
 import { lineOf, pinnedLines } from '../../support/pinned-traces.ts';
+import { needs } from '../../support/python.ts';
 import { systemCases } from '../../support/system-cases.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { Shell } from './stop.ts';
 
-const stops = systemCases.map(({ system, tour }) => ({ system: system.name, ...tour }));
+const stops = systemCases.map(({ system, tour, pythonModule }) => ({ system: system.name, pythonModule, ...tour }));
 const pinned = stops.filter((stop) => 'scenario' in stop);
 const tiny = stops.filter((stop) => 'text' in stop);
 
@@ -30,7 +31,9 @@ test.each(pinned)('$system: $scenario gives its pinned trace', async ({ system, 
   expect(lineOf(file, verdict)).toBe(pinnedLines().get(file)!.line);
 });
 
-test.each(tiny)('$system: a tiny network meets its expectations', async ({ system, witness, text }) => {
+test.for(tiny)('$system: a tiny network meets its expectations', async (stop, context) => {
+  const { system, witness, text, pythonModule } = stop;
+  if (pythonModule !== undefined) needs(context, pythonModule);
   const shell = new Shell();
   shell.write('tiny.yaml', `name: tiny\ndraws: 2\n${text.trim()}\n  - sometimes: ${witness}\n`);
   const verdict = await runSystem(shell, system, ['tiny.yaml']);
