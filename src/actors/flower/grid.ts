@@ -115,7 +115,7 @@ export function takeResult(step: LinkStep, event: EventOf<'computed'>): void {
   const result = event.result as ServerResult | PythonFailure;
   if ('failure' in result) {
     observeFailure(step, result);
-    return endServer(step, []);
+    return abortServer(step);
   }
 
   const pulled = new Set(result.pulled);
@@ -141,11 +141,16 @@ export function takeResult(step: LinkStep, event: EventOf<'computed'>): void {
 /** Ends the run where the ServerApp could not be resumed. */
 export function takeFailure(step: LinkStep, { reason }: EventOf<'computeFailed'>): void {
   step.observe('flower-python-failed', { reason, traceback: [] });
+  abortServer(step);
+}
+
+/** Ends the run after a failure of Python. */
+export function abortServer(step: LinkStep): void {
   endServer(step, []);
 }
 
 function endServer(step: LinkStep, files: NonNullable<LinkStep['state']['end']>['files']): void {
-  step.set({ end: { files } });
+  step.set({ end: { files }, wait: null });
   step.observe('flower-ended', { files });
 }
 

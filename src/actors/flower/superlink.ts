@@ -9,7 +9,7 @@ import { isBeforeAlarm, timerId } from '../alarms.ts';
 import { defineRole, roleSetup } from '../define.ts';
 import { stepActions } from '../step-actions.ts';
 import { deliverMessage, expireNodes, storeReply, takeHeartbeat, takeLeave } from './fleet.ts';
-import { isWaitOver, pullAwaited, resumeServer, takeFailure, takeResult } from './grid.ts';
+import { abortServer, isWaitOver, pullAwaited, resumeServer, takeFailure, takeResult } from './grid.ts';
 import { firstContext, listOnline, type LinkContext, type LinkStep } from './link-context.ts';
 import { floorToSecond, whyNotLive, type FlowerEvent } from './step.ts';
 
@@ -62,7 +62,16 @@ const { actions } = stepActions(
 const machine = roleSetup<LinkContext, FlowerEvent>()
   .extend({
     guards: { hasEnded: ({ context }) => context.end !== null },
-    actions: actions({ ringAlarm, takeHeartbeat, takeLeave, deliverMessage, storeReply, takeResult, takeFailure }),
+    actions: actions({
+      ringAlarm,
+      takeHeartbeat,
+      takeLeave,
+      deliverMessage,
+      storeReply,
+      takeResult,
+      takeFailure,
+      abortServer,
+    }),
   })
   .createMachine({
     id: 'superlink',
@@ -80,6 +89,7 @@ const machine = roleSetup<LinkContext, FlowerEvent>()
           FlowerHeartbeat: { actions: 'takeHeartbeat' },
           FlowerPull: { actions: 'deliverMessage' },
           FlowerReply: { actions: 'storeReply' },
+          FlowerAbort: { actions: 'abortServer' },
           computed: { actions: 'takeResult' },
           computeFailed: { actions: 'takeFailure' },
           [alarmTimer]: { actions: 'ringAlarm' },

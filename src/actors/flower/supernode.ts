@@ -130,10 +130,7 @@ function callClient(step: NodeStep, { message }: EventOf<'FlowerMessage'>): void
 
 function takeResult(step: NodeStep, event: EventOf<'computed'>): void {
   const result = event.result as ClientResult | PythonFailure;
-  if ('failure' in result) {
-    observeFailure(step, result);
-    return replyWithCrash(step);
-  }
+  if ('failure' in result) return abortRun(step, result);
 
   if (result.exception !== undefined) {
     const isAllowed = step.state.options.clientsMayRaise;
@@ -148,8 +145,14 @@ function takeResult(step: NodeStep, event: EventOf<'computed'>): void {
 }
 
 function takeFailure(step: NodeStep, { reason }: EventOf<'computeFailed'>): void {
-  if (reason !== deviceFailed) step.observe('flower-python-failed', { reason, traceback: [] });
-  replyWithCrash(step);
+  if (reason === deviceFailed) replyWithCrash(step);
+  else abortRun(step, { failure: { kind: 'refused', reason, traceback: [] } });
+}
+
+/** Further calls would probably fail too, and each may cost a start of Python or its whole time limit. */
+function abortRun(step: NodeStep, failure: PythonFailure): void {
+  observeFailure(step, failure);
+  step.send(step.state.link, { kind: 'FlowerAbort' });
 }
 
 /** Replies as a SuperNode does whose ClientApp's process has died. */

@@ -9,16 +9,16 @@ export const projectDefaults = {
 } as const;
 
 /**
- * The `chaos` of a hunt. No node stays dead, because an app may rightly wait for it. Outages last up to three times the
+ * The `chaos` of a hunt. No node stays dead, because an app may rightly wait for it. Outages may last well beyond the
  * minute after which a node is offline, and the slowest calls exceed the hour for which Flower's strategies wait.
  */
 export const projectChaos = {
-  until: '4m',
+  until: '3m',
   atOnce: { supernode: 'all' },
   kinds: ['kill', 'leave', 'pause', 'compute', 'slow'],
   strikes: '2..8',
-  together: '60%',
-  lasting: '1s..3m',
+  together: '70%',
+  lasting: '15s..170s',
   at: ['flower-pushed', 'flower-collected', 'flower-node-started'],
   strength: { fail: '100%', slow: 600 },
 } as const;

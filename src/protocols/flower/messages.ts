@@ -44,6 +44,8 @@ export const flowerMessages = [
   defineMessage('FlowerPull', { life, serial }, ['serial']),
   defineMessage('FlowerMessage', { life, serial, nowUs: CountSchema, instruction: Instruction }, ['serial']),
   defineMessage('FlowerReply', { life, serial, askedUs: CountSchema, reply: Reply }, ['serial']),
+  // Not a part of Flower: it ends a run whose Python has failed.
+  defineMessage('FlowerAbort', {}),
 ] as const;
 
 /** Any frame. */
