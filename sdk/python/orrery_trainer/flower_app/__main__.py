@@ -1,26 +1,20 @@
 """Checks that Flower is there, and serves the calls of `host.py` until the input ends."""
 import gc
-import importlib.metadata
+import importlib
 import os
-import re
 import sys
 import traceback
 
 from ..channel import open_channel
+from ..flower_version import require_flower
 from .problems import Problem
-
-FLWR_MIN = (1, 23)
 
 
 def _start_host(folder: str):
-    wanted = "flwr>={}.{}".format(*FLWR_MIN)
-    remedy = f'Run pip install "{wanted}", or set ORRERY_PYTHON to the Python of the project'
     try:
-        version = importlib.metadata.version("flwr")
-    except importlib.metadata.PackageNotFoundError:
-        raise Problem("setup", f"flwr is not installed for {sys.executable}. {remedy}")
-    if tuple(map(int, re.findall(r"\d+", version)[:2])) < FLWR_MIN:
-        raise Problem("setup", f"flwr {version} is too old. {remedy}")
+        version = require_flower()
+    except ImportError as error:
+        raise Problem("setup", str(error))
 
     os.environ.update(FLWR_TELEMETRY_ENABLED="0", FLWR_DISABLE_UPDATE_CHECK="1", WANDB_MODE="disabled")
     os.environ.setdefault("MPLBACKEND", "Agg")  # `pyplot.show` would wait for a window to be closed.
@@ -35,7 +29,7 @@ def _start_host(folder: str):
         sys.dont_write_bytecode = True
         from .host import Host
     except ImportError as error:
-        raise Problem("setup", f"flwr {version} cannot be used: {error}. {remedy}")
+        raise Problem("setup", f"flwr {version} cannot be used: {error}. Install it again with its dependencies")
 
     sys.dont_write_bytecode = False
     return Host(folder)

@@ -13,11 +13,16 @@ from .records import Blob, decode, encode, metrics_of
 TTL_TOLERANCE_S = 0.001
 
 
-def handle_message(project: Project, request: dict, body: bytes, limit_s: float) -> "tuple[dict, list[bytes]]":
-    """The body of the request and of the answer is the content of a message, then the node's state."""
+def handle_message(project: Project, request: dict, body: bytes, limit_s: float) -> "tuple[tuple[dict, list], bool]":
+    """Gives the answer, and whether it may depend on the time.
+
+    The body of the request and of the answer is the content of a message, then the node's state.
+    """
     fields, node = request["message"], request["node"]
     message = Message(content=decode(body[: fields["size"]])[0], metadata=make_metadata(fields, LINK_NODE_ID, node))
     state, files = decode(body[fields["size"] :])
+    if request.get("hasRestarted"):  # A SuperNode has the state in memory, and the files on disk.
+        state.clear()
     own = {"partition-id": request["partition"], "num-partitions": request["partitions"], **request.get("nodeConfig", {})}
     context = Context(RUN_ID, node, own, state, project.configure(request["config"]))
 
@@ -44,7 +49,8 @@ def handle_message(project: Project, request: dict, body: bytes, limit_s: float)
     # A SuperNode keeps the context even when the app has raised an exception.
     kept = encode(context.state, files).data if context.state or files else b""
     slept_us = process.now_us - request["nowUs"]
-    return {"metrics": {}, **head, **content.head(), "stateSize": len(kept), "sleptUs": slept_us}, [content.data, kept]
+    head = {"metrics": {}, **head, **content.head(), "stateSize": len(kept), "sleptUs": slept_us}
+    return (head, [content.data, kept]), process.has_seen_time or "ttlUs" in head
 
 
 def _describe_reply(reply: Message, message: Message) -> "tuple[dict, Blob]":

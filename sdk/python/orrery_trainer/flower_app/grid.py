@@ -61,6 +61,7 @@ class VirtualGrid(Grid):
         self.awaited: dict[VirtualThread, list[str]] = {}
         self.problem: "Problem | None" = None
         self._sent: dict[str, dict] = {}
+        self._known_nodes: set[int] = set()
         self._count = 0
         self._run = Run.create_empty(RUN_ID)
 
@@ -68,6 +69,7 @@ class VirtualGrid(Grid):
         for thread in threads:
             thread.has_stale_nodes |= nodes != self.nodes
         self.nodes = nodes
+        self._known_nodes.update(nodes)
 
     def receive(self, reply: dict) -> None:
         if reply.get("withdrawn"):  # The node is back before the app has learned that it was unavailable.
@@ -104,6 +106,9 @@ class VirtualGrid(Grid):
 
         ids, blobs = [], {}
         for message in messages:
+            if message.metadata.dst_node_id not in self._known_nodes:
+                ids.append("")  # A SuperLink refuses the message.
+                continue
             thread.polls, thread.scheduler.now_us = 0, max(thread.scheduler.now_us, self.now_us)
             self._count += 1
             metadata, name = message.metadata, f"m{self._count}"
@@ -134,7 +139,7 @@ class VirtualGrid(Grid):
         ids, thread = self.push_messages(messages), self._thread()
         scheduler = thread.scheduler
         end_us = scheduler.now_us + (math.inf if timeout is None else timeout * 1e6)
-        if not ids:
+        if not any(ids):
             self._poll()
 
         while scheduler.now_us < end_us:

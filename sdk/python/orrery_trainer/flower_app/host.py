@@ -9,6 +9,7 @@ import gc
 import io
 import math
 import os
+from collections import OrderedDict
 from pathlib import Path
 
 import flwr
@@ -20,9 +21,11 @@ from .problems import Problem
 from .project import Project
 from .results import watch_results
 from .server import ServerRun, digest
+from .shortcuts import install_shortcuts
 
 LIMIT_MS = 60_000
 REMEMBERED_MAX = 50_000
+REUSABLE_BYTES_MAX = 128 * 2**20
 
 Answer = tuple[dict, list[bytes]]
 
@@ -41,6 +44,9 @@ class Host:
         self._steps: list[dict] = []
         self._runs = 0
         self._answers: dict[str, str] = {}
+        self._reusable: OrderedDict[str, Answer] = OrderedDict()
+        self._reusable_bytes = 0
+        install_shortcuts()
         watch_results()
         seed_hashes(ClientProxy)
 
@@ -87,10 +93,26 @@ class Host:
 
     def _call_client(self, request: dict, body: bytes, limit_s: float) -> Answer:
         what = f"the ClientApp gave two results for the same {request['message']['type']} message, state and seed"
+        question = digest({**request, "nowUs": 0, "message": {**request["message"], "createdUs": 0}}, body)
+        if question in self._reusable and not self._repeats_run():
+            self._reusable.move_to_end(question)
+            return self._reusable[question]
+
         for _ in range(2 if self._repeats_run() else 1):
-            answer = handle_message(self.project, request, body, limit_s)
-            self._require_same(digest(request, body), digest(answer), what)
+            answer, depends_on_time = handle_message(self.project, request, body, limit_s)
+            times = f"{request['nowUs']} {request['message']['createdUs']}" if depends_on_time else ""
+            self._require_same(question + times, digest(answer), what)
+        if not depends_on_time and question not in self._reusable:
+            self._keep(question, answer)
         return answer
+
+    def _keep(self, question: str, answer: Answer) -> None:
+        """The runs of a hunt often give a node the same message at another time."""
+        self._reusable[question] = answer
+        self._reusable_bytes += sum(map(len, answer[1]))
+        while self._reusable_bytes > REUSABLE_BYTES_MAX or len(self._reusable) > REMEMBERED_MAX:
+            _, (_, parts) = self._reusable.popitem(last=False)
+            self._reusable_bytes -= sum(map(len, parts))
 
     def _call_server(self, request: dict, config: dict, body: io.BytesIO, limit_s: float) -> Answer:
         steps, seed = request["steps"], request["seed"]

@@ -86,8 +86,17 @@ def _sleep(original: Callable, seconds: float) -> None:
         _wait(local.thread, bool, max(float(seconds), 0.001))
 
 
+def _stamps_message(frame) -> bool:
+    """Whether Flower reads the clock only to date a new message that has no TTL of its own."""
+    outer = frame.f_back
+    is_flowers = frame.f_code.co_name == "now" and "/flwr/" in outer.f_code.co_filename
+    return is_flowers and outer.f_code.co_filename.endswith("/message.py") and outer.f_locals.get("ttl") is None
+
+
 def _read_clock_us() -> int:
-    path = _caller().f_code.co_filename
+    frame = _caller()
+    path = frame.f_code.co_filename
+    local.thread.scheduler.has_seen_time |= not _stamps_message(frame)
     if not is_library(path) and "/flwr/" not in path:
         local.thread.scheduler.now_us += READING_US
     return EPOCH_S * 1_000_000 + local.thread.scheduler.now_us

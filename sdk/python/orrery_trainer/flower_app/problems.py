@@ -9,6 +9,8 @@ STANDARD_FOLDER = sysconfig.get_path("stdlib") + os.sep
 LINES_MAX = 80
 TEXT_MAX = 1000
 
+# An exception in Flower's messages and records belongs to the line that uses them.
+_FLOWER_VALUES = re.compile(r"/flwr/(?:app/|common/(?:record/|message))")
 _PREFIXES = re.compile(r"""/[^\s'"]*/(?:(?:site|dist)-packages/|orrery-flower-\w+/(?:up/)*project/?)""")
 
 
@@ -42,7 +44,7 @@ def _short(path: str) -> str:
 def place_of(frames: list) -> str:
     """The innermost line of the app among (frame, line) pairs, outermost first."""
     for frame, line in reversed(frames):
-        if is_app(frame.f_code.co_filename):
+        if is_app(frame.f_code.co_filename) and not _FLOWER_VALUES.search(frame.f_code.co_filename):
             return f"{_short(frame.f_code.co_filename)}:{line}"
     return "pyproject.toml"
 

@@ -27,6 +27,7 @@ class _ProjectLoader(machinery.SourceFileLoader):
 
     def exec_module(self, module) -> None:
         name = module.__name__
+        _KnownModules.specs[name] = module.__spec__
         while name:  # A package without __init__.py has no loader, but refers to its modules.
             _imported.add(name)
             name = name.rpartition(".")[0]
@@ -37,6 +38,16 @@ class _ProjectLoader(machinery.SourceFileLoader):
             super().exec_module(module)
 
 
+class _KnownModules:
+    """Finds a project module again without a search of the disk."""
+
+    specs: dict = {}
+
+    @classmethod
+    def find_spec(cls, name: str, *_) -> "machinery.ModuleSpec | None":
+        return cls.specs.get(name)
+
+
 def import_from(root: str) -> None:
     """Puts a project on the module path, as Flower does."""
     def make_finder(path: str) -> machinery.FileFinder:
@@ -45,6 +56,7 @@ def import_from(root: str) -> None:
         compiled = (machinery.ExtensionFileLoader, machinery.EXTENSION_SUFFIXES)
         return machinery.FileFinder(path, compiled, (_ProjectLoader, [".py"]))
 
+    sys.meta_path.insert(0, _KnownModules)
     sys.path_hooks.insert(0, make_finder)
     sys.path[:] = [root, *(path for path in sys.path if path != os.getcwd()), f"{root}/src"]
     seed_torch_on_import(lambda: VirtualProcess.active.number if VirtualProcess.active else 0)

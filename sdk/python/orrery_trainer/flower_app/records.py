@@ -34,11 +34,11 @@ def _read_header(header: bytes) -> tuple:
 
 def numbers_in(data: bytes) -> "np.ndarray | None":
     """A view of the numbers in a .npy file. Apps also send other bytes as arrays, such as trees of XGBoost."""
-    if not data.startswith(b"\x93NUMPY\x01"):
+    if data[:7] != b"\x93NUMPY\x01":
         return None
     start = 10 + int.from_bytes(data[8:10], "little")
     try:
-        shape, is_fortran, dtype = _read_header(data[8:start])
+        shape, is_fortran, dtype = _read_header(bytes(data[8:start]))
         values = np.frombuffer(data, dtype, offset=start).reshape(shape, order="F" if is_fortran else "C")
     except ValueError:
         return None

@@ -3,6 +3,7 @@ import io
 import zipfile
 from typing import Callable, Iterator
 
+import numpy as np
 from flwr.app import Array, ArrayRecord
 from flwr.server import History, LegacyContext, Server
 from flwr.server.workflow.constant import MAIN_PARAMS_RECORD
@@ -64,6 +65,10 @@ def model_of(holders: list) -> "dict[str, bytes]":
         if isinstance(record, ArrayRecord) and record:
             return {key: array.data for key, array in record.items() if array.data}
     return {}
+
+
+def is_finite(model: "dict[str, bytes]") -> bool:
+    return all(values is None or np.isfinite(values).all() for values in map(numbers_in, model.values()))
 
 
 def as_record(model: "dict[str, bytes]") -> ArrayRecord:

@@ -14,11 +14,16 @@ import traceback
 from collections import Counter
 from typing import Callable, Iterator
 
-from .problems import Problem, lines_of, place_of
+from .problems import Problem, is_app, lines_of, place_of
 
 EPOCH_S = 1_767_225_600  # Virtual time 0 is the start of 2026, UTC.
 THREADS_MAX = 2000
 KILLS_MAX = 100
+WATCH_S = 0.1
+# A function that has once used up the time limit gets only this share of it, or each run of a hunt would wait again.
+REPEATED_LIMIT_SHARE = 1 / 30
+
+_endless: dict[tuple, Problem] = {}
 
 
 class _Local(threading.local):
@@ -93,8 +98,8 @@ class Scheduler:
         self.draws: Counter = Counter()
         self.cleanups: list[Callable[[], object]] = []
         self.threads: list[VirtualThread] = []
-        self.is_closed = False
-        self.result = self.error = self.problem = self._stuck = None
+        self.is_closed = self.has_seen_time = False
+        self.result = self.error = self.problem = self._running = None
         self.main = self.start(threading.Thread(target=lambda: setattr(self, "result", main()), daemon=True))
 
     def start(self, real: threading.Thread) -> VirtualThread:
@@ -141,19 +146,31 @@ class Scheduler:
     def run(self, horizon_us: float, limit_s: float) -> None:
         """Runs until `main` has ended or all threads wait beyond the horizon."""
         self.horizon_us = horizon_us
-        deadline = time.monotonic() + limit_s
+        started = time.monotonic()
         while not self.main.is_done and (thread := self.advance()):
             thread.turn.release()
-            if not thread.pause.acquire(timeout=max(0.1, deadline - time.monotonic())):
-                self._stuck = thread
-            if self._stuck or (time.monotonic() > deadline and not thread.is_done):
-                raise self.endless(thread, f"was still running after {limit_s:g} s of real time")
+            self._running = thread
+            while not thread.pause.acquire(timeout=WATCH_S):
+                self._check_time(thread, time.monotonic() - started, limit_s)
+            self._running = None
 
             if thread.is_done:
                 thread.real.join()
                 self.threads.remove(thread)
+            else:
+                self._check_time(thread, time.monotonic() - started, limit_s)
             if self.problem:
                 raise self.problem
+
+    def _check_time(self, thread: VirtualThread, spent_s: float, limit_s: float) -> None:
+        if spent_s < limit_s * REPEATED_LIMIT_SHARE:
+            return
+        codes = [frame.f_code for frame, _ in thread.frames() if is_app(frame.f_code.co_filename)]
+        key = (self.name, limit_s, *codes[-1:])
+        if spent_s >= limit_s:
+            _endless.setdefault(key, self.endless(thread, f"was still running after {limit_s:g} s of real time"))
+        if key in _endless:
+            raise _endless[key].with_traceback(None)
 
     def endless(self, thread: VirtualThread, what: str) -> Problem:
         frames = thread.frames()
@@ -164,7 +181,7 @@ class Scheduler:
         """Unwinds the threads that are left."""
         self.is_closed = True
         for thread in self.threads:
-            if thread is self._stuck and not thread.is_done:
+            if thread is self._running and not thread.is_done:
                 _interrupt(thread)
             if thread.turn.locked():
                 thread.turn.release()

@@ -10,7 +10,7 @@ from .problems import describe, place_of
 from .process import VirtualProcess
 from .project import LINK_NODE_ID, RUN_ID, Project, act_as, refuse_missing_package
 from .records import Blob, encode
-from .results import as_npz, as_record, model_of, take_metrics
+from .results import as_npz, as_record, is_finite, model_of, take_metrics
 
 # After so many steps without news, a polling app is resumed less often, and catches up on its polls.
 IDLE_STEPS_MIN = 10
@@ -54,7 +54,7 @@ class ServerRun:
             "pushed": [{**fields, "content": blobs.setdefault(blob, len(blobs))} for fields, blob in self._grid.pushed],
             "pulled": self._grid.pulled,
             "metrics": take_metrics(self.process.result_holders, self._metric_counts),
-            "finite": model == self._model or _encode_model(model).finite,
+            "finite": model == self._model or is_finite(model),
         }
         self._grid.pushed, self._grid.pulled, self._model = [], [], model
         head.update({"end": self._end(blobs)} if self.process.main.is_done else {"wait": self._wait()})
@@ -103,11 +103,7 @@ class ServerRun:
 
         files = {path: data for path, data in self.process.end().items() if data is not None}
         if self._model:
-            end["arrays"] = blobs.setdefault(_encode_model(self._model), len(blobs))
+            end["arrays"] = blobs.setdefault(encode(RecordDict({"arrays": as_record(self._model)})), len(blobs))
             files.setdefault("final_arrays.npz", as_npz(self._model))
         end["files"] = [{"path": path, "content": blobs.setdefault(Blob(data), len(blobs))} for path, data in files.items()]
         return end
-
-
-def _encode_model(model: "dict[str, bytes]") -> Blob:
-    return encode(RecordDict({"arrays": as_record(model)}))

@@ -87,6 +87,10 @@ class Apps(InProject):
         self.assertEqual(self.result("ask", "sleep")[0], [3600, "2026-01-01 01:00"])
         self.assertEqual(self.result("give_up", "sleep"), [[], [3, 3], [3]])
 
+    def test_a_reply_that_depends_on_the_time_is_not_reused(self):
+        for way in ("clock", "field", "text"):
+            self.assertEqual(len({self.result("ask_time", way, online_s=start) for start in range(3)}), 3)
+
     def test_idle_polls_cost_few_calls(self):
         run = self.run_case("poll", online_s=3600)
         self.assertEqual(run.files["result.json"], b"3600")

@@ -47,6 +47,18 @@ def train(message, context):
     return Message(RecordDict({"arrays": ArrayRecord([weights]), "metrics": metrics}), reply_to=message)
 
 
+@client.query("time")
+def tell_time(message, context):
+    ways = {"clock": time.time, "field": lambda: message.metadata.created_at, "text": lambda: str(message)}
+    value = ways[context.run_config["client"]]()
+    return Message(RecordDict({"out": ConfigRecord({"value": value})}), reply_to=message)
+
+
+def ask_time(grid):
+    poll(grid)
+    return grid.send_and_receive([Message(RecordDict(), 2, "query.time")])[0].content["out"]["value"]
+
+
 def ask(grid, nodes=(2, 3), ttl=None, timeout=None):
     replies = grid.send_and_receive([Message(RecordDict(), node, "query", ttl=ttl) for node in nodes], timeout=timeout)
     return [one.error.code if one.has_error() else json.loads(one.content["out"]["json"]) for one in replies]
