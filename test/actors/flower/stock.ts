@@ -1,11 +1,11 @@
 /** Flower's own strategies, workflows and mods, as subjects of the project in the folder `stock`. */
 import { join } from 'node:path';
-import { runScenario, type ScenarioRun } from '../../../src/testing/run-scenario.ts';
+import { prepareRuns, runLoaded, scenarioOf } from '../../../src/testing/run-scenario.ts';
 
 export const project = join(import.meta.dirname, 'stock');
 
 /** Keys of the project's configuration. */
-export type Config = Readonly<Record<string, string | number>>;
+export type Config = Readonly<Record<string, string | number | boolean>>;
 
 const ofBothApis = `Bulyan FedAdagrad FedAdam FedAvg FedAvgM FedMedian FedProx FedTrimmedAvg FedXgbBagging FedXgbCyclic
   FedYogi Krum QFedAvg DifferentialPrivacyClientSideAdaptiveClipping DifferentialPrivacyClientSideFixedClipping
@@ -27,6 +27,19 @@ export const subjects = Object.entries(namesByModule).flatMap(([module, names]) 
   names.split(/\s+/u).map((name) => `${module}.${name}`),
 );
 
-/** Runs the project with these further keys of a scenario. */
-export const runStock = (config: Config, words: object = {}): Promise<ScenarioRun> =>
-  runScenario({ name: 'stock', flower: { project: '.', config }, ...words }, { folder: project });
+/** Gives the distinct failures of the default hunt, each with its seeds. One Python serves all runs. */
+export async function huntStock(config: Config, seeds: number, until?: string): Promise<Map<string, number[]>> {
+  const scenario = { name: 'stock', flower: { project: '.', config }, chaos: true };
+  const files = await prepareRuns(await scenarioOf(scenario, { folder: project }));
+  const failures = new Map<string, number[]>();
+
+  for (let seed = 1; seed <= seeds; seed++) {
+    const loaded = await scenarioOf(scenario, { folder: project, seed });
+    const { findings } = await runLoaded(loaded, files, { records: [] });
+    for (const { message, signature = message } of findings) {
+      failures.set(signature, [...(failures.get(signature) ?? []), seed]);
+    }
+    if (until !== undefined && failures.has(until)) break;
+  }
+  return failures;
+}

@@ -10,23 +10,23 @@ from flwr.common import Code, EvaluateRes, FitRes, GetParametersRes, Status
 from stock import task
 from stock.subjects import decode, encode, server_and_mod, takes_messages
 
-OK = Status(Code.OK, "")
 EXAMPLES = 100
 
 
 class ListClient(Client):
     def __init__(self, context: Context):
         self.subject, self.partition = context.run_config["subject"], context.node_config["partition-id"]
+        self.status = Status(Code.OK, context.run_config["status"])
 
     def get_parameters(self, ins):
-        return GetParametersRes(OK, encode(self.subject, task.first_model(self.subject)))
+        return GetParametersRes(self.status, encode(self.subject, task.first_model(self.subject)))
 
     def fit(self, ins):
         model = task.train(self.subject, decode(self.subject, ins.parameters), self.partition)
-        return FitRes(OK, encode(self.subject, model), EXAMPLES, {"dpfedavg_norm_bit": True})
+        return FitRes(self.status, encode(self.subject, model), EXAMPLES, {"dpfedavg_norm_bit": True})
 
     def evaluate(self, ins):
-        return EvaluateRes(OK, task.loss(decode(self.subject, ins.parameters)), EXAMPLES, {})
+        return EvaluateRes(self.status, task.loss(decode(self.subject, ins.parameters)), EXAMPLES, {})
 
 
 def answer(message: Message, context: Context) -> Message:

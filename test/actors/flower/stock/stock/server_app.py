@@ -1,4 +1,5 @@
 import inspect
+import time
 
 import flwr.server.strategy
 import flwr.serverapp.strategy
@@ -46,6 +47,18 @@ def make_strategy(name: str, config: dict):
     return kind(**arguments)
 
 
+def pause_after_counting(strategy, grid: Grid) -> None:
+    sample_size = strategy.num_fit_clients
+
+    def wait_for_loss(count: int) -> tuple:
+        print("The server pauses.", flush=True)
+        while len(list(grid.get_node_ids())) == count:
+            time.sleep(1)
+        return sample_size(count)
+
+    strategy.num_fit_clients = wait_for_loss
+
+
 @app.main()
 def main(grid: Grid, context: Context) -> None:
     config = context.run_config
@@ -64,4 +77,6 @@ def main(grid: Grid, context: Context) -> None:
         DefaultWorkflow(workflows[name])(grid, LegacyContext(context, rounds, make_strategy("FedAvg", config)))
     else:
         components = ServerAppComponents(strategy=make_strategy(name, config), config=rounds)
+        if config["pauses"]:
+            pause_after_counting(components.strategy, grid)
         ServerApp(server_fn=lambda _: components)(grid, context)
