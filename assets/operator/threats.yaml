@@ -264,11 +264,12 @@ boundaries:
       - id: job-runs-code
         category: elevation of privilege
         threat: An archive writes outside its folder, or a run folder from elsewhere starts a command.
-        control: Archives with climbing paths, links or setuid bits are refused. The command of a stored run starts only with permission.
+        control: Archives with climbing paths, links or setuid bits are refused. The command of a stored run starts only with permission, or for a Flower run that this user made on this machine.
         remaining: A scenario that you run yourself may name any code.
         tests:
           test/protocols/peers/bundles/bundles.test.ts: ['refuses with %s (%#)']
           test/compute/trainers.long.test.ts: ['a run folder with missing or damaged answers says so, and does not start its command']
+          test/scenario/projects.test.ts: ['a run is foreign once it is copied or edited, or names another folder']
       - id: job-tested-program
         category: elevation of privilege
         threat: A Node program under test, or one of its packages, reaches the files or the network of the machine.

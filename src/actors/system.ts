@@ -45,7 +45,7 @@ export interface ProjectKind {
   /** The TOML file at the top of a project, and a text that it contains. */
   readonly file: string;
   readonly mark: string;
-  /** The section whose key `project` names the folder. */
+  /** The section whose key `project` names the folder, and whose `timeout` limits a call into it. */
   readonly section: string;
   /** The observation kind whose `files` lists what the project wrote, each with a `path` and a blob as `content`. */
   readonly wrote: string;

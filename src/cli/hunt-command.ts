@@ -115,7 +115,10 @@ export function addHunt(program: Command, surroundings: Surroundings, end: (exit
   program
     .command('hunt')
     .description('search scenarios for failures, and group them')
-    .argument('[scenarios...]', 'scenario files or names (default: the only scenario of this folder)')
+    .argument(
+      '[scenarios...]',
+      'scenario files, names, or folders of Flower projects (default: the only scenario of this folder)',
+    )
     .addOption(searchOption())
     .option('--seeds <seeds>', 'seeds, such as 1..10000', '1..1000')
     .option('--seed <n>', 'the seed of a guided search (default: 1)', parseSeed)

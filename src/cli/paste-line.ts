@@ -3,7 +3,7 @@ import { shellWord } from '../kernel/plain-words.ts';
 
 /** The arguments of a run on the command line. */
 export interface PastedRun {
-  readonly verb: 'run' | 'replay' | 'shrink';
+  readonly verb: 'run' | 'replay' | 'shrink' | 'why';
   readonly scenario: string;
   readonly seed: number;
   readonly overrides: readonly string[];

@@ -149,7 +149,7 @@ function addRun(program: Command, surroundings: Surroundings, end: (exitCode: nu
     .description('run a scenario, or one path of a model, and check its properties')
     .argument(
       '[scenario]',
-      'a scenario file or name, or a model file (.ts) (default: the only scenario of this folder)',
+      'a scenario file or name, the folder of a Flower project, or a model file (.ts) (default: the only scenario of this folder)',
     )
     .option('--watch', 'run again when the scenario, its code or its data change, and show the differences')
     .addOption(seedOption())

@@ -1,10 +1,3 @@
-/**
- * Runs the tasks that call a user's program, beside the runner of all other tasks.
- *
- * A program need not repeat itself, so each answer is kept under the digest of the task's input and of the program. An
- * input that comes again, from a node that restarted or in a replay, gets the same answer; a fault is an answer too.
- * The task's own arithmetic around the call is done on this thread.
- */
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import { present } from '../kernel/assert.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/blobs.ts';
@@ -13,6 +6,14 @@ import { encode, type Value } from '../kernel/codec.ts';
 import { counted } from '../kernel/plain-words.ts';
 import { withProgram, type ProgramAnswer, type ProgramCall, type ProgramRequest } from '../kernel/programs.ts';
 import { TaskRefused, type TaskDefinition } from '../kernel/tasks.ts';
+/**
+ * Runs the tasks that call a user's program, beside the runner of all other tasks.
+ *
+ * A program need not repeat itself, so each answer is kept under the digest of the task's input and of the program. An
+ * input that comes again, from a node that restarted or in a replay, gets the same answer; a fault is an answer too.
+ * The task's own arithmetic around the call is done on this thread.
+ */
+import { warnOnce } from '../kernel/user-calls.ts';
 import type { Answers } from '../platform/programs/kept-answers.ts';
 import { stopIdlePrograms } from '../platform/programs/program-pool.ts';
 import { dropSpareReply, releaseReply } from '../platform/programs/reply-memory.ts';
@@ -139,11 +140,10 @@ export class ProgramRunner {
           key,
         );
       }
-      answer = await pool.call(request, {
-        timeoutMs: definition.timeoutMs,
-        signal,
-        log: (text) => this.#answers?.log?.(text),
-      });
+      const { timeoutMs, slowWarning } = definition;
+      const slow = slowWarning && setTimeout(() => warnOnce(slowWarning.words), slowWarning.afterMs);
+      const log = (text: string): void => this.#answers?.log?.(text);
+      answer = await pool.call(request, { timeoutMs, signal, log }).finally(() => clearTimeout(slow));
       if (!signal.aborted) stored?.requireSame(key, answer);
     }
     if (!signal.aborted) this.#answers?.set(key, answer);

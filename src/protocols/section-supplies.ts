@@ -25,6 +25,8 @@ export interface ProgramDefinition {
   readonly command: string;
   /** The wall-clock limit of one call. */
   readonly timeoutMs: number;
+  /** What the user is told once if an answer takes so long. */
+  readonly slowWarning?: { readonly afterMs: number; readonly words: string };
   readonly processes: number;
   /**
    * Whether it is the code under test, and must give the same answers in every process. `--twice` and hunts then ask it

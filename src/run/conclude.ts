@@ -22,6 +22,8 @@ import type { RunOptions, RunResult } from './result.ts';
 import { findingOfSecondRun } from './second-run.ts';
 import { reportOf, verdictFileOf, type Naming } from './verdict-of.ts';
 
+const bestModelNote = `${runFiles.bestModel} has the model of the best round, and ${runFiles.model} that of the last.`;
+
 /** Claims the folder of a run, so that an unwritable one is reported before the run starts. Throws `FolderRefused`. */
 export function takeFolder(
   path: string,
@@ -73,12 +75,7 @@ export async function concludeRun(
       shown = named(settled.path);
       notes = notesOf(settled, named);
     }
-    if (existsSync(join(settled.path, runFiles.bestModel))) {
-      notes = [
-        ...notes,
-        `${runFiles.bestModel} has the model of the best round, and ${runFiles.model} that of the last.`,
-      ];
-    }
+    if (existsSync(join(settled.path, runFiles.bestModel))) notes = [...notes, bestModelNote];
     if (options.twice && verdict.partial !== true) {
       const finding = await findingOfSecondRun(settled.path, options);
       if (finding !== undefined) {

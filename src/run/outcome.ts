@@ -127,7 +127,8 @@ export class OutcomeWatch {
       if (scorer.watches.includes(kind) && kept.length < limits.scoredObservationsMax) kept.push(observation);
     }
     if (!honest || !this.#kinds.has(kind)) return;
-    if (kind === this.#wroteKind) this.#files = data['files'] as readonly WrittenFile[];
+    const { files } = data;
+    if (kind === this.#wroteKind && Array.isArray(files)) this.#files = files;
     if (kind === this.#artifact?.kind) this.#counts.set(node, (this.#counts.get(node) ?? 0) + 1);
     for (const measure of this.#measures.get(kind) ?? []) {
       for (const [named, value] of namedValuesIn(measure, data)) this.#latest[named.name] = value;

@@ -13,12 +13,17 @@ import type { Finding } from '../judge/verdict.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { guardProcess, temporaryPlace } from '../platform/guard.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import { programOf, repeatablePoolOf, unrepeatableWords, trustVariable } from '../scenario/programs.ts';
+import { programOf, repeatablePoolOf, trustVariable } from '../scenario/programs.ts';
 import { findingOfDifference } from './difference.ts';
 import { openRunFolder, type OpenRun } from './folder/open.ts';
 import { runFiles } from './folder/place.ts';
 import { parseVerdictFile, type VerdictFile } from './folder/verdict-file.ts';
 import type { RunOptions } from './result.ts';
+
+/** What it means when two runs with a repeatable program differ. */
+const unrepeatableWords =
+  'the project is not repeatable: look for a random generator that is not seeded, a process id, a thread, or a file ' +
+  'that an earlier run wrote';
 
 const launcher = fileURLToPath(new URL('../../bin/orrery.mjs', import.meta.url));
 

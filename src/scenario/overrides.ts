@@ -7,13 +7,17 @@
  *
  * A key under a word of a section turns that word into `{ name: WORD, KEY: VALUE }`. Where the schema has no `name`
  * there, decoding leaves it out, so that the keys replace the word.
+ *
+ * The defaults of a project (projects.ts) are put into the tree here too, under what is written.
  */
+import type { SystemDefinition } from '../actors/system.ts';
 import { assert } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { isModulePath } from '../kernel/modules.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { Position, Problem } from './problems.ts';
-import { idOf, parseSource, type SourceNode } from './source.ts';
+import type { Registry } from './registry.ts';
+import { idOf, nodeAt, parseSource, plainValue, type SourceNode } from './source.ts';
 
 export type Overridden =
   | { readonly kind: 'overridden'; readonly root: SourceNode }
@@ -89,6 +93,31 @@ export function withChange(root: SourceNode, { path, value }: Change): Overridde
 /** The tree with another seed; the tree given is left as it was. */
 export function withSeed(root: SourceNode, seed: number): SourceNode {
   return put(root, ['seed'], { kind: 'scalar', at: root.at, value: seed }, root.at);
+}
+
+/** The system whose kind of project a scenario names. With roles of the user, a section of that name may be theirs. */
+export function findProjectSystem(
+  root: SourceNode,
+  systems: readonly SystemDefinition[],
+): SystemDefinition | undefined {
+  const roles = nodeAt(root, ['roles']);
+  if (roles?.kind === 'map' && [...roles.entries.keys()].some((name) => !isModulePath(name))) return undefined;
+  return systems.find(({ projectKind }) => projectKind && nodeAt(root, [projectKind.section]));
+}
+
+/** The scenario with the defaults for the project that it names, if any. `chaos` may then be true or false. */
+export function withProjectDefaults(root: SourceNode, { systems, own }: Registry): SourceNode {
+  const defaults = own.size === 0 ? findProjectSystem(root, systems)?.projectDefaults : undefined;
+  if (defaults === undefined || root.kind !== 'map') return root;
+
+  const entries = new Map(root.entries);
+  const written = entries.get('chaos');
+  const chaos = written === undefined ? false : plainValue(written.node);
+  if (typeof chaos === 'boolean') entries.delete('chaos');
+
+  // Nodes come with the project's file, so that a variant of `shrink` does not get back a role that it has removed.
+  const { nodes: _, ...words } = defaults.words;
+  return withDefaults({ ...root, entries }, { ...words, ...(chaos !== false && { chaos: defaults.chaos }) });
 }
 
 /** The tree with the keys of `defaults` that it lacks, at its top and in its sections. */

@@ -67,10 +67,6 @@ class StartFailed extends Error {
 }
 
 export const trustVariable = 'ORRERY_TRUST_RUN';
-/** What it means when two runs with a repeatable program differ. */
-export const unrepeatableWords =
-  'the project is not repeatable: look for a random generator that is not seeded, a process id, a thread, or a file ' +
-  'that an earlier run wrote';
 const opened = new WeakMap<Uint8Array, Program>();
 
 /** Whether a file is the scenario of a run folder. */

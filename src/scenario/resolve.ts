@@ -25,8 +25,7 @@ import { isUsable } from './misplaced-keys.ts';
  * the registry (words.ts), and decide what the words mean for the nodes of this scenario. Nothing is
  * read or written here; role files are loaded beforehand by run/load.
  */
-import { withProjectDefaults } from './needed-systems.ts';
-import { withOverride, withSeed } from './overrides.ts';
+import { withOverride, withProjectDefaults, withSeed } from './overrides.ts';
 import { castStandIns, withPlacedSections } from './placed-sections.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
 import { checkPrograms } from './program-refusals.ts';

@@ -76,7 +76,7 @@ function withoutShrunk(scenarios: readonly KnownScenario[]): readonly KnownScena
 /** The file that stands for the project in a folder (scenario/projects.ts); undefined for any other path. */
 export async function projectFileIn(path: string): Promise<string | undefined> {
   if (!existsSync(path) || !statSync(path).isDirectory()) return undefined;
-  // A run folder must start no command, whatever else its sender has put into it.
+  // A run folder must start no command, even if its sender has put a project into it.
   if (['scenario.resolved.yaml', 'verdict.json'].some((name) => existsSync(join(path, name)))) return undefined;
   return (await import('../scenario/projects.ts')).findProjectFile(path);
 }

@@ -26,5 +26,5 @@ test('the role and the scenario of the README', async () => {
   const readme = pages.get('README.md')!;
   writeFileSync(join(folder, 'counter.mts'), blocksOf(readme, 'ts')[0]!);
   writeFileSync(join(folder, 'counting.yaml'), blocksOf(readme, 'yaml')[0]!);
-  await expectThreeToPass(blocksOf(readme, 'sh')[1]!, folder);
+  await expectThreeToPass(blocksOf(readme, 'sh')[2]!, folder);
 });

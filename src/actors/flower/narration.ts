@@ -1,5 +1,6 @@
-/** The lines of `why` for a Flower run: the app's messages, the nodes that come and go, and its exceptions. */
 import { counted } from '../../kernel/plain-words.ts';
+/** The lines of `why` for a Flower run: the app's messages, the nodes that come and go, and its exceptions. */
+import type { ObservationOf } from '../../kernel/properties.ts';
 import type { FlowerData } from '../../protocols/flower/observations.ts';
 import type { Narrated, SeenObservation } from '../system.ts';
 
@@ -16,8 +17,6 @@ const errorNames = [
   'CLIENT_APP_CRASHED',
 ];
 
-type Narrators = { readonly [Kind in keyof FlowerData]?: (data: FlowerData[Kind]) => Narrated | undefined };
-
 const unusual = (words: string): Narrated => ({ words, isUnusual: true });
 const withSummary = (words: string, summary: string): string => (summary === '' ? words : `${words}: ${summary}`);
 
@@ -28,21 +27,31 @@ function narrateReply({ round, node, code, summary }: FlowerData['flower-replied
   );
 }
 
-const narrators: Narrators = {
-  'flower-node-online': ({ node, nodeId }) => ({ words: `${node} is online, with the id ${nodeId}` }),
-  'flower-node-offline': ({ node, nodeId }) => unusual(`${node} is offline, with the id ${nodeId}`),
-  'flower-pushed': ({ round, count, type, summary }) => ({
-    words: withSummary(`round ${round}: sends ${type} to ${counted(count, 'node')}`, summary),
-  }),
-  'flower-replied': narrateReply,
-  'flower-weights': ({ round, isFinite }) => (isFinite ? undefined : unusual(`round ${round}: weights are not finite`)),
-  'flower-client-raised': ({ type, place }) => unusual(`the ClientApp raises ${type} at ${place}`),
-  'flower-server-raised': ({ type, place }) => unusual(`the ServerApp raises ${type} at ${place}`),
-  'flower-unrepeatable': () => unusual('Python gives another result for the same input'),
-  'flower-python-failed': () => unusual('Python gives no result'),
-};
-
 /** See `SystemDefinition.narrate`. */
-export function narrate({ kind, data }: SeenObservation): Narrated | undefined {
-  return narrators[kind as keyof FlowerData]?.(data as never);
+export function narrate(observation: SeenObservation): Narrated | undefined {
+  const { kind, data } = observation as ObservationOf<FlowerData, keyof FlowerData>;
+  switch (kind) {
+    case 'flower-node-online':
+      return { words: `${data.node} is online, with the id ${data.nodeId}` };
+    case 'flower-node-offline':
+      return unusual(`${data.node} is offline, with the id ${data.nodeId}`);
+    case 'flower-pushed': {
+      const { round, type, count, summary } = data;
+      return { words: withSummary(`round ${round}: sends ${type} to ${counted(count, 'node')}`, summary) };
+    }
+    case 'flower-replied':
+      return narrateReply(data);
+    case 'flower-weights':
+      return data.isFinite ? undefined : unusual(`round ${data.round}: weights are not finite`);
+    case 'flower-client-raised':
+      return unusual(`the ClientApp raises ${data.type} at ${data.place}`);
+    case 'flower-server-raised':
+      return unusual(`the ServerApp raises ${data.type} at ${data.place}`);
+    case 'flower-unrepeatable':
+      return unusual('Python gives another result for the same input');
+    case 'flower-python-failed':
+      return unusual('Python gives no result');
+    default:
+      return undefined;
+  }
 }

@@ -28,7 +28,7 @@ export type HuntStop = 'interrupted' | 'first' | 'time';
 export class HuntControl {
   readonly #settings: HuntSettings;
   readonly #fromMs = performance.now();
-  #hasFailure = false;
+  #isStoppedByFailure = false;
 
   constructor(settings: HuntSettings) {
     this.#settings = settings;
@@ -45,11 +45,12 @@ export class HuntControl {
   /** Undefined while further runs may begin. */
   get stop(): HuntStop | undefined {
     if (this.#settings.signal.aborted) return 'interrupted';
-    if (this.#hasFailure && this.#settings.stopsAtFailure === true) return 'first';
+    if (this.#isStoppedByFailure) return 'first';
     return this.timeMsLeft <= 0 ? 'time' : undefined;
   }
 
-  noteFailure(): void {
-    this.#hasFailure = true;
+  /** A failure ends the hunt if the settings say so, or if it `isFatal`. */
+  noteFailure({ isFatal = false } = {}): void {
+    this.#isStoppedByFailure ||= isFatal || this.#settings.stopsAtFailure === true;
   }
 }

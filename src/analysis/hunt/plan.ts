@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path';
-import type { SystemDefinition } from '../../actors/system.ts';
+import type { ProjectKind, SystemDefinition } from '../../actors/system.ts';
 /**
  * Turns scenario files and seeds into a hunt plan that this machine or others can execute.
  *
@@ -18,10 +18,8 @@ import { faultKind } from '../../scenario/fault-kinds.ts';
 import { foreignCommand } from '../../scenario/foreign-command.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { loadScenario, readScenarioText, type Loaded, type LoadRequest } from '../../scenario/load.ts';
-import { findProjectSystem, withProjectDefaults } from '../../scenario/needed-systems.ts';
-import { withDefaults } from '../../scenario/overrides.ts';
+import { findProjectSystem, withDefaults, withProjectDefaults } from '../../scenario/overrides.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
-import { programOf } from '../../scenario/programs.ts';
 import { wordsWithoutPaths, type Registry } from '../../scenario/registry.ts';
 import { openScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -44,6 +42,8 @@ export interface HuntRequest extends Pick<LoadRequest, 'refuseModule' | 'variabl
   readonly systems: readonly SystemDefinition[];
   /** The folder of data files; undefined when none is set. */
   readonly dataFolder: string | undefined;
+  /** The wall time after which a run counts as hung. */
+  readonly runSeconds?: number;
 }
 
 export type PlannedHunt =
@@ -105,9 +105,8 @@ export async function planScenario(
   if (read.kind === 'refused') return read;
   const written = openScenario(read.text, file, request.overrides);
   if (written.kind === 'refused') return written;
-  const isProject = findProjectSystem(written.root, systems) !== undefined;
-  // As an override, the default faults of a project are part of each command that repeats a run.
-  const assumed = isProject && nodeAt(written.root, ['chaos']) === undefined ? ['chaos=true'] : [];
+  const kind = findProjectSystem(written.root, systems)?.projectKind;
+  const assumed = kind === undefined ? [] : assumeForProject(written.root, kind, request);
   const loaded = await loadScenario({
     file,
     text: read.text,
@@ -135,7 +134,7 @@ export async function planScenario(
   if (data.kind === 'refused') return data;
   // Nor do those processes read what a project states.
   const stated = { name: scenario.name, nodes: loaded.words['nodes']! };
-  const wholeText = isProject ? addWords(read.text, file, stated) : read.text;
+  const wholeText = kind ? addWords(read.text, file, stated) : read.text;
   const opened = openScenario(wholeText, file, overrides);
   if (opened.kind === 'refused') return opened;
   const root = withProjectDefaults(opened.root, registry);
@@ -153,11 +152,21 @@ export async function planScenario(
       data: digests,
       faultKinds: kindsOf(loaded),
       namesSeed: nodeAt(opened.root, ['seed']) !== undefined,
-      ...(programOf(data.files)?.definition.isRepeatable && { hasRepeatableProgram: true }),
+      ...(kind && { isProject: true }),
     },
     subject: { root, registry, files: data.files, scenario },
     notes: [...loaded.notes, ...data.notes],
   };
+}
+
+/**
+ * What a hunt sets for a project whose scenario does not: faults, and a time limit that names an endless loop before its
+ * run counts as hung. They are overrides, so each printed command has them.
+ */
+function assumeForProject(root: SourceNode, { section }: ProjectKind, { runSeconds }: Partial<HuntRequest>): string[] {
+  const assumed = nodeAt(root, ['chaos']) === undefined ? ['chaos=true'] : [];
+  if (runSeconds === undefined || nodeAt(root, [section, 'timeout']) !== undefined) return assumed;
+  return [...assumed, `${section}.timeout=${Math.ceil(runSeconds / 4)}s`];
 }
 
 /** The text of a valid scenario with further keys. */

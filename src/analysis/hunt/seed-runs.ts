@@ -94,8 +94,8 @@ class SeedRuns {
     await this.#make(this.#work(), (scenario, entry) => this.#ended(scenario, entry), { jobs, ...phase });
     // A trainer need not be deterministic across processes, so its runs are compared only on request.
     const again = this.#made.map((seeds, scenario) => {
-      const { data, hasRepeatableProgram = false } = this.#plan.scenarios[scenario]!;
-      if (programFileName in data && !hasRepeatableProgram) return [];
+      const { data, isProject = false } = this.#plan.scenarios[scenario]!;
+      if (programFileName in data && !isProject) return [];
       return [...this.#unrepeated[scenario]!, ...repeatedSeeds([...seeds])].toReversed();
     });
     // A failed run was repeated when it was made.
@@ -196,7 +196,9 @@ class SeedRuns {
 
   #count(entry: LedgerEntry): void {
     if (!isFailedRun(entry)) return;
-    this.#control.noteFailure();
+    // A project that hangs or kills its process would do so for most seeds, and each would take long.
+    const isBroken = entry.verdict === 'crash' || entry.verdict === 'lost';
+    this.#control.noteFailure({ isFatal: isBroken && this.#plan.scenarios.every(({ isProject }) => isProject) });
     this.#failed.set(entry.verdict, (this.#failed.get(entry.verdict) ?? 0) + 1);
   }
 

@@ -38,8 +38,8 @@ export interface HuntScenario {
   readonly faultKinds: readonly string[];
   /** Whether the file or a flag names a seed of its own, which `--seed` would not replace. */
   readonly namesSeed: boolean;
-  /** Whether it names a program that must give the same answers in every process. */
-  readonly hasRepeatableProgram?: true;
+  /** Whether a user's project is under test (scenario/projects.ts), and not the roles that run it. */
+  readonly isProject?: true;
 }
 
 export interface HuntPlan {

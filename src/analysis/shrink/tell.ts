@@ -157,8 +157,10 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
     expect,
     limits,
   } as PlainWords;
+  const ofProject = projectWordsOf(words, standard, registry);
   return Object.fromEntries(
     Object.entries(inOrder).flatMap(([key, value]): [string, PlainValue][] => {
+      if (Object.hasOwn(ofProject, key)) return [[key, ofProject[key]!]];
       const short =
         key === 'network'
           ? shorterNetwork(value, scenario, registry)
@@ -172,6 +174,18 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
       return short === undefined || isNothing(short) ? [] : [[key, short]];
     }),
   );
+}
+
+/** The words that a scenario with a project keeps: the project's folder, and the keys that have other defaults there. */
+function projectWordsOf(words: PlainWords, standard: PlainWords, { systems, own }: Registry): PlainWords {
+  const system = systems.find(({ projectKind }) => projectKind && Object.hasOwn(words, projectKind.section));
+  if (system?.projectDefaults === undefined || own.size > 0) return {};
+
+  const { section } = system.projectKind!;
+  const { project } = words[section] as PlainWords;
+  const kept = Object.keys(system.projectDefaults.words).map((key) => [key, words[key]]);
+  const changed = difference(words[section]!, standard[section]) as PlainWords | undefined;
+  return { ...Object.fromEntries(kept), [section]: { project, ...changed } };
 }
 
 /** The short lines of `operate`, under its key. */

@@ -14,7 +14,7 @@ import { IntentTally } from '../../host/intent.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { checkCoveragePaths, writeCoverage } from '../../report/hunt/coverage-files.ts';
-import { digestLines } from '../../report/hunt/digest-text.ts';
+import { digestLines, shownFailuresMax } from '../../report/hunt/digest-text.ts';
 import { huntFiles, huntResultsKind } from '../../report/hunt/files.ts';
 import { storeHuntFailure } from '../../report/hunt/latest-failure.ts';
 import { defaultLedger, huntSummaryOf, storeRecentHunt } from '../../report/hunt/recent.ts';
@@ -98,7 +98,9 @@ async function writeResults(
   if (flags.ledger === defaultLedger) storeSummary(results, terminal);
 
   const result = resultOf(results);
-  const isBrief = result === 'clean' && flags.coverage === undefined;
+  const areProjects = results.plan.scenarios.every(({ isProject }) => isProject);
+  const showsAll = digests.every(({ failures }) => failures.length <= shownFailuresMax);
+  const isBrief = (result === 'clean' || (areProjects && showsAll)) && flags.coverage === undefined;
   const lines = (): string[] => [...(isBrief ? digestLines(digests) : huntLines(results)), huntLastLine(results)];
   return { result, digests, lines, json: () => huntJson(results) };
 }
@@ -159,8 +161,8 @@ function resultsOf(
 }
 
 /** The commands that repeat and shrink one run. */
-const pasteLines: PasteLines = ({ file, overrides, namesSeed }, seed) => {
-  const line = (verb: 'run' | 'shrink'): string =>
+const pasteLines: PasteLines = ({ file, overrides, namesSeed, isProject }, seed) => {
+  const line = (verb: 'run' | 'shrink' | 'why'): string =>
     pasteLine({
       verb,
       scenario: file,
@@ -168,7 +170,7 @@ const pasteLines: PasteLines = ({ file, overrides, namesSeed }, seed) => {
       overrides: namesSeed ? [...overrides, `seed=${seed}`] : overrides,
       world: 'sim',
     });
-  return { replay: line('run'), shrink: line('shrink') };
+  return { replay: line('run'), shrink: line('shrink'), ...(isProject && { why: line('why') }) };
 };
 
 function earlyEndMessages({ interrupted, timeIsUp, plan, tallies }: HuntResults): string[] {

@@ -60,7 +60,8 @@ async function planAndConduct(
   const { systems } = await engine();
   const variables = terminal.environment;
   const dataFolder = dataFoldersOf(variables);
-  const planned = await planHunt({ files, overrides: flags.set, seeds: kind.seeds, systems, dataFolder, variables });
+  const { set: overrides, runSeconds } = flags;
+  const planned = await planHunt({ files, overrides, seeds: kind.seeds, systems, dataFolder, variables, runSeconds });
   if (planned.kind === 'refused') {
     for (const message of planned.messages) terminal.words(message);
     return undefined;
@@ -73,11 +74,14 @@ async function planAndConduct(
   const names = planned.plan.scenarios.map(({ name }) => name).join(', ');
   tell(`${kind.describe(names)}, in ${jobs} ${jobs === 1 ? 'process' : 'processes'}.`);
   for (const note of planned.notes) tell(note);
+  if (planned.plan.scenarios.some(({ isProject }) => isProject)) {
+    tell(`A run may take ${runSeconds} s. For a slower project, use less data or raise --run-seconds.`);
+  }
 
   const settings = {
     jobs,
     dataFolder,
-    timeMsMax: flags.runSeconds * 1_000,
+    timeMsMax: runSeconds * 1_000,
     timeMsBudget: kind.minutes * 60_000,
     stopsAtFailure: flags.first === true,
     again: flags.again === true,

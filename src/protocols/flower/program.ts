@@ -8,6 +8,12 @@ type ProgramOptions = { readonly project: string; readonly config: ValueMap; rea
 /** The time that Python gets beyond its own limit, to say where the app hangs. */
 const graceMs = 10_000;
 
+const slowMs = 30_000;
+
+const describeWait = (limitMs: number): string =>
+  `the app has been busy for ${slowMs / 1_000} s, and a call may take ${limitMs / 1_000} s. ` +
+  'If it is stuck, --set flower.timeout=10s names the line.';
+
 const textsOf = (list: unknown): string[] => (Array.isArray(list) ? list.map(String) : []);
 
 /** The program of the section `flower`. */
@@ -18,6 +24,7 @@ export function flowerProgram({ project, config, timeout }: ProgramOptions): Pro
     key: 'project',
     command: `exec "\${ORRERY_PYTHON:-python3}" -m orrery_trainer.flower_app ${quoted}`,
     timeoutMs: limitMs + graceMs,
+    ...(limitMs > slowMs && { slowWarning: { afterMs: slowMs, words: describeWait(limitMs) } }),
     processes: 1,
     isRepeatable: true,
     pythonProject: project,

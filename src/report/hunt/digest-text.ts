@@ -4,7 +4,7 @@ import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
 import { failureTitle, type DigestFact, type DigestFailure, type ScenarioDigest } from './digest.ts';
 
 /** The page has all failures, and all parts of each line. */
-const shownFailuresMax = 3;
+export const shownFailuresMax = 3;
 const factLengthMax = 180;
 const listLinesMax = 8;
 const shownPartsMin = 4;

@@ -14,7 +14,10 @@ import { coverageJson } from './coverage.ts';
 export type HuntClass = 'found' | 'clean' | 'vacuous';
 
 /** The commands to paste for one run of a scenario. */
-export type PasteLines = (scenario: HuntScenario, seed: number) => { readonly replay: string; readonly shrink: string };
+export type PasteLines = (
+  scenario: HuntScenario,
+  seed: number,
+) => { readonly replay: string; readonly shrink: string; readonly why?: string };
 
 export interface HuntResults {
   readonly plan: HuntPlan;

@@ -46,7 +46,7 @@ export function seedsDigest(results: HuntResults, folder: string | undefined): S
         commands: Object.values(pasteLines(scenario, failure.firstSeed)),
       })),
       unmet: tally.never,
-      facts: factsOf(opened.root, tally, coverage),
+      facts: factsOf(opened.root, tally, scenario.isProject ? [] : coverage),
       next: verdict === 'vacuous' ? vacuousAdvice : `search for bugs that need several faults: ${guided}`,
       page: folder === undefined ? undefined : join(folder, 'report.html'),
       tables: tablesOf(tally, coverage),

@@ -249,6 +249,7 @@ class ScenarioSearch implements SharedSearch {
     } else if (known.run === null) {
       this.#finds.set(cause, { ...known, run });
     }
+    this.#control.noteFailure({ isFatal: verdict === 'crash' && this.planned.scenario.isProject === true });
     this.#failed();
   }
 

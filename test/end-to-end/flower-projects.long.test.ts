@@ -1,0 +1,108 @@
+/** The verbs on a Flower project: its finds, its run folders, and projects that cannot run. */
+import { spawnSync } from 'node:child_process';
+import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, test } from 'vitest';
+import { insertBefore, mendFlowerProject, writeFlowerProject } from '../support/flower-project.ts';
+import { patiently } from '../support/patience.ts';
+import { needs } from '../support/python.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { ended, orrery, startOrrery } from './orrery-process.ts';
+
+let folder: string;
+/** Gets the id of each Python that imports the project. */
+let pidFile: string;
+
+beforeEach((context) => {
+  needs(context, 'flwr');
+  folder = writeFlowerProject(temporaryFolder());
+  pidFile = join(temporaryFolder(), 'pids');
+  const note = `import os\nwith open("${pidFile}", "a") as file: print(os.getpid(), file=file)\n`;
+  insertBefore(folder, 'wards/__init__.py', '', note);
+});
+
+async function run(line: string, expectedExitCode: number, environment = {}): Promise<string> {
+  const { exitCode, stdout, stderr } = await orrery(line.split(' '), { folder, environment });
+  expect(exitCode, stderr + stdout).toBe(expectedExitCode);
+  return stderr + stdout;
+}
+
+function plantInClient(statement: string): void {
+  mendFlowerProject(folder);
+  insertBefore(folder, 'wards/client_app.py', 'means = ', `${statement}\n    `);
+}
+
+/** The states of those Pythons that have not ended. */
+function listRunning(): string[] {
+  const pids = new Set(readFileSync(pidFile, 'utf8').trim().split('\n'));
+  const { stdout } = spawnSync('ps', ['-o', 'stat=', '-p', [...pids].join(',')], { encoding: 'utf8' });
+  return stdout.split('\n').filter((state) => /^[^Z]/u.test(state));
+}
+
+const printedCommand = (verb: string, output: string): string =>
+  new RegExp(`npx orrery (${verb} .*)`, 'u').exec(output)![1]!;
+
+test('the printed commands lead from a find to a small scenario, and a copied run starts no Python', async () => {
+  const hunted = await run('hunt --search guided --first --runs 100 --jobs 1', 20);
+  const failed = await run(`${printedCommand('run', hunted)} --twice`, 20);
+  expect(failed).toContain('The two runs agreed');
+  const shrunk = await run(printedCommand('shrink', failed), 0);
+  expect(await run(printedCommand('why', shrunk), 0)).toContain('needs 1 of 1 fault');
+
+  const copy = 'runs/ward-means/copy';
+  cpSync(join(folder, printedCommand('replay', failed).split(' ')[1]!), join(folder, copy), { recursive: true });
+  rmSync(pidFile);
+  expect(await run(`replay ${copy}`, 20)).toContain('The replay agreed');
+  expect(await run(`why ${copy}`, 0)).toContain('in aggregate_train');
+  expect(await run(`shrink ${copy}`, 2)).toContain('is not started without permission');
+  expect(existsSync(pidFile)).toBe(false);
+});
+
+test.each(['run . --twice', 'hunt . --seeds 1..2 --jobs 1'])(
+  '%s reports a result that depends on the process',
+  async (line) => {
+    plantInClient('import os; rows += os.getpid() / 1e7');
+    expect(await run(line, 24)).toMatch(/=nondeterministic/u);
+  },
+);
+
+describe.each([
+  ['run .', 21],
+  ['hunt . --jobs 1', 20],
+  ['hunt . --search guided --jobs 1', 20],
+])('%s', (line, exitCodeOfCrash) => {
+  test('without Python', async () => {
+    expect(await run(line, 2, { ORRERY_PYTHON: 'python0' })).toContain('there is no Python "python0": install');
+  });
+
+  test.each([
+    ['import absent_package', /absent_package.*pip install/su],
+    ['from numpy import absent_name', /absent_name.*client_app\.py", line 5/su],
+  ])('with %s', async (statement, message) => {
+    insertBefore(folder, 'wards/client_app.py', 'app = ', `${statement}\n`);
+    expect(await run(line, 2)).toMatch(message);
+    await expect.poll(listRunning, patiently).toEqual([]);
+  });
+
+  test.each([
+    ['while True: rows = rows', /still running.*client_app\.py:11.*flower\.timeout/su],
+    ['import os; os.kill(os.getpid(), 9)', /Python was ended by SIGKILL.*memory/su],
+  ])('with %s', async (statement, message) => {
+    plantInClient(statement);
+    const small = '--set flower.timeout=3s --set nodes.supernode=2 --set flower.config.num-server-rounds=1';
+    expect(await run(`${line} ${small}`, exitCodeOfCrash)).toMatch(message);
+    await expect.poll(listRunning, patiently).toEqual([]);
+  });
+
+  test('with Ctrl-C during an endless loop', async () => {
+    plantInClient(`while True: open("${pidFile}.looping", "w").close()`);
+    const child = startOrrery(line.split(' '), { folder });
+    const end = ended(child);
+    await expect.poll(() => existsSync(`${pidFile}.looping`), patiently).toBe(true);
+    expect(listRunning()).not.toEqual([]);
+
+    child.kill('SIGINT');
+    expect((await end).exitCode).toBe(130);
+    await expect.poll(listRunning, patiently).toEqual([]);
+  });
+});

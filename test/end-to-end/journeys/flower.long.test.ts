@@ -1,0 +1,58 @@
+/** From a Flower project with a bug to its explanation, with the commands of the README, and to a clean hunt. */
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { shellWord } from '../../../src/kernel/plain-words.ts';
+import { blocksOf } from '../../docs/pages.ts';
+import { mendFlowerProject, writeFlowerProject } from '../../support/flower-project.ts';
+import { needs, python } from '../../support/python.ts';
+import { repositoryRoot } from '../../tidy/sources.ts';
+import { installForFile } from './user.ts';
+
+const newUser = installForFile();
+
+test('a hunt finds the bug of a Flower project, why explains it, and the mended project is clean', async (context) => {
+  needs(context, 'flwr');
+  const user = newUser();
+  writeFlowerProject(user.folder);
+  mkdirSync(join(user.folder, '.venv/bin'), { recursive: true });
+  writeFileSync(join(user.folder, '.venv/bin/python'), `#!/bin/sh\nexec ${shellWord(python)} "$@"\n`, { mode: 0o755 });
+  const commands = blocksOf(readFileSync(join(repositoryRoot, 'README.md'), 'utf8'), 'sh')[1]!;
+  const [hunt, why] = commands.match(/(?<=^npx orrery ).*?(?= *#|$)/gmu)!;
+
+  expect(await user.run(`${hunt} --jobs 1`, 20)).toContain('Message content is None');
+  const explanation = await user.run(why!);
+  expect(explanation).toContain('File "wards/server_app.py", line 13, in aggregate_train');
+  expect(explanation).toContain('round 1: sends train to');
+  expect(explanation).toMatch(/round \d: error \d \([A-Z_]+\) for supernode-0\d/u);
+  expect(explanation).not.toMatch(/heartbeat|FlowerP/u);
+
+  mendFlowerProject(user.folder);
+  expect(await user.run('hunt . --seeds 1..20 --jobs 1')).toContain('hunt=clean scenario=ward-means runs=20 known=0');
+  await user.run('run .');
+  expect(user.read('runs/latest/report.html')).toContain('train.loss');
+  expect(user.read('runs/latest/project-output/means.npz')).toContain('arr_0.npy');
+});
+
+test('pytest fails with the explanation, and passes for the mended project', (context) => {
+  needs(context, 'flwr');
+  needs(context, 'pytest');
+  const user = newUser();
+  writeFlowerProject(join(user.folder, 'wrong'));
+  mendFlowerProject(writeFlowerProject(join(user.folder, 'mended')));
+  const lines = [
+    'from orrery_trainer.testing import hunt',
+    'def test_wrong(): hunt("wrong", nodes=2, config={"num-server-rounds": 2})',
+    'def test_mended(tmp_path): assert hunt("mended", runs=10, out=tmp_path)["runs"] == 10',
+    'def test_missing(): hunt("missing")',
+  ];
+  user.write('test_faults.py', lines.join('\n'));
+
+  const env = { PATH: process.env['PATH'], HOME: user.folder, PYTHONPATH: 'node_modules/orrery/sdk/python' };
+  const { stdout } = spawnSync(python, ['-m', 'pytest', 'test_faults.py'], { cwd: user.folder, env, encoding: 'utf8' });
+  expect(stdout).toContain('test_faults.py F.F');
+  expect(stdout).toContain('File "wards/server_app.py", line 13, in aggregate_train');
+  expect(stdout).toContain('sends train to 2 nodes');
+  expect(stdout).toMatch(/HuntNotRun: .*missing: does not exist/u);
+});
