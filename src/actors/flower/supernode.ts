@@ -42,9 +42,9 @@ interface NodeContext {
   readonly life: number;
   readonly options: FlowerOptions;
   readonly site: ClientInput['site'];
-  /** The ClientApp's `Context.state` and files, and whether the disk has any of those files. */
+  /** The ClientApp's `Context.state` and files, and whether they come from an earlier life. */
   readonly appState: BlobRef | null;
-  readonly hasFiles: boolean;
+  readonly hasRestarted: boolean;
   /** The serial of the last message that it pulled, and when the ServerApp pushed that. */
   readonly serial: number;
   readonly askedUs: Micros;
@@ -57,7 +57,7 @@ interface NodeContext {
 
 type NodeStep = FlowerStep<NodeContext>;
 
-const filesKey = 'files';
+const stateKey = 'app-state';
 const heartbeatTimer = timerId('supernode', 'heartbeat');
 const sleepTimer = timerId('supernode', 'sleep');
 /** A fault that strikes within this time after the start makes the node come late. */
@@ -75,7 +75,7 @@ function firstContext({ self, incarnation, config }: StartInput): NodeContext {
     options,
     site: { partition: supernode.indexOf(self), partitions: supernode.length, nodeConfig: options.nodeConfig },
     appState: null,
-    hasFiles: false,
+    hasRestarted: false,
     serial: 0,
     askedUs: 0,
     clockOffsetUs: 0,
@@ -85,8 +85,8 @@ function firstContext({ self, incarnation, config }: StartInput): NodeContext {
 }
 
 function begin(step: NodeStep, { records }: EventOf<'restored'>): void {
-  const files = (records[filesKey] ?? null) as BlobRef | null;
-  step.set({ appState: files, hasFiles: files !== null });
+  const appState = (records[stateKey] ?? null) as BlobRef | null;
+  step.set({ appState, hasRestarted: appState !== null });
   step.observe('flower-node-started', {});
   step.arm(heartbeatTimer, registerAfterUs);
 }
@@ -111,7 +111,7 @@ function answerPrompt(step: NodeStep, { message }: EventOf<'FlowerPrompt'>): voi
 }
 
 function callClient(step: NodeStep, { message }: EventOf<'FlowerMessage'>): void {
-  const { life, options, site, appState, isBusy } = step.state;
+  const { life, options, site, appState, hasRestarted, isBusy } = step.state;
   const { serial, nowUs, instruction } = message;
   if (message.life !== life || isBusy || serial !== step.state.serial + 1) return;
 
@@ -125,6 +125,7 @@ function callClient(step: NodeStep, { message }: EventOf<'FlowerMessage'>): void
     durationUs: options.clientTime,
     instruction,
     state: appState,
+    hasRestarted,
   } satisfies ClientInput);
 }
 
@@ -138,9 +139,8 @@ function takeResult(step: NodeStep, event: EventOf<'computed'>): void {
   }
 
   // Apps do not sync their files, so the reply does not wait for the disk.
-  const { files = null } = result;
-  if (files !== null || step.state.hasFiles) step.save(filesKey, files);
-  step.set({ hasFiles: files !== null });
+  if (result.state?.blob !== step.state.appState?.blob) step.save(stateKey, result.state);
+  step.set({ hasRestarted: false });
   finishCall(step, result);
 }
 

@@ -1,7 +1,7 @@
 /** The two calls into Python: resuming the ServerApp until it waits, and giving one message to a ClientApp. */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { askProgram, headLine, parseReply, type ProgramReply, type ProgramRequest } from '../../kernel/programs.ts';
+import { askProgram, type ProgramReply, type ProgramRequest } from '../../kernel/programs.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Instruction, Reply } from './messages.ts';
@@ -84,14 +84,14 @@ export type ClientInput = {
   readonly durationUs: Micros;
   readonly instruction: Instruction;
   readonly state: BlobRef | null;
+  /** Whether only the files of that state are left. */
+  readonly hasRestarted: boolean;
 };
 
 /** What a ClientApp made of a message. */
 export type ClientResult = {
   readonly content: BlobRef | null;
   readonly state: BlobRef | null;
-  /** The part of the state that outlasts a restart; absent if the app has no files. */
-  readonly files?: BlobRef;
   readonly summary?: string;
   readonly sleptUs?: Micros;
   readonly ttlUs?: Micros;
@@ -149,36 +149,19 @@ function resumeServer({ settings, after, history }: ServerInput, context: TaskCo
   return { ...head, contents: parts.map((part, index) => ({ ...part, ref: refs[index]! })) };
 }
 
-/** A node's state without `Context.state`; undefined if no files would be left. */
-function withOnlyFiles(state: Uint8Array): Uint8Array | undefined {
-  const parsed = parseReply(state);
-  if (parsed?.head['files'] === undefined) return undefined;
-
-  const line = headLine({ files: parsed.head['files'] });
-  const bytes = new Uint8Array(line.length + parsed.body.length);
-  bytes.set(line);
-  bytes.set(parsed.body, line.length);
-  return bytes;
-}
-
-function callClient({ settings, site, nowUs, instruction, state }: ClientInput, context: TaskContext): Value {
+function callClient(input: ClientInput, context: TaskContext): Value {
+  const { settings, site, nowUs, instruction, state, hasRestarted } = input;
   const { id, nodeId: node, type, group, createdUs, ttlUs, content } = instruction;
   const message = { id, type, group, createdUs, ttlUs, size: content.bytes };
   const answer = askPython(() => ({
-    head: { call: 'client', ...settings, ...site, nowUs, node, message, stateSize: state?.bytes ?? 0 },
+    head: { call: 'client', ...settings, ...site, nowUs, node, message, hasRestarted, stateSize: state?.bytes ?? 0 },
     body: state === null ? [context.read(content)] : [context.read(content), context.read(state)],
   }));
   if ('failure' in answer) return answer;
 
   const { size, stateSize, ...head } = answer.head as ValueMap;
   const [reply, next] = storeParts(answer.body, [Number(size), Number(stateSize)], context);
-  const files = withOnlyFiles(answer.body.subarray(Number(size)));
-  return {
-    ...head,
-    ...(files && { files: context.write(files) }),
-    content: size === 0 ? null : reply!,
-    state: stateSize === 0 ? null : next!,
-  };
+  return { ...head, content: size === 0 ? null : reply!, state: stateSize === 0 ? null : next! };
 }
 
 const inPython = { version: 1, small: () => false, asksProgram: () => true };
