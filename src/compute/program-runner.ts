@@ -39,6 +39,7 @@ export class ProgramRunner {
   readonly #program: Program | undefined;
   readonly #answers: Answers | undefined;
   readonly #underWay = new Map<string, Promise<ProgramAnswer>>();
+  readonly #computing = new Set<Promise<void>>();
   readonly #closing = new AbortController();
   readonly #named: string[] = [];
   #faults = 0;
@@ -90,15 +91,25 @@ export class ProgramRunner {
     let computed: Computed | undefined;
     let answer: TaskAnswer | undefined;
     const done = this.#compute(task, input, given).then((result) => void (computed = result));
-    done.catch(() => {}); // Only a run that waits for the job fails: that of a dead node may have no kept answer.
+    this.#computing.add(done);
+    // Only a run that waits for the job fails: that of a dead node may have no kept answer.
+    done.finally(() => this.#computing.delete(done)).catch(() => {});
     return {
       answer: () => (answer ??= computed && this.#deliver(computed, blobs)),
       ready: () =>
-        done.catch((error: unknown) => {
-          if (!(error instanceof FolderRefused)) throw error;
-          throw new ThreadFailure('unavailable', error.message);
-        }),
+        done
+          .then(() => this.#awaitQueued())
+          .catch((error: unknown) => {
+            if (!(error instanceof FolderRefused)) throw error;
+            throw new ThreadFailure('unavailable', error.message);
+          }),
     };
+  }
+
+  /** One process answers in turn anyway, and each further wait of the run would cost its watchdog a thread. */
+  async #awaitQueued(): Promise<void> {
+    const { isRepeatable = false, processes } = this.#program!.definition;
+    if (isRepeatable && processes === 1) await Promise.allSettled(this.#computing);
   }
 
   /** Blobs enter the store at the job's due time, as those of threads do. */
