@@ -24,6 +24,8 @@ from .server import ServerRun, digest
 from .shortcuts import install_shortcuts
 
 LIMIT_MS = 60_000
+IMPORT_LIMIT_FACTOR = 3  # The first import of a large library is slow.
+COLLECT_AFTER_OBJECTS = 2000
 REMEMBERED_MAX = 50_000
 REUSABLE_BYTES_MAX = 128 * 2**20
 
@@ -54,9 +56,10 @@ class Host:
         limit_s = request.pop("limitMs", LIMIT_MS) / 1000
         config = self.project.configure(request["config"])
         if not self._is_imported:
-            self.project.check_imports(limit_s)
+            self.project.check_imports(IMPORT_LIMIT_FACTOR * limit_s)
             self._is_imported = True
             gc.freeze()  # Later collections skip the libraries.
+            gc.set_threshold(COLLECT_AFTER_OBJECTS)
             gc.enable()
 
         if request["call"] == "open":
@@ -82,8 +85,8 @@ class Host:
         }
 
     def _repeats_run(self) -> bool:
-        """Runs 2, 4, 8 and so on of a hunt are computed twice. A single run is not."""
-        return self._runs > 1 and self._runs.bit_count() == 1
+        """Runs 2, 16, 128 and so on of a hunt are computed twice. A single run is not."""
+        return self._runs.bit_count() == 1 and self._runs.bit_length() % 3 == 2
 
     def _require_same(self, question: str, answer: str, what: str) -> None:
         if len(self._answers) >= REMEMBERED_MAX:

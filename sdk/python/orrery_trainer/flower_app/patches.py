@@ -4,12 +4,15 @@ Waits and threads are virtual where the user's code or Flower's asks for them. T
 because a data loader or a progress bar waits for real work.
 """
 import _thread
+import builtins
 import concurrent.futures
+import contextlib
 import ctypes
 import datetime
 import functools
 import gc
 import hashlib
+import io
 import logging
 import math
 import os
@@ -21,6 +24,7 @@ import threading
 import time
 import timeit
 import uuid
+import weakref
 from typing import Callable
 
 from .problems import is_app, is_library
@@ -49,7 +53,9 @@ def _app_thread() -> "VirtualThread | None":
     if local.thread is None:
         return None
     code = _caller().f_code
-    return local.thread if is_app(code.co_filename) or code.co_name == "_run_thread" else None
+    # TensorBoard's thread writes into the app's folder, so it must run only while that app does.
+    is_scheduled = is_app(code.co_filename) or code.co_filename.endswith("/event_file_writer.py")
+    return local.thread if is_scheduled or code.co_name == "_run_thread" else None
 
 
 def replace(owner: object, name: str, virtual: Callable, applies: Callable = lambda: local.thread) -> None:
@@ -167,11 +173,6 @@ def _make_pool(original: Callable, pool: object, max_workers: "int | None" = Non
     original(pool, POOL_THREADS if max_workers is None else max_workers, *rest, **named)
 
 
-def _add_handler(original: Callable, logger: logging.Logger, hdlr: logging.Handler) -> None:
-    original(logger, hdlr)
-    local.thread.scheduler.cleanups.append(lambda: logger.removeHandler(hdlr))
-
-
 def _patch_threads() -> None:
     threading.Lock = threading._allocate_lock = _Lock
     queue.SimpleQueue = _SimpleQueue
@@ -181,9 +182,35 @@ def _patch_threads() -> None:
     replace(concurrent.futures.ThreadPoolExecutor, "__init__", _make_pool, _app_thread)
     seed_hashes(concurrent.futures.Future)
 
-    # An app's set-up runs again for each message, and never on the main thread, which alone may handle signals.
-    replace(signal, "signal", lambda _, number, handler: signal.getsignal(number))
+
+def _add_handler(original: Callable, logger: logging.Logger, hdlr: logging.Handler) -> None:
+    original(logger, hdlr)
+    scheduler = local.thread.scheduler
+    hdlr.addFilter(lambda _: local.thread is None or local.thread.scheduler is scheduler)
+    scheduler.cleanups.append(lambda: logger.removeHandler(hdlr))
+
+
+def _open(original: Callable, *arguments, **named) -> object:
+    file = original(*arguments, **named)
+    if file.writable():
+        reference = weakref.ref(file)
+        local.thread.scheduler.cleanups.append(lambda: _flush(reference()))
+    return file
+
+
+def _flush(file: object) -> None:
+    if file is not None:
+        with contextlib.suppress(ValueError, OSError):  # It is closed.
+            file.flush()
+
+
+def _patch_exit() -> None:
+    """Makes the end of a virtual process do what that of a real one does."""
     replace(logging.Logger, "addHandler", _add_handler, lambda: _app_thread() or _configures_logging())
+    replace(io, "open", _open)
+    builtins.open = io.open
+    # Apps never run on the main thread, which alone may handle signals.
+    replace(signal, "signal", lambda _, number, handler: signal.getsignal(number))
 
 
 def _configures_logging() -> bool:
@@ -196,6 +223,9 @@ def _draw_bytes(original: Callable, size: int) -> bytes:
     stream = f"{frame.f_globals.get('__name__')}:{frame.f_code.co_name}"
     if stream.startswith(("tempfile:", "multiprocessing.")):  # Their names and keys protect real resources.
         return original(size)
+    if frame.f_code.co_name == "<module>" and is_library(frame.f_code.co_filename):  # It outlives the run.
+        return original(size)
+
     scheduler.draws[stream] += 1
     return hashlib.shake_256(f"{scheduler.seed} {stream} {scheduler.draws[stream]}".encode()).digest(size)
 
@@ -238,4 +268,5 @@ def install() -> None:
     """Must precede the import of Flower, which binds some of these functions to names of its own."""
     _patch_clocks()
     _patch_threads()
+    _patch_exit()
     _patch_entropy()

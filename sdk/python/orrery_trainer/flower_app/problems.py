@@ -22,6 +22,11 @@ class Problem(BaseException):
         self.head = {"problem": message, "kind": kind, **({"traceback": lines} if lines else {})}
 
 
+def without_copy(text: str) -> str:
+    """Makes paths into the project's copy relative, since its name differs between hosts."""
+    return re.sub(r"""/[^\s'"]*/orrery-flower-\w+/up/up/project""", ".", text) if "orrery-flower-" in text else text
+
+
 def portable(text: str) -> str:
     """The text without this machine's folders and memory addresses."""
     text = _PREFIXES.sub("", text[: 4 * TEXT_MAX]).replace(STANDARD_FOLDER, "")

@@ -13,6 +13,8 @@ from typing import Mapping, NamedTuple
 import numpy as np
 from flwr.app import Array, ArrayRecord, ConfigRecord, MetricRecord, RecordDict
 
+from .problems import without_copy
+
 SUMMARY_MAX = 240
 METRICS_MAX = 64
 _KINDS = {"arrays": ArrayRecord, "metrics": MetricRecord, "config": ConfigRecord}
@@ -59,6 +61,8 @@ def encode(records: RecordDict, files: "Mapping[str, bytes | None] | None" = Non
             return [encode_value(name, key, item) for item in value]
         if isinstance(value, float) and not math.isfinite(value):
             return {"float": str(float(value))}
+        if isinstance(value, str):
+            return without_copy(value)
         if not isinstance(value, Array):
             return append(value) if isinstance(value, bytes) else value
 
@@ -107,7 +111,7 @@ def _summarize(records: RecordDict) -> str:
     def show(value: object) -> str:
         if isinstance(value, (bytes, list)):
             return f"({len(value)} {'bytes' if isinstance(value, bytes) else 'items'})"
-        return f"{value:.4g}" if isinstance(value, float) else repr(value)[:40]
+        return f"{value:.4g}" if isinstance(value, float) else without_copy(repr(value))[:40]
 
     parts = []
     for name, record in records.items():

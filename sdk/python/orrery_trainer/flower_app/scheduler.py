@@ -136,6 +136,8 @@ class Scheduler:
         for thread in self.threads:
             if thread.is_ready():
                 return thread
+        if self.main.is_done:
+            return None
 
         thread = min(self.threads, key=lambda one: one.until_us)
         if thread.until_us > self.horizon_us or thread.until_us == math.inf:
@@ -147,7 +149,7 @@ class Scheduler:
         """Runs until `main` has ended or all threads wait beyond the horizon."""
         self.horizon_us = horizon_us
         started = time.monotonic()
-        while not self.main.is_done and (thread := self.advance()):
+        while thread := self.advance():
             thread.turn.release()
             self._running = thread
             while not thread.pause.acquire(timeout=WATCH_S):

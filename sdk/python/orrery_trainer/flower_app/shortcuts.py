@@ -4,7 +4,7 @@ import sys
 from typing import Callable
 
 import numpy as np
-from flwr.app import Array, Metadata
+from flwr.app import Array, Metadata, RecordDict
 
 from .patches import replace
 from .problems import OWN_FOLDER
@@ -50,6 +50,12 @@ def _noting_time(read: Callable) -> Callable:
 def install_shortcuts() -> None:
     replace(Array, "numpy", _to_numpy)
     _buffer_log()
+
+    # Each assignment to a record builds two `Callable[…]` types for `typing.cast`, which ignores them.
+    for kind in RecordDict.__mro__:
+        if kind.__name__ == "TypedDict":
+            sys.modules[kind.__module__].Callable = tuple
+
     Metadata.__repr__ = _noting_time(Metadata.__repr__)
     for name in ("created_at", "ttl"):
         field = getattr(Metadata, name)

@@ -2,6 +2,7 @@
 
 Links or a patched `open` would not do: `torch.save` and XGBoost write from C.
 """
+import contextlib
 import os
 import shutil
 import subprocess
@@ -85,7 +86,8 @@ class Workspace:
             if path == "" or names.isdisjoint(_SKIPPED_MARKS):
                 os.makedirs(target)
                 for name in sorted(names):
-                    self._copy(os.path.join(path, name))
+                    with contextlib.suppress(FileNotFoundError):  # A hunt writes into the project meanwhile.
+                        self._copy(os.path.join(path, name))
                 self._listings[path] = _list(target)
 
     def _link_neighbours(self) -> None:
@@ -155,13 +157,20 @@ class Workspace:
             if found.is_file():
                 # TensorBoard puts the host and the process id into the name.
                 head, mark, _ = path.partition("events.out.tfevents.")
-                files[f"{head}{mark}{len(files):06}" if mark else path] = found.read_bytes()
+                files[f"{head}{mark}{len(files):06}" if mark else path] = self._relative(found.read_bytes())
             elif found.is_dir() and not found.is_symlink():
                 files[f"{path}/"] = None
                 files.update(self.read([f"{path}/{name}" for name in sorted(os.listdir(found))]))
             else:
                 files[path] = None
         return files
+
+    def _relative(self, content: bytes) -> bytes:
+        """A text file without the path of the copy, which differs between hosts."""
+        if self.root.encode() in content and b"\0" not in content:
+            with contextlib.suppress(UnicodeDecodeError):
+                return content.decode().replace(self.root, ".").encode()
+        return content
 
     def write(self, files: "dict[str, bytes | None]") -> None:
         """The inverse of `read`."""

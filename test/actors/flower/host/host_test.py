@@ -79,6 +79,12 @@ class Apps(InProject):
             })
         self.assertEqual({path: path.read_bytes() for path in self.folder.iterdir()}, before)
 
+    def test_an_open_file_is_flushed_and_does_not_name_the_copy(self):
+        self.assertEqual(self.run_case("leave_log_open").files["open.txt"], b"./model.pt\n")
+
+    def test_libraries_keep_real_threads_and_processes(self):
+        self.assertEqual(self.result("ask", "use_real_workers"), [[1, 2], [1, 2]])
+
     def test_draws_depend_on_seed_and_node_alone(self):
         self.check_draws("draw_around", "draw")
 
@@ -132,7 +138,7 @@ class Starts(InProject):
     def test_unrepeatable_code_is_found_although_no_run_comes_twice(self):
         for case, app in ((("leak",), "ServerApp"), (("ask", "leak"), "ClientApp")):
             with self.assertRaisesRegex(Refused, f"unrepeatable.*{app}"):
-                for seed in range(2):
+                for seed in range(16):
                     self.run_case(*case, seed=seed)
 
     def change(self, name, text):
@@ -170,7 +176,7 @@ class Starts(InProject):
 
     def test_a_killed_host_leaves_no_copy(self):
         self.host = self.start()
-        copy = Path(self.result("locate"))
+        copy = Path("/", *self.result("locate"))
         self.assertTrue(copy.exists())
         self.host.child.kill()
         while copy.parents[2].exists():
@@ -181,6 +187,13 @@ class Starts(InProject):
 class Torch(InProject):
     def test_draws_are_seeded_after_a_late_import(self):
         self.check_draws("draw_torch_around", "draw_torch")
+
+    def test_loaders_tensorboard_and_saved_models_repeat(self):
+        first, second = (self.run_case("use_torch_tools", "use_torch_tools") for _ in range(2))
+        self.assertEqual([one.get("exception") for one in (first.end, *first.clients)], [None] * 3)
+        self.assertEqual(first.files, second.files)
+        self.assertIn(b"last", first.files["board/events.out.tfevents.000000"])
+        self.assertEqual((self.folder / "model.pt").read_text(), "old")
 
 
 if __name__ == "__main__":

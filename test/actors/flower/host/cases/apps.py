@@ -1,4 +1,5 @@
 """Apps that call the function which the configuration names. The server writes its result to result.json."""
+import asyncio
 import concurrent.futures
 import datetime
 import json
@@ -167,4 +168,27 @@ def leak(_):
 
 
 def locate(_):
-    return os.getcwd()
+    return os.getcwd().split("/")
+
+
+def leave_log_open(grid):
+    calls.append(open("open.txt", "w"))
+    print(Path("model.pt").resolve(), file=calls[-1])
+
+
+def use_real_workers(_):
+    with concurrent.futures.ProcessPoolExecutor(1) as pool:
+        return [pool.submit(abs, -1).result(), asyncio.run(asyncio.to_thread(abs, -2))]
+
+
+def use_torch_tools(source):
+    import torch
+    from torch.utils.tensorboard import SummaryWriter
+
+    writer = SummaryWriter("board")
+    batches = [batch.tolist() for batch in torch.utils.data.DataLoader(range(6), 3, shuffle=True, num_workers=1)]
+    writer.add_scalar("loss", 1)
+    replies = ask(source) if hasattr(source, "get_node_ids") else []
+    writer.add_scalar("last", 1)
+    torch.save(torch.rand(1), "model.pt")
+    return [batches, replies]

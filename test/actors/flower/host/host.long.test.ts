@@ -1,0 +1,16 @@
+/** The tests of the Flower host that start several Pythons or import PyTorch. */
+import { expect, test } from 'vitest';
+import { needs } from '../../../support/python.ts';
+import { reportOn } from './run.ts';
+
+test('bad projects and unrepeatable code get their cause', async (context) => {
+  needs(context, 'flwr');
+  expect(await reportOn('Starts')).toMatch(/\nOK\n/u);
+}, 300_000);
+
+test('apps that use PyTorch repeat', async (context) => {
+  needs(context, 'flwr');
+  needs(context, 'torch');
+  needs(context, 'tensorboard');
+  expect(await reportOn('Torch')).toMatch(/\nOK\n/u);
+}, 300_000);

@@ -1,0 +1,11 @@
+/** Runs the Python tests of the Flower host. */
+import { execFile } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { python } from '../../../support/python.ts';
+
+/** What `unittest` reports on one class of host_test.py. Rejects with that report if a test fails. */
+export async function reportOn(name: string): Promise<string> {
+  const file = fileURLToPath(new URL('host_test.py', import.meta.url));
+  return (await promisify(execFile)(python, ['-B', file, name], { timeout: 280_000 })).stderr;
+}
