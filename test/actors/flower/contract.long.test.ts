@@ -1,14 +1,14 @@
 /** The contract on Flower's own SuperLink. contract.test.ts has it on the simulated one. */
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { needs } from '../../support/python.ts';
 import { contract } from './contract.ts';
+import { projectPath } from './project-results.ts';
 import { RealFlower } from './real-flower.ts';
 
 test.for(contract)('a real SuperLink keeps the contract: $name', async (clause, context) => {
   needs(context, 'flwr');
   const flower = await RealFlower.start(clause);
-  const running = flower.run(join(import.meta.dirname, 'projects', 'probe'), { case: clause.name });
+  const running = flower.run(projectPath('probe'), { case: clause.name });
   await Promise.all([expect(running).resolves.toBe(0), clause.disturb?.(flower)]);
   expect(JSON.parse(flower.read('result.json'))).toEqual(clause.seen);
 });

@@ -5,6 +5,8 @@ export interface Clause extends Federation {
   /** The probe's case. */
   readonly name: string;
   readonly seen: Readonly<Record<string, unknown>>;
+  /** How many more nodes join during the run. */
+  readonly lateNodes?: number;
   /** The faults of the simulated run. */
   readonly faults?: readonly object[];
   /** Causes the same faults in a real federation. */
@@ -61,7 +63,12 @@ export const contract: readonly Clause[] = [
   {
     name: 'membership',
     nodes: 2,
-    faults: [],
+    faults: [
+      { id: 'pause', at: '1m', pause: { id: 'supernode-00' }, for: '3m' },
+      { id: 'kill', at: '1m', kill: { id: 'supernode-01' }, restart: '2s' },
+      { id: 'join', at: '5m', join: { id: 'supernode-02' } },
+    ],
+    lateNodes: 1,
     async disturb(flower) {
       await flower.printed(/probe: a client sleeps/u);
       flower.signalNode(0, 'SIGSTOP');
@@ -84,10 +91,32 @@ export const contract: readonly Clause[] = [
     },
   },
   {
+    name: 'exits',
+    nodes: 1,
+    faults: [
+      { id: 'crash', at: '1s', compute: { nodes: { id: 'supernode-00' }, fail: '100%' }, for: '10s' },
+      { id: 'leave', at: '3m', leave: { id: 'supernode-00' } },
+    ],
+    async disturb(flower) {
+      const [, pid] = await flower.printed(/probe: a client sleeps in process (\d+)\./u);
+      process.kill(Number(pid), 'SIGKILL');
+
+      await flower.printed(/probe: a client sleeps/u, flower.log.length);
+      flower.signalNode(0, 'SIGTERM');
+    },
+    seen: {
+      'a crashed ClientApp': ['error 8 of the node', 'ClientApp stopped responding.'],
+      'the message after a crash': 'reply 1',
+      'the messages of a node that has left': [nodeUnavailable, nodeUnavailable],
+      'a new message to it': messageUnavailable,
+      'the id of such a message': [''],
+    },
+  },
+  {
     name: 'keys',
     nodes: 1,
     hasKeys: true,
-    faults: [],
+    faults: [{ id: 'kill', at: '1m', kill: { id: 'supernode-00' }, restart: '2s' }],
     async disturb(flower) {
       await flower.printed(/probe: a client sleeps/u);
       flower.signalNode(0, 'SIGKILL');

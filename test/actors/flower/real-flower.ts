@@ -84,8 +84,8 @@ export class RealFlower {
     return true;
   }
 
-  /** Kills, pauses or resumes a SuperNode with its ClientApp. */
-  signalNode(index: number, signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {
+  /** Kills, shuts down, pauses or resumes a SuperNode with its ClientApp. */
+  signalNode(index: number, signal: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT'): void {
     this.#launcher.stdin.write(`${JSON.stringify({ signal, folder: this.#folderOf(`node-${index}`) })}\n`);
   }
 

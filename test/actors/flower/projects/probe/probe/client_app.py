@@ -1,4 +1,5 @@
 """Counts its messages in the state, in a module's global and in a file, and does what each of them orders."""
+import os
 import time
 from pathlib import Path
 
@@ -19,7 +20,7 @@ def obey(message: Message, context: Context) -> Message:
         tally.write("x")
 
     if "sleep" in order:
-        print("probe: a client sleeps")
+        print(f"probe: a client sleeps in process {os.getpid()}.")
         time.sleep(order["sleep"])
     if "fail" in order:
         raise ValueError(order["fail"])

@@ -4,6 +4,7 @@ import time
 from pathlib import Path
 
 from flwr.app import ConfigRecord, Context, Message, RecordDict
+from flwr.common.constant import ErrorCode
 from flwr.serverapp import Grid, ServerApp
 
 app = ServerApp()
@@ -112,6 +113,21 @@ class Probe:
         yield "a message that waited for a paused node", wait_for(lambda: self.pull(waiting))
         [late] = wait_for(lambda: self.nodes() - {paused, restarted})
         yield "a late node", self.facts(late)
+
+    def exits(self):
+        [node] = self.nodes()
+        reply = self.ask(node, sleep=3600)
+        yield "a crashed ClientApp", [outcome(reply), reply.error.reason]
+        time.sleep(10)  # Outlasts the simulated fault.
+        yield "the message after a crash", outcome(self.ask(node))
+
+        ids = list(self.grid.push_messages([make(node, sleep=3600), make(node)]))
+        wait_for(lambda: not self.nodes())
+        # A node goes offline first, and unregisters a moment later.
+        wait_for(lambda: self.ask(node).error.code != ErrorCode.NODE_UNAVAILABLE)
+        yield "the messages of a node that has left", self.pull(ids)
+        yield "a new message to it", outcome(self.ask(node))
+        yield "the id of such a message", self.push(node)
 
     def keys(self):
         [node] = self.nodes()
