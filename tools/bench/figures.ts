@@ -90,6 +90,16 @@ export const figures: readonly FigureSource[] = [
     take: async (repeat) => (await import('./large-models.ts')).largeModelFigures(repeat),
   },
   { name: 'flower', byNameOnly: true, take: async (repeat) => (await import('./flower.ts')).besideFlower(repeat) },
+  {
+    name: 'flower-hunt',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./flower-project.ts')).measureHunts(repeat),
+  },
+  {
+    name: 'flower-run',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./flower-project.ts')).compareRuns(repeat),
+  },
   { name: 'scale', byNameOnly: true, take: async (repeat) => (await import('./scale.ts')).scaleCurve(repeat) },
   { name: 'long-log', byNameOnly: true, take: longLog },
   { name: 'long-run', byNameOnly: true, take: longRun },

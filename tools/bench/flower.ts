@@ -19,6 +19,7 @@ import { spreadOf } from './spread.ts';
 
 const name = 'flower';
 export const python = process.env['ORRERY_PYTHON'] ?? 'python3';
+export const orrery = join(import.meta.dirname, '..', '..', 'bin', 'orrery.mjs');
 const isolated = process.getuid?.() === 0 ? ['--net'] : ['--net', '--map-root-user'];
 const training = { hidden: 100, localEpochs: 2, batch: 32, rate: 0.1, momentum: 0.9, seed: 1 };
 /** The two sides draw different batches. */
@@ -29,6 +30,8 @@ interface Usage {
   readonly bytes: number;
   readonly accuracy: number;
 }
+
+type Measured = Omit<Usage, 'accuracy'> & { readonly output: string };
 
 /** Orrery's usage, then Flower's. */
 export type Pair = readonly [Usage, Usage];
@@ -66,11 +69,16 @@ function writeJob(folder: string, count: number, rounds: number): void {
   copyFileSync(join(import.meta.dirname, 'flower', 'federation.py'), join(folder, 'federation.py'));
 }
 
-function measure(folder: string, command: readonly string[]): Usage {
+/** Runs a command with loopback only, and gives the usage of all its processes and its standard output. */
+export function measureCommand(folder: string, command: readonly string[]): Measured {
+  // Ray asks the metadata services of clouds where it runs, even without telemetry, unless this file in its home says
+  // so.
+  writeFileSync(join(folder, 'ray_bootstrap_config.yaml'), 'provider: { type: local }\n');
   const env = {
     PATH: process.env['PATH'],
     HOME: folder,
     PYTHONPATH: folder,
+    ORRERY_PYTHON: python,
     FLOWER_JOB: folder,
     OMP_NUM_THREADS: '1',
     FLWR_TELEMETRY_ENABLED: '0',
@@ -86,18 +94,18 @@ function measure(folder: string, command: readonly string[]): Usage {
     maxBuffer: 2 ** 26,
   });
   if (status !== 0) throw new Error(`${command.join(' ')} failed:\n${stdout}${stderr}`);
-  const { seconds, bytes, output } = JSON.parse(stdout) as Omit<Usage, 'accuracy'> & { readonly output: string };
+  return JSON.parse(stdout) as Measured;
+}
+
+function measure(folder: string, command: readonly string[]): Usage {
+  const { seconds, bytes, output } = measureCommand(folder, command);
   const accuracy = /"accuracy": ?([\d.]+)/u.exec(output)?.[1];
-  if (accuracy === undefined) throw new Error(`${command.join(' ')} printed no accuracy:\n${output}${stderr}`);
+  if (accuracy === undefined) throw new Error(`${command.join(' ')} printed no accuracy:\n${output}`);
   return { seconds, bytes, accuracy: Number(accuracy) };
 }
 
 /** Runs job.yaml of a folder, and then `simulate` of a Python module in it. */
 export function measureBoth(folder: string, module: string): Pair {
-  // Ray asks the metadata services of clouds where it runs, even without telemetry, unless this file in its home says
-  // so.
-  writeFileSync(join(folder, 'ray_bootstrap_config.yaml'), 'provider: { type: local }\n');
-  const orrery = join(import.meta.dirname, '..', '..', 'bin', 'orrery.mjs');
   return [
     measure(folder, [process.execPath, orrery, 'run', 'job.yaml', '--no-report', '--json', '--quiet']),
     measure(folder, [python, '-c', `import ${module}; ${module}.simulate()`]),
