@@ -103,7 +103,10 @@ export function resumeServer(step: LinkStep, nowUs: Micros): void {
     if (told !== 'messageUnavailable') messages.push({ ...message, told });
   }
 
-  const history = [...step.state.history, { nowUs, ...showNodes(step), replies: step.state.untold }];
+  const unregistered = Object.values(step.state.nodes)
+    .filter(({ status }) => status === 'unregistered')
+    .map(({ nodeId }) => nodeId);
+  const history = [...step.state.history, { nowUs, ...showNodes(step), unregistered, replies: step.state.untold }];
   step.set({ messages, history, untold: [], wait: null, onlineAtWaking: null });
 
   const input: ServerInput = { settings: settingsOf(step.state.options), after: step.state.digest, history };

@@ -29,6 +29,8 @@ export type Resumption = {
   readonly nodes: readonly number[];
   /** The nodes that the app sees once it has asked for them so often. */
   readonly later?: { readonly afterCalls: number; readonly nodes: readonly number[] };
+  /** The nodes that have left for good, to which a push is refused. */
+  readonly unregistered: readonly number[];
   readonly replies: readonly ToldReply[];
 };
 

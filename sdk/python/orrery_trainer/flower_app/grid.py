@@ -20,6 +20,7 @@ except ImportError:  # Earlier releases.
 # A real poll takes time, so a loop that polls without sleeping is not endless.
 FREE_POLLS = 1000
 POLL_S = 0.1
+PULL_EVERY_S = 3  # As in `send_and_receive` of Flower's HttpGrid.
 PUSHED_MAX = 5000
 TTL_US_MAX = 10**15
 
@@ -53,6 +54,7 @@ class VirtualGrid(Grid):
 
     def __init__(self):
         self.nodes: list[int] = []
+        self.unregistered: list[int] = []
         self.later: "dict | None" = None  # The `nodes` that the app sees after `afterCalls` further calls.
         self.now_us = 0  # The simulator's time. The app's clock is behind it while it catches up on polls.
         self.replies: dict[str, dict] = {}
@@ -120,6 +122,9 @@ class VirtualGrid(Grid):
             if id(message.content) not in blobs:
                 blobs[id(message.content)] = encode(message.content)
             self.pushed.append((fields, blobs[id(message.content)]))
+            if metadata.dst_node_id in self.unregistered:
+                ids.append("")  # The role gets the message only to show its refusal in the trace.
+                continue
             self._sent[name] = {**fields, "expiresUs": self.now_us + fields["ttlUs"]}
             ids.append(name)
         return ids
@@ -138,7 +143,10 @@ class VirtualGrid(Grid):
         """Returns as soon as all replies are there, where a real Grid would notice them at its next poll."""
         ids, thread = self.push_messages(messages), self._thread()
         scheduler = thread.scheduler
-        end_us = scheduler.now_us + (math.inf if timeout is None else timeout * 1e6)
+        pulls = math.inf if timeout in (None, math.inf) else math.ceil(timeout / PULL_EVERY_S)
+        if pulls <= 0:
+            return []
+        end_us = scheduler.now_us + (pulls - 1) * PULL_EVERY_S * 1e6  # The time of the last pull.
         if not any(ids):
             self._poll()
 
@@ -150,7 +158,11 @@ class VirtualGrid(Grid):
             self.awaited[thread] = missing
             thread.wait(lambda: all(name in self.replies for name in missing), (until_us - scheduler.now_us) / 1e6)
             del self.awaited[thread]
-        return self._take(ids, scheduler.now_us)
+
+        replies = self._take(ids, scheduler.now_us)
+        if len(replies) < len(set(ids)):
+            thread.wait(seconds=PULL_EVERY_S)
+        return replies
 
     def _thread(self) -> VirtualThread:
         if local.thread is None:

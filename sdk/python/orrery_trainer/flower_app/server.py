@@ -72,6 +72,7 @@ class ServerRun:
             process.run(grid.now_us - 1, limit_s)  # The polls that were due before the news.
 
         grid.set_nodes(step["nodes"], process.threads)
+        grid.unregistered = step.get("unregistered", [])
         grid.later = step.get("later")
         for reply in step["replies"]:
             grid.receive(reply)

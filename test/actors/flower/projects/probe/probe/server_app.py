@@ -78,7 +78,7 @@ class Probe:
 
     def deadlines(self):
         [node] = self.nodes()
-        slow = make(node, sleep=10)
+        slow = make(node, sleep=30)
         began = time.time()
         yield "a time-out", [outcome(reply) for reply in self.grid.send_and_receive([slow], timeout=1)]
         yield "a time-out lasts until the next poll", time.time() - began >= 2.9
@@ -87,9 +87,9 @@ class Probe:
         yield "the next message", outcome(self.ask(node))
         yield "a late reply", self.pull([slow.metadata.message_id])
 
-        brief = self.push(node, reply_ttl=8)
+        brief = self.push(node, reply_ttl=20)
         self.ask(node)
-        time.sleep(8)
+        time.sleep(20)
         yield "an expired reply", self.pull(brief)
         yield "a message that expires at its node", outcome(self.ask(node, ttl=8, sleep=9))
 

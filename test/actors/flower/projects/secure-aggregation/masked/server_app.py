@@ -26,7 +26,7 @@ def main(grid: Grid, context: Context) -> None:
         on_fit_config_fn=lambda _round: {"rate": config["learning-rate"]},
         evaluate_fn=evaluate,
     )
-    # Clients round at random. With these ranges, two runs differ by less than 1e-6; with the defaults, by 1e-4.
+    # Clients round at random. These ranges are finer than the defaults, so that two runs agree within 1e-5.
     secure_fit = SecAggPlusWorkflow(
         num_shares=3, reconstruction_threshold=2, max_weight=128, quantization_range=2**27, timeout=config["timeout"]
     )
