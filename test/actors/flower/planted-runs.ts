@@ -14,6 +14,8 @@ import { needs } from '../../support/python.ts';
 
 const project = fileURLToPath(new URL('planted', import.meta.url));
 const trials = new TrialRunner();
+/** By project. Opening one starts a Python, and every call carries its own configuration. */
+const opened = new Map<string, Awaited<ReturnType<typeof readDataFiles>>>();
 const { isKind } = observing<FlowerData>();
 
 export type Words = { readonly flower?: object; readonly seed?: number; readonly [key: string]: unknown };
@@ -37,7 +39,9 @@ export function loadPlanted({ flower, seed = 1, ...others }: Words): ReturnType<
 
 export async function runPlanted(words: Words, onObservation?: (observation: Observation) => void) {
   const { scenario, registry, place } = await loadPlanted(words);
-  const read = await readDataFiles(scenario, registry, place, dataFoldersOf(process.env));
+  const folder = String(scenario.sections['flower']!['project']);
+  const read = opened.get(folder) ?? (await readDataFiles(scenario, registry, place, dataFoldersOf(process.env)));
+  opened.set(folder, read);
   if (read.kind === 'refused') throw new Error(read.problems.map(({ message }) => message).join('\n'));
 
   const observations: Observation[] = [];
