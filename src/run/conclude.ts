@@ -3,6 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { toHex } from '../kernel/bytes.ts';
 import { abridged, counted, printable, shellWord } from '../kernel/plain-words.ts';
 import { addVersion } from '../platform/model-version.ts';
+import { answersFolder } from '../platform/programs/kept-answers.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { version } from '../platform/version.ts';
 import type { RunArtifact } from '../protocols/define.ts';
@@ -116,13 +117,19 @@ async function rememberIfOwn(folder: string, { files }: RunOptions): Promise<voi
   rememberOwnRun(join(folder, runFiles.scenario), pool.folder);
 }
 
-/** Writes the files of a project, and returns a note that names them. */
-function writeOutput(folder: RunFolder, { files = [] }: Outcome): string[] {
+/** Writes the files of a project, and returns notes on where its results are. */
+function writeOutput(folder: RunFolder, { files }: Outcome): string[] {
+  if (files === undefined) return [];
+
   // In a replay the paths come from stored answers, and must not lead out of the folder.
   for (const { path, bytes } of files) folder.writeInput(join(outputFolder, join('/', path)), bytes);
 
   const names = abridged(printable(files.map(({ path }) => path).join(', ')), 200);
-  return files.length === 0 ? [] : [`The folder ${outputFolder} of the run has ${names}.`];
+  const log = `${answersFolder}/output.log`;
+  return [
+    ...(files.length > 0 ? [`The run's folder ${outputFolder} has ${names}.`] : []),
+    ...(existsSync(join(folder.writtenPath, log)) ? [`What the project printed is in the run's ${log}.`] : []),
+  ];
 }
 
 type Job = NonNullable<Outcome['jobs']>[number];

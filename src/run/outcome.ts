@@ -206,7 +206,7 @@ export class OutcomeWatch {
       return kept === undefined ? [] : { path, bytes: kept };
     });
     return {
-      ...(files.length > 0 && { files }),
+      ...(this.#wroteKind !== undefined && { files }),
       ...(artifact && { artifact: (run) => artifact.make(section, { ...run, ...counted }) }),
       ...(statistics && { statistics }),
       ...(this.#warnings.size > 0 && { warnings: [...this.#warnings] }),

@@ -74,16 +74,16 @@ async function scenarioIn(root: string, file: string): Promise<FoundScenario | u
   // A broken file counts as a scenario if its folder or its text suggests one.
   const isExpected = file.startsWith('scenarios/');
   if (text instanceof Error) return isExpected ? { ...unread, problem: text.message } : undefined;
-  if (!isExpected && !text.includes('nodes')) return undefined;
+  const namesProject = /\bproject:/u.test(text) && (await import('./projects.ts')).namesProject(text, file);
+  if (!isExpected && !namesProject && !text.includes('nodes')) return undefined;
   const opened = openScenario(text, file);
   if (opened.kind === 'refused') {
     return isExpected || /^nodes:/mu.test(text)
       ? { ...unread, problem: opened.problems.map(problemText).join('\n') }
       : undefined;
   }
-  if (nodeAt(opened.root, ['axes']) !== undefined || (!isExpected && nodeAt(opened.root, ['nodes'])?.kind !== 'map')) {
-    return undefined;
-  }
+  const hasNodes = namesProject || nodeAt(opened.root, ['nodes'])?.kind === 'map';
+  if (nodeAt(opened.root, ['axes']) !== undefined || (!isExpected && !hasNodes)) return undefined;
   const textAt = (key: string): string | undefined => {
     const node = nodeAt(opened.root, [key]);
     return node?.kind === 'scalar' && typeof node.value === 'string' ? node.value : undefined;

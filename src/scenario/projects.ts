@@ -13,7 +13,7 @@ import { readText } from './load.ts';
 import { isUnloaded } from './needed-systems.ts';
 import { withDefaults } from './overrides.ts';
 import { isStoredScenario } from './programs.ts';
-import { nodeAt, type SourceNode } from './source.ts';
+import { nodeAt, parseSource, type SourceNode } from './source.ts';
 import { systemsOnDemand } from './systems-on-demand.ts';
 
 const nameLengthMax = 60;
@@ -32,6 +32,12 @@ export async function findProjectFile(folder: string): Promise<string | undefine
 export function scenarioTextOf(file: string): string | undefined {
   const kind = kinds.find((one) => one.file === basename(file));
   return kind && existsSync(file) ? `${kind.section}: { project: . }\n` : undefined;
+}
+
+/** Whether a text of YAML names the folder of a project. */
+export function namesProject(text: string, file: string): boolean {
+  const parsed = parseSource(text, file);
+  return parsed.kind === 'parsed' && kinds.some(({ section }) => nodeAt(parsed.root, [section, 'project']));
 }
 
 /** Adds to a scenario what its project states, such as the number of nodes. */

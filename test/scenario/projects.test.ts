@@ -1,9 +1,10 @@
-/** Projects as scenarios, as far as no Python is needed. */
 import { appendFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { assert, expect, onTestFinished, test, vi } from 'vitest';
 import { tell } from '../../src/analysis/shrink/tell.ts';
 import { choosePython } from '../../src/platform/programs/program-environment.ts';
+/** Projects as scenarios, as far as no Python is needed. */
+import { findScenarios } from '../../src/scenario/find-scenarios.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import { isOwnRun, rememberOwnRun } from '../../src/scenario/own-runs.ts';
 import { systemsOnDemand } from '../../src/scenario/systems-on-demand.ts';
@@ -34,7 +35,11 @@ test('a folder has the name and the nodes of its project, and faults only on req
 test('a scenario needs only the folder of its project', async () => {
   const folder = temporaryFolder();
   writeFlowerProject(join(folder, 'app'));
-  const { scenario } = await load(join(folder, 'Bad_Day.yaml'), [], 'flower: { project: app }');
+  writeFileSync(join(folder, 'Bad_Day.yaml'), 'flower: { project: app }');
+  writeFileSync(join(folder, 'logging.yaml'), 'wandb: { project: app }');
+  expect(await findScenarios(folder)).toMatchObject([{ file: 'Bad_Day.yaml' }]);
+
+  const { scenario } = await load(join(folder, 'Bad_Day.yaml'));
   expect(scenario).toMatchObject({ name: 'bad-day', nodes: { superlink: [0], supernode: [0, 1, 2] } });
 });
 
