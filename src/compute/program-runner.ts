@@ -33,6 +33,8 @@ interface Computed {
 }
 
 const faultsNamedMax = 5;
+/** Made once, because each new error captures a stack. */
+const waitsForProgram = new TaskRefused('the task waits for its program');
 
 /** For one run, or for the live nodes of one process. Without a program it does nothing. */
 export class ProgramRunner {
@@ -182,7 +184,7 @@ function attempt(
   const call: ProgramCall = (request) => {
     if (left.length > 0) return left.shift()!;
     wanted ??= request;
-    throw new TaskRefused('the task waits for its program');
+    throw waitsForProgram;
   };
   const answer = withProgram(call, () =>
     runTask(task, input, {

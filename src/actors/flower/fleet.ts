@@ -8,7 +8,7 @@ import {
   onlineForUs,
   type Registration,
 } from '../../protocols/flower/link-state.ts';
-import { listOnline, type LinkStep } from './link-context.ts';
+import { findNode, listOnline, type LinkStep } from './link-context.ts';
 import type { EventOf } from './step.ts';
 
 /** Flower refuses to activate an id that is online, and the SuperNode exits. Starting it again takes this long. */
@@ -19,14 +19,15 @@ function idOf({ state: { options } }: LinkStep, node: NodeId, life: number): num
 }
 
 function putNode(step: LinkStep, registration: Registration): void {
-  step.set({ nodes: { ...step.state.nodes, [registration.nodeId]: registration } });
+  const others = step.state.nodes.filter(({ nodeId }) => nodeId !== registration.nodeId);
+  step.set({ nodes: [...others, registration].sort((a, b) => a.nodeId - b.nodeId) });
 }
 
 /** Registers and activates a node, or keeps it online. */
 export function takeHeartbeat(step: LinkStep, { from: node, message }: EventOf<'FlowerHeartbeat'>): void {
   const { life, isBusy } = message;
   const nodeId = idOf(step, node, life);
-  const known = step.state.nodes[nodeId];
+  const known = findNode(step.state, nodeId);
   const isRestart = known !== undefined && known.life !== life;
   if (isRestart && step.mono < known.onlineUntilUs + reactivateAfterUs) return;
 
@@ -70,7 +71,7 @@ function findSender(
   step: LinkStep,
   { from, message }: EventOf<'FlowerPull' | 'FlowerReply'>,
 ): Registration | undefined {
-  const sender = step.state.nodes[idOf(step, from, message.life)];
+  const sender = findNode(step.state, idOf(step, from, message.life));
   return sender?.life === message.life && message.serial === sender.answered + 1 ? sender : undefined;
 }
 

@@ -15,7 +15,7 @@ import {
   type Wait,
 } from '../../protocols/flower/tasks.ts';
 import { promptNode } from './fleet.ts';
-import { listOnline, type LinkStep } from './link-context.ts';
+import { findNode, listOnline, type LinkStep } from './link-context.ts';
 import { advanceRound, closeRound, observeResult } from './rounds.ts';
 import { describeException, observeFailure, type EventOf } from './step.ts';
 
@@ -29,7 +29,7 @@ const linkErrors = {
 } as const;
 
 function resultOf(step: LinkStep, message: StoredMessage): PullResult {
-  return pullResultOf(message, step.state.nodes[message.instruction.nodeId], step.mono);
+  return pullResultOf(message, findNode(step.state, message.instruction.nodeId), step.mono);
 }
 
 /** Queues a changed result for Python, where it replaces one that the app has not pulled. */
@@ -40,7 +40,7 @@ function queueResult(step: LinkStep, message: StoredMessage, result: PullResult)
   const queue = (reply: ToldReply): void => step.set({ untold: [...step.state.untold, reply] });
   if (result === 'pending') return queue({ to: id, content: null, withdrawn: true });
 
-  const about = { round, id, node: step.state.nodes[nodeId]?.node ?? '' };
+  const about = { round, id, node: findNode(step.state, nodeId)?.node ?? '' };
   if (result !== 'reply') {
     const code = errorCodes[result];
     step.observe('flower-replied', { ...about, code, summary: linkErrors[result] });
@@ -103,9 +103,7 @@ export function resumeServer(step: LinkStep, nowUs: Micros): void {
     if (told !== 'messageUnavailable') messages.push({ ...message, told });
   }
 
-  const unregistered = Object.values(step.state.nodes)
-    .filter(({ status }) => status === 'unregistered')
-    .map(({ nodeId }) => nodeId);
+  const unregistered = step.state.nodes.filter(({ status }) => status === 'unregistered').map(({ nodeId }) => nodeId);
   const history = [...step.state.history, { nowUs, ...showNodes(step), unregistered, replies: step.state.untold }];
   step.set({ messages, history, untold: [], wait: null, onlineAtWaking: null });
 

@@ -9,8 +9,8 @@ import type { FlowerStep } from './step.ts';
 
 export interface LinkContext {
   readonly options: FlowerOptions;
-  /** By Flower's id. */
-  readonly nodes: { readonly [nodeId: string]: Registration };
+  /** In the order of Flower's ids. */
+  readonly nodes: readonly Registration[];
   /** In the order of their pushes. One that gets its reply moves to the end. */
   readonly messages: readonly StoredMessage[];
   /** What Python will be told at the next resumption. */
@@ -39,7 +39,7 @@ const serverStartUs: Micros = 2_000_000;
 export function firstContext({ config }: StartInput): LinkContext {
   return {
     options: flowerOptionsOf(config),
-    nodes: {},
+    nodes: [],
     messages: [],
     untold: [],
     history: [],
@@ -54,7 +54,10 @@ export function firstContext({ config }: StartInput): LinkContext {
 
 /** The nodes that are online, in the order of their ids. */
 export function listOnline({ nodes }: LinkContext): Registration[] {
-  return Object.values(nodes)
-    .filter(({ status }) => status === 'online')
-    .sort((a, b) => a.nodeId - b.nodeId);
+  return nodes.filter(({ status }) => status === 'online');
+}
+
+/** The registration with one of Flower's ids. */
+export function findNode({ nodes }: LinkContext, nodeId: number): Registration | undefined {
+  return nodes.find((one) => one.nodeId === nodeId);
 }

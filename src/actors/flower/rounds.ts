@@ -33,7 +33,7 @@ export function closeRound(step: LinkStep): void {
 
 /** Observes the metrics of a result as `SOURCE.NAME`, and whether its arrays are finite. */
 export function observeResult(step: LinkStep, { metrics, contents, finite }: ServerResult): void {
-  for (const { source, round, values } of metrics) {
+  for (const { source, round = step.state.round.number, values } of metrics) {
     const named = Object.entries(values).flatMap(([name, value]) =>
       value === null ? [] : [[`${source}.${name}`, value] as const],
     );

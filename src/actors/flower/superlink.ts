@@ -42,7 +42,7 @@ function settle(step: LinkStep): void {
     step.set({ wait: { ...wait, untilUs: dueUs }, onlineAtWaking });
   }
 
-  for (const { status, onlineUntilUs } of Object.values(nodes)) {
+  for (const { status, onlineUntilUs } of nodes) {
     if (status === 'online') dueUs = Math.min(dueUs, onlineUntilUs);
   }
   for (const { instruction } of step.state.messages) {

@@ -58,7 +58,7 @@ export type Pushed = Pick<Instruction, 'id' | 'type' | 'group' | 'ttlUs'> & {
   readonly content: number;
 };
 
-/** What the ServerApp did until it waited or ended. `content` and `arrays` are indices into `contents`. */
+/** What the ServerApp did until it waited or ended. `content` is an index into `contents`. */
 export type ServerResult = {
   readonly at: string;
   readonly pushed: readonly Pushed[];
@@ -66,14 +66,13 @@ export type ServerResult = {
   readonly contents: readonly { readonly ref: BlobRef; readonly summary: string; readonly finite: boolean }[];
   readonly metrics: readonly {
     readonly source: string;
-    readonly round: number;
+    readonly round?: number;
     readonly values: { readonly [name: string]: number | null };
   }[];
   readonly finite: boolean;
   readonly wait?: Wait;
   readonly end?: {
     readonly exception?: PythonException;
-    readonly arrays?: number;
     readonly files?: readonly { readonly path: string; readonly content: number }[];
   };
 };

@@ -8,7 +8,7 @@ from .grid import make_metadata
 from .problems import describe, portable
 from .process import VirtualProcess
 from .project import LINK_NODE_ID, RUN_ID, Project, act_as, refuse_missing_package
-from .records import Blob, decode, encode, metrics_of
+from .records import Blob, decode, encode
 
 TTL_TOLERANCE_S = 0.001
 
@@ -49,7 +49,7 @@ def handle_message(project: Project, request: dict, body: bytes, limit_s: float)
     # A SuperNode keeps the context even when the app has raised an exception.
     kept = encode(context.state, files).data if context.state or files else b""
     slept_us = process.now_us - request["nowUs"]
-    head = {"metrics": {}, **head, **content.head(), "stateSize": len(kept), "sleptUs": slept_us}
+    head = {**head, **content.head(), "stateSize": len(kept), "sleptUs": slept_us}
     return (head, [content.data, kept]), process.has_seen_time or "ttlUs" in head
 
 
@@ -58,7 +58,7 @@ def _describe_reply(reply: Message, message: Message) -> "tuple[dict, Blob]":
     head = {"ttlUs": round(reply.metadata.ttl * 1e6)} if reply.metadata.ttl < left_s - TTL_TOLERANCE_S else {}
     if reply.has_error():
         return {**head, "error": {"code": reply.error.code, "reason": portable(reply.error.reason or "")}}, Blob(b"")
-    return {**head, "metrics": metrics_of(reply.content)}, encode(reply.content)
+    return head, encode(reply.content)
 
 
 def _describe_failure(error: BaseException) -> dict:

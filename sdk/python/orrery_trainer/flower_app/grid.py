@@ -3,13 +3,13 @@ import copy
 import math
 from typing import Iterable
 
-from flwr.app import Error, Message, Metadata, RecordDict
+from flwr.app import ConfigRecord, Error, Message, Metadata, RecordDict
 from flwr.common.constant import ErrorCode
 from flwr.serverapp import Grid
 
 from .problems import Problem
 from .project import LINK_NODE_ID, RUN_ID
-from .records import Blob, decode, encode
+from .records import Blob, decode, encode, metrics_of
 from .scheduler import EPOCH_S, VirtualThread, local
 
 try:
@@ -44,7 +44,7 @@ def make_metadata(fields: dict, source: int, destination: int, reply_to: str = "
 
 def _round_of(message: Message) -> dict:
     """Strategies put the round into a ConfigRecord, and workflows and `server_fn` apps into the group."""
-    in_records = [record.get("server-round") for record in message.content.config_records.values()]
+    in_records = [record.get("server-round") for record in message.content.values() if isinstance(record, ConfigRecord)]
     texts = map(str, [*in_records, message.metadata.group_id])
     return next(({"round": int(text)} for text in texts if text.isdecimal() and len(text) < 10), {})
 
@@ -60,6 +60,7 @@ class VirtualGrid(Grid):
         self.replies: dict[str, dict] = {}
         self.pushed: list[tuple[dict, Blob]] = []
         self.pulled: list[str] = []
+        self.metrics: list[dict] = []
         self.awaited: dict[VirtualThread, list[str]] = {}
         self.problem: "Problem | None" = None
         self._sent: dict[str, dict] = {}
@@ -202,6 +203,9 @@ class VirtualGrid(Grid):
         fields = {**sent, "id": f"reply-{name}", "createdUs": created_us, "ttlUs": ttl_us}
         metadata = make_metadata(fields, LINK_NODE_ID if is_from_link else sent["node"], LINK_NODE_ID, name)
         if error is None:
-            return Message(content=decode(reply["data"])[0], metadata=metadata)
+            content, _ = decode(reply["data"])
+            if not local.thread.scheduler.result_holders:
+                self.metrics.append(metrics_of(content))
+            return Message(content=content, metadata=metadata)
         reason = _REASONS.get(error["code"]) if is_from_link else None
         return Message(error=Error(error["code"], reason or error.get("reason")), metadata=metadata)

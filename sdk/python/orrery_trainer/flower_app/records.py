@@ -102,8 +102,8 @@ def decode(blob: bytes) -> "tuple[RecordDict, dict[str, bytes | None]]":
     records = RecordDict()
     for name, kind, items in head.get("records", []):
         record = records[name] = _KINDS[kind]()
-        for key, value in items:
-            record[key] = decode_value(value)
+        # Flower checked these values when the sender set them.
+        vars(record)["_data"].update((key, decode_value(value)) for key, value in items)
     return records, {file["path"]: decode_value(file) if "size" in file else None for file in head.get("files", [])}
 
 

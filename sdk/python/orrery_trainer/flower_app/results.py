@@ -4,7 +4,7 @@ import zipfile
 from typing import Callable, Iterator
 
 import numpy as np
-from flwr.app import Array, ArrayRecord
+from flwr.app import ArrayRecord
 from flwr.server import History, LegacyContext, Server
 from flwr.server.workflow.constant import MAIN_PARAMS_RECORD
 from flwr.serverapp.strategy import Result
@@ -55,6 +55,16 @@ def take_metrics(holders: list, counts: dict) -> "list[dict]":
     return [{"source": source, "round": number, "values": values} for (source, number), values in rounds.items() if values]
 
 
+def average_metrics(replies: "list[dict]") -> "list[dict]":
+    """The plain means of clients' metrics, for an app whose own loop leaves Flower no aggregates."""
+    series: dict[str, list] = {}
+    for metrics in replies:
+        for key, value in metrics.items():
+            series.setdefault(key, []).append(np.nan if value is None else value)
+    means = scalars_of({key: sum(values) / len(values) for key, values in series.items()})
+    return [{"source": "client", "values": means}] if means else []
+
+
 def model_of(holders: list) -> "dict[str, bytes]":
     """The latest global model, as serialized arrays by name."""
     for holder in reversed(holders):
@@ -69,10 +79,6 @@ def model_of(holders: list) -> "dict[str, bytes]":
 
 def is_finite(model: "dict[str, bytes]") -> bool:
     return all(values is None or np.isfinite(values).all() for values in map(numbers_in, model.values()))
-
-
-def as_record(model: "dict[str, bytes]") -> ArrayRecord:
-    return ArrayRecord({key: Array("", (), "numpy.ndarray", data) for key, data in model.items()})
 
 
 def as_npz(model: "dict[str, bytes]") -> bytes:

@@ -9,8 +9,8 @@ from .grid import VirtualGrid
 from .problems import describe, place_of
 from .process import VirtualProcess
 from .project import LINK_NODE_ID, RUN_ID, Project, act_as, refuse_missing_package
-from .records import Blob, encode
-from .results import as_npz, as_record, is_finite, model_of, take_metrics
+from .records import Blob
+from .results import as_npz, average_metrics, is_finite, model_of, take_metrics
 
 # After so many steps without news, a polling app is resumed less often, and catches up on its polls.
 IDLE_STEPS_MIN = 10
@@ -49,14 +49,15 @@ class ServerRun:
             self._idle_steps, self._idle_since_us = 0, step["nowUs"]
 
         blobs: dict[Blob, int] = {}
-        model = model_of(self.process.result_holders)
+        holders = self.process.result_holders
+        model = model_of(holders)
         head = {
             "pushed": [{**fields, "content": blobs.setdefault(blob, len(blobs))} for fields, blob in self._grid.pushed],
             "pulled": self._grid.pulled,
-            "metrics": take_metrics(self.process.result_holders, self._metric_counts),
+            "metrics": take_metrics(holders, self._metric_counts) if holders else average_metrics(self._grid.metrics),
             "finite": model == self._model or is_finite(model),
         }
-        self._grid.pushed, self._grid.pulled, self._model = [], [], model
+        self._grid.pushed, self._grid.pulled, self._grid.metrics, self._model = [], [], [], model
         head.update({"end": self._end(blobs)} if self.process.main.is_done else {"wait": self._wait()})
 
         self.steps += 1
@@ -104,7 +105,6 @@ class ServerRun:
 
         files = {path: data for path, data in self.process.end().items() if data is not None}
         if self._model:
-            end["arrays"] = blobs.setdefault(encode(RecordDict({"arrays": as_record(self._model)})), len(blobs))
             files.setdefault("final_arrays.npz", as_npz(self._model))
         end["files"] = [{"path": path, "content": blobs.setdefault(Blob(data), len(blobs))} for path, data in files.items()]
         return end

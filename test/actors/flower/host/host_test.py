@@ -68,6 +68,10 @@ class Apps(InProject):
         run = self.run_case("average", "nan")
         self.assertFalse(run.answers[1]["finite"] or run.clients[0]["finite"])
 
+    def test_an_app_without_a_strategy_gets_the_means_of_its_clients(self):
+        rows = self.run_case("train_once", "1").answers[-1]["metrics"]
+        self.assertEqual(rows, [{"source": "client", "values": {"num-examples": 1, "part": 0.5}}])
+
     def test_globals_and_files_reach_no_other_node_run_or_user(self):
         before = {path: path.read_bytes() for path in self.folder.iterdir()}
         for _ in range(2):

@@ -72,6 +72,10 @@ def average(grid):
     FedAvg(fraction_evaluate=0.0).start(grid, ArrayRecord([np.zeros(2)]), num_rounds=2, evaluate_fn=evaluate)
 
 
+def train_once(grid):
+    grid.send_and_receive([Message(RecordDict({"arrays": ArrayRecord([np.zeros(2)])}), node, "train") for node in (2, 3)])
+
+
 def count(context):
     calls.append(1)
     record = context.state.setdefault("kept", ConfigRecord({"calls": 0}))
