@@ -3,15 +3,14 @@ import { present } from '../../kernel/assert.ts';
 import { choose } from '../../kernel/draws.ts';
 import { abridged } from '../../kernel/plain-words.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { resumptionsPerPack, type Resumption, type ToldReply } from '../../protocols/flower/history.ts';
 import { errorCodes, pullResultOf, type PullResult, type StoredMessage } from '../../protocols/flower/link-state.ts';
 import {
   serverTask,
   settingsOf,
   type PythonFailure,
-  type Resumption,
   type ServerInput,
   type ServerResult,
-  type ToldReply,
   type Wait,
 } from '../../protocols/flower/tasks.ts';
 import { promptNode } from './fleet.ts';
@@ -107,8 +106,9 @@ export function resumeServer(step: LinkStep, nowUs: Micros): void {
   const history = [...step.state.history, { nowUs, ...showNodes(step), unregistered, replies: step.state.untold }];
   step.set({ messages, history, untold: [], wait: null, onlineAtWaking: null });
 
-  const input: ServerInput = { settings: settingsOf(step.state.options), after: step.state.digest, history };
-  step.compute(serverTask.name, `step-${history.length}`, input);
+  const { options, digest, packs } = step.state;
+  const input: ServerInput = { settings: settingsOf(options), after: digest, packs, history };
+  step.compute(serverTask.name, `step-${packs.length * resumptionsPerPack + history.length}`, input);
 }
 
 /** Handles what the ServerApp did. */
@@ -117,6 +117,10 @@ export function takeResult(step: LinkStep, event: EventOf<'computed'>): void {
   if ('failure' in result) {
     observeFailure(step, result);
     return abortServer(step);
+  }
+
+  if (result.pack !== undefined) {
+    step.set({ packs: [...step.state.packs, result.pack], history: step.state.history.slice(resumptionsPerPack) });
   }
 
   const pulled = new Set(result.pulled);

@@ -1,10 +1,12 @@
 /** The state of the SuperLink. */
+import type { BlobRef } from '../../kernel/blobs.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { Resumption, ToldReply } from '../../protocols/flower/history.ts';
 import type { Registration, StoredMessage } from '../../protocols/flower/link-state.ts';
 import type { FlowerData } from '../../protocols/flower/observations.ts';
 import { flowerOptionsOf, type FlowerOptions } from '../../protocols/flower/options.ts';
-import type { Resumption, ToldReply, Wait } from '../../protocols/flower/tasks.ts';
+import type { Wait } from '../../protocols/flower/tasks.ts';
 import type { FlowerStep } from './step.ts';
 
 export interface LinkContext {
@@ -15,7 +17,8 @@ export interface LinkContext {
   readonly messages: readonly StoredMessage[];
   /** What Python will be told at the next resumption. */
   readonly untold: readonly ToldReply[];
-  /** All that the ServerApp has learned, from which Python can rebuild it. */
+  /** All that the ServerApp has learned: the older resumptions in blobs, and the later ones. */
+  readonly packs: readonly BlobRef[];
   readonly history: readonly Resumption[];
   /** Python's digest of the ServerApp's inputs and outputs so far. */
   readonly digest: string;
@@ -42,6 +45,7 @@ export function firstContext({ config }: StartInput): LinkContext {
     nodes: [],
     messages: [],
     untold: [],
+    packs: [],
     history: [],
     digest: '',
     wait: { untilUs: serverStartUs, ids: [], onChange: false, place: 'its start' },

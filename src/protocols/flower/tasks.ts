@@ -4,6 +4,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { askProgram, type ProgramReply, type ProgramRequest } from '../../kernel/programs.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { encodeHistory, packOldest, type Resumption } from './history.ts';
 import type { Instruction, Reply } from './messages.ts';
 import type { FlowerOptions } from './options.ts';
 
@@ -20,20 +21,6 @@ export type PythonFailure = {
   readonly failure: { readonly kind: string; readonly reason: string; readonly traceback: readonly string[] };
 };
 
-/** What Python is told of the message `to`. Its other fields go on the wire as they are. */
-export type ToldReply = { readonly to: string; readonly content: BlobRef | null } & ValueMap;
-
-/** What the ServerApp learns when it is resumed. */
-export type Resumption = {
-  readonly nowUs: Micros;
-  readonly nodes: readonly number[];
-  /** The nodes that the app sees once it has asked for them so often. */
-  readonly later?: { readonly afterCalls: number; readonly nodes: readonly number[] };
-  /** The nodes that have left for good, to which a push is refused. */
-  readonly unregistered: readonly number[];
-  readonly replies: readonly ToldReply[];
-};
-
 /** The app goes on at `untilUs`, once all `ids` have replies, or with `onChange` at any reply or change of nodes. */
 export type Wait = {
   readonly untilUs?: Micros;
@@ -44,10 +31,11 @@ export type Wait = {
 
 type Settings = { readonly config: ValueMap; readonly seed: number; readonly limitMs: number };
 
-/** `after` is the `at` of the last result, which all of `history` but its last entry has led to. */
+/** `after` is the `at` of the last result, which `packs` and all of `history` but its last entry have led to. */
 export type ServerInput = {
   readonly settings: Settings;
   readonly after: string;
+  readonly packs: readonly BlobRef[];
   readonly history: readonly Resumption[];
 };
 
@@ -61,6 +49,8 @@ export type Pushed = Pick<Instruction, 'id' | 'type' | 'group' | 'ttlUs'> & {
 /** What the ServerApp did until it waited or ended. `content` is an index into `contents`. */
 export type ServerResult = {
   readonly at: string;
+  /** Replaces the oldest resumptions of the history. */
+  readonly pack?: BlobRef;
   readonly pushed: readonly Pushed[];
   readonly pulled: readonly string[];
   readonly contents: readonly { readonly ref: BlobRef; readonly summary: string; readonly finite: boolean }[];
@@ -126,20 +116,15 @@ function storeParts(body: Uint8Array, sizes: readonly number[], context: TaskCon
   return sizes.map((size) => context.write(new Uint8Array(body.subarray(offset, (offset += size)))));
 }
 
-function serverRequest(head: ValueMap, resumptions: readonly Resumption[], context: TaskContext): ProgramRequest {
-  const steps = resumptions.map((resumption) => ({
-    ...resumption,
-    replies: resumption.replies.map(({ content, ...reply }) => ({ ...reply, size: content?.bytes ?? 0 })),
-  }));
-  const contents = resumptions.flatMap(({ replies }) => replies.flatMap(({ content }) => content ?? []));
-  return { head: { call: 'server', ...head, steps }, body: contents.map((content) => context.read(content)) };
-}
-
-function resumeServer({ settings, after, history }: ServerInput, context: TaskContext): Value {
-  let answer = askPython(() => serverRequest({ ...settings, after }, history.slice(-1), context));
+function resumeServer({ settings, after, packs, history }: ServerInput, context: TaskContext): Value {
+  const request = (position: ValueMap, { head, body }: ProgramRequest): ProgramRequest => ({
+    head: { call: 'server', ...settings, ...position, ...head },
+    body,
+  });
+  let answer = askPython(() => request({ after }, encodeHistory([], history.slice(-1), context)));
   if ('head' in answer && answer.head['unknown'] === true) {
     // Python is at another point, as after a branch, and needs the history to get here.
-    answer = askPython(() => serverRequest({ ...settings, after: '', expect: after }, history, context));
+    answer = askPython(() => request({ after: '', expect: after }, encodeHistory(packs, history, context)));
   }
   if ('failure' in answer) return answer;
 
@@ -147,7 +132,8 @@ function resumeServer({ settings, after, history }: ServerInput, context: TaskCo
   const parts = head['contents'] as readonly { readonly size: number }[];
   const sizes = parts.map(({ size }) => size);
   const refs = storeParts(answer.body, sizes, context);
-  return { ...head, contents: parts.map((part, index) => ({ ...part, ref: refs[index]! })) };
+  const pack = packOldest(history, context);
+  return { ...head, ...(pack && { pack }), contents: parts.map((part, index) => ({ ...part, ref: refs[index]! })) };
 }
 
 function callClient(input: ClientInput, context: TaskContext): Value {

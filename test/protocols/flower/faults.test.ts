@@ -126,6 +126,14 @@ test('a node can leave between two queries of the ServerApp', async () => {
   expect(new Set(signatures)).toEqual(new Set([undefined, expect.stringMatching(/^AssertionError at app.py/u)]));
 });
 
+test('another Python takes over a ServerApp from its packed history', async () => {
+  const { broken, of } = await runPlanted({ flower: { config: { rounds: 36 } } }, ({ kind, data }) => {
+    if (kind === 'flower-collected' && data['round'] === 35) void stopIdlePrograms();
+  });
+  expect(broken).toEqual([]);
+  expect(of('flower-pushed').at(-1)?.data.summary).toMatch(/weight=80$/u);
+});
+
 test('metrics are measures', async () => {
   const project = fileURLToPath(new URL('../../actors/flower/projects/numpy', import.meta.url));
   const bounds = ['< 5', '< 0'].map((bound) => ({ eventually: { metrics: { 'central.loss': bound } } }));
