@@ -78,7 +78,7 @@ const figures = `
 .figures:first-child { margin-top: 16px; }
 figure { margin: 0; min-width: 0; display: flex; flex-direction: column; }
 figure.whole { grid-column: 1 / -1; }
-.finding p { white-space: pre-line; }
+.finding p { white-space: pre-wrap; }
 figcaption p { color: var(--quiet); font-size: 13px; }
 .drawing { margin-top: 12px; min-height: 40px; overflow: auto hidden; }
 .drawing svg { display: block; max-width: 100%; height: auto; }

@@ -23,7 +23,8 @@ export function flowerProgram({ project, config, timeout }: ProgramOptions): Pro
   return {
     key: 'project',
     command: `exec "\${ORRERY_PYTHON:-python3}" -m orrery_trainer.flower_app ${quoted}`,
-    timeoutMs: limitMs + graceMs,
+    // Python allows its imports three times the limit.
+    timeoutMs: 3 * limitMs + graceMs,
     ...(limitMs > slowMs && { slowWarning: { afterMs: slowMs, words: describeWait(limitMs) } }),
     processes: 1,
     isRepeatable: true,
