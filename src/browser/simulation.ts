@@ -174,7 +174,9 @@ export class Simulation {
     if (recording !== undefined || files.length + modelFilesOf(scenario).length > 0) {
       return 'it reads files, which a browser does not have';
     }
-    return undefined;
+    const sections = Object.entries(scenario.sections);
+    const hasProgram = sections.some(([key, words]) => this.registry.sections.get(key)?.program?.(words));
+    return hasProgram ? 'it starts a process, which a browser cannot' : undefined;
   }
 }
 
