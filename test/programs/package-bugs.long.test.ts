@@ -23,7 +23,7 @@ async function outcomeForReal(bug: Bug, isTwin: boolean, expected: string): Prom
 
 test('the page lists these bugs', () => {
   const page = readFileSync(join(repositoryRoot, 'docs/guides/package-bugs.md'), 'utf8');
-  expect(page.match(/(?<=^\| `)[a-z-]+/gmu)).toEqual(Object.keys(bugs));
+  expect(page.split('\n## ')[0]!.match(/(?<=^\| `)[a-z-]+/gmu)).toEqual(Object.keys(bugs));
 });
 
 describe.each(Object.entries(bugs))('%s', (name, bug) => {

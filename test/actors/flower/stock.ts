@@ -27,9 +27,16 @@ export const subjects = Object.entries(namesByModule).flatMap(([module, names]) 
   names.split(/\s+/u).map((name) => `${module}.${name}`),
 );
 
-/** Gives the distinct failures of the default hunt, each with its seeds. One Python serves all runs. */
-export async function huntStock(config: Config, seeds: number, until?: string): Promise<Map<string, number[]>> {
-  const scenario = { name: 'stock', flower: { project: '.', config }, chaos: true };
+interface Hunt {
+  readonly seeds: number;
+  readonly nodes?: number | undefined;
+  readonly isSought?: (signature: string) => boolean;
+}
+
+/** Gives the distinct failures of the default hunt, each with its seeds. It stops at one that is sought. */
+export async function huntStock(config: Config, { seeds, nodes, isSought }: Hunt): Promise<Map<string, number[]>> {
+  const size = nodes === undefined ? {} : { nodes: { superlink: 1, supernode: nodes } };
+  const scenario = { name: 'stock', flower: { project: '.', config }, chaos: true, ...size };
   const files = await prepareRuns(await scenarioOf(scenario, { folder: project }));
   const failures = new Map<string, number[]>();
 
@@ -39,7 +46,7 @@ export async function huntStock(config: Config, seeds: number, until?: string): 
     for (const { message, signature = message } of findings) {
       failures.set(signature, [...(failures.get(signature) ?? []), seed]);
     }
-    if (until !== undefined && failures.has(until)) break;
+    if (isSought !== undefined && failures.keys().some(isSought)) break;
   }
   return failures;
 }

@@ -72,7 +72,9 @@ def main(grid: Grid, context: Context) -> None:
 
     if takes_messages(config["subject"]):
         first = ArrayRecord([task.first_model(config["subject"])])
-        make_strategy(name, config).start(grid, first, config["rounds"], config["timeout"])
+        result = make_strategy(name, config).start(grid, first, config["rounds"], config["timeout"])
+        if config["prints-model"]:
+            print(result.arrays.to_numpy_ndarrays()[0])
     elif name in workflows:
         DefaultWorkflow(workflows[name])(grid, LegacyContext(context, rounds, make_strategy("FedAvg", config)))
     else:

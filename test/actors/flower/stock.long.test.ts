@@ -1,0 +1,41 @@
+/** Default hunts of all that comes with Flower. ORRERY_STOCK_SEEDS=24 makes the hunts for unlisted failures longer. */
+import { execFileSync } from 'node:child_process';
+import { afterAll, beforeEach, expect, test } from 'vitest';
+import { stopIdlePrograms } from '../../../src/platform/programs/program-pool.ts';
+import { needs, python } from '../../support/python.ts';
+import { isOfBug, stockBugs } from './stock-bugs.ts';
+import { huntStock, modules, project, subjects } from './stock.ts';
+
+const seeds = Number(process.env['ORRERY_STOCK_SEEDS'] ?? 3);
+
+beforeEach((context) => needs(context, 'flwr'));
+afterAll(stopIdlePrograms);
+
+test('the subjects and their mods are all that Flower exports', () => {
+  const script = `import importlib, json
+from stock.subjects import server_and_mod, takes_messages
+subjects = ${JSON.stringify(subjects)}
+mods = {("clientapp" if takes_messages(one) else "client") + ".mod." + mod for one in subjects if (mod := server_and_mod(one)[1])}
+exported = {f"{module}.{name}" for module in ${JSON.stringify(modules)} for name in importlib.import_module("flwr." + module).__all__}
+print(json.dumps(sorted(exported ^ {*subjects, *mods})))`;
+  const env = { ...process.env, FLWR_TELEMETRY_ENABLED: '0' };
+
+  expect(JSON.parse(execFileSync(python, ['-B', '-c', script], { cwd: project, env, encoding: 'utf8' }))).toEqual([
+    'client.mod.make_ffn',
+    'server.strategy.Strategy',
+    'serverapp.strategy.Result',
+    'serverapp.strategy.Strategy',
+  ]);
+});
+
+test.for(stockBugs)('the default hunt finds the $error of $subject, and nothing else', async (bug) => {
+  const isSought = (signature: string): boolean => isOfBug(signature, bug);
+  const failures = await huntStock({ subject: bug.subject, ...bug.config }, { seeds: 200, nodes: bug.nodes, isSought });
+  expect([...failures.keys()]).toEqual([expect.toSatisfy(isSought)]);
+});
+
+const sound = subjects.filter((subject) => !stockBugs.some((bug) => bug.subject === subject && !bug.config));
+
+test.for(sound)('the default hunt finds nothing in %s', async (subject) => {
+  expect([...(await huntStock({ subject }, { seeds }))]).toEqual([]);
+});
