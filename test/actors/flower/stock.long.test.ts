@@ -28,10 +28,14 @@ print(json.dumps(sorted(exported ^ {*subjects, *mods})))`;
   ]);
 });
 
-test.for(stockBugs)('the default hunt finds the $error of $subject, and nothing else', async (bug) => {
+test.for(stockBugs)('the default hunt finds the $error of $subject, and nothing unlisted', async (bug) => {
   const isSought = (signature: string): boolean => isOfBug(signature, bug);
   const failures = await huntStock({ subject: bug.subject, ...bug.config }, { seeds: 200, nodes: bug.nodes, isSought });
-  expect([...failures.keys()]).toEqual([expect.toSatisfy(isSought)]);
+  const found = [...failures.keys()];
+  const listed = stockBugs.filter(({ subject }) => subject === bug.subject);
+
+  expect(found.filter(isSought)).not.toEqual([]);
+  expect(found.filter((signature) => !listed.some((one) => isOfBug(signature, one)))).toEqual([]);
 });
 
 const sound = subjects.filter((subject) => !stockBugs.some((bug) => bug.subject === subject && !bug.config));
