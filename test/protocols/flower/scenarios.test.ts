@@ -1,4 +1,6 @@
 /** What a scenario with a Flower project may say. No test here starts Python. */
+import { Count, protocol, role } from 'orrery';
+import { runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { projectChaos } from '../../../src/protocols/flower/defaults.ts';
 import { liveRefusals } from '../../../src/scenario/live-refusals.ts';
@@ -31,4 +33,20 @@ test.each([
   const { faults } = (await loadPlanted({ chaos })).scenario;
   const struck = faults.map(({ effect }) => 'who' in effect && effect.who.kind === 'nodes' && effect.who.nodes.length);
   expect(new Set(struck)).toEqual(new Set(sizes));
+});
+
+test("a user's own role superlink and section flower keep their meaning", async () => {
+  const own = protocol('flower', { messages: {}, observations: { grown: {} }, options: { project: Count } });
+  const superlink = role('superlink', { protocol: own, start: (node) => node.observe('grown') });
+  const scenario = {
+    name: 'own',
+    nodes: { superlink: 2 },
+    flower: { project: 7 },
+    faults: [{ id: 'a', at: '1s', restart: link }],
+    expect: [{ sometimes: 'grown' }],
+  };
+  expect(await runScenario(scenario, { roles: [superlink] })).toMatchObject({
+    verdict: 'pass',
+    sometimes: { grown: 3 },
+  });
 });
