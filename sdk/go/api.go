@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input c820f2b02d74044b4abc971f2f1a03dc89d38760c98aa3eb5afd4bf5266f970c.
+// Written by `npm run freeze` from the input c29c08bb6fca6ed2b1b92ac7b6536775d982e613440ab9255ff8f7176a2db21b.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
