@@ -46,7 +46,7 @@ export async function huntStock(config: Config, { seeds, nodes, isSought }: Hunt
     for (const { message, signature = message } of findings) {
       failures.set(signature, [...(failures.get(signature) ?? []), seed]);
     }
-    if (isSought !== undefined && failures.keys().some(isSought)) break;
+    if (isSought !== undefined && [...failures.keys()].some(isSought)) break;
   }
   return failures;
 }
