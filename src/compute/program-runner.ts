@@ -1,3 +1,10 @@
+/**
+ * Runs the tasks that call a user's program, beside the runner of all other tasks.
+ *
+ * A program need not repeat itself, so each answer is kept under the digest of the task's input and of the program. An
+ * input that comes again, from a node that restarted or in a replay, gets the same answer; a fault is an answer too.
+ * The task's own arithmetic around the call is done on this thread.
+ */
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import { present } from '../kernel/assert.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/blobs.ts';
@@ -6,13 +13,6 @@ import { encode, type Value } from '../kernel/codec.ts';
 import { counted } from '../kernel/plain-words.ts';
 import { withProgram, type ProgramAnswer, type ProgramCall, type ProgramRequest } from '../kernel/programs.ts';
 import { TaskRefused, type TaskDefinition } from '../kernel/tasks.ts';
-/**
- * Runs the tasks that call a user's program, beside the runner of all other tasks.
- *
- * A program need not repeat itself, so each answer is kept under the digest of the task's input and of the program. An
- * input that comes again, from a node that restarted or in a replay, gets the same answer; a fault is an answer too.
- * The task's own arithmetic around the call is done on this thread.
- */
 import { warnOnce } from '../kernel/user-calls.ts';
 import type { Answers } from '../platform/programs/kept-answers.ts';
 import { stopIdlePrograms } from '../platform/programs/program-pool.ts';

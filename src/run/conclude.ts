@@ -1,3 +1,4 @@
+/** Concludes a run in any world: writes its verdict and moves its folder into place. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { toHex } from '../kernel/bytes.ts';
@@ -8,7 +9,6 @@ import { sha256Node } from '../platform/sha256.ts';
 import { version } from '../platform/version.ts';
 import type { RunArtifact } from '../protocols/define.ts';
 import { runId } from '../scenario/identity.ts';
-/** Concludes a run in any world: writes its verdict and moves its folder into place. */
 import { programOf, repeatablePoolOf } from '../scenario/programs.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';

@@ -1,12 +1,3 @@
-import { readFileSync, statSync } from 'node:fs';
-import { basename, dirname, relative, resolve, sep } from 'node:path';
-import { toHex } from '../kernel/bytes.ts';
-import { limits } from '../kernel/limits.ts';
-import { printable } from '../kernel/plain-words.ts';
-import { headLine, programFileName, type ProgramReply, type ProgramRequest } from '../kernel/programs.ts';
-import { allocateBlob } from '../kernel/shared-bytes.ts';
-import { gunzipData } from '../platform/gunzip.ts';
-import { AnswersInFolder, answersFolder, openingKey } from '../platform/programs/kept-answers.ts';
 /**
  * Opens the program that a section of a scenario names, and decides whether its command may be started.
  *
@@ -16,6 +7,15 @@ import { AnswersInFolder, answersFolder, openingKey } from '../platform/programs
  *
  * A command in a run folder is untrusted until the user says otherwise: such a run is served by its kept answers.
  */
+import { readFileSync, statSync } from 'node:fs';
+import { basename, dirname, relative, resolve, sep } from 'node:path';
+import { toHex } from '../kernel/bytes.ts';
+import { limits } from '../kernel/limits.ts';
+import { printable } from '../kernel/plain-words.ts';
+import { headLine, programFileName, type ProgramReply, type ProgramRequest } from '../kernel/programs.ts';
+import { allocateBlob } from '../kernel/shared-bytes.ts';
+import { gunzipData } from '../platform/gunzip.ts';
+import { AnswersInFolder, answersFolder, openingKey } from '../platform/programs/kept-answers.ts';
 import { isCommand } from '../platform/programs/program-environment.ts';
 import { linesOf } from '../platform/programs/program-output.ts';
 import { ProgramPool, stopIdlePrograms, type ProgramSites } from '../platform/programs/program-pool.ts';

@@ -1,3 +1,10 @@
+/**
+ * From the text of a scenario file to a ResolvedScenario, or to everything that is wrong with it.
+ *
+ * The steps: parse (source.ts), apply `--set` (overrides.ts), decode keys and units by the schema of
+ * the registry (words.ts), and decide what the words mean for the nodes of this scenario. Nothing is
+ * read or written here; role files are loaded beforehand by run/load.
+ */
 import { generatorsOf } from '../faults/calls/plan.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import type { ValueMap } from '../kernel/codec.ts';
@@ -18,13 +25,6 @@ import { resolveEnvironment } from './environment.ts';
 import { resolveExpectations } from './expectations.ts';
 import { modelFilesOf, resolveLinearizable } from './linearizable.ts';
 import { isUsable } from './misplaced-keys.ts';
-/**
- * From the text of a scenario file to a ResolvedScenario, or to everything that is wrong with it.
- *
- * The steps: parse (source.ts), apply `--set` (overrides.ts), decode keys and units by the schema of
- * the registry (words.ts), and decide what the words mean for the nodes of this scenario. Nothing is
- * read or written here; role files are loaded beforehand by run/load.
- */
 import { withOverride, withProjectDefaults, withSeed } from './overrides.ts';
 import { castStandIns, withPlacedSections } from './placed-sections.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';

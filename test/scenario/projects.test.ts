@@ -1,9 +1,9 @@
+/** Projects as scenarios, as far as no Python is needed. */
 import { appendFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { assert, expect, onTestFinished, test, vi } from 'vitest';
 import { tell } from '../../src/analysis/shrink/tell.ts';
 import { choosePython } from '../../src/platform/programs/program-environment.ts';
-/** Projects as scenarios, as far as no Python is needed. */
 import { findScenarios } from '../../src/scenario/find-scenarios.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import { isOwnRun, rememberOwnRun } from '../../src/scenario/own-runs.ts';

@@ -1,5 +1,5 @@
-import { counted } from '../../kernel/plain-words.ts';
 /** The lines of `why` for a Flower run: the app's messages, the nodes that come and go, and its exceptions. */
+import { counted } from '../../kernel/plain-words.ts';
 import type { ObservationOf } from '../../kernel/properties.ts';
 import type { FlowerData } from '../../protocols/flower/observations.ts';
 import type { Narrated, SeenObservation } from '../system.ts';

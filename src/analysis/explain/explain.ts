@@ -1,3 +1,11 @@
+/**
+ * Explains why a scenario's run failed: executes it again and computes the causal slice and the story of the failure.
+ *
+ * The execution finds the failure, keeps each step with its direct cause (step-log.ts), and keeps the details of the
+ * steps that are predicted to matter (focus.ts). Only if the prediction was wrong does a second execution collect the
+ * details; it ends right after the failure. Programs are always followed in such a second one. Memory is bounded:
+ * 4,194,304 steps in the step log, 100,000 details and 50,000 disrupted frames, the newest of each.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import type { FailureShape } from '../../judge/failure-shape.ts';
 import type { Finding, VerdictClass } from '../../judge/verdict.ts';
@@ -25,14 +33,6 @@ import { StepLog } from './step-log.ts';
 import { keyFieldsOf } from './step-words.ts';
 import { FaultWatch } from './story/fault-watch.ts';
 import { rankOf } from './story/moments.ts';
-/**
- * Explains why a scenario's run failed: executes it again and computes the causal slice and the story of the failure.
- *
- * The execution finds the failure, keeps each step with its direct cause (step-log.ts), and keeps the details of the
- * steps that are predicted to matter (focus.ts). Only if the prediction was wrong does a second execution collect the
- * details; it ends right after the failure. Programs are always followed in such a second one. Memory is bounded:
- * 4,194,304 steps in the step log, 100,000 details and 50,000 disrupted frames, the newest of each.
- */
 import { Narration } from './story/narration.ts';
 import { followPrograms, type FollowedPrograms } from './story/program-watch.ts';
 import { StepWatch, windowRecords } from './story/step-watch.ts';

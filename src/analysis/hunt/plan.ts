@@ -1,11 +1,11 @@
-import { dirname, resolve } from 'node:path';
-import type { ProjectKind, SystemDefinition } from '../../actors/system.ts';
 /**
  * Turns scenario files and seeds into a hunt plan that this machine or others can execute.
  *
  * Each scenario is resolved once, with the first seed, so that its errors are reported before anything runs. Nothing is
  * run here.
  */
+import { dirname, resolve } from 'node:path';
+import type { ProjectKind, SystemDefinition } from '../../actors/system.ts';
 import { assert } from '../../kernel/assert.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { encode, type ValueMap } from '../../kernel/codec.ts';
