@@ -90,8 +90,9 @@ function verbs(command: Command, path: string): string[] {
     ),
     ...argChoices.map((choice) => `${path} ${long} ${choice}`),
   ]);
-  const given = command.registeredArguments.map(
-    ({ variadic }, place) => `${path} ARGUMENT-${place + 1}${variadic ? '…' : ''}`,
+  // A list of arguments also takes a single one.
+  const given = command.registeredArguments.flatMap(({ variadic }, place) =>
+    (variadic ? ['', '…'] : ['']).map((more) => `${path} ARGUMENT-${place + 1}${more}`),
   );
   return [path, ...given, ...flags, ...command.commands.flatMap((verb) => verbs(verb, `${path} ${verb.name()}`))];
 }

@@ -57,9 +57,9 @@ test('a wrong or incomplete short form says what to write', async () => {
   await expect(resolved({ 'training.privacy': 'dp-sgd' })).rejects.toThrow('training.privacy.epsilon: is missing');
 });
 
-test('a swarm is told that it has no privacy', () => {
+test('a swarm is told that it has no selection of workers', () => {
   expect(
-    problemsOf(JSON.stringify({ ...base, nodes: { 'swarm-peer': 2 } }), ['swarm.privacy.epsilon=1'], registry),
+    problemsOf(JSON.stringify({ ...base, nodes: { 'swarm-peer': 2 } }), ['swarm.selection.workers=1'], registry),
   ).toEqual([expect.stringContaining('no such option; remove it, or change nodes to roles that use training')]);
 });
 

@@ -4,7 +4,7 @@
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { finishEvaluation, requestEvaluation } from '../../../protocols/learning/learner/local-learner.ts';
+import * as learner from '../../../protocols/learning/learner/local-learner.ts';
 import { taskFailed } from '../../../protocols/learning/learner/observations.ts';
 import {
   addReport,
@@ -36,12 +36,12 @@ export function evaluate(turn: Turn): void {
 
   const key = nextKey(turn);
   const model = { round, weights };
-  if (requestEvaluation(localStep(turn), key, model)) peer.evaluations = { ...peer.evaluations, [key]: model };
+  if (learner.requestEvaluation(localStep(turn), key, model)) peer.evaluations = { ...peer.evaluations, [key]: model };
   else shareReport(turn, model, {});
 }
 
 /** Takes the result of an evaluation's task. The reason of a failure stays at this peer. */
-export function takeEvaluation(turn: Turn, key: string, outcome: { result: Value } | { reason: string }): void {
+export function finishEvaluation(turn: Turn, key: string, outcome: { result: Value } | { reason: string }): void {
   const { peer, commands } = turn;
   const { [key]: model, ...others } = peer.evaluations;
   const { round, weights } = model!;
@@ -52,7 +52,11 @@ export function takeEvaluation(turn: Turn, key: string, outcome: { result: Value
   }
 
   peer.evaluated = weights;
-  shareReport(turn, model!, finishEvaluation(localStep(turn), { round, weights, to: othersOf(peer) }, outcome.result));
+  shareReport(
+    turn,
+    model!,
+    learner.finishEvaluation(localStep(turn), { round, weights, to: othersOf(peer) }, outcome.result),
+  );
 }
 
 /** An empty report is sent too, so that no pool waits for this site. */

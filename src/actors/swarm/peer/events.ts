@@ -14,7 +14,7 @@ import { swarmMessages, type SwarmMessage } from '../../../protocols/swarm/messa
 import type { CheckpointMessage } from '../../../protocols/swarm/shared-checkpoints/messages.ts';
 import { observe, reject, type RoleEvent } from '../../define.ts';
 import { checkpointEvents, checkpointInputOf } from '../checkpoints.ts';
-import { closePools, evaluate, pooledFiguresOf, takeEvaluation } from './evaluation.ts';
+import { closePools, evaluate, pooledFiguresOf, finishEvaluation } from './evaluation.ts';
 import { announce, forget, noteStanding, othersOf, peersAhead, silentPeers } from './presence.ts';
 import { isStranded, retreatIfStranded } from './retreats.ts';
 import { match, proceed, reduce, rest, reviseSearch } from './rounds.ts';
@@ -92,7 +92,7 @@ function takeResult(turn: Turn, event: Extract<PeerEvent, { type: 'computed' | '
     commands,
   } = turn;
   if (isAllReduceKey(event.key)) return reduce(turn, event);
-  if (event.key in evaluations) return takeEvaluation(turn, event.key, event);
+  if (event.key in evaluations) return finishEvaluation(turn, event.key, event);
   if (awaited?.key !== event.key) return;
   if (event.type === 'computed') return finishTask(turn, awaited, event.result);
   if (awaited.purpose === 'open' && event.reason !== deviceFailed) return missState(turn, awaited.from, event.reason);
@@ -173,7 +173,7 @@ export function finishTurn(turn: Turn): void {
 }
 
 /** A peer leaves at once if all have finished with its state. */
-function closeIfDue(turn: Turn): void {
+export function closeIfDue(turn: Turn): void {
   const { peer, commands } = turn;
   const digest = peer.phase === 'lingering' ? peer.held!.state.blob : null;
   if (peer.saved?.blob === digest && othersOf(peer).every((other) => peer.finishers[other] === digest)) close(turn);

@@ -6,11 +6,11 @@ import { reportOn } from './run.ts';
 test('bad projects and unrepeatable code get their cause', async (context) => {
   needs(context, 'flwr');
   expect(await reportOn('Starts')).toMatch(/\nOK\n/u);
-}, 300_000);
+});
 
 test('apps that use PyTorch repeat', async (context) => {
   needs(context, 'flwr');
   needs(context, 'torch');
   needs(context, 'tensorboard');
   expect(await reportOn('Torch')).toMatch(/\nOK\n/u);
-}, 300_000);
+});
