@@ -117,14 +117,29 @@ export function withProjectDefaults(root: SourceNode, { systems, own }: Registry
 
   // Nodes come with the project's file, so that a variant of `shrink` does not get back a role that it has removed.
   const { nodes: _, ...words } = defaults.words;
+  const expected = entries.get('expect');
+  if (expected !== undefined) entries.set('expect', { ...expected, node: withProgress(expected.node, words) });
   return withDefaults({ ...root, entries }, { ...words, ...(chaos !== false && { chaos: defaults.chaos }) });
+}
+
+/** Adds the default `expect` to one that lacks a `sometimes` or an `eventually`, which every scenario needs. */
+function withProgress(expected: SourceNode, defaults: ValueMap): SourceNode {
+  if (expected.kind !== 'list') return expected;
+  if (expected.items.some((item) => nodeAt(item, ['sometimes']) ?? nodeAt(item, ['eventually']))) return expected;
+
+  const added = nodeAt(treeOf(defaults, expected.at.file), ['expect']);
+  return added?.kind === 'list' ? { ...expected, items: [...expected.items, ...added.items] } : expected;
 }
 
 /** The tree with the keys of `defaults` that it lacks, at its top and in its sections. */
 export function withDefaults(root: SourceNode, defaults: ValueMap): SourceNode {
-  const parsed = parseSource(JSON.stringify(defaults), root.at.file);
+  return merge(root, treeOf(defaults, root.at.file), 2);
+}
+
+function treeOf(defaults: ValueMap, file: string): SourceNode {
+  const parsed = parseSource(JSON.stringify(defaults), file);
   assert(parsed.kind === 'parsed', 'defaults written as JSON are YAML');
-  return merge(root, placedAt(parsed.root, { file: root.at.file }), 2);
+  return placedAt(parsed.root, { file });
 }
 
 function merge(written: SourceNode, defaults: SourceNode, levels: number): SourceNode {

@@ -1,6 +1,6 @@
 /** The verbs on a Flower project: its finds, its run folders, and projects that cannot run. */
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { insertBefore, mendFlowerProject, writeFlowerProject } from '../support/flower-project.ts';
@@ -63,6 +63,20 @@ test.each(['run . --twice', 'hunt . --seeds 1..2 --jobs 1'])(
   async (line) => {
     plantInClient('import os; rows += os.getpid() / 1e7');
     expect(await run(line, 24)).toMatch(/=nondeterministic/u);
+  },
+);
+
+test.each(['--seeds 1..3', '--search guided --runs 3'])(
+  'with %s, a crash ends only its own scenario',
+  async (flags) => {
+    const mark = `${pidFile}.sound`;
+    plantInClient(`import os; os._exit(3) if context.node_config["dies"] else open("${mark}", "w").close()`);
+    writeFileSync(join(folder, 'dying.yaml'), 'flower: { project: ., nodeConfig: { dies: true } }');
+    writeFileSync(join(folder, 'sound.yaml'), 'flower: { project: ., nodeConfig: { dies: false } }');
+
+    const output = await run(`hunt dying.yaml sound.yaml ${flags} --jobs 1 --set nodes.supernode=2`, 20);
+    expect(existsSync(mark)).toBe(true);
+    expect(output).toMatch(/Faults end after 3m.*chaos\.until=/su);
   },
 );
 

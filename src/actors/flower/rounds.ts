@@ -40,6 +40,7 @@ export function observeResult(step: LinkStep, { metrics, contents, finite }: Ser
     step.observe('flower-measured', { round, metrics: Object.fromEntries(named) });
   }
 
+  if (step.state.options.arraysMayBeNonFinite) return;
   const isFinite = finite && !contents.some((content) => content.finite === false);
   if (!isFinite || contents.length > 0) step.observe('flower-weights', { round: step.state.round.number, isFinite });
 }

@@ -155,8 +155,15 @@ export async function planScenario(
       ...(kind && { isProject: true }),
     },
     subject: { root, registry, files: data.files, scenario },
-    notes: [...loaded.notes, ...data.notes],
+    notes: [...loaded.notes, ...data.notes, ...describeDefaultChaos(opened.root, root)],
   };
+}
+
+/** Says when the faults of a project end, unless the user has chosen that. */
+function describeDefaultChaos(written: SourceNode, completed: SourceNode): string[] {
+  const until = nodeAt(completed, ['chaos', 'until']);
+  if (until?.kind !== 'scalar' || nodeAt(written, ['chaos', 'until']) !== undefined) return [];
+  return [`Faults end after ${until.value} of virtual time. To reach later rounds, add --set chaos.until=20m or more.`];
 }
 
 /**

@@ -61,6 +61,8 @@ export async function runSeeds(plan: HuntPlan, options: HuntOptions): Promise<Co
 
 /** Scenarios take turns of this many seeds, so that a hunt that runs out of time has tried every scenario. */
 const seedsInTurn = 64;
+/** A busy machine may lose a run of a sound project, so its hunt ends only at this many. */
+const lostRunsMax = 3;
 
 class SeedRuns {
   readonly #plan: HuntPlan;
@@ -73,6 +75,8 @@ class SeedRuns {
   /** Runs lost in this hunt. They are reported as lost even if an earlier attempt has a result. */
   readonly #lost = new Map<string, LedgerEntry>();
   readonly #failed = new Map<LedgerEntry['verdict'], number>();
+  /** The digests of the projects that get no further runs. */
+  readonly #broken = new Set<string>();
   #known = 0;
   #repeated = 0;
   #repeats = 0;
@@ -94,7 +98,8 @@ class SeedRuns {
     await this.#make(this.#work(), (scenario, entry) => this.#ended(scenario, entry), { jobs, ...phase });
     // A trainer need not be deterministic across processes, so its runs are compared only on request.
     const again = this.#made.map((seeds, scenario) => {
-      const { data, isProject = false } = this.#plan.scenarios[scenario]!;
+      const { data, digest, isProject = false } = this.#plan.scenarios[scenario]!;
+      if (this.#broken.has(digest)) return [];
       if (programFileName in data && !isProject) return [];
       return [...this.#unrepeated[scenario]!, ...repeatedSeeds([...seeds])].toReversed();
     });
@@ -139,6 +144,7 @@ class SeedRuns {
         const missing = seeds.slice(from, from + seedsInTurn).filter((seed) => !this.#isKnown(scenario, seed));
         for (const seed of missing) {
           if (this.#isOver()) return;
+          if (this.#broken.has(scenarios[scenario]!.digest)) break;
           yield { scenario, seeds: [seed] };
         }
       }
@@ -196,10 +202,16 @@ class SeedRuns {
 
   #count(entry: LedgerEntry): void {
     if (!isFailedRun(entry)) return;
-    // A project that hangs or kills its process would do so for most seeds, and each would take long.
-    const isBroken = entry.verdict === 'crash' || entry.verdict === 'lost';
-    this.#control.noteFailure({ isFatal: isBroken && this.#plan.scenarios.every(({ isProject }) => isProject) });
+    if (this.#showsBrokenProject(entry)) this.#broken.add(entry.scenario);
+    this.#control.noteFailure({ isFatal: this.#broken.size === this.#plan.scenarios.length });
     this.#failed.set(entry.verdict, (this.#failed.get(entry.verdict) ?? 0) + 1);
+  }
+
+  /** A project that hangs or kills its process would do so for most seeds, and each would take long. */
+  #showsBrokenProject({ scenario, verdict }: LedgerEntry): boolean {
+    if (!this.#plan.scenarios.some(({ digest, isProject }) => isProject && digest === scenario)) return false;
+    const lost = [...this.#lost.values()].filter((entry) => entry.scenario === scenario);
+    return verdict === 'crash' || lost.length >= lostRunsMax;
   }
 
   #eachEntry(take: (scenario: number, entry: LedgerEntry) => void): void {

@@ -50,7 +50,8 @@ const weightsStayFinite: Property<null> = property({
   start,
   observe(_, observation) {
     if (observation.data.isFinite) return satisfied;
-    const because = `the ServerApp has arrays with NaN or infinity in round ${observation.data.round}`;
+    const remedy = 'if they are meant, set flower.arraysMayBeNonFinite=true';
+    const because = `the ServerApp has arrays with NaN or infinity in round ${observation.data.round}; ${remedy}`;
     return { ...violated(because, factOf(observation, 'has arrays that are not finite')), signature: '' };
   },
 });

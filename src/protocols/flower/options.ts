@@ -30,6 +30,10 @@ const FlowerSection = Schema.Struct({
     withDefault(Schema.Boolean, false),
     'Whether an exception of a ClientApp is only an error reply, and does not fail the run.',
   ),
+  arraysMayBeNonFinite: described(
+    withDefault(Schema.Boolean, false),
+    "Whether the ServerApp's arrays may hold NaN or infinity, as statistics with gaps do.",
+  ),
   seed: described(withDefault(CountSchema, 0), "Seeds the app's generators. The run's seed decides faults and timing."),
   timeout: described(withDefault(DurationUs, '10m'), 'The real time that one call into the app may take.'),
 });

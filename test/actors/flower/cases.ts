@@ -16,7 +16,9 @@ expect:
     witness: 'flower-round-closed',
   },
   // Live worlds refuse both roles, so they ignore no key.
-  appliedKeys: { flower: 'project config nodeConfig ids ttl clientTime clientsMayRaise seed timeout' },
+  appliedKeys: {
+    flower: 'project config nodeConfig ids ttl clientTime clientsMayRaise arraysMayBeNonFinite seed timeout',
+  },
   rolesWithoutStorage: roles,
   rolesWithoutSoak: roles,
   cuts: [

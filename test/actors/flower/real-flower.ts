@@ -19,6 +19,8 @@ export interface Federation {
   readonly hasKeys?: boolean;
 }
 
+type Config = Readonly<Record<string, string | number | boolean>>;
+
 const host = '127.0.0.1';
 
 export class RealFlower {
@@ -89,11 +91,16 @@ export class RealFlower {
     this.#launcher.stdin.write(`${JSON.stringify({ signal, folder: this.#folderOf(`node-${index}`) })}\n`);
   }
 
-  /** Submits a project by `flwr run`, and gives the exit code of its ServerApp. */
-  async run(project: string, config: Readonly<Record<string, string | number | boolean>> = {}): Promise<number> {
+  /** Submits a project by `flwr run`. */
+  async submit(project: string, config: Config): Promise<void> {
+    const flags = Object.entries(config).map(([key, value]) => `--run-config=${key}=${JSON.stringify(value)}`);
+    await this.#flwr('run', project, ...flags);
+  }
+
+  /** Submits a project, and gives the exit code of its ServerApp. */
+  async run(project: string, config: Config = {}): Promise<number> {
     const from = this.log.length;
-    const overrides = Object.entries(config).map(([key, value]) => `--run-config=${key}=${JSON.stringify(value)}`);
-    await this.#flwr('run', project, ...overrides);
+    await this.submit(project, config);
     return Number((await this.printed(/flwr-serverapp exited with (-?\d+)/u, from))[1]);
   }
 

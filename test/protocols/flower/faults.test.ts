@@ -92,6 +92,16 @@ describe('the default checks', () => {
     expect(broken).toEqual(['vacuous: the app exchanges messages']);
   });
 
+  test('allow NaN on request', async () => {
+    const wrap = { supernode: { as: 'non-finite', count: 1 } };
+    expect((await runPlanted({ wrap })).findings[0]!.message).toContain('flower.arraysMayBeNonFinite');
+    expect((await runPlanted({ wrap, flower: { arraysMayBeNonFinite: true } })).broken).toEqual([]);
+  });
+
+  test('suffice beside an expect that has only an always', async () => {
+    expect((await runPlanted({ expect: [{ always: 'weights stay finite' }] })).broken).toEqual([]);
+  });
+
   test('let clients raise on request', async () => {
     const { broken, repliesOf } = await runPlanted({ flower: { ...planting('client raises'), clientsMayRaise: true } });
     expect([broken, repliesOf(one.id)]).toEqual([[], [2, 2]]);

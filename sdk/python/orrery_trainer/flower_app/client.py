@@ -46,6 +46,8 @@ def handle_message(project: Project, request: dict, body: bytes, limit_s: float)
 
     refuse_missing_package(process.error)
     head, content = process.result or (_describe_failure(process.error), Blob(b""))
+    if process.thread_error is not None:
+        head["exception"] = describe(process.thread_error)
     # A SuperNode keeps the context even when the app has raised an exception.
     kept = encode(context.state, files).data if context.state or files else b""
     slept_us = process.now_us - request["nowUs"]

@@ -79,7 +79,6 @@ class Host:
             "name": project.name,
             "flwr": flwr.__version__,
             "config": {**config, **not_finite},
-            **({"nodes": project.nodes} if type(project.nodes) is int else {}),
             "files": [os.path.normpath(os.path.join(self._folder, path)) for path in project.sources()],
             "warnings": project.warnings,
         }

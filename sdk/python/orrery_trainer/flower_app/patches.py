@@ -28,7 +28,7 @@ import weakref
 from typing import Callable
 
 from .problems import is_app, is_library
-from .scheduler import EPOCH_S, VirtualThread, local
+from .scheduler import EPOCH_S, VirtualThread, local, never_ready
 
 # The user's code sees time pass between two readings of a clock, since it may divide by their difference.
 READING_US = 100
@@ -81,15 +81,17 @@ def _wait(thread: VirtualThread, is_ready: Callable[[], bool], seconds: float) -
         since_us, thread.watches_nodes = thread.scheduler.now_us, True
         thread.wait(lambda: thread.has_stale_nodes or is_ready())
         thread.watches_nodes = False
+        # The loop would have polled every `seconds` meanwhile, so only the rest of the current period is left.
         seconds -= (thread.scheduler.now_us - since_us) / 1e6 % seconds
     return thread.wait(is_ready, seconds)
 
 
 def _sleep(original: Callable, seconds: float) -> None:
+    # A library that sleeps after polling the Grid, such as one for retries, waits for virtual events.
     if seconds < 0 or not (_app_thread() or local.thread.polls):
         original(seconds)
     else:
-        _wait(local.thread, bool, max(float(seconds), 0.001))
+        _wait(local.thread, never_ready, max(float(seconds), 0.001))
 
 
 def _stamps_message(frame) -> bool:

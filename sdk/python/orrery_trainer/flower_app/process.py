@@ -1,4 +1,4 @@
-"""Gives an app what a process of its own would: fresh project modules, generators and files."""
+"""Gives an app what a process of its own would: fresh project modules, generators, environment and files."""
 import functools
 import hashlib
 import os
@@ -62,6 +62,16 @@ def import_from(root: str) -> None:
     seed_torch_on_import(lambda: VirtualProcess.active.number if VirtualProcess.active else 0)
 
 
+def _swap_environment(wanted: "dict[bytes, bytes]") -> "dict[bytes, bytes]":
+    """Sets all environment variables, and gives the former ones."""
+    former = dict(os.environb._data)  # The public mapping is too slow to copy for every message.
+    if former != wanted:
+        for name in former.keys() - wanted.keys():
+            del os.environb[name]
+        os.environb.update(wanted.items() - former.items())
+    return former
+
+
 class VirtualProcess(Scheduler):
     """One is active at a time. Besides it, only the ServerApp's may be open."""
 
@@ -76,6 +86,7 @@ class VirtualProcess(Scheduler):
         self._set_aside: list[str] = []
         self._generators: list[tuple] = []
         self._path = self._outer_path = None
+        self.environment = self._outer_environment = None
 
     def activate(self) -> None:
         if VirtualProcess.active is self:
@@ -88,6 +99,7 @@ class VirtualProcess(Scheduler):
         os.chdir(self._folder)
         sys.modules.update(self.modules)
         self._outer_path, sys.path = sys.path, self._path or list(sys.path)
+        self._outer_environment = _swap_environment(self.environment or os.environb._data)
         seed_all(self.number)
         for restore, state in self._generators:
             restore(state)
@@ -105,6 +117,7 @@ class VirtualProcess(Scheduler):
         # A library that extends the path does so only once, so its entries stay.
         added = [path for path in sys.path if path not in self._outer_path and "-packages" in str(path)]
         self._path, sys.path = sys.path, self._outer_path + added
+        self.environment = _swap_environment(self._outer_environment)
         os.chdir(self._workspace.root)
         VirtualProcess.active = None
 

@@ -3,6 +3,7 @@ import contextlib
 import functools
 import importlib
 import math
+import os
 import sys
 import traceback
 from pathlib import Path
@@ -84,8 +85,6 @@ class Project:
                 remedy = f'Under [tool.flwr.app.components], write {kind} = "package.module:app"'
                 raise Problem("setup", f"pyproject.toml names no {kind}. {remedy}")
 
-        federations = _table(toml, "tool", "flwr", "federations")
-        self.nodes = _table(federations, str(federations.get("default")), "options").get("num-supernodes")
         self.workspace = Workspace(folder)
         self.warnings: list[str] = []
         import_from(self.workspace.root)
@@ -114,6 +113,7 @@ class Project:
     def check_imports(self, limit_s: float) -> None:
         """Imports the apps twice. The first time loads their libraries, which no run then has to do."""
         first = process = self._import(limit_s)
+        os.environb.update(first.environment)  # Libraries set their variables only at their first import.
         by_path = {getattr(module, "__file__", None): module for module in first.modules.values()}
         while first.error is None and (process := self._import(limit_s)).error:
             codes = [frame.f_code for frame, _ in traceback.walk_tb(process.error.__traceback__)]

@@ -14,16 +14,12 @@ import traceback
 from collections import Counter
 from typing import Callable, Iterator
 
-from .problems import Problem, is_app, lines_of, place_of
+from .problems import Problem, lines_of, place_of
 
 EPOCH_S = 1_767_225_600  # Virtual time 0 is the start of 2026, UTC.
 THREADS_MAX = 2000
 KILLS_MAX = 100
 WATCH_S = 0.1
-# A function that has once used up the time limit gets only this share of it, or each run of a hunt would wait again.
-REPEATED_LIMIT_SHARE = 1 / 30
-
-_endless: dict[tuple, Problem] = {}
 
 
 class _Local(threading.local):
@@ -48,6 +44,11 @@ def unscheduled() -> Iterator[None]:
         local.thread = thread
 
 
+def never_ready() -> bool:
+    """The condition of a wait that only time ends."""
+    return False
+
+
 def _held_lock():
     lock = _thread.allocate_lock()
     lock.acquire()
@@ -68,7 +69,7 @@ class VirtualThread:
         self.watches_nodes = False
         self._kills = 0
 
-    def wait(self, is_ready: Callable[[], bool] = bool, seconds: float = math.inf) -> bool:
+    def wait(self, is_ready: Callable[[], bool] = never_ready, seconds: float = math.inf) -> bool:
         """Waits for a condition, at most for a virtual duration, and says whether it holds."""
         scheduler = self.scheduler
         self.is_ready, self.polls = is_ready, 0
@@ -100,6 +101,7 @@ class Scheduler:
         self.threads: list[VirtualThread] = []
         self.is_closed = self.has_seen_time = False
         self.result = self.error = self.problem = self._running = None
+        self.thread_error: "BaseException | None" = None  # The first that ended a thread other than `main`.
         self.main = self.start(threading.Thread(target=lambda: setattr(self, "result", main()), daemon=True))
 
     def start(self, real: threading.Thread) -> VirtualThread:
@@ -125,7 +127,8 @@ class Scheduler:
         except BaseException as error:
             if thread is self.main:
                 self.error = error
-            else:
+            elif not isinstance(error, SystemExit) and not self.is_closed:
+                self.thread_error = self.thread_error or error
                 traceback.print_exc()
         finally:
             local.thread, thread.is_done = None, True
@@ -165,14 +168,8 @@ class Scheduler:
                 raise self.problem
 
     def _check_time(self, thread: VirtualThread, spent_s: float, limit_s: float) -> None:
-        if spent_s < limit_s * REPEATED_LIMIT_SHARE:
-            return
-        codes = [frame.f_code for frame, _ in thread.frames() if is_app(frame.f_code.co_filename)]
-        key = (self.name, limit_s, *codes[-1:])
         if spent_s >= limit_s:
-            _endless.setdefault(key, self.endless(thread, f"was still running after {limit_s:g} s of real time"))
-        if key in _endless:
-            raise _endless[key].with_traceback(None)
+            raise self.endless(thread, f"was still running after {limit_s:g} s of real time")
 
     def endless(self, thread: VirtualThread, what: str) -> Problem:
         frames = thread.frames()

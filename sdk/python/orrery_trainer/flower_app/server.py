@@ -58,7 +58,8 @@ class ServerRun:
             "finite": model == self._model or is_finite(model),
         }
         self._grid.pushed, self._grid.pulled, self._grid.metrics, self._model = [], [], [], model
-        head.update({"end": self._end(blobs)} if self.process.main.is_done else {"wait": self._wait()})
+        has_ended = self.process.main.is_done or self.process.thread_error is not None
+        head.update({"end": self._end(blobs)} if has_ended else {"wait": self._wait()})
 
         self.steps += 1
         self.at = digest(self.at, step, head, [blob.data for blob in blobs])
@@ -98,7 +99,7 @@ class ServerRun:
         }
 
     def _end(self, blobs: "dict[Blob, int]") -> dict:
-        error, end = self.process.error, {}
+        error, end = self.process.thread_error or self.process.error, {}
         refuse_missing_package(error)
         if error is not None and not (isinstance(error, SystemExit) and not error.code):
             end["exception"] = describe(error)

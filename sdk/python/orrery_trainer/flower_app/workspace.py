@@ -1,6 +1,7 @@
 """A temporary copy of the project, in which apps run, so that their files reach neither the user's nor another run.
 
-Links or a patched `open` would not do: `torch.save` and XGBoost write from C.
+Links or a patched `open` would not do: `torch.save` and XGBoost write from C. Only folders outside the project,
+which may be of any size, are linked. Their files are copied before a write that Python or native_writers.py reports.
 """
 import contextlib
 import os
@@ -8,9 +9,11 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import traceback
 from pathlib import Path
 
-from .problems import Problem
+from .native_writers import NativeWriters
+from .problems import Problem, is_app
 
 BYTES_MAX = 4 * 2**30
 FILES_MAX = 200_000
@@ -19,6 +22,7 @@ WATCHED_FILES_MAX = 200
 _SKIPPED_NAMES = {".git", "__pycache__", "node_modules", ".mypy_cache", ".pytest_cache", ".ruff_cache", ".orrery"}
 # A folder with one of these is a Python environment or the output of Orrery.
 _SKIPPED_MARKS = ("pyvenv.cfg", "conda-meta", "scenario.resolved.yaml")
+_HUNTS_MARKS = ("ledger.sqlite", "recent", "latest-failure.json")
 _FOLDER = ()
 
 
@@ -32,6 +36,11 @@ def _stamp(entry: os.DirEntry) -> tuple:
 def _list(folder: str) -> dict:
     with os.scandir(folder) as entries:
         return {entry.name: _stamp(entry) for entry in entries}
+
+
+def _stack() -> list:
+    """The frames of the calling thread, innermost first."""
+    return [frame for frame, _ in traceback.walk_stack(sys._getframe(1))]
 
 
 def remove(path: str) -> None:
@@ -56,7 +65,9 @@ class Workspace:
         self._listings: dict[str, dict] = {}
         self._watched = {""}
         self._bytes = self._files = 0
-        self._has_downloaded = False
+        self._downloader = None  # The frame of the app's function that last made a GET request.
+        self._downloaded: set[str] = set()
+        self._restored: set[str] = set()
 
         self._copy("")
         self._link_neighbours()
@@ -66,6 +77,7 @@ class Workspace:
                 left -= 1 + len(self._listings[folder])
                 self._watched.add(folder)
         sys.addaudithook(self._observe)
+        sys.meta_path.insert(0, NativeWriters(self._prepare_write))
 
     def _copy(self, path: str) -> None:
         source, target = self._source / path, os.path.join(self.root, path)
@@ -81,9 +93,11 @@ class Workspace:
             real = source.resolve()
             is_inside = real.is_relative_to(self._source)
             os.symlink(Path(self.root, real.relative_to(self._source)) if is_inside else real, target)
+            self._watched -= {folder for folder in self._watched if f"{folder}/".startswith(f"{path}/")}
         elif source.is_dir() and str(source) != self._top:
             names = set(os.listdir(source)) - _SKIPPED_NAMES
-            if path == "" or names.isdisjoint(_SKIPPED_MARKS):
+            marks = _HUNTS_MARKS if source.name == "hunts" else _SKIPPED_MARKS
+            if path == "" or names.isdisjoint(marks):
                 os.makedirs(target)
                 for name in sorted(names):
                     with contextlib.suppress(FileNotFoundError):  # A hunt writes into the project meanwhile.
@@ -100,28 +114,74 @@ class Workspace:
             source, copy = source.parent, copy.parent
 
     def _observe(self, event: str, arguments: tuple) -> None:
-        if event == "urllib.Request":
-            self._has_downloaded |= arguments[3] == "GET"
-        elif event in ("os.mkdir", "os.remove", "os.rename") or (event == "open" and arguments[2] & os.O_ACCMODE):
+        if event == "urllib.Request" and arguments[3] == "GET":
+            self._downloader = next((frame for frame in _stack() if is_app(frame.f_code.co_filename)), None)
+        elif event in ("shutil.rmtree", "os.truncate") or (event == "open" and arguments[2] & os.O_ACCMODE):
+            self._prepare_write(arguments[0])
+        elif event in ("os.mkdir", "os.rmdir", "os.remove", "os.rename"):
             for path in arguments[: 2 if event == "os.rename" else 1]:
-                if not isinstance(path, int):
-                    inner = os.path.abspath(os.fsdecode(path)).removeprefix(self.root + "/")
-                    self._watched.update(one for one in (inner, os.path.dirname(inner)) if one in self._listings)
+                self._prepare_write(path, follows_link=False)
+
+    def _prepare_write(self, path, follows_link: bool = True) -> None:
+        """Keeps a write within the copy, and watches its folder. `follows_link` is about the path's last name."""
+        if isinstance(path, int):
+            return
+        path = Path(os.fsdecode(path)).absolute()
+        if not str(path).startswith(self._top):
+            return
+        real = self._resolve(path) if follows_link else os.path.join(self._resolve(path.parent), path.name)
+
+        inner = real.removeprefix(self.root + "/")
+        self._watched.update(one for one in (inner, os.path.dirname(inner)) if one in self._listings)
+        if self._downloader is not None and self._downloader in _stack():
+            self._downloaded.update([inner, *map(str, Path(inner).parents)])
+
+    def _resolve(self, path: Path) -> str:
+        """The real path, after each link on the way that leads out of the copy has been replaced."""
+        real, inside = "/", self._top + "/"
+        for name in path.parts:
+            real = os.path.normpath(os.path.join(real, name))
+            if os.path.islink(real):
+                target = os.path.realpath(real)
+                leads_out = real.startswith(inside) and not target.startswith(inside)
+                if leads_out and (os.path.isdir(target) or os.path.isfile(target)):
+                    self._replace_link(real, target)
+                else:
+                    real = target
+        return real
+
+    def _replace_link(self, link: str, target: str) -> None:
+        """Replaces a link by a copy of its file, or by a folder of links. That does not count as a change."""
+        os.remove(link)
+        if os.path.isdir(target):
+            os.mkdir(link)
+            for name in os.listdir(target):
+                os.symlink(f"{target}/{name}", f"{link}/{name}")
+        else:
+            shutil.copy2(target, link)
+
+        inner = link.removeprefix(self.root + "/")
+        folder, name = os.path.split(inner)
+        if name in self._listings.get(folder, ()):
+            self._listings[folder][name] = _list(os.path.dirname(link))[name]
+            if os.path.isdir(link):
+                self._listings[inner] = _list(link)
 
     def changes(self) -> "list[str]":
         """The paths that are new, changed or gone. A new folder stands for all that is in it."""
-        changed = []
+        changed, downloaded = [], self._downloaded - self._restored
         for folder in sorted(self._watched):
             try:
                 before, now = self._listings[folder], _list(f"{self.root}/{folder}")
             except (FileNotFoundError, NotADirectoryError):
                 continue  # The folder is a change of its parent.
-            if self._has_downloaded:
+            if downloaded:
                 # A data set that is fetched on first use stays, or each node of each run would fetch it again.
-                before.update({name: now[name] for name in now.keys() - before.keys()})
+                added = now.keys() - before.keys()
+                before.update({name: now[name] for name in added if os.path.join(folder, name) in downloaded})
             if now != before:
                 changed += [os.path.join(folder, name) for name in {*before, *now} if before.get(name) != now.get(name)]
-        self._has_downloaded = False
+        self._downloader, self._downloaded, self._restored = None, set(), set()
         return sorted(changed)
 
     def revert(self, paths: "list[str]") -> None:
@@ -144,6 +204,7 @@ class Workspace:
         return paths
 
     def put_back(self, paths: "list[str]") -> None:
+        self._restored.update(paths)
         for index, path in enumerate(paths):
             remove(f"{self.root}/{path}")
             if os.path.lexists(f"{self._top}/{index}"):
@@ -176,7 +237,8 @@ class Workspace:
         """The inverse of `read`."""
         for path, content in files.items():
             target = Path(self.root, path)
-            assert target.parent.resolve().is_relative_to(self.root) and target.name != "..", path
+            self._restored.add(path.rstrip("/"))
+            assert Path(self._resolve(target.parent)).is_relative_to(self.root) and target.name != "..", path
             remove(str(target))
             if path.endswith("/"):
                 target.mkdir()

@@ -249,7 +249,8 @@ class ScenarioSearch implements SharedSearch {
     } else if (known.run === null) {
       this.#finds.set(cause, { ...known, run });
     }
-    this.#control.noteFailure({ isFatal: verdict === 'crash' && this.planned.scenario.isProject === true });
+    // A project that hangs or kills its process would do so in most runs. Other scenarios go on.
+    if (verdict === 'crash' && this.planned.scenario.isProject === true) this.stop('first');
     this.#failed();
   }
 

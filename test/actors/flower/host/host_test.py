@@ -24,7 +24,10 @@ class InProject(unittest.TestCase):
         top = Path(tempfile.mkdtemp())
         cls.addClassCleanup(shutil.rmtree, top)
         cls.folder = shutil.copytree(CASES, top / "my app")
-        for path in ("notes.txt", "model.pt", "../neighbour.txt"):
+        cls.outside = ("../neighbour.txt", "../models/best.pt", "../models/earlier/first.pt")
+        (cls.folder / "linked").symlink_to("../models")
+        for path in ("notes.txt", "model.pt", "hunts/ledger.sqlite", *cls.outside):
+            (cls.folder / path).parent.mkdir(exist_ok=True)
             (cls.folder / path).write_text("old")
         cls.host = cls.start()
 
@@ -41,6 +44,9 @@ class InProject(unittest.TestCase):
         run = self.run_case(*case, **options)
         self.assertIsNone(run.end.get("exception"))
         return json.loads(run.files["result.json"])
+
+    def check_outside_is_unchanged(self):
+        self.assertEqual({(self.folder / path).read_bytes() for path in self.outside}, {b"old"})
 
     def check_draws(self, server, client):
         first = self.result(server, client)
@@ -73,7 +79,7 @@ class Apps(InProject):
         self.assertEqual(rows, [{"source": "client", "values": {"num-examples": 1, "part": 0.5}}])
 
     def test_globals_and_files_reach_no_other_node_run_or_user(self):
-        before = {path: path.read_bytes() for path in self.folder.iterdir()}
+        before = {path: path.read_bytes() for path in self.folder.glob("*.*")}
         for _ in range(2):
             self.assertEqual(self.run_case("write").files, {
                 "lifespan.txt": b"left",
@@ -81,7 +87,23 @@ class Apps(InProject):
                 "output/log.txt": b'[[1, 1, "old+"]]\n[[1, 2, "old++"], [1, 1, "old+"]]\n',
                 "result.json": b'[1, false, "old"]',
             })
-        self.assertEqual({path: path.read_bytes() for path in self.folder.iterdir()}, before)
+        self.assertEqual({path: path.read_bytes() for path in self.folder.glob("*.*")}, before)
+
+    def test_writes_through_links_stay_in_the_copy(self):
+        self.assertEqual(self.result("ask_again", "write_through_links"), ["old+", "old++", "old+"])
+        self.assertEqual(self.run_case("write_through_links").files["linked/best.pt"], b"old+")
+        self.check_outside_is_unchanged()
+
+    def test_each_process_has_its_own_environment(self):
+        self.assertEqual(self.result("set_variable_around", "set_variable"), ["+", "+", "+", "++"])
+
+    def test_the_copy_has_downloads_but_no_files_of_nodes_or_hunts(self):
+        self.assertEqual(self.result("ask_again", "download_and_log"), ["+", "++", "+"])
+        self.assertEqual({"data", "own.txt", "hunts"} & set(self.result("list_files")), {"data"})
+
+    def test_an_exception_in_another_thread_is_reported(self):
+        for head in (self.run_case("fail_in_thread").end, self.run_case("ask", "fail_in_thread").clients[0]):
+            self.assertEqual(head["exception"]["place"], place_of("absent.csv"))
 
     def test_an_open_file_is_flushed_and_does_not_name_the_copy(self):
         self.assertEqual(self.run_case("leave_log_open").files["open.txt"], b"./model.pt\n")
@@ -191,6 +213,10 @@ class Starts(InProject):
 class Torch(InProject):
     def test_draws_are_seeded_after_a_late_import(self):
         self.check_draws("draw_torch_around", "draw_torch")
+
+    def test_saves_through_links_stay_in_the_copy(self):
+        self.assertIn("linked/best.pt", self.run_case("save_torch_through_links").files)
+        self.check_outside_is_unchanged()
 
     def test_loaders_tensorboard_and_saved_models_repeat(self):
         first, second = (self.run_case("use_torch_tools", "use_torch_tools") for _ in range(2))

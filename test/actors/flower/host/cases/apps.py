@@ -7,9 +7,11 @@ import os
 import queue
 import random
 import secrets
+import shutil
 import sys
 import threading
 import time
+import urllib.request
 import uuid
 from pathlib import Path
 
@@ -156,6 +158,56 @@ def use_threads(grid):
 
 def fail(_):
     Path(__file__).with_name("absent.csv").read_text()
+
+
+def fail_in_thread(source):
+    threading.Thread(target=fail, args=[source]).start()
+    time.sleep(1)
+
+
+def write_through_links(_):
+    for path in ("../neighbour.txt", "../models/best.pt", "linked/best.pt"):
+        with open(path, "w" if path.startswith("..") else "a") as file:
+            file.write("+")
+    for folder in ("linked/earlier", "../models/earlier"):
+        shutil.rmtree(folder, ignore_errors=True)
+    return Path("linked/best.pt").read_text()
+
+
+def ask_again(grid):
+    return ask(grid, (2, 2, 3))
+
+
+def set_variable(_):
+    os.environ["MARKS"] = os.environ.get("MARKS", "") + "+"
+    return os.environ["MARKS"]
+
+
+def set_variable_around(grid):
+    return [set_variable(grid), *ask(grid), set_variable(grid)]
+
+
+def download():
+    os.makedirs("data", exist_ok=True)
+    urllib.request.urlretrieve("data:,rows", "data/rows.csv")
+
+
+def download_and_log(_):
+    download()
+    with open("own.txt", "a") as file:
+        file.write("+")
+    return Path("own.txt").read_text()
+
+
+def list_files(_):
+    return sorted(os.listdir())
+
+
+def save_torch_through_links(_):
+    import torch
+
+    torch.save(1, "../models/best.pt")
+    torch.save(1, f=Path("linked/best.pt"))
 
 
 def spin(_):

@@ -59,6 +59,25 @@ def pause_after_counting(strategy, grid: Grid) -> None:
     strategy.num_fit_clients = wait_for_loss
 
 
+def pause_after_counting_restart(grid: Grid) -> None:
+    """Delays the first count until a node has restarted, and its result until the node's old id is offline."""
+    node_ids = grid.get_node_ids
+
+    def wait_for_change(before: list) -> list:
+        while len(now := list(node_ids())) == len(before):
+            time.sleep(1)
+        return now
+
+    def count_once() -> list:
+        grid.get_node_ids, first = node_ids, list(node_ids())
+        print("The server pauses.", flush=True)
+        counted = wait_for_change(first)
+        wait_for_change(counted)
+        return counted
+
+    grid.get_node_ids = count_once
+
+
 @app.main()
 def main(grid: Grid, context: Context) -> None:
     config = context.run_config
@@ -71,6 +90,8 @@ def main(grid: Grid, context: Context) -> None:
     }
 
     if takes_messages(config["subject"]):
+        if config["pauses"]:
+            pause_after_counting_restart(grid)
         first = ArrayRecord([task.first_model(config["subject"])])
         result = make_strategy(name, config).start(grid, first, config["rounds"], config["timeout"])
         if config["prints-model"]:
