@@ -37,6 +37,14 @@ describe('a hunt in processes', () => {
     expect(await huntIn(folder, await planOf(files[2]!, '1..2'))).toMatchObject({ made: 0, known: 2 });
   });
 
+  it('gives up a project only after several lost runs', async () => {
+    const folder = temporaryFolder();
+    const plan = await planOf(writeScenario(folder, { ...mischief, mischief: { deed: 'die' } }), '1..8');
+    const { made } = await huntIn(folder, { ...plan, scenarios: [{ ...plan.scenarios[0]!, isProject: true }] });
+    expect(made).toBeGreaterThanOrEqual(3);
+    expect(made).toBeLessThan(8);
+  });
+
   it('takes two roles from one file, as the counterexamples of `orrery check` name them', async () => {
     const folder = temporaryFolder();
     const roleFile = fileURLToPath(new URL('../../../examples/single-copy-register.ts', import.meta.url));
