@@ -76,6 +76,7 @@ async function planAndConduct(
   for (const note of planned.notes) tell(note);
   if (planned.plan.scenarios.some(({ isProject }) => isProject)) {
     tell(`A run may take ${runSeconds} s. For a slower project, use less data or raise --run-seconds.`);
+    tell('Runs use a copy of the project, but can overwrite files outside it and in linked folders.');
   }
 
   const settings = {

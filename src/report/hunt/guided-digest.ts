@@ -34,7 +34,7 @@ const growingShareMin = 0.01;
 const endWords: Readonly<Record<SearchEnd, string>> = {
   time: '',
   runs: '',
-  first: ', ended by --first',
+  first: ', ended at a failure',
   finds: ', ended at the limit of distinct failures',
   interrupted: ', interrupted',
   lost: ', ended because its processes were lost',
