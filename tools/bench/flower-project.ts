@@ -5,6 +5,7 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import type { Figure } from './figure.ts';
 import { hasPackages, measureCommand, orrery, python } from './flower.ts';
 import { spreadOf } from './spread.ts';
@@ -12,6 +13,7 @@ import { spreadOf } from './spread.ts';
 const project = join(import.meta.dirname, '..', '..', 'test', 'actors', 'flower', 'projects', 'numpy');
 /** As many as a hunt has by default. */
 const huntedSeeds = 1_000;
+const failedShareMax = 0.02;
 const weightTolerance = 1e-5;
 
 function inNewFolder<Result>(act: (folder: string) => Result): Result {
@@ -24,10 +26,16 @@ function inNewFolder<Result>(act: (folder: string) => Result): Result {
   }
 }
 
-/** Gives runs a processor second. A hunt that finds a failure throws. */
+/** Gives runs a processor second. A few seeds may fail, since Flower's own `sample_nodes` can wait forever. */
 function measureHunt(seeds: number): number {
   const command = [process.execPath, orrery, 'hunt', 'app', '--seeds', `1..${seeds}`, '--jobs', '1', '--quiet'];
-  return seeds / inNewFolder((folder) => measureCommand(folder, command)).seconds;
+  const verdicts = [exitCodes.pass, exitCodes.fail];
+  const { seconds, output } = inNewFolder((folder) => measureCommand(folder, command, verdicts));
+
+  const [, runs, failed] = /^hunt=.* runs=(\d+) known=0 failed=(\d+)/mu.exec(output) ?? [];
+  const isRepresentative = Number(runs) === seeds && Number(failed) <= seeds * failedShareMax;
+  if (!isRepresentative) throw new Error(`the hunt ended early, or too many of its runs failed:\n${output}`);
+  return seeds / seconds;
 }
 
 /** The speed of a hunt with the default faults. */

@@ -70,7 +70,11 @@ function writeJob(folder: string, count: number, rounds: number): void {
 }
 
 /** Runs a command with loopback only, and gives the usage of all its processes and its standard output. */
-export function measureCommand(folder: string, command: readonly string[]): Measured {
+export function measureCommand(
+  folder: string,
+  command: readonly string[],
+  exitCodes: readonly number[] = [0],
+): Measured {
   // Ray asks the metadata services of clouds where it runs, even without telemetry, unless this file in its home says
   // so.
   writeFileSync(join(folder, 'ray_bootstrap_config.yaml'), 'provider: { type: local }\n');
@@ -93,7 +97,8 @@ export function measureCommand(folder: string, command: readonly string[]): Meas
     encoding: 'utf8',
     maxBuffer: 2 ** 26,
   });
-  if (status !== 0) throw new Error(`${command.join(' ')} failed:\n${stdout}${stderr}`);
+  if (status === null || !exitCodes.includes(status) || stdout === '')
+    throw new Error(`${command.join(' ')} failed:\n${stdout}${stderr}`);
   return JSON.parse(stdout) as Measured;
 }
 
