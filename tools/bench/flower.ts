@@ -97,8 +97,9 @@ export function measureCommand(
     encoding: 'utf8',
     maxBuffer: 2 ** 26,
   });
-  if (status === null || !exitCodes.includes(status) || stdout === '')
+  if (status === null || !exitCodes.includes(status) || stdout === '') {
     throw new Error(`${command.join(' ')} failed:\n${stdout}${stderr}`);
+  }
   return JSON.parse(stdout) as Measured;
 }
 
