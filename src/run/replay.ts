@@ -5,7 +5,7 @@
  * A stored run may have been edited, or made by other code (other-code.ts); either way the first difference is named by
  * its sequence number, and nothing is written into the folder.
  */
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
 import { firstDifference } from '../judge/first-difference.ts';
 import { lacksOnlyNotes } from '../judge/notes.ts';
@@ -15,6 +15,7 @@ import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { dataSourceOf } from '../scenario/data/data-sources.ts';
 import { digestOfFile } from '../scenario/prepare.ts';
+import { hasProgramChanged, programFilesOf, programOf } from '../scenario/programs.ts';
 import { notesOnStoredPrograms } from '../scenario/stored-programs.ts';
 import { findingOfDifference } from './difference.ts';
 import { firstUnfoldedRecord } from './fold-trace.ts';
@@ -41,6 +42,10 @@ export async function replayFolder(
     requireSameModels(stored, scenario, folder);
     if (stored.verdict.world !== 'sim') return await replayLive(stored, scenario, request, folder);
     for (const note of notesOnPrograms(stored, scenario)) request.onNote?.(note);
+    if (hasProjectChanged(scenario)) {
+      request.onNote?.('The project has changed since this run. A replay uses the recorded answers of the old code.');
+      request.onNote?.(`To run it as it is now: ${againLine(relative('.', stored.path))}`);
+    }
     const result = await executeAgain(scenario, request, again, folder);
     // A replay that could not continue, for example because a stored answer is missing, has shown no difference.
     if (result.verdict.partial === true || result.verdict.verdict === 'invalid') return { ...result, folder: null };
@@ -63,6 +68,11 @@ function notesOnPrograms({ verdict }: OpenRun, { scenario, file }: StoredScenari
   const ofPrograms = notesOnStoredPrograms(scenario.roles, file);
   const ofNode = otherNodeWords(verdict);
   return [ofPrograms, ofNode === undefined ? [] : `Note that ${ofNode}.`].flat();
+}
+
+function hasProjectChanged({ scenario, file, files }: StoredScenario): boolean {
+  const isProject = programOf(files)?.definition.pythonProject !== undefined;
+  return isProject && hasProgramChanged(scenario, file, programFilesOf(files));
 }
 
 /** A run folder has no copy of a language model, only the digest of its manifest. */

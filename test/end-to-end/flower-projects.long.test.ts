@@ -58,6 +58,38 @@ test('the printed commands lead from a find to a small scenario, and a copied ru
   expect(existsSync(pidFile)).toBe(false);
 });
 
+test('why shows a spare fault that hit, and replay notices a mended project', async () => {
+  const faults = [0, 1].map((n) => ({
+    id: `f${n}`,
+    at: '1s',
+    compute: { nodes: { id: `supernode-0${n}` }, fail: '100%' },
+    for: '2m',
+  }));
+  writeFileSync(join(folder, 'two.yaml'), JSON.stringify({ flower: { project: '.' }, faults }));
+  await run('run two.yaml --no-report', 20);
+  expect(await run('why latest', 0)).toMatch(/fault f\d \(not needed\)/u);
+
+  mendFlowerProject(folder);
+  const replayed = await run('replay latest', 20);
+  expect(replayed).toContain('The project has changed');
+  await run(`${printedCommand('run', replayed)} --no-report`, 0);
+});
+
+test.each(['--seeds 1..1', '--search guided --first --runs 2'])(
+  'a hunt with %s notices too few nodes',
+  async (flags) => {
+    insertBefore(folder, 'wards/server_app.py', 'fraction_evaluate', 'min_available_nodes=4, ');
+    const output = await run(`hunt . ${flags} --jobs 1 --set limits.virtualTime=10m`, 20);
+    expect(output).toMatch(/began no round.* 3 SuperNodes online.*without faults: --set nodes\.supernode=N/u);
+  },
+);
+
+test('a hunt notices a native crash, names its line and says that it stopped', async () => {
+  plantInClient('import os; os.abort()');
+  const output = await run('hunt . --seeds 1..9 --jobs 1', 20);
+  expect(output).toMatch(/stopped early.*SIGABRT at wards\/client_app\.py:11/su);
+});
+
 test.each(['run . --twice', 'hunt . --seeds 1..2 --jobs 1'])(
   '%s reports a result that depends on the process',
   async (line) => {

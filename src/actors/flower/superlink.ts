@@ -1,5 +1,6 @@
 /** The SuperLink with its ServerApp. fleet.ts serves the SuperNodes, grid.ts the app, and this file keeps the time. */
 import { assert } from '../../kernel/assert.ts';
+import { counted } from '../../kernel/plain-words.ts';
 import { Step } from '../../kernel/step.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { expiryOf } from '../../protocols/flower/link-state.ts';
@@ -52,6 +53,20 @@ function settle(step: LinkStep): void {
 
   step.set({ alarmAtUs: dueUs });
   step.arm(alarmTimer, Math.max(1, dueUs - step.mono));
+}
+
+/** An app that awaits no reply usually waits for nodes. Only its own code knows for how many. */
+function describeWait(context: LinkContext): string | undefined {
+  const { wait, round } = context;
+  if (wait === null) return undefined;
+
+  const waits = `waits at ${wait.place} with ${counted(listOnline(context).length, 'SuperNode')} online`;
+  if (wait.ids.length > 0) return `the ServerApp ${waits}`;
+
+  const remedy = '--set nodes.supernode=N';
+  return round.number === 0
+    ? `the ServerApp began no round, and ${waits}. It may need more, even without faults: ${remedy}`
+    : `the ServerApp ${waits}. If it does so without faults too, give it more: ${remedy}`;
 }
 
 const { actions } = stepActions(
@@ -108,10 +123,7 @@ export const superlink = defineRole({
   knows: [],
   tasks: [serverTask],
   concludes: true,
-  describeWait(context) {
-    const { wait } = context as LinkContext;
-    return wait === null ? undefined : `the ServerApp waits at ${wait.place}`;
-  },
+  describeWait: (context) => describeWait(context as LinkContext),
   ticks: true,
   whyNotLive,
   whyNotStopped,

@@ -275,6 +275,7 @@ function tell(
     cut: causalSliceOf(log, details, options),
     faults: request.scenario.faults,
     isAbsence: focus === null,
+    isNarrated: seen.narration !== undefined,
     programNodes: programNodesOf(request.scenario),
     programs: seen.programs,
     property: propertyNamed(request.scenario, request.registry, finding.property),

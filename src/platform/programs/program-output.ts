@@ -46,3 +46,15 @@ export function adviceOnModule(output: string): string {
   const command = `pip install ${dot === '' ? '' : '--upgrade '}${distributions.get(module) ?? module}`;
   return `. Unless it is a file of yours, install it for the Python of this command: ${command}`;
 }
+
+/**
+ * Divides the output of a project's Python where `faulthandler` reports a crash. `place` is the innermost line of the
+ * project in that report.
+ */
+export function splitAtCrash(output: string): { readonly before: string; readonly place?: string } {
+  const start = output.search(/Fatal Python error: (?:Aborted|Segmentation|Bus|Illegal|Floating)/u);
+  if (start < 0) return { before: output };
+
+  const frame = /\/orrery-flower-\w+\/(?:up\/)*project\/([^"\n]+)", line (\d+)/u.exec(output.slice(start));
+  return { before: output.slice(0, start), ...(frame && { place: printable(`${frame[1]}:${frame[2]}`) }) };
+}

@@ -19,7 +19,7 @@ import {
 } from '../../kernel/programs.ts';
 import { guardProcess } from '../guard.ts';
 import { programEnvironment } from './program-environment.ts';
-import { adviceOnModule, linesOf } from './program-output.ts';
+import { adviceOnModule, linesOf, splitAtCrash } from './program-output.ts';
 import { allocateReply } from './reply-memory.ts';
 import { pipedBytesMax, SharedFiles } from './shared-files.ts';
 import { launchAt } from './site-command.ts';
@@ -103,10 +103,12 @@ export class ProgramProcess {
     });
     this.#ended = new Promise((resolve) =>
       child.on('close', (code, signal) => {
-        const last = quoted(linesOf(this.#output).at(-1) ?? '') + adviceOnModule(this.#output.slice(-lastWordsMax));
-        this.#fail(
-          `${signal === null ? `ended with code ${code}` : `was ended by ${signal}`}${last === '' ? '' : `: ${last}`}`,
-        );
+        const crash = python === undefined ? undefined : splitAtCrash(this.#output);
+        const output = crash?.before ?? this.#output;
+        const last = quoted(linesOf(output).at(-1) ?? '') + adviceOnModule(output.slice(-lastWordsMax));
+        const how = signal === null ? `ended with code ${code}` : `was ended by ${signal}`;
+        const where = crash?.place === undefined ? '' : ` at ${crash.place}`;
+        this.#fail(`${how}${where}${last === '' ? '' : `: ${last}`}`);
         this.#files.remove();
         resolve();
       }),

@@ -56,13 +56,23 @@ const weightsStayFinite: Property<null> = property({
   },
 });
 
-const serverEnds: Property<null> = property({
+const serverEnds: Property<{ hasPythonFailed: boolean }> = property({
   name: 'the ServerApp ends',
   kind: 'eventually',
-  watches: ['flower-waiting', 'flower-ended'],
-  start,
-  observe(_, observation) {
+  watches: ['flower-waiting', 'flower-ended', 'flower-python-failed', 'flower-unrepeatable'],
+  hearsAdversaries: true,
+  start: (): { hasPythonFailed: boolean } => ({ hasPythonFailed: false }),
+  observe(state, observation) {
+    if (
+      observation.kind === 'flower-python-failed' ||
+      observation.kind === 'flower-unrepeatable' ||
+      state.hasPythonFailed
+    ) {
+      state.hasPythonFailed = true;
+      return { ...irrelevant, isInconclusive: true, because: 'Python failed first' };
+    }
     if (observation.kind === 'flower-ended') return satisfied;
+
     const { place, replies, online } = observation.data;
     const awaited = replies === 0 ? '' : ` for the replies to ${counted(replies, 'message')}`;
     const words = `waits at ${place}${awaited}, with ${counted(online, 'node')} online`;

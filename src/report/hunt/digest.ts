@@ -80,3 +80,8 @@ export function withoutBuiltIn(properties: readonly string[]): string[] {
 }
 
 export const vacuousAdvice = 'hunt longer, or change the scenario so that what it expects can happen';
+
+/** The message of a project's failure. A stall begins with what the app waits for, which is its second line. */
+export function describeProjectFailure({ verdict, message }: Pick<DigestFailure, 'verdict' | 'message'>): string {
+  return verdict === 'stalled' ? message.slice(message.indexOf('\n') + 1) : message;
+}

@@ -13,10 +13,12 @@ import {
 } from '../../analysis/hunt/guided/outcome.ts';
 import type { SearchTally } from '../../analysis/search/types.ts';
 import { grouped } from '../../kernel/plain-words.ts';
+import { findProjectSystem } from '../../scenario/overrides.ts';
 import { roleFilesOf } from '../../scenario/role-files.ts';
 import {
   amount,
   commandLine,
+  describeProjectFailure,
   vacuousAdvice,
   withoutBuiltIn,
   type DigestFact,
@@ -82,12 +84,13 @@ function firstWords(spent: SpentTime | null): string {
 }
 
 function failuresOf(outcome: SearchOutcome): DigestFailure[] {
-  const { finds, lost } = outcome;
+  const { finds, lost, subject } = outcome;
+  const isProject = findProjectSystem(subject.root, subject.registry.systems) !== undefined;
   const found = finds.map(({ verdict, finding: { property, message }, shape, faults, run, path }) => ({
     verdict,
     property,
     shape,
-    message,
+    message: isProject ? describeProjectFailure({ verdict, message }) : message,
     origin: `${run === null ? 'an earlier find that still fails' : `run ${grouped(run)}`}, ${amount(faults, 'fault')}`,
     commands: ['run', 'shrink', 'why'].map((verb) => commandLine([verb, path])),
   }));

@@ -12,6 +12,7 @@ import { coverageShares, neverTaken } from './coverage.ts';
 import {
   amount,
   commandLine,
+  describeProjectFailure,
   vacuousAdvice,
   withoutBuiltIn,
   type DigestFact,
@@ -39,9 +40,10 @@ export function seedsDigest(results: HuntResults, folder: string | undefined): S
       name,
       source: { file, root: opened.root, roleFiles: roleFiles.map(({ path }) => path) },
       verdict,
-      headline: headlineOf(results, tally),
+      headline: headlineOf(results, tally) + (scenario.isProject ? describeStop(results, tally) : ''),
       failures: tally.failures.map((failure) => ({
         ...failure,
+        ...(scenario.isProject && { message: describeProjectFailure(failure) }),
         origin: `${amount(failure.runs, 'run')}, first with seed ${failure.firstSeed}`,
         commands: Object.values(pasteLines(scenario, failure.firstSeed)),
       })),
@@ -68,6 +70,12 @@ function headlineOf({ plan: { seeds }, interrupted }: HuntResults, { runs, failu
   const effort = `${part}${amount(seeds.length, 'run')} (seeds ${huntSeedsText(seeds)})${interrupted ? ', interrupted' : ''}`;
   if (failures.length === 0) return `no failure in ${effort}; that is no proof`;
   return `${amount(failures.length, 'distinct failure')} in ${effort}`;
+}
+
+/** The end of a project's headline, if a crash has left seeds untried. */
+function describeStop({ plan }: HuntResults, { runs, failures }: HuntTally): string {
+  const hasStopped = runs < plan.seeds.length && failures.some(({ verdict }) => verdict === 'crash');
+  return hasStopped ? '; stopped early, since a crash ends the hunt of a project' : '';
 }
 
 function factsOf(root: SourceNode, tally: HuntTally, coverage: readonly RoleTally[]): DigestFact[] {

@@ -111,7 +111,7 @@ describe('the default checks', () => {
     const { broken } = await runPlanted({ flower: planting('unrepeatable') }, ({ kind }) => {
       if (kind === 'flower-collected') void stopIdlePrograms();
     });
-    expect(broken).toEqual(['nondeterministic: Python repeats itself']);
+    expect(broken).toEqual(['nondeterministic: Python repeats itself', 'vacuous: the ServerApp ends']);
   });
 
   test('tell failures apart by their exceptions, and not by their faults', async () => {

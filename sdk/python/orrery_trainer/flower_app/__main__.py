@@ -1,4 +1,5 @@
 """Checks that Flower is there, and serves the calls of `host.py` until the input ends."""
+import faulthandler
 import gc
 import importlib
 import os
@@ -54,6 +55,7 @@ def _serve(folder: str) -> None:
 
 
 if __name__ == "__main__":
+    faulthandler.enable(all_threads=False)  # Prints the stack if a native library crashes.
     gc.disable()  # Until the libraries are imported.
     # `_exit` does not wait for the threads that apps have left.
     try:

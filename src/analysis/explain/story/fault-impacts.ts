@@ -86,14 +86,17 @@ function scoreRelevance({ need, held, messages }: FaultImpact, disputed: Dispute
   return (held.length > 0 ? 2 : 0) + (hasHitValue ? 1 : 0);
 }
 
+const hasHit = ({ strikes, messages }: FaultImpact): boolean => strikes.length + messages.length > 0;
+
 /** Whether the failure needs a fault, or may need it. */
-const mayBeNeeded = ({ need, strikes, messages }: FaultImpact): boolean =>
-  need === 'untested' ? strikes.length + messages.length > 0 : need !== 'spare';
+const mayBeNeeded = (impact: FaultImpact): boolean =>
+  impact.need === 'untested' ? hasHit(impact) : impact.need !== 'spare';
 
 /** The faults to tell in full, the others that touched a disputed value, and the rest that may be needed. */
 export function rankFaults(
   impacts: readonly FaultImpact[],
   disputed: Disputed,
+  isEveryHitRelevant = false,
 ): Record<'main' | 'relevant' | 'background', FaultImpact[]> {
   const relevance = new Map(impacts.map((impact) => [impact, scoreRelevance(impact, disputed)]));
   const candidates = impacts.filter(mayBeNeeded);
@@ -106,9 +109,11 @@ export function rankFaults(
     .slice(0, Math.min(mainFaultsMax, Math.max(usualMainFaultsMax, testedCount)));
 
   const others = impacts.filter((impact) => !main.includes(impact));
+  const isRelevant = (impact: FaultImpact): boolean =>
+    relevance.get(impact)! > 0 || (isEveryHitRelevant && hasHit(impact));
   return {
     main,
-    relevant: others.filter((impact) => relevance.get(impact)! > 0),
-    background: others.filter((impact) => relevance.get(impact) === 0 && mayBeNeeded(impact)),
+    relevant: others.filter(isRelevant),
+    background: others.filter((impact) => !isRelevant(impact) && mayBeNeeded(impact)),
   };
 }

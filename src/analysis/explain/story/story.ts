@@ -43,6 +43,8 @@ export interface Sources extends Evidence, FaultSources {
   readonly phases: readonly CallMoment[];
   /** Whether the failure is that something did not happen. Then no value is in dispute. */
   readonly isAbsence: boolean;
+  /** Whether the system tells the steps itself. They then show the effects of all faults, needed or not. */
+  readonly isNarrated?: boolean;
   /** Nodes whose steps only carry the messages of others. They are told if a fact is at one of them. */
   readonly carriers: ReadonlySet<NodeId>;
   readonly programNodes: ReadonlySet<NodeId>;
@@ -70,7 +72,8 @@ export function buildStory(sources: Sources): Story {
     .map((message) => ({ ...message, arrivals: message.arrivals.filter(({ at }) => at <= endAt) }));
   const firstHitsUs = [hits.strikes[0], messages.find(({ faults }) => faults.size > 0)].flatMap((hit) => hit?.at ?? []);
   const routine = new Routine([...steps.values()], firstHitsUs.length === 0 ? 0 : Math.min(...firstHitsUs));
-  const faults = rankFaults(collectFaultImpacts(sources, messages, mainMoves, routine), disputed);
+  const impacts = collectFaultImpacts(sources, messages, mainMoves, routine);
+  const faults = rankFaults(impacts, disputed, sources.isNarrated);
 
   const remarks = collectRemarks(sources, disputed, mainMoves, faults.main);
   const material = { ...sources, disputed, moves, routine, counterpart, remarks, mainFaults: faults.main };
@@ -82,7 +85,7 @@ export function buildStory(sources: Sources): Story {
     ...sources.calls.map((call): Moment => ({ ...call, event: null, mark: '>', reason: 'call', effects: [] })),
     ...stepMoments.filter(({ node }) => showsCarriers || !carriers.has(node)),
     ...faults.main.map((impact) => faultMoment(impact, 'fault', disputed)),
-    ...faults.relevant.map((impact) => faultMoment(impact, 'other fault', disputed)),
+    ...faults.relevant.map((impact) => faultMoment(impact, sources.isNarrated ? 'effect' : 'other fault', disputed)),
     ...faults.background.map((impact) => faultMoment(impact, 'background', disputed)),
     ...describeRandomLosses(messages, disputed, sources.cut),
   ].sort((a, b) => a.at - b.at);
