@@ -45,6 +45,7 @@ export class ProgramRunner {
   readonly #closing = new AbortController();
   readonly #named: string[] = [];
   #faults = 0;
+  #backendsStarted: Promise<void> | undefined;
 
   /** Live nodes keep no `answers`: their journals have the results. */
   constructor(program: Program | undefined, answers?: Answers) {
@@ -125,7 +126,7 @@ export class ProgramRunner {
   }
 
   async #compute(task: TaskDefinition, input: Value, given: ReadonlyMap<string, Uint8Array>): Promise<Computed> {
-    await startBackends();
+    await (this.#backendsStarted ??= startBackends());
     const answers: ProgramAnswer[] = [];
     for (;;) {
       const reached = attempt(task, input, given, answers);

@@ -8,6 +8,7 @@ import * as Schema from 'effect/Schema';
 import type { Wrapping } from '../../src/actors/adversaries/define.ts';
 import { chain } from '../../src/actors/chain/system.ts';
 import type { RoleDefinition } from '../../src/actors/define.ts';
+import { flower } from '../../src/actors/flower/system.ts';
 import { inference } from '../../src/actors/inference/system.ts';
 import { market } from '../../src/actors/market/system.ts';
 import { builtinRoles } from '../../src/actors/registry.ts';
@@ -121,7 +122,7 @@ function rolesOf({ roles = [], counts }: Simulation): RoleDefinition[] {
   // So would those of the other ways of training without their nodes.
   const learnsOtherwise = ({ protocols }: RoleDefinition): boolean =>
     protocols.some(({ records }) => 'round-finished' in records);
-  const unused = new Set([...chain.roles, ...market.roles, ...inference.roles]);
+  const unused = new Set([...chain.roles, ...market.roles, ...inference.roles, ...flower.roles]);
   return builtinRoles
     .filter((role) => !unused.has(role) && (role.name in counts || !learnsOtherwise(role)))
     .map((role) => roles.find(({ name }) => name === role.name) ?? role);

@@ -183,12 +183,10 @@ export const stripBytesFor = (batch: number): number => Math.max(24_576, 128 * b
 let instance: { readonly kernels: Kernels; readonly memory: WebAssembly.Memory } | undefined;
 let taken = false;
 let denseModule: WebAssembly.Module | undefined;
-let hasSimd: boolean | undefined;
 
 /** Whether this engine supports the WebAssembly SIMD instructions that the kernels need. */
 export function kernelsRunHere(): boolean {
-  hasSimd ??= canRunWasm(convolutionKernels);
-  return hasSimd;
+  return canRunWasm(convolutionKernels);
 }
 
 /** Gives this thread a compiled form of `denseKernels`, before its first computation. */

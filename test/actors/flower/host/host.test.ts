@@ -6,4 +6,4 @@ import { reportOn } from './run.ts';
 test('apps get their own time, threads, generators, globals and files', async (context) => {
   needs(context, 'flwr');
   expect(await reportOn('Apps')).toMatch(/\nOK\n/u);
-}, 300_000);
+});
