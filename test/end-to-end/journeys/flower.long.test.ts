@@ -12,7 +12,7 @@ import { installForFile } from './user.ts';
 
 const newUser = installForFile();
 
-test('a hunt finds the bug of a Flower project, why explains it, and the mended project is clean', async (context) => {
+test('flower: a hunt finds the bug of a project, why explains it, and the mended project is clean', async (context) => {
   needs(context, 'flwr');
   const user = newUser();
   writeFlowerProject(user.folder);

@@ -3,7 +3,6 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { postgresMissing, PostgresServer } from '../../support/postgres-server.ts';
-import { needs } from '../../support/python.ts';
 import { systemCases } from '../../support/system-cases.ts';
 import { expectToRecogniseFruit, fruitTable } from './fruit.ts';
 import { installForFile, type User } from './user.ts';
@@ -95,11 +94,10 @@ const journeys = globSync('*.test.ts', { cwd: import.meta.dirname })
   .join('');
 
 // A system without a journey of its own gets this one.
-for (const { system, tour, pythonModule } of systemCases) {
+for (const { system, tour } of systemCases) {
   if (journeys.includes(`\ntest('${system.name}: `)) continue;
 
-  test(`${system.name}: the scenario of its tour passes`, async (context) => {
-    if (pythonModule !== undefined) needs(context, pythonModule);
+  test(`${system.name}: the scenario of its tour passes`, async () => {
     const user = createUser();
     if ('text' in tour) {
       user.write('tiny.yaml', `name: tiny\ndraws: 2\n${tour.text.trim()}\n  - sometimes: ${tour.witness}\n`);
