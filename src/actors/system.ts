@@ -56,11 +56,14 @@ export interface ProjectDefaults {
   readonly words: ValueMap;
   /** What `chaos: true` means, which a hunt assumes. */
   readonly chaos: ValueMap;
-  /** Reads the text of the project's file. */
-  readonly read: (text: string) => {
+  /** Reads the text of the project's file. `readFile` gives that of another one of its files, or an empty text. */
+  readonly read: (
+    text: string,
+    readFile: (path: string) => Promise<string>,
+  ) => Promise<{
     readonly name: string | undefined;
     readonly nodes: Readonly<Record<string, number>>;
-  };
+  }>;
 }
 
 /** A metric of live nodes that only grows: the largest value of a field in some kinds of observation. */

@@ -48,10 +48,16 @@ export async function addProjectWords(root: SourceNode, file: string, system: Sy
   const kind = present(system.projectKind, `the kind of project of ${system.name}`);
   const folders = [textAt(root, ['programFolder']), textAt(root, [kind.section, 'project'])];
   const folder = folders.reduce((base, path) => (isAbsolute(path) ? path : join(base, path)), dirname(file));
-  const read = await readText(join(folder, kind.file), 'project file');
+  const readFile = async (path: string): Promise<string> => {
+    const read = await readText(join(folder, path), 'project file');
+    return read.kind === 'read' ? read.text : '';
+  };
 
   const { projectDefaults } = isUnloaded(system) ? await system.load() : system;
-  const stated = present(projectDefaults, `the defaults of ${system.name}`).read(read.kind === 'read' ? read.text : '');
+  const stated = await present(projectDefaults, `the defaults of ${system.name}`).read(
+    await readFile(kind.file),
+    readFile,
+  );
 
   // Several scenarios may name one project, and each needs its own folders of results.
   const isProjectFile = basename(file) === kind.file;

@@ -1,6 +1,6 @@
 /** Resolves the scenario argument of a command: a path, a name, or nothing. */
-import { existsSync, statSync } from 'node:fs';
-import { join, relative, resolve } from 'node:path';
+import { existsSync, lstatSync, realpathSync, statSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { printable, truncated } from '../kernel/plain-words.ts';
 import { shippedFolder } from '../scenario/data/data-folders.ts';
@@ -33,6 +33,13 @@ export function orShippedExample(file: string): string {
 function orMovedBenchmark(file: string): string {
   const moved = file.replace(/(?<=^|\/)bench\/scenarios\//u, 'tools/$&');
   return moved !== file && !existsSync(file) && existsSync(moved) ? moved : file;
+}
+
+/** The paths in a stored scenario begin at its own folder, not at a link to it such as runs/latest. */
+function followRunLink(file: string): string {
+  const isStored = basename(file) === 'scenario.resolved.yaml' && existsSync(file);
+  if (!isStored || !lstatSync(dirname(file)).isSymbolicLink()) return file;
+  return shownPath(join(realpathSync(dirname(file)), basename(file)));
 }
 
 async function ownScenarios(stem?: string): Promise<KnownScenario[]> {
@@ -106,7 +113,7 @@ export async function onlyScenario(verb: string, terminal: Terminal): Promise<st
  */
 export async function scenarioFile(argument: string, mayBeRun: boolean = false): Promise<string> {
   const isPath = !/^[\w-][\w.-]{0,200}$/u.test(argument) || /\.(?:ya?ml|json|[cm]?[jt]s)$/u.test(argument);
-  if (isPath) return (await projectFileIn(argument)) ?? orMovedBenchmark(argument);
+  if (isPath) return (await projectFileIn(argument)) ?? followRunLink(orMovedBenchmark(argument));
   const there = statSync(argument, { throwIfNoEntry: false });
   if (there?.isDirectory() === false) return argument;
   for (const find of [ownScenarios, shippedScenarios]) {

@@ -84,6 +84,25 @@ test.each(['--seeds 1..1', '--search guided --first --runs 2'])(
   },
 );
 
+test('a project without a number of nodes gets those that its strategy waits for, in its stored run too', async () => {
+  mendFlowerProject(folder);
+  insertBefore(folder, 'pyproject.toml', 'options.num-supernodes', '# ');
+  insertBefore(folder, 'wards/server_app.py', 'fraction_evaluate', 'min_available_nodes=6, ');
+  await run('hunt . --seeds 1..10 --jobs 1', 0);
+
+  const [trace] = /trace=\w+/u.exec(await run('run . --no-report', 0))!;
+  expect(await run('run runs/latest/scenario.resolved.yaml --no-report', 0)).toContain(trace);
+});
+
+test('an app that waits for ever for a restarted node shrinks to one fault', async () => {
+  const project = join(import.meta.dirname, '../actors/flower/planted');
+  writeFileSync(join(folder, 'hang.yaml'), JSON.stringify({ flower: { project, config: { bug: 'waits for ids' } } }));
+  const hunted = await run('hunt hang.yaml --first --jobs 1 --set limits.virtualTime=30m', 20);
+
+  const shrunk = await run(printedCommand('shrink', hunted), 0);
+  expect(await run(printedCommand('why', shrunk), 0)).toMatch(/waits at app\.py.*needs 1 of 1 fault/su);
+});
+
 test('a hunt notices a native crash, names its line and says that it stopped', async () => {
   plantInClient('import os; os.abort()');
   const output = await run('hunt . --seeds 1..9 --jobs 1', 20);

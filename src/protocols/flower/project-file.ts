@@ -1,7 +1,7 @@
 /**
- * Reads the name and the number of nodes from a Flower project's pyproject.toml.
+ * Reads the name and the number of nodes from the files of a Flower project.
  *
- * A scenario needs both before any Python starts. Python parses the whole file later, and reports what is wrong with it.
+ * A scenario needs both before any Python starts. Python parses the files later, and reports what is wrong with them.
  */
 
 /** What a project states about itself. */
@@ -9,11 +9,20 @@ export interface StatedProject {
   readonly name: string | undefined;
   /** `num-supernodes` of the default federation, or else of the first one that has it. */
   readonly supernodes: number | undefined;
+  /** The file of the ServerApp, from the project's folder. */
+  readonly serverFile: string | undefined;
 }
 
 /** Strings of several lines, other strings, comments, bare words, and punctuation. */
 const tokenPattern = /"""[^]*?"""|'''[^]*?'''|"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|#.*|[\w+-]+|[[\]{}=,\n]/gu;
 const federations = 'tool.flwr.federations.';
+const runConfig = 'tool.flwr.app.config.';
+
+/** The names of strategies' parameters, such as `min_fit_clients`, and of config keys, such as `min-nodes`. */
+const minimumName = String.raw`\bmin[_-](?:[a-z]+[_-])?(?:clients|nodes)`;
+const minimumKey = new RegExp(`${minimumName}$`, 'u');
+/** Such a parameter with a number, or with a key of the config: `min_fit_clients=context.run_config["sampled"]`. */
+const minimumArgument = new RegExp(String.raw`${minimumName} ?= ?(?:(\d+) *(?=[,)]|$)|[\w.(]+\[["']([\w.-]+))`, 'gimu');
 
 /** Reads the text of a pyproject.toml. What it cannot find is undefined. */
 export function readProjectFile(text: string): StatedProject {
@@ -23,7 +32,28 @@ export function readProjectFile(text: string): StatedProject {
   const key = keys.find((one) => one.startsWith(chosen)) ?? keys[0] ?? '';
 
   const count = Number(values.get(key)?.replaceAll('_', ''));
-  return { name: values.get('project.name'), supernodes: Number.isInteger(count) ? count : undefined };
+  const serverModule = /^\w[\w.]*(?=:)/u.exec(values.get('tool.flwr.app.components.serverapp') ?? '')?.[0];
+  return {
+    name: values.get('project.name'),
+    supernodes: Number.isInteger(count) ? count : undefined,
+    serverFile: serverModule && `${serverModule.replaceAll('.', '/')}.py`,
+  };
+}
+
+/**
+ * The most nodes that a ServerApp waits for, as far as its source and its config show; otherwise 0.
+ * Asking the app itself would run its `main` twice.
+ */
+export function countAwaitedNodes(projectText: string, serverSource: string): number {
+  const values = readScalars(projectText);
+  const inConfig = [...values].filter(([key]) => key.startsWith(runConfig) && minimumKey.test(key));
+  const inSource = [...serverSource.replaceAll(/#.*/gu, '').matchAll(minimumArgument)];
+
+  const counts = [
+    ...inConfig.map(([, count]) => Number(count)),
+    ...inSource.map(([, count, key]) => Number(count ?? values.get(runConfig + key))),
+  ];
+  return counts.filter(Number.isInteger).reduce((most, count) => Math.max(most, count), 0);
 }
 
 /** The strings and integers of a TOML text by their dotted keys, but for those in arrays. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readProjectFile } from '../../../src/protocols/flower/project-file.ts';
+import { countAwaitedNodes, readProjectFile } from '../../../src/protocols/flower/project-file.ts';
 
 const table = '[tool.flwr.federations';
 
@@ -22,4 +22,23 @@ test.each([
 test('the name is that of the project, not of an author', () => {
   const text = '[project]\nname = "wards"\nauthors = [{ name = "a" }]\n[[project.maintainers]]\nname = "b"';
   expect(readProjectFile(text).name).toBe('wards');
+});
+
+test.each([
+  ['wards.server_app:app', 'wards/server_app.py'],
+  ['../other:app', undefined],
+])('the file of the ServerApp %s is %s', (name, file) => {
+  expect(readProjectFile(`[tool.flwr.app.components]\nserverapp = "${name}"`).serverFile).toBe(file);
+});
+
+test.each([
+  ['FedAvg(min_fit_clients=5, min_available_clients=7)', '', 7],
+  ['MIN_NODES = 6  # all wards\r\n', '', 6],
+  ['FedAvg(min_train_nodes=int(context.run_config["sampled"]))', 'sampled = 9', 9],
+  ['', 'strategy.min-available-clients = 8', 8],
+  ['FedAvg(min_train_nodes=config["absent"])', 'min-samples = 50', 0],
+  ['# min_fit_clients=5', '', 0],
+  ['FedAvg(min_fit_clients=100 // 20, admin_nodes=9)', '', 0],
+])('%j with the config %j waits for %i nodes', (source, config, count) => {
+  expect(countAwaitedNodes(`[tool.flwr.app.config]\n${config}`, source)).toBe(count);
 });
