@@ -19,7 +19,7 @@ import type { Micros } from '../../kernel/time.ts';
 import { asyncMistake, isObject, isPromise, valueWords } from '../../kernel/user-calls.ts';
 import type { RoleDefinition } from '../role-definition.ts';
 import { isSameValue } from './drafts/same-value.ts';
-import { viewedState } from './drafts/views.ts';
+import { viewState } from './drafts/views.ts';
 import { explained, unknownName } from './mistakes.ts';
 import type { Frozen } from './node-types.ts';
 import type { Role } from './role-types.ts';
@@ -233,7 +233,7 @@ class NodeView implements NodeWithState<object> {
   constructor(id: NodeId, known: KnownState) {
     this.id = id;
     this.#known = known;
-    this.state = new Proxy(viewedState(known.state, undefined).view, { get: (view, field) => this.#read(view, field) });
+    this.state = new Proxy(viewState(known.state, undefined).view, { get: (view, field) => this.#read(view, field) });
   }
 
   static wasRead(view: NodeView): boolean {

@@ -14,7 +14,7 @@ import type { HandlerStep, RoleFacts } from './context.ts';
 import { Loans } from './drafts/loans.ts';
 import { isScalar } from './drafts/object-draft.ts';
 import { StateDraft, type DraftStep } from './drafts/state-draft.ts';
-import { lendTo, viewedState, type ViewedState } from './drafts/views.ts';
+import { lendTo, viewState, type ViewedState } from './drafts/views.ts';
 import { frozen, unknownName } from './mistakes.ts';
 
 /** The state of the step that is being taken. Steps never nest. */
@@ -80,7 +80,7 @@ export class StepState implements DraftStep {
   read(): unknown {
     if (this.#readsPlain()) return withBigInts(this.#step.state.state);
     const state = this.#draft?.isOpen ? this.#draft.snapshot() : stored(this.#step.state.state);
-    this.#lastRead = viewedState(state, this.#lastRead);
+    this.#lastRead = viewState(state, this.#lastRead);
     return this.#lastRead.view;
   }
 

@@ -1,11 +1,13 @@
 /**
- * Shows that the history of a collection has no order, by a few of its items.
+ * Proves that a long history of a collection is not linearizable, by checking only a few of its items.
  *
- * A queue, a stack, a list or a set treats some items in the same way whether or not the others are there. An order of
- * the whole history would then give one of the history without the others, which is short enough to search (Bouajjani,
- * Emmi, Enea & Hamza 2015, closure under projection). A model is tried for this on the calls of the history, and one
- * with a capacity, for example, is not judged here.
+ * The *projection* of a history onto some items leaves out all other items. Queues, stacks, lists and sets are *closed
+ * under projection*: if a history is linearizable, so are its projections (Bouajjani, Emmi, Enea & Hamza 2015). A
+ * violation in a projection, which is short enough to search, is therefore one of the whole history.
+ *
+ * A user's model need not be closed; a queue with a capacity is not. So each model is tested for it first.
  */
+import { present } from '../../kernel/assert.ts';
 import { fromPlain } from '../../kernel/rich-values.ts';
 import type { Call, HistoryModel } from './calls.ts';
 import { firstPatience, firstViolation, operationsOf } from './decide.ts';
@@ -13,89 +15,128 @@ import type { JudgedPart } from './explain.ts';
 import { absent, type Item, type Items } from './items.ts';
 import { tokenOf } from './tokens.ts';
 
-/** Items are tried in overlapping groups of neighbours, from the latest back. */
-const neighbours = 4;
-const groupsMax = 64;
+/** So many items that were added one after another form a candidate. Neighbouring windows overlap by half. */
+const windowItems = 4;
+const candidatesMax = 64;
+/** The attempts to leave one more item out of a projection that has a violation. */
+const removalsMax = 64;
 
-/** `last` is the call with which the history ends, and for which no order was found. */
-export function violationOfFewItems(
-  model: HistoryModel,
-  calls: readonly Call[],
-  items: Items,
-  last: Call,
-): JudgedPart | undefined {
-  const judgedWith = (kept: readonly Item[]): JudgedPart | undefined => {
-    const [machine, few] = [model.newMachine(), narrowedCalls(calls, items, new Set(kept))];
-    const violation = firstViolation(machine, few, firstPatience);
-    return violation?.isProven === true ? { machine, calls: few, violation, isNarrowed: true } : undefined;
-  };
-  const added = calls.filter((call) => items.isAddedBy(call)).map(({ input }) => input);
-  const halves = [0, 1].map((half) => added.filter((_, index) => index % 2 === half));
-  if (!halves.every((half) => ignoresOtherItems(model, calls, items, new Set(half)))) return undefined;
-  let kept = suspectsOf(model, calls, items, last).find((group) => judgedWith(group) !== undefined);
-  if (kept === undefined) return undefined;
-  for (const item of kept.slice(0, groupsMax)) {
-    const fewer: Item[] = kept.filter((other) => other !== item);
-    if (judgedWith(fewer) !== undefined) kept = fewer;
-  }
-  return ignoresOtherItems(model, calls, items, new Set(kept)) ? judgedWith(kept) : undefined;
+interface History {
+  readonly model: HistoryModel;
+  readonly calls: readonly Call[];
+  readonly items: Items;
 }
 
-/** Groups of items that may suffice for a violation, likeliest first. */
-function suspectsOf(model: HistoryModel, calls: readonly Call[], items: Items, last: Call): Item[][] {
+/**
+ * Returns a small projection with its violation. Undefined says nothing about the history.
+ * `last` is the call with which the history ends, and for which the search found no order.
+ */
+export function findProjectedViolation(history: History, last: Call): JudgedPart | undefined {
+  const { calls, items } = history;
+  const added = calls.filter((call) => items.isAddedBy(call)).map(({ input }) => input);
+  const halves = [0, 1].map((parity) => added.filter((_, index) => index % 2 === parity));
+  if (!halves.every((half) => isClosedUnderProjection(history, half))) return undefined;
+
+  const candidate = listCandidates(history, last).find((kept) => checkProjection(history, kept) !== undefined);
+  if (candidate === undefined) return undefined;
+
+  const kept = shrinkCandidate(history, candidate);
+  return isClosedUnderProjection(history, kept) ? checkProjection(history, kept) : undefined;
+}
+
+/** Searches the projection onto some items, and returns it if it has a proven violation. */
+function checkProjection({ model, calls, items }: History, kept: readonly Item[]): JudgedPart | undefined {
+  const keptSet = new Set(kept);
+  const projection = calls.flatMap((call) => projectCall(call, items, keptSet) ?? []);
+
+  const machine = model.newMachine();
+  const violation = firstViolation(machine, projection, firstPatience);
+  return violation?.isProven === true ? { machine, calls: projection, violation, isNarrowed: true } : undefined;
+}
+
+/** Leaves out each item that the violation does not need. */
+function shrinkCandidate(history: History, candidate: readonly Item[]): readonly Item[] {
+  let kept = candidate;
+  for (const item of candidate.slice(0, removalsMax)) {
+    const fewer = kept.filter((other) => other !== item);
+    if (checkProjection(history, fewer) !== undefined) kept = fewer;
+  }
+  return kept;
+}
+
+/** Lists sets of items whose projection may have a violation, the likeliest first. */
+function listCandidates({ model, calls, items }: History, last: Call): Item[][] {
+  // An open call has surely added its item only if some result shows it.
   const shown = new Set(calls.flatMap((call) => items.shownBy(call)));
   const added = calls
     .filter((call) => items.isAddedBy(call) && (call.end !== null || shown.has(call.input)))
     .sort((a, b) => (a.end?.rank ?? a.begun) - (b.end?.rank ?? b.begun))
     .map(({ input }) => input);
-  const takers = operationsOf(model.newMachine(), calls).filter(
-    ({ call, effect }) => effect !== 'reads' && items.mayHaveTaken(call),
-  );
-  const inLast = new Set(items.shownBy(last));
-  // Each open call excuses the loss of one item.
-  const lost = added.filter((item) => !shown.has(item)).slice(0, takers.length + 1);
-  const groups = [[], lost, added.filter((item) => !inLast.has(item)).slice(0, 1)];
-  for (let end = added.length; end > 0 && groups.length < groupsMax; end -= neighbours / 2) {
-    groups.push(added.slice(Math.max(0, end - neighbours), end));
+
+  // Each open removal explains one missing item, so it takes one more to prove a loss.
+  const operations = operationsOf(model.newMachine(), calls);
+  const openRemovals = operations.filter(({ call, effect }) => effect !== 'reads' && items.mayHaveTaken(call));
+  const neverShown = added.filter((item) => !shown.has(item)).slice(0, openRemovals.length + 1);
+
+  const inLastResult = new Set(items.shownBy(last));
+  const oldestOmitted = added.filter((item) => !inLastResult.has(item)).slice(0, 1);
+
+  // The windows find items that were reordered.
+  const candidates = [[], neverShown, oldestOmitted];
+  for (let end = added.length; end > 0 && candidates.length < candidatesMax; end -= windowItems / 2) {
+    candidates.push(added.slice(Math.max(0, end - windowItems), end));
   }
-  return groups.map((group) => [...new Set([...group, ...items.shownBy(last).slice(-1)])]);
+
+  // Every candidate gets an item of the unexplained result. That alone shows a duplicate.
+  const lastShown = items.shownBy(last).slice(-1);
+  return candidates.map((candidate) => [...new Set([...candidate, ...lastShown])]);
 }
 
-/** The history without the other items. Results that show no items, such as a size, are not judged in it. */
-function narrowedCalls(calls: readonly Call[], items: Items, kept: ReadonlySet<Item>): Call[] {
-  return calls.flatMap((call) => {
-    const { name, input, end } = call;
-    if (items.isAddedBy(call) && !kept.has(input)) return [];
-    if (end === null || end.result === null) return [call];
-    if (!items.showing.has(name)) return [{ ...call, end: { ...end, result: null } }];
-    if (end.value === undefined) return [{ ...call, end: null }];
-    const result = items.narrowed(fromPlain(end.value), kept);
-    return result === absent ? [] : [{ ...call, end: { ...end, result: tokenOf(result) } }];
-  });
+/** A call as the projection has it; undefined if it adds or returns only an item that is left out. */
+function projectCall(call: Call, items: Items, kept: ReadonlySet<Item>): Call | undefined {
+  const { name, input, end } = call;
+  if (items.isAddedBy(call) && !kept.has(input)) return undefined;
+  if (end === null || end.result === null) return call;
+
+  // A result without items, such as a size, may depend on those left out. Null accepts any result.
+  if (!items.showing.has(name)) return { ...call, end: { ...end, result: null } };
+  // A result whose value was not recorded cannot be projected, so its call counts as open.
+  if (end.value === undefined) return { ...call, end: null };
+
+  const result = items.narrowed(fromPlain(end.value), kept);
+  return result === absent ? undefined : { ...call, end: { ...end, result: tokenOf(result) } };
 }
 
-/**
- * Runs the model with all items and with the kept ones: as the calls came, backwards, and filled before it is emptied.
- */
-function ignoresOtherItems(model: HistoryModel, all: readonly Call[], items: Items, kept: ReadonlySet<Item>): boolean {
-  const calls = all.filter(({ end }) => end?.isDeclined !== true);
-  const adders = calls.filter((call) => items.isAddedBy(call));
-  const others = [
-    ...Map.groupBy(
-      calls.filter((call) => !items.isAddedBy(call)),
-      ({ name }) => name,
-    ).values(),
-  ];
-  const emptying = adders.flatMap((_, index) => others.map((alike) => alike[index % alike.length]!));
-  return [calls, calls.toReversed(), [...adders, ...emptying]].every((order) => {
-    const [withAll, withKept] = [model.newCopy!(), model.newCopy!()];
-    return order.every((call) => {
-      const result = withAll(call);
-      if (items.isAddedBy(call) && !kept.has(call.input)) return true;
-      const expected = items.showing.has(call.name) ? items.narrowed(result, kept) : null;
-      if (expected === absent) return true;
-      const given = withKept(call);
-      return !items.showing.has(call.name) || tokenOf(given) === tokenOf(expected);
-    });
-  });
+/** Tests the model on three sequences of the history's calls. This is evidence, not a proof. */
+function isClosedUnderProjection(history: History, kept: readonly Item[]): boolean {
+  const { items } = history;
+  const calls = history.calls.filter(({ end }) => end?.isDeclined !== true);
+
+  // Adding all items first reveals a capacity. Each other operation then runs once for every item.
+  const filling = calls.filter((call) => items.isAddedBy(call));
+  const others = calls.filter((call) => !items.isAddedBy(call));
+  const byOperation = [...Map.groupBy(others, ({ name }) => name).values()];
+  const emptying = filling.flatMap((_, index) => byOperation.map((group) => group[index % group.length]!));
+
+  const sequences = [calls, calls.toReversed(), [...filling, ...emptying]];
+  return sequences.every((sequence) => agreesWithProjection(history, sequence, new Set(kept)));
+}
+
+/** Whether a model that gets only the kept items gives the projected results of one that gets all. */
+function agreesWithProjection({ model, items }: History, sequence: readonly Call[], kept: ReadonlySet<Item>): boolean {
+  const applyToWhole = present(model.newCopy?.(), "a copy of the user's model");
+  const applyToProjection = present(model.newCopy?.(), "a copy of the user's model");
+
+  for (const call of sequence) {
+    const result = applyToWhole(call);
+    if (items.isAddedBy(call) && !kept.has(call.input)) continue;
+
+    const showsItems = items.showing.has(call.name);
+    const expected = showsItems ? items.narrowed(result, kept) : null;
+    if (expected === absent) continue;
+
+    const actual = applyToProjection(call);
+    if (showsItems && tokenOf(actual) !== tokenOf(expected)) return false;
+  }
+  return true;
 }

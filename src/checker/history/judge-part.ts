@@ -3,7 +3,7 @@ import { UserMistake } from '../../kernel/user-calls.ts';
 import { callsUpTo, type Call, type HistoryModel, type Machine } from './calls.ts';
 import { firstPatience, firstViolation, operationsOf } from './decide.ts';
 import type { JudgedPart } from './explain.ts';
-import { violationOfFewItems } from './few-items.ts';
+import { findProjectedViolation } from './few-items.ts';
 import { hasGuessedOrder } from './item-order.ts';
 import { Items } from './items.ts';
 
@@ -18,7 +18,8 @@ export function judgePart(model: HistoryModel, calls: readonly Call[], patience:
   const last = firstUnguessed(machine, calls, items);
   const known = callsUpTo(calls, last.end!.rank);
   const judged =
-    unlessModelThrows(() => violationOfFewItems(model, known, items, last)) ?? searched(model, calls, patience);
+    unlessModelThrows(() => findProjectedViolation({ model, calls: known, items }, last)) ??
+    searched(model, calls, patience);
   if (judged?.violation.isProven !== false || judged.violation.unexplained.ended >= last.end!.rank) return judged;
   // The guesses came further than the plain search, so theirs is the answer to look at.
   const operations = operationsOf(judged.machine, known);

@@ -1,7 +1,7 @@
 /** The shortcuts of the judge of histories, against the search of `linearize`, which has none of them. */
 import { expect, test } from 'vitest';
 import type { Call } from '../../../src/checker/history/calls.ts';
-import { violationOfFewItems } from '../../../src/checker/history/few-items.ts';
+import { findProjectedViolation } from '../../../src/checker/history/few-items.ts';
 import { Items } from '../../../src/checker/history/items.ts';
 import { ownModel } from '../../../src/checker/history/own-model.ts';
 import { tokenOf } from '../../../src/checker/history/tokens.ts';
@@ -91,6 +91,9 @@ test.each<Usual>([
       calls.filter(({ name }) => name !== 'read'),
     );
     if (!isSound || items.adding.size === 0) continue;
-    expect(violationOfFewItems(judge, calls, items, calls.at(-1)!), JSON.stringify(moments)).toBeUndefined();
+    expect(
+      findProjectedViolation({ model: judge, calls, items }, calls.at(-1)!),
+      JSON.stringify(moments),
+    ).toBeUndefined();
   }
 });

@@ -25,7 +25,7 @@ import { isSameValue } from './same-value.ts';
 import { flatItemsMax, isStoredList, listOf } from './stored-lists.ts';
 import { checkedKey, isStoredTable, tableOf } from './stored-tables.ts';
 import { TableDraft } from './table-draft.ts';
-import { isOwnView } from './views.ts';
+import { isOwnView } from './view-cache.ts';
 
 /** What a draft needs of its step. */
 export interface DraftStep {

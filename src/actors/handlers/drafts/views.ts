@@ -1,9 +1,14 @@
 /**
- * Stored state as read-only rich values. A plain part is its own view. Maps, Sets and long arrays are proxies, so a
- * step pays only for what it reads.
+ * Makes the read-only values that a handler finds in `node.state`.
+ *
+ * A snapshot *stores* state as plain data, in which a Map, for example, is a tagged object (kernel/rich-values.ts). The
+ * *view* of a stored value is what the handler sees of it:
+ *
+ * - A Map, a Set or a long array is a proxy, so a step pays only for what it reads.
+ * - A typed array cannot be frozen, so each step borrows a copy (loans.ts). All other views are *shared* by steps.
+ * - An object or a short array is frozen in place. It is copied only if the view of a part differs from that part.
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { Adopting } from '../../../kernel/late-fields.ts';
 import { fromPlain, isRecord, statePart, statePartOf, type StatePart } from '../../../kernel/rich-values.ts';
 import { isList } from '../../../kernel/sparse-tree.ts';
 import { ArrayDraft } from './array-draft.ts';
@@ -13,110 +18,103 @@ import { fieldsOf } from './object-draft.ts';
 import { flatItemsMax, isStoredList } from './stored-lists.ts';
 import { isStoredTable } from './stored-tables.ts';
 import { TableDraft } from './table-draft.ts';
+import { cacheView, findCachedView } from './view-cache.ts';
 
-/**
- * Stored values never change, so all steps share their views. A view refers to its value, so in a WeakMap both would
- * stay until a full collection. It is therefore a private field of the value, unless that is frozen.
- */
-class Viewed extends Adopting {
-  static readonly #ofFrozen = new WeakMap<object, unknown>();
-  #view: unknown;
+/** A draft without a scope refuses changes, and so serves as a view. */
+const readOnly: Access = { scope: undefined, open: viewOf };
 
-  static remember(stored: object, view: unknown): void {
-    if (view === stored) ownViews.add(stored);
-    else if (Object.isExtensible(stored)) new Viewed(stored).#view = view;
-    else Viewed.#ofFrozen.set(stored, view);
-  }
+let currentStep: { readonly loans: Loans } | undefined;
 
-  static recall(stored: object): unknown {
-    if (ownViews.has(stored)) return stored;
-    return #view in stored ? stored.#view : Viewed.#ofFrozen.get(stored);
-  }
+/** Names the step that borrows the typed arrays of all views. Outside of a step, each read gets a new copy. */
+export function lendTo(step: typeof currentStep): void {
+  currentStep = step;
 }
 
-const ownViews = new WeakSet<object>();
-const reading: Access = { scope: undefined, open: viewOf };
-let borrower: { readonly loans: Loans } | undefined;
-
-/** Names the step that gets the typed arrays of all views. Outside of a step, each read gets a new copy. */
-export function lendTo(step: typeof borrower): void {
-  borrower = step;
-}
-
-/** Whether an object is known to be plain, frozen in depth and free of bytes. */
-export function isOwnView(value: object): value is object & Value {
-  return ownViews.has(value);
-}
-
-function viewOf(stored: Value): unknown {
-  if (typeof stored !== 'object' || stored === null) return stored;
-  const view = sharedViewOf(stored);
-  if (view !== undefined) return view;
-  return borrower === undefined ? openedLeaf(stored) : borrower.loans.lend(stored);
-}
-
-/** Undefined for a typed array. */
-function sharedViewOf(stored: Value & object): unknown {
-  let view = Viewed.recall(stored);
-  if (view !== undefined || isStoredTypedArray(stored)) return view;
-  view = newView(stored);
-  Viewed.remember(stored, view);
-  return view;
-}
-
-/** A whole state with its view. It seldom outlives its step, so the cache does not keep it. */
+/** A whole state with its view. It seldom outlives its step, so it is not cached. */
 export interface ViewedState {
   readonly state: ValueMap;
   readonly view: object;
 }
 
-/** The view of a state takes the unchanged fields from that of an earlier state of the same step. */
-export function viewedState(state: ValueMap, earlier: ViewedState | undefined): ViewedState {
+/** Makes the view of a whole state. `earlier`, from the same step, saves looking up the fields that are unchanged. */
+export function viewState(state: ValueMap, earlier: ViewedState | undefined): ViewedState {
   if (earlier?.state === state) return earlier;
+
+  // A view that `freezeWithViews` has marked may have getters, and reading one would copy a typed array.
+  const reusable = earlier !== undefined && statePartOf(earlier.view) === undefined ? earlier : undefined;
   const fields = fieldsOf(state);
   const view: Record<string, unknown> = { ...fields };
-  const known = earlier !== undefined && statePartOf(earlier.view) === undefined ? earlier : undefined;
+
   for (const key in fields) {
     const part = fields[key];
     if (typeof part !== 'object' || part === null) continue;
-    const partView: unknown = known?.state[key] === part ? Reflect.get(known.view, key) : sharedViewOf(part);
-    if (partView === undefined) return { state, view: withViews(state, fields, Object.keys(fields)) };
+
+    const partView: unknown = reusable?.state[key] === part ? Reflect.get(reusable.view, key) : sharedViewOf(part);
+    const isTypedArray = partView === undefined;
+    if (isTypedArray) return { state, view: freezeWithViews(state, fields, Object.keys(fields)) };
     view[key] = partView;
   }
   return { state, view: Object.freeze(view) };
 }
 
-function newView(stored: Value & object): unknown {
-  if (isList(stored) && stored.length <= flatItemsMax) return withViews(stored, stored, stored.keys());
-  if (isStoredList(stored)) return new ArrayDraft(reading, stored).proxy;
-  if (isStoredTable(stored)) return new TableDraft(reading, stored).proxy;
+function viewOf(stored: Value): unknown {
+  if (typeof stored !== 'object' || stored === null) return stored;
+  return sharedViewOf(stored) ?? borrowTypedArray(stored);
+}
+
+function borrowTypedArray(stored: Value): unknown {
+  return currentStep === undefined ? openedLeaf(stored) : currentStep.loans.lend(stored);
+}
+
+/** The view that all steps share, which is made at its first use; undefined for a typed array. */
+function sharedViewOf(stored: Value & object): unknown {
+  const cached = findCachedView(stored);
+  if (cached !== undefined) return cached;
+  if (isStoredTypedArray(stored)) return undefined;
+
+  const view = createView(stored);
+  cacheView(stored, view);
+  return view;
+}
+
+function createView(stored: Value & object): unknown {
+  if (isList(stored) && stored.length <= flatItemsMax) return freezeWithViews(stored, stored, stored.keys());
+  if (isStoredList(stored)) return new ArrayDraft(readOnly, stored).proxy;
+  if (isStoredTable(stored)) return new TableDraft(readOnly, stored).proxy;
   if (!isRecord(stored) || stored['$rich'] === 'BigInt') return fromPlain(stored);
+
   const fields = fieldsOf(stored);
-  return withViews(stored, fields, Object.keys(fields));
+  return freezeWithViews(stored, fields, Object.keys(fields));
 }
 
 /**
- * A frozen array or object with the view of each part. A typed array is behind a getter, so that only a read copies.
+ * Makes a frozen array or object that holds the view of each part.
+ * `parts` is `stored` itself, or the new object that `fieldsOf` has made of an escaped one.
  */
-function withViews<Key extends string | number>(
+function freezeWithViews<Key extends string | number>(
   stored: Value,
   parts: Readonly<Record<Key, Value>>,
   keys: Iterable<Key>,
 ): object {
-  let view: Record<Key, unknown> | undefined = Object.is(parts, stored) ? undefined : parts;
+  let copy: Record<Key, unknown> | undefined = Object.is(parts, stored) ? undefined : parts;
+
   for (const key of keys) {
     const part: Value = parts[key];
     if (typeof part !== 'object' || part === null) continue;
+
     const partView = sharedViewOf(part);
     if (partView === part) continue;
-    view ??= shallowCopyOf(parts);
-    if (partView === undefined) Object.defineProperty(view, key, { get: () => viewOf(part) });
-    else view[key] = partView;
+
+    copy ??= shallowCopyOf(parts);
+    // A typed array is behind a getter, so that only a step that reads it pays for its copy.
+    if (partView === undefined) Object.defineProperty(copy, key, { get: () => borrowTypedArray(part) });
+    else copy[key] = partView;
   }
-  if (view === undefined) return Object.freeze(parts);
-  // A view that is stored again is the same part as before, so `===` finds it after a `set`.
-  Object.defineProperty(view, statePart, { value: { stored: () => stored } satisfies StatePart });
-  return Object.freeze(view);
+  if (copy === undefined) return Object.freeze(parts);
+
+  // The mark leads back to `stored`. A view that a handler passes to `set` thereby keeps its identity, for `===`.
+  Object.defineProperty(copy, statePart, { value: { stored: () => stored } satisfies StatePart });
+  return Object.freeze(copy);
 }
 
 function shallowCopyOf<Parts extends object>(parts: Parts): Parts;
