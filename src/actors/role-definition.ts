@@ -1,9 +1,10 @@
-/** What a role declares about itself. */
 import type * as Schema from 'effect/Schema';
 import type { AnyStateMachine } from 'xstate';
 import type { AnyAct, SessionCipher } from '../crypto/acts.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
+/** What a role declares about itself. */
+import type { RestartPolicy } from '../kernel/program-chart.ts';
 import type { Property } from '../kernel/properties.ts';
 import type { RecoveryRule } from '../kernel/recovery.ts';
 import type { FileDamage } from '../kernel/saves.ts';
@@ -35,6 +36,8 @@ export interface RoleDefinition {
   readonly knows: readonly string[];
   /** Set on an ordinary Node program (src/programs). It knows the nodes of all roles. */
   readonly isProgram?: true;
+  /** @internal Of a program that is restarted when it ends. */
+  readonly restartPolicy?: RestartPolicy;
   /** Of a program: stops an attached debugger when this node next runs the program's own code. */
   readonly stopInside?: (node: NodeId) => void;
   /** Set on a program, whose records hold files. */

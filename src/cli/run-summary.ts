@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url';
 import { callMeasures } from '../faults/calls/measures.ts';
 import { accelerationLines } from '../judge/acceleration.ts';
 import { headingOf } from '../judge/verdict.ts';
-import { counted, grouped, shellWord } from '../kernel/plain-words.ts';
+import { counted, grouped, printable, shellWord } from '../kernel/plain-words.ts';
 import { describeOperations, findUnanswered } from '../run/call-outcomes.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { ExpectationResult, RunResult } from '../run/result.ts';
@@ -43,6 +43,7 @@ export function summaryLines(result: RunResult, file: string, flags: RunFlags): 
     { text: `${headingOf(verdict, result.verdict.findings)}  ${scenario}, seed ${seed}`, style: verdictStyle(verdict) },
     ...expectationLines(result),
     ...outcomeLines(result, flags).map(plain),
+    ...exitLines(result.verdict),
     ...[...commands, ...nextCommands(result, file, flags)].map((text): StyledLine =>
       text[0] === ' ' ? { text, style: 'cyan' } : { text },
     ),
@@ -98,6 +99,14 @@ function operationLines({ operations = {} }: RunResult['verdict']): string[] {
   if (ever.length > 0) lines.push(`No call of ${ever.join(' or ')} succeeded.`);
   if (afterFaults.length > 0) lines.push(`No call of ${afterFaults.join(' or ')} succeeded after the faults.`);
   return lines;
+}
+
+function exitLines({ exits = [] }: RunResult['verdict']): StyledLine[] {
+  return exits.map(({ node, crashes, restarts, lastError, isFailing }) => {
+    const counts = `${node} crashed ${counted(crashes, 'time')} and was restarted ${counted(restarts, 'time')}`;
+    const state = isFailing ? ', and had not recovered when the run ended' : '';
+    return { text: `${counts}${state}${crashes === 0 ? '' : `; last: ${printable(lastError)}`}`, style: 'yellow' };
+  });
 }
 
 function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {

@@ -315,6 +315,10 @@ export class FaultEngine {
     return [...new Set([...this.#partitions.keys(), ...this.#active.keys()])].sort();
   }
 
+  activeEffects(): Fault['effect'][] {
+    return this.activeFaults().map((id) => this.#faults.get(id)!.effect);
+  }
+
   save(): Value {
     return {
       begun: [...this.#begun],

@@ -1,5 +1,5 @@
 /** What an evaluation counts during a run, and the input for its judgement at the end. */
-import type { Fact, Property } from '../kernel/properties.ts';
+import type { Fact, Observation, Property } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Finding } from './verdict.ts';
 
@@ -43,4 +43,25 @@ export interface RunEnd {
   readonly isStopRequested?: boolean;
   /** The nodes whose end the run awaited in vain. */
   readonly unfinished?: readonly string[];
+}
+
+/** How often the program of a node with a restart policy has ended. */
+export interface ExitCounts {
+  readonly node: string;
+  readonly crashes: number;
+  readonly restarts: number;
+  /** The first line of the last crash; empty if there was none. */
+  readonly lastError: string;
+  /** Whether it had not recovered when the run ended. */
+  readonly isFailing: boolean;
+}
+
+/** Judges the programs that have a restart policy (programs/restarts). */
+export interface ExitJudge {
+  /** The crash loops so far. */
+  readonly loops: readonly Finding[];
+  observe(observation: Observation): void;
+  /** The findings on programs that are failing at the end of a complete run. In a quiet one, no event is left. */
+  judgeEnd(at: Micros, event: number, isQuiet: boolean): Finding[];
+  count(): ExitCounts[];
 }

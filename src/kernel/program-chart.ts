@@ -1,5 +1,6 @@
-/** All that hosts and tools know of the chart of a program (programs/role.ts): its inputs and its context. */
 import type { ValueMap } from './codec.ts';
+/** All that hosts and tools know of the chart of a program (programs/role.ts): its inputs and its context. */
+import type { Micros } from './time.ts';
 
 /** The types of a program's inputs, in the terms of its author. */
 const happenings: Readonly<Record<string, string>> = {
@@ -46,3 +47,15 @@ export const withJournalDigest = (context: ValueMap): ValueMap => ({
   ...context,
   journal: (context['journal'] as ValueMap)['digest']!,
 });
+
+/** The key `restart` of a role, with its defaults. */
+export interface RestartPolicy {
+  /** Whether the exit code 0 leads to a restart too. */
+  readonly isAlways: boolean;
+  readonly backOffUsMin: Micros;
+  readonly backOffUsMax: Micros;
+  /** How long a program may keep failing while no fault is in force. */
+  readonly loopUs: Micros;
+  /** The same in a run that ends while it is failing. */
+  readonly loopAtEndUs: Micros;
+}

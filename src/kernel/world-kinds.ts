@@ -59,6 +59,8 @@ export type WorldData = {
   'world-radio-unlinked': { peer: NodeId; reason: string };
   'world-records-emptied': {};
   'world-rejected': { reason: string };
+  /** `failures` in a row, over `failingUs`, had no fault as their excuse. `backOffUs` is null in a crash loop. */
+  'world-restart-decided': { ranUs: Micros; failures: number; failingUs: Micros; backOffUs: Micros | null };
   'world-restored': {
     incarnation: number;
     /** The records that came back whole. */
@@ -102,7 +104,7 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-intruder-learned': 'the intruder can compute the value that `node` calls `secret`',
   'world-key-leaked': 'the intruder has read the static keys of `node`',
   'world-killed':
-    'an incarnation ended: `incarnation` counts it, `how` says whether by a kill or a loss of power; `lost` lists what that undid in the files of a program',
+    'an incarnation ended: `incarnation` counts it, `how` says whether by a kill, a loss of power or the exit of a restarted program; `lost` lists what that undid in the files of a program',
   'world-left': 'a node shut down gracefully',
   'world-link-used': 'in a run with `carry`, the first frame of this node came over a link `to` another: its `kind`',
   'world-network-checked':
@@ -118,6 +120,8 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-radio-unlinked': 'the radio link between this node and `peer` ended, for a `reason`',
   'world-records-emptied': 'a node has deleted the records of an earlier assignment, and kept its vault',
   'world-rejected': 'a message was refused, and why',
+  'world-restart-decided':
+    'a program has ended after `ranUs`, and its policy restarts it in `backOffUs`, which is null in a crash loop',
   'world-restored': 'an incarnation started, with the records restored from its disk',
   'world-run-ended': 'the run is over: `complete` says whether it was cut short',
   'world-save-acknowledged': 'a record is on a disk',

@@ -29,6 +29,7 @@ export class ProgramNode {
   constructor(program: Program, identity: MachineIdentity, wakeEvent: string) {
     this.#program = program;
     this.#machine = new Machine(identity, wakeEvent, program.bundle.files);
+    this.#machine.hosts.addAliases(program.options.hostAliases ?? {});
     this.#blocking = new Blocking(
       { run: (inputs) => this.#run(inputs), takesAllInputs: () => this.#machine.isBlocked },
       wakeEvent,

@@ -1,6 +1,7 @@
 import type { HttpWords } from '../protocols/http-calls.ts';
 
 type Text = string | number | boolean;
+type Policy = 'no' | 'on-failure' | 'always' | 'unless-stopped';
 
 /** What a scenario says about a program. scenario/program-words.ts describes the keys. */
 export interface ProgramOptions {
@@ -10,6 +11,8 @@ export interface ProgramOptions {
   readonly properties?: string;
   readonly kinds?: readonly string[];
   readonly http?: HttpWords;
+  readonly restart?: Policy | { readonly policy: Policy; readonly backOff?: string; readonly crashLoopAfter?: string };
+  readonly hostAliases?: Readonly<Record<string, string>>;
 }
 
 /** A program with all of its packages. Nothing in it depends on where the project lies. */

@@ -1,6 +1,7 @@
-/** What the machines of programs send each other, and what they observe by themselves. */
 import * as Schema from 'effect/Schema';
 import { logKind } from '../kernel/program-lines.ts';
+/** What the machines of programs send each other, and what they observe by themselves. */
+import { factOf, satisfied, violated, type Property } from '../kernel/properties.ts';
 import { interruptedKind } from '../kernel/saves.ts';
 import type { StepCommand } from '../kernel/step.ts';
 import { CountSchema, defineMessage, defineProtocol, type MessageIn } from '../protocols/define.ts';
@@ -39,6 +40,17 @@ export const isPacketKind = (kind: string): boolean => udpMessages.some((message
 
 export { logKind };
 export const exitKind = 'program-exited';
+export const crashKind = 'program-crashed';
+
+/** Forbids the crashes that a restart policy tolerates. */
+const noCrash: Property<null> = {
+  name: 'no program crashes',
+  kind: 'always',
+  watches: [crashKind, 'world-run-ended'],
+  start: () => null,
+  observe: (_, seen) =>
+    seen.kind === crashKind ? violated(String(seen.data['error']), factOf(seen, 'the program crashed')) : satisfied,
+};
 
 /** The lines of the log among the commands of a step. */
 export const linesIn = (commands: readonly StepCommand[]): string[] =>
@@ -57,10 +69,11 @@ export const tcpProtocol = defineProtocol({
   records: {
     [logKind]: 'A program has printed a line that is no observation.',
     [exitKind]: 'A program has ended with the exit code 0.',
+    [crashKind]: 'A program with a restart policy has ended with an `error`, and an exit `code` other than 0.',
     [interruptedKind]: 'A kill or a loss of power falls inside a file call of a program: `where` names the point.',
   },
   invariants: [],
-  phrases: [],
+  phrases: [noCrash],
   measures: [],
 });
 

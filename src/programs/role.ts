@@ -1,4 +1,3 @@
-/** A program as a role: a chart with one state, which hands each input to the program's process. */
 import { timerId } from '../actors/alarms.ts';
 import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../actors/define.ts';
 import { byStanding } from '../actors/handlers/property.ts';
@@ -7,6 +6,8 @@ import type { DrawsVersion } from '../kernel/draws.ts';
 import type { Property } from '../kernel/properties.ts';
 import { asItWas } from '../kernel/recovery.ts';
 import { showProgramLog } from '../platform/user-logs.ts';
+/** A program as a role: a chart with one state, which hands each input to the program's process. */
+import type { RestartedRole } from '../simulator/world-options.ts';
 import { compiled } from './bundle/compiled.ts';
 import { Stop } from './bundle/debugging.ts';
 import { definitionsOf } from './calls/operations.ts';
@@ -17,7 +18,10 @@ import { fileDamage } from './machine/files/damage.ts';
 import type { KnownNodes } from './machine/hosts.ts';
 import { Processes } from './processes.ts';
 import type { Program } from './program.ts';
-import { exitKind, linesIn, tcpProtocol, udpProtocol } from './protocol.ts';
+import { crashKind, exitKind, linesIn, tcpProtocol, udpProtocol } from './protocol.ts';
+import { ExitTally } from './restarts/exit-tally.ts';
+import { readRestartPolicy } from './restarts/policy.ts';
+import { Restarter } from './restarts/restarter.ts';
 import { firstSummary, summaryAfter, type Summary } from './summary.ts';
 
 /** A process cannot be written down, so the snapshot holds the inputs from which it follows. */
@@ -32,6 +36,7 @@ type ProgramContext = {
 };
 
 const protocols = [tcpProtocol, udpProtocol];
+const endKinds = new Set([exitKind, crashKind]);
 const hostEvents = [
   'restored',
   'leaving',
@@ -55,6 +60,15 @@ function firstContext({ self, incarnation, config }: StartInput): ProgramContext
   };
 }
 
+function restartPartsOf({ options }: Program): Pick<RestartedRole, 'restartPolicy' | 'restarting'> {
+  const restartPolicy = readRestartPolicy(options);
+  if (restartPolicy === undefined) return {};
+  return {
+    restartPolicy,
+    restarting: { supervise: (parts) => new Restarter(parts), judge: (nodes) => new ExitTally(nodes) },
+  };
+}
+
 export function programRole(
   name: string,
   program: Program,
@@ -70,7 +84,7 @@ export function programRole(
       stop === undefined ? processes.step(context, event) : stop.around(() => processes.step(context, event));
     const processSummary = summaryAfter(context.processSummary, event, commands, node.openHandles);
     showProgramLog(() => linesIn(commands));
-    const exits = commands.some((command) => command.type === 'record' && command.kind === exitKind);
+    const exits = commands.some((command) => command.type === 'record' && endKinds.has(command.kind));
     // Hosts also accept timers here, which `Effects` does not promise to the authors of charts.
     return {
       wholeContext: { ...context, journal, processSummary, ...(exits && { hasExited: true }) },
@@ -93,6 +107,7 @@ export function programRole(
     protocols,
     knows: [],
     isProgram: true,
+    ...restartPartsOf(program),
     stopInside: (node) => void stops.set(node, new Stop(compiled(program.bundle))),
     fileDamage,
     recovery: asItWas,

@@ -1,5 +1,6 @@
-/** What a verdict rests on: the expectations that were judged, and how the calls ended. Types only. */
 import type { Judgement } from '../judge/evaluate.ts';
+/** What a verdict rests on: the expectations that were judged, and how the calls ended. Types only. */
+import type { ExitCounts } from '../judge/tally.ts';
 import type { OperationCounts } from './call-outcomes.ts';
 
 /** The evidence of one run. */
@@ -14,4 +15,6 @@ export interface RunEvidence {
    */
   readonly dueAfterFault: readonly string[] | null;
   readonly operations: OperationCounts;
+  /** Present if a program has a restart policy. */
+  readonly exits?: readonly ExitCounts[];
 }

@@ -256,7 +256,8 @@ class RunningScenario {
     this.#progress();
     const end = await this.#loop();
     const { now, counters, recreation } = this.#world;
-    const judged = this.#judged.finish(this.#blobs, { at: now, ...end, unfinished: this.#world.unfinished() });
+    const isQuiet = this.#world.nextAt === undefined;
+    const judged = this.#judged.finish(this.#blobs, { at: now, ...end, isQuiet, unfinished: this.#world.unfinished() });
     const remarked = (finding: Finding): Finding =>
       withInterruptionRemark(
         withCorruptionRemark(finding, counters.corruptions, this.#scenario),

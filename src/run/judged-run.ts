@@ -1,13 +1,14 @@
+import { isAwaited, withoutSecrets } from '../faults/calls/plan.ts';
+import type { Acceleration } from '../judge/acceleration.ts';
+import { CauseRing, type Cause } from '../judge/causes.ts';
+import { Evaluation, type EvaluationSummary } from '../judge/evaluate.ts';
 /**
  * Judges a run in progress: trace, properties, causes and outcome, fed by one watcher.
  *
  * It does not depend on the runtime. The simulator feeds it as things happen; for a live run, the journals of all nodes
  * are fed to it in order when the run is over.
  */
-import { isAwaited, withoutSecrets } from '../faults/calls/plan.ts';
-import type { Acceleration } from '../judge/acceleration.ts';
-import { CauseRing, type Cause } from '../judge/causes.ts';
-import { Evaluation, type EvaluationSummary } from '../judge/evaluate.ts';
+import type { ExitJudge } from '../judge/tally.ts';
 import type { TraceHeader } from '../judge/trace-format.ts';
 import { TraceWriter, type TraceHashes, type TraceWriterOptions } from '../judge/trace.ts';
 import type { Finding } from '../judge/verdict.ts';
@@ -26,6 +27,7 @@ import type { Prepared } from '../scenario/prepare.ts';
 import { programNodesOf } from '../scenario/program-roles.ts';
 import { vocabularyOf, type Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { findRestarting } from '../simulator/fault-world.ts';
 import type { Recreation } from '../simulator/playback.ts';
 import type { Watcher, Witness } from '../simulator/recorder.ts';
 import { bothWitnesses } from './both-witnesses.ts';
@@ -62,6 +64,8 @@ export interface JudgedEnd {
   readonly at: Micros;
   readonly complete: boolean;
   readonly because: string;
+  /** Whether no event was left, so that the nodes would have stayed as they are for ever. */
+  readonly isQuiet?: boolean;
   readonly unfinished?: readonly string[];
 }
 
@@ -116,6 +120,7 @@ export class JudgedRun {
   readonly #kinds: RecordedKinds;
   readonly #calls: CallTally | undefined;
   readonly #callOutcomes: CallOutcomeCounter | undefined;
+  readonly #exits: ExitJudge | undefined;
   readonly #programs: ReadonlySet<string>;
   readonly #programInvariants: readonly string[];
   /** The property that the key `linearizable` asks for, even without a line under `expect`. */
@@ -148,6 +153,7 @@ export class JudgedRun {
     this.#kinds = new RecordedKinds(vocabulary, scenario.roles);
     this.#calls = scenario.calls && new CallTally(scenario.calls, scenario.expect);
     this.#callOutcomes = scenario.calls && new CallOutcomeCounter(scenario);
+    this.#exits = findRestarting(prepared.specifications)?.judge(prepared.specifications);
     this.#programs = programNodesOf(scenario);
     this.#programInvariants = programInvariantsOf(scenario, registry);
     this.#modelled = scenario.linearizable && linearizablePhrase(vocabulary);
@@ -202,6 +208,7 @@ export class JudgedRun {
     this.#triggerFields.observe(observation);
     this.#calls?.observe(observation);
     this.#callOutcomes?.observe(observation);
+    this.#exits?.observe(observation);
     if (observation.kind === 'world-fault-hit' && this.#faultIds.has(observation.data['fault'])) {
       this.#dueAfterFault ??= this.#listPending();
       this.#appliedBeforeFault ??= this.#evaluation.timesApplied();
@@ -245,7 +252,7 @@ export class JudgedRun {
   }
 
   #found(): Finding[] {
-    return [...this.#kinds.findings, ...(this.#calls?.broken ?? [])];
+    return [...this.#kinds.findings, ...(this.#calls?.broken ?? []), ...(this.#exits?.loops ?? [])];
   }
 
   /** Closes trace and properties; `blobs` have the final model. */
@@ -260,7 +267,7 @@ export class JudgedRun {
       }
     }
     if (end.complete) this.#triggerFields.warnOfUnseen();
-    const missing = end.complete ? (this.#calls?.missing(end.at, this.lastEvent) ?? []) : [];
+    const missing = end.complete ? this.#listMissing(end) : [];
     const judged = this.#evaluation.finish({
       sequence: this.lastEvent,
       ...end,
@@ -283,6 +290,11 @@ export class JudgedRun {
     };
   }
 
+  #listMissing({ at, isQuiet = false }: JudgedEnd): Finding[] {
+    const ofCalls = this.#calls?.missing(at, this.lastEvent) ?? [];
+    return [...(this.#exits?.judgeEnd(at, this.lastEvent, isQuiet) ?? []), ...ofCalls];
+  }
+
   #listPending(): string[] {
     return [
       ...this.#evaluation.listPending(),
@@ -291,7 +303,7 @@ export class JudgedRun {
     ];
   }
 
-  /** `missing` are the findings on what the calls did not show. */
+  /** `missing` are the findings on what the calls and the restarted programs did not show. */
   #collectEvidence({ complete }: JudgedEnd, missing: readonly Finding[]): RunEvidence {
     const [before, atEnd] = [this.#appliedBeforeFault, this.#evaluation.timesApplied()];
     const ofProperties = this.#evaluation
@@ -308,6 +320,7 @@ export class JudgedRun {
       shortfalls: shortfalls.map(({ property, message }) => ({ name: property, because: message })),
       dueAfterFault: this.#dueAfterFault,
       operations: this.#callOutcomes?.count() ?? {},
+      ...(this.#exits && { exits: this.#exits.count() }),
     };
   }
 

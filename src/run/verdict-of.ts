@@ -49,6 +49,7 @@ export function verdictFileOf(
     sometimes: summary.sometimes,
     rejected: execution.rejected,
     ...(execution.calls && { operations: evidence.operations }),
+    ...(evidence.exits && { exits: evidence.exits }),
     ...(unjudged.length > 0 && { unjudged: Object.fromEntries(unjudged) }),
     findings,
     replay: naming.replayLine,

@@ -1,7 +1,9 @@
-/** The words of a role that is an ordinary Node program, and what may be wrong with them. */
 import * as Schema from 'effect/Schema';
+import { parseNodeId } from '../kernel/ids.ts';
 import { isModulePath } from '../kernel/modules.ts';
 import { placeholdersOf, resemblesPlaceholder } from '../kernel/program-placeholders.ts';
+/** The words of a role that is an ordinary Node program, and what may be wrong with them. */
+import { dimensions, readQuantity } from '../kernel/units.ts';
 import { httpWords, mistakesOfHttp } from '../protocols/http-calls.ts';
 import { described } from '../protocols/quantities.ts';
 import { nearestWord } from './nearest-word.ts';
@@ -12,6 +14,29 @@ import { nodeAt, placeOf, plainValue, type SourceNode } from './source.ts';
 const optional = Schema.optionalKey;
 const Text = Schema.Union([Schema.String, Schema.Finite, Schema.Boolean]);
 const placeholders = '`{node}` is the id of the node and `{index}` its number; `{nodes.ROLE}` lists the ids of a role';
+
+/** Whether a text is at most `endsMax` rising durations of 1 ms or more, joined by `..`. */
+function isDurations(text: string, endsMax: number): boolean {
+  const endsUs = text.split('..').map((end) => readQuantity(end, dimensions.duration) ?? 0);
+  return endsUs.length <= endsMax && endsUs.every((us, index) => us >= (endsUs[index - 1] ?? 1_000));
+}
+
+/** The options of a program are stored as they were written, so their durations stay texts. */
+const durations = (endsMax: number, expected: string) =>
+  Schema.String.annotate({ expected }).check(Schema.makeFilter((text) => isDurations(text, endsMax), { expected }));
+
+const Policy = Schema.Literals(['no', 'on-failure', 'always', 'unless-stopped']).annotate({ title: 'restart policy' });
+const Restart = Schema.Struct({
+  policy: described(Policy, 'After which exits it is restarted.'),
+  backOff: described(
+    optional(durations(2, 'a duration of at least 1ms, or a rising range such as 100ms..10s')),
+    'The wait before a restart, which doubles within this range; 100ms..10s by default.',
+  ),
+  crashLoopAfter: described(
+    optional(durations(1, 'a duration such as 30s')),
+    'How long it may keep failing while no fault is in force; 30s by default.',
+  ),
+});
 
 export const programWords = Schema.Struct({
   program: described(Schema.String, 'The first file of the program.'),
@@ -28,6 +53,11 @@ export const programWords = Schema.Struct({
     'Files and folders that it reads, by their paths from the folder of its package.json.',
   ),
   http: described(optional(httpWords), 'Operations that `operate` and `workload` call by HTTP.'),
+  restart: described(optional(Schema.Union([Policy, Restart])), 'Restarts it when it ends, as a supervisor would.'),
+  hostAliases: described(
+    optional(Schema.Record(Schema.String, Schema.String)),
+    'Host names that it uses, each with the role or node that answers. `localhost:PORT` forwards that port.',
+  ),
   properties: described(optional(Schema.String), 'The path of a module that exports properties of its observations.'),
   kinds: described(
     optional(Schema.Array(Schema.String)),
@@ -87,12 +117,30 @@ function wrongWithText(path: KeyPath, node: SourceNode, roles: readonly string[]
   return names.flatMap((name) => wrongWithPlaceholder(name, roles) ?? []).map((wrong) => ({ path, ...wrong }));
 }
 
+function wrongWithAlias(alias: string, target: string, roles: readonly string[]): SchemaProblem[] {
+  const path = ['hostAliases', alias];
+  const isName = /^(?!localhost$|[\d.]+$)[\w-]+(?:\.[\w-]+)*$/iu.test(alias);
+  const port = Number(/^localhost:([1-9]\d*)$/u.exec(alias)?.[1] ?? Infinity);
+  if (!isName && port > 65_535) {
+    return [{ path, message: 'expected a host name such as db.internal, or a local port such as localhost:5432' }];
+  }
+  if (roles.includes(parseNodeId(alias)?.role ?? '')) return [{ path, message: 'is the id of a node already' }];
+  if (roles.includes(target) || roles.includes(parseNodeId(target)?.role ?? '')) return [];
+
+  const nearest = nearestWord(target, roles);
+  return [
+    { path, message: `"${target}" is no role or node of this scenario`, ...(nearest !== undefined && { nearest }) },
+  ];
+}
+
 function wrongWithProgram(program: SourceNode, roles: readonly string[]): readonly SchemaProblem[] {
   const ofTexts = textsIn(program).flatMap(([path, node]) => wrongWithText(path, node, roles));
   if (ofTexts.length > 0) return ofTexts;
   const decoded = decodeStrictly(programWords, plainValue(program));
   if (decoded.kind === 'refused') return decoded.problems;
-  const { properties, http } = decoded.value as ProgramWords;
+  const { properties, http, hostAliases = {} } = decoded.value as ProgramWords;
+  const ofAliases = Object.entries(hostAliases).flatMap(([alias, target]) => wrongWithAlias(alias, target, roles));
+  if (ofAliases.length > 0) return ofAliases;
   if (properties !== undefined && !isModulePath(properties)) {
     return [{ path: ['properties'], message: 'expected the path of a module, such as ./checks.ts' }];
   }

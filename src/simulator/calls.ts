@@ -35,8 +35,11 @@ export interface SimCallOptions extends Omit<CallOptions, 'nodes'> {
   readonly onMade: (call: MadeCall) => void;
 }
 
-const isChange = ({ kind }: SimEvent): boolean =>
-  kind === 'faultBegin' || kind === 'faultEnd' || kind === 'start' || kind === 'leaving';
+function isChange(event: SimEvent): boolean {
+  const { kind } = event;
+  if (kind === 'restart') return event.isAwaited;
+  return kind === 'faultBegin' || kind === 'faultEnd' || kind === 'start' || kind === 'leaving';
+}
 
 export class SimCalls implements CallWorld {
   readonly driver: CallDriver;

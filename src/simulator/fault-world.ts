@@ -1,4 +1,3 @@
-/** The simulated world as the fault engine sees it. */
 import type { FaultWorld } from '../faults/fault-engine.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Attackers } from './attackers.ts';
@@ -10,6 +9,8 @@ import type { Playback } from './playback.ts';
 import type { Proxying } from './proxying.ts';
 import type { Recorder } from './recorder.ts';
 import type { Timeline } from './timeline.ts';
+/** The simulated world as the fault engine and restart policies see it. */
+import type { RestartedRole } from './world-options.ts';
 
 interface EarlierParts {
   readonly timeline: Timeline;
@@ -52,4 +53,9 @@ export function faultWorldOf(
     release: (fault) => later().network.release(fault),
     hit: (fault, what, node) => recorder.hit(fault, what, node),
   };
+}
+
+/** The code that restarts programs, if one of these nodes has a policy. */
+export function findRestarting(nodes: readonly { readonly role: RestartedRole }[]): RestartedRole['restarting'] {
+  return nodes.find(({ role }) => role.restarting !== undefined)?.role.restarting;
 }

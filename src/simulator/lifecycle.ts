@@ -77,7 +77,7 @@ export class Lifecycle {
       },
       startAfter: (id, delayUs) => this.restartAfter(get(id), delayUs),
       kill: (id, restartAfterUs) => {
-        this.#end(get(id), 'closed', 'kill');
+        this.end(get(id), 'closed', 'kill');
         this.restartAfter(get(id), restartAfterUs);
         this.#restartMates(id, restartAfterUs);
       },
@@ -178,7 +178,7 @@ export class Lifecycle {
 
   /** A node has reached a final state: it closes its connections gracefully and is gone. */
   leave(node: SimNode): void {
-    this.#end(node, 'left', 'leave');
+    this.end(node, 'left', 'leave');
   }
 
   #beginLeaving(node: SimNode): void {
@@ -201,7 +201,7 @@ export class Lifecycle {
     if (!node.up) return;
     const isDone = node.idleAt(now) && node.disk.busyUntil < now && node.stalledSaves.length === 0;
     if (isDone && !node.hosted.runsProgram) this.leave(node);
-    else if (now - event.since >= limits.leavingUsMax) this.#end(node, 'closed', 'kill');
+    else if (now - event.since >= limits.leavingUsMax) this.end(node, 'closed', 'kill');
     else timeline.push(now + leavingCheckUs, key, event);
   }
 
@@ -212,7 +212,8 @@ export class Lifecycle {
     this.#parts.recorder.observe(node.id, 'world-left', { incarnation: node.hosted.incarnation, how: 'leave' }, true);
   }
 
-  #end(node: SimNode, status: 'dark' | 'closed' | 'left', how: 'kill' | 'powerOff' | 'leave'): void {
+  /** Ends an incarnation. `exit` is that of a program, which its policy restarts. */
+  end(node: SimNode, status: 'dark' | 'closed' | 'left', how: 'kill' | 'powerOff' | 'leave' | 'exit'): void {
     const { chance, compute, network, recorder, playback, timeline, timers } = this.#parts;
     const { incarnation } = node.hosted;
     this.#changes += 1;
@@ -230,7 +231,7 @@ export class Lifecycle {
     const data = { incarnation, how, ...(crash.losses?.length ? { lost: crash.losses } : {}) };
     recorder.observe(node.id, how === 'leave' ? 'world-left' : 'world-killed', data, true);
     recordCrashHits(recorder, node, crash);
-    network.nodeStopped(node.id, how);
+    network.nodeStopped(node.id, how === 'exit' ? 'kill' : how);
     this.#members.stopped(node.id);
   }
 
@@ -352,7 +353,7 @@ export class Lifecycle {
 
   #kill(node: SimNode, how: 'kill' | 'powerOff', restartAfterUs: Micros | undefined): boolean {
     const [wasUp, status] = [node.up, how === 'kill' ? 'closed' : 'dark'] as const;
-    if (wasUp) this.#end(node, status, how);
+    if (wasUp) this.end(node, status, how);
     else if (this.#cancelsStart(node)) node.status = status;
     else return false;
     if (restartAfterUs !== undefined) this.restartAfter(node, restartAfterUs);
@@ -394,7 +395,7 @@ export class Lifecycle {
       restartNode: (id) => {
         const node = get(id);
         if (node.status === 'left' || node.status === 'waiting' || this.isAbsent(id)) return false;
-        if (node.up) this.#end(node, 'closed', 'kill');
+        if (node.up) this.end(node, 'closed', 'kill');
         this.restartAfter(node, 1);
         return true;
       },
@@ -448,7 +449,7 @@ export class Lifecycle {
     if (backup === undefined || rule === undefined || node.status === 'left' || node.status === 'waiting') return;
     if (this.isAbsent(node.id)) return;
     this.#parts.recorder.hit(fault, 'restore', node.id);
-    if (node.up) this.#end(node, 'closed', 'kill');
+    if (node.up) this.end(node, 'closed', 'kill');
     const stored = storedAfter(rule, backup, restore, clock.wall(this.#parts.timeline.now));
     // A torn record and the vault's own one are lost too.
     const lost = [

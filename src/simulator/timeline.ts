@@ -171,6 +171,8 @@ export type SimEvent =
   | FrameEvent
   /** Opens the incarnation of that number, unless something else has opened it before. */
   | { readonly kind: 'start'; readonly node: NodeId; readonly incarnation: number }
+  /** The back-off of a program ends. If it `isAwaited`, the run neither settles nor ends by itself before that. */
+  | { readonly kind: 'restart'; readonly node: NodeId; readonly incarnation: number; readonly isAwaited: boolean }
   | TimerEvent
   | {
       readonly kind: 'computed';

@@ -1,22 +1,28 @@
-/** What a simulated world is made of. */
+import type { RoleDefinition } from '../actors/define.ts';
 import type { Primitives } from '../crypto/primitives.ts';
 import type { Environment } from '../faults/environment.ts';
+import type { FaultEngine } from '../faults/fault-engine.ts';
 import type { Fault, Reseed } from '../faults/faults.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
+/** What a simulated world is made of. */
+import type { ExitJudge } from '../judge/tally.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
+import type { NodeId } from '../kernel/ids.ts';
 import type { Machine, Placing } from '../kernel/machines.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { CallParts, SimCalls } from './calls.ts';
 import type { CarriageParts, SimCarriage } from './carriage.ts';
+import type { Lifecycle, LifecycleParts } from './lifecycle.ts';
 import type { Watcher } from './recorder.ts';
 import type { Recording } from './recording.ts';
 import type { SteeredParts } from './steering.ts';
 import type { SupervisorParts } from './supervisor/invited-network.ts';
 import type { Supervisor } from './supervisor/supervisor.ts';
+import type { SimEvent } from './timeline.ts';
 
 /** The form in which a receiver gets a message. The choice does not affect results. */
 export type WireForm = 'objects' | 'bytes';
@@ -81,4 +87,29 @@ export interface SimWorldOptions {
   readonly wire?: WireForm | undefined;
   /** Of a live run that is to be re-created. */
   readonly recording?: Recording | undefined;
+}
+
+/** What restart policies need of a world. */
+export interface RestartParts extends Pick<LifecycleParts, 'timeline' | 'chance' | 'nodes' | 'recorder'> {
+  readonly lifecycle: Lifecycle;
+  readonly faults: FaultEngine;
+}
+
+/** Restarts the programs of a world by their policies (programs/restarts). */
+export interface Restarts {
+  /** A node has made an observation of this kind. */
+  recorded(kind: string, node: NodeId): void;
+  /** The world is about to carry out an event. */
+  before(event: SimEvent): void;
+  restart(event: Extract<SimEvent, { kind: 'restart' }>): void;
+  save(): Value;
+  load(saved: Value): void;
+}
+
+/** A role with a `restartPolicy` brings the code for it, so that other runs do not load that. */
+export interface RestartedRole extends RoleDefinition {
+  readonly restarting?: {
+    supervise(parts: RestartParts): Restarts;
+    judge(nodes: readonly NodeSpecification[]): ExitJudge;
+  };
 }

@@ -29,7 +29,7 @@ import { statesOfRoles, waitOf, type WaitingNode } from './chart-states.ts';
 import { checkpointOf, restoreCheckpoint, type WorldParts } from './checkpoint.ts';
 import { SimCompute } from './compute.ts';
 import { Devices } from './devices.ts';
-import { faultWorldOf } from './fault-world.ts';
+import { faultWorldOf, findRestarting } from './fault-world.ts';
 import { Floods } from './floods.ts';
 import { Intake } from './intake.ts';
 import { Lifecycle, type LifecycleParts } from './lifecycle.ts';
@@ -47,7 +47,7 @@ import type { Supervisor } from './supervisor/supervisor.ts';
 import { Taps } from './taps.ts';
 import { Timeline, type SimEvent } from './timeline.ts';
 import { SimTimers } from './timers.ts';
-import type { SimWorldOptions } from './world-options.ts';
+import type { Restarts, SimWorldOptions } from './world-options.ts';
 
 /** Where `advance` stopped. */
 export type Progress =
@@ -72,6 +72,7 @@ export class SimWorld {
   readonly #lifecycle: Lifecycle;
   /** The same as `#lifecycle`, in a run with `invite`. */
   readonly #supervisor: Supervisor | undefined;
+  readonly #restarts: Restarts | undefined;
   readonly #intake: Intake;
   readonly #attackers: Attackers | undefined;
   readonly #proxying: Proxying | undefined;
@@ -152,6 +153,7 @@ export class SimWorld {
     this.#addNodes(specifications, forActs);
     this.#attackers?.add(options.faults);
     this.#calls = options.calls?.({ ...shared, chance, lifecycle, world: this });
+    this.#restarts = findRestarting(specifications)?.supervise({ ...shared, chance, lifecycle });
     this.#concluding = [...this.#nodes.values()].filter(({ hosted }) => isAwaited(hosted, options.calls !== undefined));
     options.steer?.({ timeline, chance, faults, nodes: byIndex });
   }
@@ -236,6 +238,7 @@ export class SimWorld {
   /** An honest node has observed something. */
   recorded(kind: string, data: ValueMap, node: NodeId): void {
     this.#supervisor?.recorded(kind, data, node);
+    this.#restarts?.recorded(kind, node);
     this.#calls?.driver.recorded(kind, data, node);
     this.triggerFaults(kind, data, node);
   }
@@ -330,6 +333,7 @@ export class SimWorld {
 
   /** Carries out one event. Its subject draws from `key`, also after later reseeds. */
   #dispatch(event: Exclude<SimEvent, { kind: 'frame' }>, key: DrawKey): void {
+    this.#restarts?.before(event);
     switch (event.kind) {
       case 'timer':
         return this.#timers.due(event, key);
@@ -341,6 +345,8 @@ export class SimWorld {
         return this.#lifecycle.saved(event, key);
       case 'start':
         return this.#start(event);
+      case 'restart':
+        return this.#restarts!.restart(event);
       case 'leaving':
         return this.#lifecycle.leaving(event);
       case 'roster':
@@ -458,7 +464,8 @@ export class SimWorld {
     const own = { timeline, network, compute, faults, lifecycle: this.#lifecycle, recorder: this.#recorder };
     const links = { proxying: this.#proxying, radio: this.#radio, devices: this.#devices, floods: this.#floods };
     const others = { attackers: this.#attackers, playback: this.#playback, standstill: this.#standstill };
-    const all = Object.entries({ ...own, calls: this.#calls, ...links, ...others, carriage: this.#carriage });
+    const last = { carriage: this.#carriage, restarts: this.#restarts };
+    const all = Object.entries({ ...own, calls: this.#calls, ...links, ...others, ...last });
     const rest = Object.fromEntries(all.flatMap(([name, part]) => (part === undefined ? [] : [[name, part]])));
     return { blobs: this.#options.blobs, chance: this.#chance, nodes: this.#nodes, rest };
   }

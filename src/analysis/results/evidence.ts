@@ -37,6 +37,20 @@ export const Evidence = Schema.Struct({
   /** The runs that made calls after their last fault, and got no answer to any. */
   unrecoveredRuns: Count,
   operations: OperationsEntry,
+  /** The crashes of programs with a restart policy, by node. Absent if there were none. */
+  crashes: Schema.optionalKey(
+    Schema.Array(
+      Schema.Struct({
+        name: Schema.String,
+        times: Count,
+        runs: Count,
+        /** The runs that ended before the node had recovered. */
+        failingRuns: Count,
+        /** One of the errors. */
+        because: Schema.String,
+      }),
+    ),
+  ),
 });
 export type Evidence = typeof Evidence.Type;
 
@@ -69,6 +83,15 @@ export function countEvidence(
   if (!complete) return { ...noEvidence, expectations };
 
   const { shortfalls, dueAfterFault, operations } = evidence;
+  const crashes = (evidence.exits ?? [])
+    .filter((one) => one.crashes > 0)
+    .map((one) => ({
+      name: one.node,
+      times: one.crashes,
+      runs: 1,
+      failingRuns: Number(one.isFailing),
+      because: one.lastError,
+    }));
   const afterFaults = Object.values(operations).flatMap(({ after }) => (countCalls(after) > 0 ? [after] : []));
   return {
     expectations,
@@ -78,6 +101,7 @@ export function countEvidence(
     livenessRuns: Number(dueAfterFault?.some(isHeldTo) === true),
     unrecoveredRuns: Number(afterFaults.length > 0 && afterFaults.every(({ answered }) => answered === 0)),
     operations,
+    ...(crashes.length > 0 && { crashes }),
   };
 }
 
@@ -90,6 +114,13 @@ export function sumEvidence(parts: readonly Evidence[]): Evidence {
     ...(group.some((one) => one.isJudgedAfterFault !== undefined) && {
       isJudgedAfterFault: group.some((one) => one.isJudgedAfterFault === true),
     }),
+    because: chooseReason(group),
+  }));
+  const crashes = groupByName(parts.flatMap((part) => part.crashes ?? [])).map((group) => ({
+    name: group[0]!.name,
+    times: sum(group, 'times'),
+    runs: sum(group, 'runs'),
+    failingRuns: sum(group, 'failingRuns'),
     because: chooseReason(group),
   }));
   const shortfalls = groupByName(parts.flatMap((part) => part.shortfalls)).map((group) => ({
@@ -105,6 +136,7 @@ export function sumEvidence(parts: readonly Evidence[]): Evidence {
     livenessRuns: sum(parts, 'livenessRuns'),
     unrecoveredRuns: sum(parts, 'unrecoveredRuns'),
     operations: sumOperations(parts),
+    ...(crashes.length > 0 && { crashes: crashes.sort((a, b) => compareText(a.name, b.name)) }),
   };
 }
 

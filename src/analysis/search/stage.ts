@@ -128,6 +128,7 @@ export class Stage {
       at: this.world.now,
       complete: true,
       because,
+      isQuiet: why === 'quiet',
       unfinished: this.world.unfinished(),
     });
   }

@@ -25,6 +25,8 @@ export class Hosts {
   readonly self: NodeId;
   readonly #addresses = new Map<string, readonly string[]>([['localhost', [loopbackAddress]]]);
   readonly #nodes = new Map<string, NodeId>();
+  /** The role or node behind each alias. */
+  readonly #aliases = new Map<string, string>();
   readonly #note: (line: string) => void;
 
   constructor(self: NodeId, known: KnownNodes, note: (line: string) => void) {
@@ -45,9 +47,22 @@ export class Hosts {
     return address;
   }
 
+  /** Takes the `hostAliases` of the machine's program. */
+  addAliases(aliases: Readonly<Record<string, string>>): void {
+    for (const [alias, target] of Object.entries(aliases)) this.#aliases.set(alias.toLowerCase(), target);
+  }
+
+  /** Where a TCP connection goes. An alias such as `localhost:5432` leads to the first node of its role. */
+  forward(endpoint: Endpoint): Endpoint {
+    const alias = `localhost:${endpoint.port}`;
+    if (!isLoopback(endpoint.address) || !this.#aliases.has(alias)) return endpoint;
+    return { ...endpoint, address: this.resolve(alias)[0] ?? endpoint.address };
+  }
+
   /** A node's id has its address, and a role's name those of all its nodes. */
   lookUp(name: string): readonly string[] {
-    return this.#addresses.get(name.toLowerCase()) ?? [];
+    const key = name.toLowerCase();
+    return this.#addresses.get(this.#aliases.get(key) ?? key) ?? [];
   }
 
   addressOf(node: NodeId): string {
@@ -61,7 +76,7 @@ export class Hosts {
   /** Like `lookUp`, for a program: the log explains a name that does not exist. */
   resolve(name: string): readonly string[] {
     const addresses = this.lookUp(name.replace(/\.$/u, ''));
-    if (addresses.length === 0) this.#noteOutside(`the name ${name}`);
+    if (addresses.length === 0) this.#noteOutside(`the name ${this.#aliases.get(name) ?? name}`);
     return addresses;
   }
 

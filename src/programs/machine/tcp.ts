@@ -73,7 +73,7 @@ export class Tcp implements Stack {
   /** Begins a connection, for which the caller sets the socket. */
   open({ address: given, port }: Endpoint, bound: Endpoint | undefined): Connection | string {
     const { hosts } = this.#machine;
-    const remote = { address: destinationOf(given), port };
+    const remote = hosts.forward({ address: destinationOf(given), port });
     const peer = hosts.reach(remote);
     if (peer === undefined) return 'ENETUNREACH';
     const address = bound === undefined || isWildcard(bound.address) ? hosts.sourceFor(remote.address) : bound.address;

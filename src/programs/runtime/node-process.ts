@@ -1,11 +1,13 @@
-/** One process of Node on a simulated machine, from its start to its exit or crash. */
 import { constants } from 'node:os';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { compiled } from '../bundle/compiled.ts';
+import { programLimits } from '../limits.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Program } from '../program.ts';
-import { exitKind } from '../protocol.ts';
+import { crashKind, exitKind } from '../protocol.ts';
+/** One process of Node on a simulated machine, from its start to its exit or crash. */
+import { readRestartPolicy } from '../restarts/policy.ts';
 import { hideAmbient } from './ambient.ts';
 import { ignore, owned } from './binding.ts';
 import { defineGlobals } from './globals.ts';
@@ -32,6 +34,18 @@ const terminated = 143;
 const exitCodes = 256;
 const harmlessSignals = new Set(['SIGCHLD', 'SIGCONT', 'SIGPIPE', 'SIGURG', 'SIGUSR1', 'SIGWINCH', 'SIGXFSZ']);
 
+const restartAdvice = 'If a supervisor restarts this program in production, give its role `restart: on-failure`.';
+/** A shell reports a fatal signal as this number plus the signal's. */
+const signalCodeBase = 128;
+
+/** Why a process has ended, if not with the exit code 0. */
+interface Crash {
+  readonly error: string;
+  readonly code: number;
+  /** Whether a limit of the simulation is the cause. No policy restarts the process then. */
+  readonly isRefusal?: boolean;
+}
+
 export class NodeProcess implements Runtime {
   readonly program: Program;
   readonly machine: Machine;
@@ -45,8 +59,9 @@ export class NodeProcess implements Runtime {
   #capture: ((error: unknown) => void) | null = null;
   #state: 'new' | 'loading' | 'loaded' | 'ended' = 'new';
   #isLeaving = false;
+  #crash: Crash | undefined;
   /** Why the run ends with this step. */
-  #crash: string | undefined;
+  #fatal: string | undefined;
 
   constructor(program: Program, machine: Machine) {
     this.program = program;
@@ -68,7 +83,7 @@ export class NodeProcess implements Runtime {
       if (this.#state === 'new') this.#start();
       const dueUs = this.loop.turnUntilIdle(() => this.#idle());
       if (this.machine.isBlocked) this.loop.recordBlock(beginUs);
-      if (this.#crash !== undefined) throw new InvariantViolation(this.#crash, { node: this.machine.identity.self });
+      if (this.#fatal !== undefined) throw new InvariantViolation(this.#fatal, { node: this.machine.identity.self });
       return dueUs;
     } finally {
       takeIsolateBack();
@@ -82,7 +97,7 @@ export class NodeProcess implements Runtime {
 
   refuse(what: string, advice = 'leave it out of the program under test'): never {
     const error = new this.realm.global.Error(`Orrery does not simulate ${what}`);
-    this.#end(`${error.message}, which ${callerIn(this)} uses: ${advice}`);
+    this.#end({ error: `${error.message}, which ${callerIn(this)} uses: ${advice}`, code: 1, isRefusal: true });
     throw error;
   }
 
@@ -101,7 +116,10 @@ export class NodeProcess implements Runtime {
     if (process.listenerCount(name) > 0 && name !== 'SIGKILL' && name !== 'SIGABRT') {
       this.loop.post(() => process.emit(name, name, constants.signals[name as 'SIGTERM']), undefined);
     } else if (this.#isLeaving && name === 'SIGTERM') this.#exitWith(0);
-    else if (!harmlessSignals.has(name)) this.#end(`the program was ended by ${name}, which ${callerIn(this)} sent`);
+    else if (!harmlessSignals.has(name)) {
+      const code = signalCodeBase + constants.signals[name as 'SIGTERM'];
+      this.#end({ error: `the program was ended by ${name}, which ${callerIn(this)} sent`, code });
+    }
     return !this.hasEnded;
   }
 
@@ -172,12 +190,13 @@ export class NodeProcess implements Runtime {
       // Node gives the loop another turn.
       this.library.require<{ setImmediate(call: () => void): void }>('timers').setImmediate(this.realm.own(ignore));
     } catch (fatal) {
-      this.#die(wordsOfUncaught(this, fatal));
+      const words = wordsOfUncaught(this, fatal);
+      this.#die({ error: words, code: 1, isRefusal: /\bOrrery /u.test(words) });
     }
   }
 
   /** Loggers write their last lines at `exit`. What its listeners do cannot undo the crash. */
-  #die(crash: string): void {
+  #die(crash: Crash): void {
     if (this.#state === 'ended') return;
     this.#recordCrash(crash);
     try {
@@ -205,21 +224,43 @@ export class NodeProcess implements Runtime {
     const isStuck = code === unsettledAwait && this.#state === 'loading';
     const reason = isStuck ? ': its top-level `await` waits for something that cannot happen any more' : '';
     const isClean = code % exitCodes === 0 || (code === terminated && this.#isLeaving);
-    this.#end(isClean ? undefined : `the program exited with code ${code}${reason}`);
-    this.machine.issue({ type: 'record', kind: exitKind, data: {} });
+    if (isClean) return this.#end(undefined);
+
+    // Without a policy the message has no place, because stored runs are compared with it.
+    const caller = this.#isRestarted ? findCaller(this) : undefined;
+    const place = caller === undefined ? '' : ` at ${caller}`;
+    this.#end({ error: `the program exited with code ${code}${reason}${place}`, code });
   }
 
-  #end(crash: string | undefined): void {
+  #end(crash: Crash | undefined): void {
     if (this.#state === 'ended') return;
     this.#state = 'ended';
     this.#recordCrash(crash);
     this.loop.stop();
     this.machine.processEnded();
+    this.#reportEnd();
+  }
+
+  get #isRestarted(): boolean {
+    return readRestartPolicy(this.program.options) !== undefined;
+  }
+
+  /** Observes the end of the process, unless it ends the run. */
+  #reportEnd(): void {
+    if (this.#crash === undefined) return this.machine.issue({ type: 'record', kind: exitKind, data: {} });
+
+    const { error, code, isRefusal } = this.#crash;
+    if (isRefusal === true) this.#fatal = error;
+    else if (this.#isRestarted) {
+      const data = { error: error.slice(0, programLimits.logLineLengthMax).toWellFormed(), code };
+      this.machine.issue({ type: 'record', kind: crashKind, data });
+    } else this.#fatal = this.program.options.restart === undefined ? `${error}\n${restartAdvice}` : error;
   }
 
   /** Code that runs after a kill has fallen would never have run, so it cannot crash. */
-  #recordCrash(crash: string | undefined): void {
-    if (!this.machine.isInterrupted) this.#crash ??= crash;
+  #recordCrash(crash: Crash | undefined): void {
+    if (this.machine.isInterrupted) return;
+    if (this.#crash === undefined || (crash?.isRefusal === true && this.#isRestarted)) this.#crash = crash;
   }
 
   get hasEnded(): boolean {

@@ -1,6 +1,6 @@
 /** What the verdict of a hunt of either kind rests on, and what it leaves open, in words and tables. */
 import { explainUnjudged, type Evidence } from '../../analysis/results/evidence.ts';
-import { grouped } from '../../kernel/plain-words.ts';
+import { grouped, printable } from '../../kernel/plain-words.ts';
 import { describeOperations, findUnanswered, tabulateOperations } from '../../run/call-outcomes.ts';
 import { amount, type DigestFact, type DigestTable } from './digest.ts';
 
@@ -12,6 +12,7 @@ export function listEvidenceFacts(evidence: Evidence): DigestFact[] {
   const facts = [
     { label: 'judged', parts: rarestFirst.map(describeJudged), isList: true },
     { label: 'calls', parts: describeOperations(evidence.operations), isList: true },
+    { label: 'restarts', parts: describeCrashes(evidence), isList: true },
     { label: 'liveness', parts: describeLiveness(evidence), isList: true },
   ];
   return facts.filter(({ parts }) => parts.length > 0);
@@ -27,6 +28,13 @@ function describeJudged(expectation: ExpectationCounts): string {
   const excused =
     excusedRuns === 0 ? '' : ` (missed in ${grouped(excusedRuns)} more, under faults that it was not written for)`;
   return `in ${runs === 0 ? 'no run' : amount(runs, 'run')}: ${formatTitle(expectation)}${excused}`;
+}
+
+function describeCrashes({ crashes = [] }: Evidence): string[] {
+  return crashes.flatMap(({ name, times, runs, failingRuns, because }) => [
+    `${name} crashed ${amount(times, 'time')} in ${amount(runs, 'run')}, such as by: ${printable(because)}`,
+    ...(failingRuns === 0 ? [] : [`${name} had not recovered at the end of ${amount(failingRuns, 'run')}`]),
+  ]);
 }
 
 function describeLiveness({

@@ -86,6 +86,18 @@ export const VerdictFile = Schema.Struct({
   operations: Schema.optionalKey(OperationsEntry),
   /** Present when the run could not have violated some expectations, and these say why: the reason for each. */
   unjudged: Schema.optionalKey(Schema.Record(Schema.String, Schema.String)),
+  /** Present when a program has a restart policy: the nodes whose process has ended. */
+  exits: Schema.optionalKey(
+    Schema.Array(
+      Schema.Struct({
+        node: Schema.String,
+        crashes: Schema.Int,
+        restarts: Schema.Int,
+        lastError: Schema.String,
+        isFailing: Schema.Boolean,
+      }),
+    ),
+  ),
   findings: Schema.Array(FindingEntry),
   /** The command that repeats the run. */
   replay: Schema.String,
