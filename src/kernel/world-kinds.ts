@@ -51,6 +51,15 @@ export type WorldData = {
     /** Present if the call's `expect` asks for another end. */
     isUnexpected?: true;
   };
+  'world-operation-retried': {
+    call: string;
+    name: string;
+    /** The number of the attempt that has failed, from 1. */
+    attempt: number;
+    outcome: 'declined' | 'unknown';
+    reason: string;
+    to: NodeId;
+  };
   'world-operations-counted': { answered: number; declined: number; open: number; medianMs?: number; p99Ms?: number };
   /** `answered` lists operations. `failed` has the last call of a probe that has used up its tries. */
   'world-probed': { answered: readonly string[]; failed?: { call: string; tries: number } };
@@ -112,6 +121,8 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-operation-called': 'a `client` called the operation `name` of this node with an `input`: `call` is its id',
   'world-operation-ended':
     'a `call` ended: its `outcome` is answered, with a `result`, or declined or unknown, with a `reason`',
+  'world-operation-retried':
+    'an `attempt` of a `call` has failed with an `outcome` and a `reason`; the next goes `to` a node',
   'world-operations-counted': 'a run with calls is over: so many were `answered`, `declined` or left `open`',
   'world-probed':
     'the probes of `recovers` are over: these operations were `answered`, and one probe may have `failed`',

@@ -15,6 +15,18 @@ const optional = Schema.optionalKey;
 const Written = Schema.make<Schema.Codec<Value>>(Schema.Unknown.ast);
 const upTo = (maximum: number) => Schema.Int.check(Schema.isBetween({ minimum: 1, maximum }));
 
+const retriesMax = 100;
+const retryWords = {
+  retries: described(
+    optional(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: retriesMax }))),
+    'How often a call that is not answered is made again with the same input; 0 by default.',
+  ),
+  failover: described(
+    optional(Schema.Boolean),
+    'Whether each retry goes to the next node of the role. By default only if a workload calls all of them.',
+  ),
+};
+
 function callWords({ who }: SelectorSchemas) {
   return Schema.Struct({
     id: described(
@@ -41,6 +53,7 @@ function callWords({ who }: SelectorSchemas) {
       'Its input. `{ $repeat: x, size: 1 MiB }` stands for a long text.',
     ),
     timeout: described(optional(DurationUs), 'After this time the outcome is unknown; 10s by default.'),
+    ...retryWords,
     expect: described(
       optional(
         Schema.Union([
@@ -82,6 +95,7 @@ function workloadWords({ who }: SelectorSchemas) {
       'No call begins later. Without `calls`: 10s after `from`, or 2s after chaos and timed faults if that is later.',
     ),
     timeout: described(optional(DurationUs), 'After this time the outcome of a call is unknown; 2s by default.'),
+    ...retryWords,
     mix: described(
       optional(Schema.Record(Schema.String, Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000_000 })))),
       'The operations to call, with their weights; by default all alike.',
@@ -99,7 +113,7 @@ function workloadWords({ who }: SelectorSchemas) {
 }
 
 function endingWords(selectors: SelectorSchemas) {
-  const { id: _id, at: _at, ...fields } = callWords(selectors).fields;
+  const { id: _id, at: _at, retries: _retries, failover: _failover, ...fields } = callWords(selectors).fields;
   const node = described(fields.node, 'An id or a selector. By default all nodes for a read, and else the first.');
   const until = described(fields.expect, 'Repeats the call at each node until it ends so, as when a queue is drained.');
   return Schema.Struct({
@@ -153,12 +167,12 @@ function endingWordsOf({ healAtUs, settleUs, verify }: EndingPlan, registry: Reg
   return { heal: healAtUs, settle: settleUs, ...(lines && { verify: lines }) };
 }
 
-function lineOf({ trigger, who, timeoutUs, ...rest }: WrittenCall, { progress }: Registry): CallWords {
+function lineOf({ trigger, who, timeoutUs, retry, ...rest }: WrittenCall, { progress }: Registry): CallWords {
   const node = who.kind === 'nodes' && who.nodes.length === 1 ? who.nodes[0]! : selectorWordsOf(who);
-  return { ...rest, at: triggerWordsOf(trigger, progress), node, timeout: timeoutUs };
+  return { ...rest, at: triggerWordsOf(trigger, progress), node, timeout: timeoutUs, ...retry };
 }
 
-function workloadWordsOf({ who, everyUs, fromUs, untilUs, timeoutUs, ...rest }: Workload): WorkloadWords {
+function workloadWordsOf({ who, everyUs, fromUs, untilUs, timeoutUs, retry, ...rest }: Workload): WorkloadWords {
   const until = untilUs === undefined ? {} : { until: untilUs };
-  return { ...rest, nodes: selectorWordsOf(who), every: everyUs, from: fromUs, ...until, timeout: timeoutUs };
+  return { ...rest, nodes: selectorWordsOf(who), every: everyUs, from: fromUs, ...until, timeout: timeoutUs, ...retry };
 }

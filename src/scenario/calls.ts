@@ -13,6 +13,7 @@ import {
   type ExpectedEnd,
   type FieldChoice,
   type FinalCall,
+  type RetryPolicy,
   type Workload,
   type WrittenCall,
 } from '../faults/calls/plan.ts';
@@ -255,12 +256,28 @@ class CallReader {
         ? { kind: 'nodes', nodes: this.#nodesWith([name], path).slice(0, 1) }
         : this.#select(node, [...path, 'node'], `call ${id}`, trigger.kind === 'record');
     const expect = this.#expectation(words.expect, [...path, 'expect']);
-    const call = { id, trigger, who, name, input, timeoutUs: this.#timeout(timeout, path), ...(expect && { expect }) };
+    const retry = this.#retry(words, false, path);
+    if (isOfSteward && retry) this.#report([...path, 'retries'], `${name} is repeated until its timeout: remove this`);
+    const timeoutUs = this.#timeout(timeout, path);
+    const call = { id, trigger, who, name, input, timeoutUs, ...(retry && { retry }), ...(expect && { expect }) };
     const given = this.#expanded(input, [...path, 'input']);
     if (given === undefined || isDecline(expect)) return call;
     const called: Selection = isObserver(who) ? { kind: 'nodes', nodes: this.#nodesWith([name], path) } : who;
     for (const role of rolesIn(called)) this.#checkCall(call, given, role, path);
     return call;
+  }
+
+  #retry(words: Partial<RetryPolicy>, callsWholeRoles: boolean, path: KeyPath): RetryPolicy | undefined {
+    if (words.retries === undefined && words.failover !== undefined) {
+      this.#report([...path, 'failover'], 'has no effect without "retries"');
+    }
+    const { retries = 0, failover = callsWholeRoles } = words;
+    return retries === 0 ? undefined : { retries, failover };
+  }
+
+  #selectsWholeRoles(who: Selection): boolean {
+    const all = rolesIn(who).flatMap((role) => this.#context.nodes.get(role) ?? []);
+    return who.kind === 'nodes' && who.nodes.length === all.length;
   }
 
   #expectation(words: CallWords['expect'], path: KeyPath): ExpectedEnd | undefined {
@@ -306,7 +323,8 @@ class CallReader {
   /** `calmFromUs` is when the faults are over, as far as the file says. */
   workload(words: WorkloadWords, path: KeyPath, calmFromUs: Micros, isWrittenOut: boolean): Workload {
     const defaults = workloadDefaults;
-    const { nodes, clients = defaults.clients, every, from, until, timeout = defaults.timeoutUs, ...rest } = words;
+    const { retries: _retries, failover: _failover, ...others } = words;
+    const { nodes, clients = defaults.clients, every, from, until, timeout = defaults.timeoutUs, ...rest } = others;
     const mixed = Object.keys(rest.mix ?? {}).filter((name) => rest.mix![name]! > 0);
     const who: Selection =
       nodes === undefined
@@ -322,8 +340,10 @@ class CallReader {
     const spreadUs = isCounted ? 0 : Math.floor((untilUs! - fromUs) / defaults.callsPerClientMax);
     const everyUs = every ?? Math.max(defaults.everyUs, spreadUs);
     if (everyUs === 0 && !isCounted) this.#report([...path, 'every'], 'needs "calls" beside it if it is 0');
+    const retry = this.#retry(words, this.#selectsWholeRoles(who), path);
     const workload = {
       ...rest,
+      ...(retry && { retry }),
       who,
       clients,
       everyUs,

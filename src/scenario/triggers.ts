@@ -1,5 +1,5 @@
 /** When a fault begins: `12s`, `round 5 + 200ms`, or an observation that matches. */
-import { calledKind, endedKind } from '../faults/calls/plan.ts';
+import { calledKind, endedKind, retriedKind } from '../faults/calls/plan.ts';
 import type { Trigger } from '../faults/faults.ts';
 import { assert } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
@@ -39,7 +39,7 @@ export function resolveTrigger(
     context.report([...path, 'since'], `cannot fire: it is later than ${limit}`);
   }
   const { records, recordBounds } = context.vocabulary;
-  if (trigger.record === calledKind || trigger.record === endedKind) return trigger;
+  if ([calledKind, endedKind, retriedKind].includes(trigger.record)) return trigger;
   if (!isObservable(context.vocabulary, trigger.record)) {
     reportUnknownKind(context, path, 'observation', trigger.record, [...records.keys(), calledKind, endedKind]);
     return trigger;

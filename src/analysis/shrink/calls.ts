@@ -118,7 +118,7 @@ export function writtenOut(scenario: ResolvedScenario, made: readonly MadeCall[]
   const lines = new Map(scenario.calls?.written.map((call) => [call.id, call]));
   const written = made
     .filter(({ id }) => lineOf(id) === id)
-    .map(({ id, atUs, node, name, input, timeoutUs, isValid }): WrittenCall => {
+    .map(({ id, atUs, node, name, input, timeoutUs, retry, isValid }): WrittenCall => {
       const timed = { kind: 'time', atUs } as const;
       const line = lines.get(id);
       const waits =
@@ -130,6 +130,7 @@ export function writtenOut(scenario: ResolvedScenario, made: readonly MadeCall[]
         name,
         input: line?.input ?? writtenInput(input),
         timeoutUs,
+        ...(retry && { retry }),
         // Any other expectation would fail as soon as a call before it is removed.
         ...(!isValid && { expect: 'declined' }),
       };

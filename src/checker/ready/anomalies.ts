@@ -3,6 +3,7 @@ import type { TimelineCall } from '../../kernel/call-timeline.ts';
 import type { Fact, Outcome } from '../../kernel/properties.ts';
 import { tokenWords } from '../history/tokens.ts';
 import type { Anomaly, Call } from './calls.ts';
+import { isReading } from './mapping.ts';
 
 const shownCallsMax = 8;
 
@@ -32,11 +33,17 @@ export function reportAnomaly({ because, wrong, related }: Anomaly): Outcome {
   return {
     applies: true,
     holds: false,
-    because: tokenWords(because),
+    because: tokenWords(because) + describeRetry(shown),
     facts,
     failedAt: facts.at(-1)!,
     timeline: { calls: drawCalls(shown, wrong), omitted: all.length - shown.length },
   };
+}
+
+/** Names a write that its system may have got twice. */
+function describeRetry(calls: readonly Call[]): string {
+  const retried = calls.find(({ verb, retryReason }) => retryReason !== undefined && !isReading(verb));
+  return retried === undefined ? '' : `; ${retried.called.words} was retried (${retried.retryReason})`;
 }
 
 const hasOutcome = ({ status }: Call): boolean => status === 'acknowledged' || status === 'declined';

@@ -12,7 +12,8 @@ export type Tick = number;
 export interface Call {
   readonly index: CallIndex;
   readonly client: string;
-  readonly node: NodeId;
+  /** Once it has ended, the node of its last attempt. */
+  node: NodeId;
   readonly verb: Verb;
   /** The tokens of its key and of its item, value or amount; empty where it has none. */
   readonly key: string;
@@ -26,6 +27,8 @@ export interface Call {
   endTick: Tick;
   /** Its `words` are the result, where that matters. */
   ended: Fact | null;
+  /** Why its first attempt with an unknown outcome failed, if it was retried after that. */
+  retryReason?: string;
   /** Of a write: when a read at each node first showed it. */
   seenTicks?: Map<NodeId, Tick>;
 }

@@ -62,7 +62,7 @@ interface State<Data, Reading> extends History {
   isOver: boolean;
 }
 
-const callKinds = ['world-operation-called', 'world-operation-ended'] as const;
+const callKinds = ['world-operation-called', 'world-operation-retried', 'world-operation-ended'] as const;
 const endingKinds = ['world-settled', 'world-verified'] as const;
 type Watched = ObservationOf<unknown, (typeof callKinds | typeof endingKinds)[number]>;
 
@@ -119,6 +119,7 @@ class HistoryJudge<Data, Reading> {
     let outcome = irrelevant;
     try {
       if (observation.kind === 'world-operation-called') this.#begin(state, observation);
+      else if (observation.kind === 'world-operation-retried') this.#noteRetry(state, observation);
       else if (observation.kind === 'world-operation-ended') outcome = this.#end(state, observation);
       else if (observation.kind === 'world-settled') state.settledTick = state.tick;
       else outcome = this.#conclude(state);
@@ -169,6 +170,11 @@ class HistoryJudge<Data, Reading> {
     this.#checker.begin(ofKey.data, call, state, written);
   }
 
+  #noteRetry(state: State<Data, Reading>, { data }: ObservationOf<unknown, 'world-operation-retried'>): void {
+    const call = state.calls[state.pending.get(data.call) ?? -1];
+    if (call !== undefined && data.outcome === 'unknown') call.retryReason ??= printable(abridged(data.reason, 200));
+  }
+
   #end(state: State<Data, Reading>, observation: ObservationOf<unknown, 'world-operation-ended'>): Outcome {
     const { call: id, outcome, reason = '' } = observation.data;
     const call = state.calls[state.pending.get(id) ?? -1];
@@ -182,6 +188,7 @@ class HistoryJudge<Data, Reading> {
     if (outcome === 'answered') call.status = reportsFailure(call, result) ? 'open' : 'acknowledged';
     else call.status = outcome === 'declined' ? 'declined' : 'open';
     const hasRead = call.status === 'acknowledged' && isReading(call.verb);
+    call.node = observation.node;
     call.endTick = state.tick;
     call.ended = factOf(observation, hasRead ? tokenWords(tokenOf(result)) : '');
     checker.end?.(data, call, state, reason);

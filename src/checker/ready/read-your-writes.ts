@@ -102,7 +102,10 @@ export function storeSessionChecker(reader: ResultReader, options: SessionOption
       const isInitial = initialTokens.has(token);
       if (!isInitial) noteSeen(read, data.writes.get(token) ?? [], history);
 
-      const ownWrites = data.required.get(read.index)!;
+      // A retry at another node leaves the sticky session in which the read began.
+      const isInSession = (write: CallIndex): boolean =>
+        sessionOf(history.calls[write]!, options) === sessionOf(read, options);
+      const ownWrites = data.required.get(read.index)!.filter(isInSession);
       data.required.delete(read.index);
       // A store that does nothing reflects every deletion.
       data.hasCheckedRead ||= ownWrites.some((write) => history.calls[write]!.verb !== 'delete');

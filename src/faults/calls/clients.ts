@@ -102,7 +102,7 @@ export class Clients {
   /** The call of this id; undefined if its client has no more, or no node runs a version that takes it. */
   next(id: string): NextCall | undefined {
     const client = this.#clients.get(clientOf(id))!;
-    const { who, timeoutUs } = client.workload;
+    const { who, timeoutUs, retry } = client.workload;
     const inState = who.kind === 'state' ? this.#world.nodesInState(who.role, who.state) : [];
     // While no node is in the state, such as during an election, a client tries any node of the role.
     const wanted = inState.length > 0 ? inState : client.nodes;
@@ -111,7 +111,7 @@ export class Clients {
     if (nodes.length === 0) return void this.#pause(client, this.#world.now);
     const { call, memory } = this.#make(client, nodes, id);
     client.state = { ...client.state, last: call, memory };
-    return call === null ? undefined : { id, timeoutUs, ...call };
+    return call === null ? undefined : { id, timeoutUs, ...call, ...(retry && { retry }) };
   }
 
   #callable({ maker }: Client, nodes: readonly NodeId[]): readonly NodeId[] {

@@ -16,16 +16,19 @@ import { Clients, type SavedClients } from './clients.ts';
 import { Ending, endingMoment, type SavedEnding } from './ending.ts';
 import { isAsExpected } from './expected-ends.ts';
 import {
+  attemptId,
   calledKind,
+  callOfAttempt,
   clientOf,
   endedKind,
   isFinalCall,
   lineOf,
   operationOf,
-  type CallEnd,
+  retriedKind,
   type NextCall,
   type WrittenCall,
 } from './plan.ts';
+import { Retries, type AttemptEnd, type RetriedCall } from './retries.ts';
 import { admitted, readInput } from './written-values.ts';
 
 export type { CallOptions, CallWorld };
@@ -37,6 +40,7 @@ export type SavedCalls = {
   readonly waiting: readonly string[];
   readonly seeking?: readonly (readonly [string, Micros])[];
   readonly observers?: readonly (readonly [string, NodeId])[];
+  readonly retried?: readonly RetriedCall[];
   readonly matches: MatchCounts;
   readonly scheduled: number;
   readonly lastEndAt: Micros;
@@ -62,6 +66,8 @@ export class CallDriver {
   readonly #awaited: ReadonlyMap<string, readonly WrittenCall[]>;
   readonly #clients: Clients;
   readonly #ending: Ending | undefined;
+  readonly #retries: Retries;
+  /** By the id of the attempt. */
   readonly #open = new Map<string, OpenCall>();
   readonly #openCounts = new Map<NodeId, number>();
   /** Written calls whose observation has yet to come. */
@@ -87,6 +93,7 @@ export class CallDriver {
       ...new Set(written.flatMap(({ trigger }) => (trigger.kind === 'record' ? trigger.record : []))),
     ];
     this.#clients = new Clients(world, options, (at, call) => this.#schedule(at, call));
+    this.#retries = new Retries(options.nodes);
     this.#ending =
       ending &&
       new Ending(ending, world, options, {
@@ -154,19 +161,27 @@ export class CallDriver {
     }
     const id = moment.slice(beginPrefix.length);
     this.#scheduled -= 1;
+    if (callOfAttempt(id) !== id) return this.#call(this.#retries.nextAttempt(callOfAttempt(id)));
     const written = this.#written.get(id);
     if (written !== undefined) return this.#callWritten(written);
     const drawn = this.#clients.next(id);
     if (drawn !== undefined) this.#call(drawn);
   }
 
-  #callWritten({ id, who, name, input, timeoutUs }: WrittenCall): void {
+  #callWritten({ id, who, name, input, timeoutUs, retry }: WrittenCall): void {
     const nodes = this.#select(who, id);
     if (nodes.length === 0) return this.#seek(id, timeoutUs);
     this.#seeking.delete(id);
     for (const [place, node] of nodes.entries()) {
       const read = readInput(input, this.#definitionOf({ node, name }));
-      this.#call({ id: place === 0 ? id : `${id}.${node}`, node, name, input: read, timeoutUs });
+      this.#call({
+        id: place === 0 ? id : `${id}.${node}`,
+        node,
+        name,
+        input: read,
+        timeoutUs,
+        ...(retry && { retry }),
+      });
     }
   }
 
@@ -210,15 +225,24 @@ export class CallDriver {
     const owners = this.#ownersFor(name);
     const refusal = (owners === undefined ? this.#refusalBy(node) : undefined) ?? mistake;
     const operation = { id, name, input, privateFields: definition?.privateFields ?? [] };
-    world.made?.({ ...call, atUs: world.now, isValid: mistake === undefined });
-    if (mistake === undefined && owners === undefined) this.#ending?.noteCall(call);
     this.#opened(id, { node, name });
-    const shown = { call: id, client: clientOf(id), name, input: shownInput(operation) };
-    this.#observe(node, calledKind, mistake === undefined ? shown : { ...shown, isMalformed: true });
+    if (callOfAttempt(id) === id) this.#noteFirstAttempt(call, shownInput(operation), mistake === undefined);
     if (refusal !== undefined) return this.#end(id, { outcome: 'declined', reason: refusal });
     // The observation may have triggered a fault that stopped the node.
     if (this.#open.has(id)) (owners ?? world).deliver(node, operation);
     if (this.#open.has(id)) world.schedule(world.now + timeoutUs, timeoutPrefix + id);
+  }
+
+  #noteFirstAttempt(call: NextCall, input: ValueMap, isValid: boolean): void {
+    const { id, node, name } = call;
+    this.#world.made?.({ ...call, atUs: this.#world.now, isValid });
+    if (isValid && this.#ownersFor(name) === undefined) {
+      this.#ending?.noteCall(call);
+      this.#retries.begin(call);
+    }
+
+    const shown = { call: id, client: clientOf(id), name, input };
+    this.#observe(node, calledKind, isValid ? shown : { ...shown, isMalformed: true });
   }
 
   #refusalBy(node: NodeId): string | undefined {
@@ -255,14 +279,23 @@ export class CallDriver {
     }
   }
 
-  #end(call: string, how: Omit<CallEnd, 'call' | 'name'>, revealed?: Value): void {
-    const open = this.#open.get(call);
+  /** Ends an attempt, and its call unless that is retried. */
+  #end(attempt: string, how: AttemptEnd, revealed?: Value): void {
+    const open = this.#open.get(attempt);
     if (open === undefined) return;
     const { node, name } = open;
-    this.#open.delete(call);
+    this.#open.delete(attempt);
     this.#openCounts.set(node, this.#openCounts.get(node)! - 1);
     this.#lastEndAt = this.#world.now;
-    const shown = { call, name, ...how };
+
+    const call = callOfAttempt(attempt);
+    const next = this.#retries.decide(call, how);
+    if (next.kind === 'retry') {
+      this.#schedule(this.#world.now + next.waitUs, attemptId(call, next.failedAttempt + 1));
+      return this.#observe(node, retriedKind, { call, name, attempt: next.failedAttempt, ...how, to: next.node });
+    }
+
+    const shown = { call, name, ...next.end };
     const end = revealed === undefined ? shown : { ...shown, result: revealed };
     const written = this.#written.get(lineOf(call));
     this.#ending?.noteEnd(end);
@@ -277,11 +310,13 @@ export class CallDriver {
   }
 
   save(): SavedCalls {
+    const retried = this.#retries.save();
     return {
       open: [...this.#open],
       waiting: [...this.#waiting],
       ...(this.#seeking.size > 0 && { seeking: [...this.#seeking] }),
       ...(this.#observers.size > 0 && { observers: [...this.#observers] }),
+      ...(retried.length > 0 && { retried }),
       matches: this.#matches.save(),
       scheduled: this.#scheduled,
       lastEndAt: this.#lastEndAt,
@@ -298,6 +333,7 @@ export class CallDriver {
     this.#seeking = new Map(saved.seeking);
     this.#observers = new Map(saved.observers);
     this.#matches = new TriggerMatches(saved.matches);
+    this.#retries.load(saved.retried ?? []);
     this.#scheduled = saved.scheduled;
     this.#lastEndAt = saved.lastEndAt;
     this.#clients.load(saved.clients);

@@ -9,11 +9,15 @@ import type { Selection, Trigger } from '../faults.ts';
 
 export const calledKind = 'world-operation-called';
 export const endedKind = 'world-operation-ended';
+export const retriedKind = 'world-operation-retried';
 
 export type CallEnd = WorldData[typeof endedKind];
 
 /** How a call has to end. `declined` is a part of the reason. */
 export type ExpectedEnd = CallEnd['outcome'] | { readonly result: Value } | { readonly declined: string };
+
+/** How often a call is repeated while it is not answered. With `failover`, each retry goes to the role's next node. */
+export type RetryPolicy = { readonly retries: number; readonly failover: boolean };
 
 /** One line under `operate`. Its values stay as the file has them (written-values.ts), so that 1 MiB is a few words. */
 export interface WrittenCall {
@@ -23,6 +27,7 @@ export interface WrittenCall {
   readonly name: string;
   readonly input: ValueMap;
   readonly timeoutUs: Micros;
+  readonly retry?: RetryPolicy;
   readonly expect?: ExpectedEnd;
 }
 
@@ -39,6 +44,7 @@ export interface Workload {
   readonly fromUs: Micros;
   readonly untilUs?: Micros;
   readonly timeoutUs: Micros;
+  readonly retry?: RetryPolicy;
   /** The weight of each operation; equal ones if left out. */
   readonly mix?: Readonly<Record<string, number>>;
   readonly keys?: number;
@@ -83,6 +89,7 @@ export interface MadeCall {
   readonly name: string;
   readonly input: ValueMap;
   readonly timeoutUs: Micros;
+  readonly retry?: RetryPolicy;
   /** Whether the node has the operation, and its schema accepts the input. */
   readonly isValid: boolean;
 }
@@ -93,6 +100,16 @@ export type NextCall = Omit<MadeCall, 'atUs' | 'isValid'>;
 /** The ids of final calls and probes have a colon, which no id under `operate` may have. */
 export const finalCallId = (index: number): string => `final:${index + 1}`;
 export const probeId = (index: number): string => `probe:${index + 1}`;
+
+/** The id under which a node gets a call again: `c1-7~2` for the second attempt. The first has the id of the call. */
+export const attemptId = (call: string, attempt: number): string => `${call}~${attempt}`;
+
+/** The id of the call that an attempt belongs to. */
+export const callOfAttempt = (attempt: string): string => attempt.split('~', 1)[0]!;
+
+/** Whether some calls of a scenario have `retries`. */
+export const hasRetries = (plan: CallPlan | undefined): boolean =>
+  plan !== undefined && [...plan.written, ...plan.workloads].some(({ retry }) => retry !== undefined);
 
 /** Whether a call was made after the system had settled: a final call or a probe. */
 export const isFinalCall = (id: string): boolean => id.includes(':');

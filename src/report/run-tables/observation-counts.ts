@@ -17,6 +17,7 @@ const worldKinds: Readonly<Record<string, string>> = {
   'world-frame-routed': 'a frame from or to a client of a proxy arrived',
   'world-operation-called': 'an operation of a node was called',
   'world-operation-ended': 'a call was answered, declined or left open',
+  'world-operation-retried': 'a call was not answered, and is made again',
   'world-proxy-failed': 'a dial failed at the proxy',
   'world-rejected': 'a node rejected an input',
 };

@@ -7,6 +7,7 @@
  */
 import type { SystemDefinition } from '../../actors/system.ts';
 import { usesVault } from '../../crypto/vault.ts';
+import { hasRetries } from '../../faults/calls/plan.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { freeId } from '../../faults/naming.ts';
 import { faultKindOf, isMemberKind } from '../../faults/registry.ts';
@@ -52,6 +53,10 @@ export async function openLiveRun(
     }
     if (again.scenario.carry !== undefined) {
       const reason = 'no journal holds the tokens and times with which its carriages made their pieces';
+      throw new FolderRefused(`${path} cannot be re-created, because ${reason}: use \`orrery replay\``, path);
+    }
+    if (hasRetries(again.scenario.calls)) {
+      const reason = 'a recording has no place for the retries of its calls';
       throw new FolderRefused(`${path} cannot be re-created, because ${reason}: use \`orrery replay\``, path);
     }
     const cast = await castAgain(stored, again);

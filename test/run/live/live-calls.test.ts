@@ -31,6 +31,16 @@ expect: [{ always: linearizable }]`;
   await expectRecreated(ended);
 });
 
+test('a live call is retried until its node is back', async () => {
+  const keys = `
+operate: [{ at: 1ms, name: put, input: { key: a, value: x }, timeout: 5m, retries: 100, expect: answered }]
+faults: [{ id: dies, at: { observe: world-operation-called }, kill: { shelf: 1 }, restart: 1ms }]`;
+  const ended = await runShelf(keys, ...live);
+  expect(ended, ended.words).toMatchObject({ exitCode: 0 });
+  expect((await command('replay', ended.run)).verdict.verdict).toBe('pass');
+  expect((await runShelf(keys, '--from-journal', ended.run)).words).toContain('no place for the retries');
+});
+
 test.for([
   ['export const generate = () => { throw new Error("no idea"); };', 'crash', 'no idea'],
   ['export const other = 1;', 'invalid', 'generate'],

@@ -1,6 +1,6 @@
 /** What the check of a scenario assumes and leaves out, in sentences for its output. */
 import type { Simplifications } from '../../../checker/actors/run-rules.ts';
-import { hasOrdinaryCalls } from '../../../faults/calls/plan.ts';
+import { hasOrdinaryCalls, hasRetries } from '../../../faults/calls/plan.ts';
 import { isObserver } from '../../../faults/selector-words.ts';
 import { youngerKey } from '../../../scenario/registry.ts';
 import { budgetsText, type ScenarioBudgets } from './bounds.ts';
@@ -46,6 +46,7 @@ function leftOutOf({ loaded: { words, scenario, registry }, faults, chaos, prope
     ...ofChaos.map((key) => `chaos.${key}`),
     ...(chaos !== undefined && faults.otherKinds.length > 0 ? [`chaos.kinds [${faults.otherKinds.join(', ')}]`] : []),
     ...(hasOrdinaryCalls(scenario.calls) ? ['the times of calls'] : []),
+    ...(hasRetries(scenario.calls) ? ['retries of calls'] : []),
     ...(ofCalls.some(({ expect }) => expect !== undefined) ? ['operate.expect'] : []),
     ...(ofCalls.some(({ who }) => who.kind === 'state' && !isObserver(who)) ? ['labels in operate.node'] : []),
     ...(scenario.expect.some(({ kind }) => kind === 'breaks') ? ['expect.breaks (a violation fails the check)'] : []),
@@ -64,6 +65,7 @@ export function gapsOf({ loaded: { scenario }, faults, properties }: OpenScenari
     [met.hasSampled, 'a few values stood for all random ones'],
     [scenario.wrap.some(({ nodes }) => nodes.length > 0), 'the nodes of `wrap` were honest'],
     [scenario.calls?.ending?.verify !== undefined, 'the final calls were not made'],
+    [hasRetries(scenario.calls), 'no call was retried'],
     [faults.linkWatchers.length > 0, 'no link went up or down'],
     [properties.leftOut.some(({ property }) => property.kind === 'always'), 'an `always` was not judged in full'],
     [scenario.calls?.written.some(({ expect }) => expect !== undefined) === true, '`expect` of calls was not judged'],
