@@ -41,6 +41,9 @@ export const programLimits = {
   /** A change of a file is safe without fsync after this time, or once later changes weigh so much. */
   writeBackUs: 30_000_000,
   unwrittenBytesMax: 64 * 1024 * 1024,
+  /** The memory of SQLite in one process, and the statements that one connection keeps compiled. */
+  sqliteMemoryBytesMax: 1024 * 1024 * 1024,
+  sqliteStatementsMax: 1_024,
   /** What `files` names, all together. */
   dataFilesMax: 4_096,
   dataFileBytesMax: 16 * 1024 * 1024,

@@ -10,7 +10,7 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 const folder = join(import.meta.dirname, 'conformance');
 const names = readdirSync(folder).filter((name) => /\.[cm]?[jt]s$/u.test(name));
 /** The simulated machine is a Linux. These programs print what differs on other systems. */
-const linuxOnly = /^(?:dgram|fetch|file-watching|files|http-connections|loading|net|net-addresses|process)\./u;
+const linuxOnly = /^(?:dgram|fetch|file-watching|files|http-connections|loading|net|net-addresses|process|sqlite)\./u;
 const versions = [
   { version: 24, node: process.execPath },
   { version: 26, node: join(import.meta.dirname, '../../node_modules/node26/bin/node') },

@@ -5,7 +5,7 @@
  * sources. Code that several libraries share exists once.
  */
 import { cpSync, globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { parse } from 'es-module-lexer';
 import { build, type Plugin } from 'esbuild';
 import { packageOfModule } from './bundled.ts';
@@ -17,6 +17,7 @@ const workspace = 'tools/bundled';
 
 /** Libraries whose makers have bundled them, each with its file. src/report/vega.ts says why it loads these. */
 const copiedFiles: Readonly<Record<string, string>> = {
+  '@sqlite.org/sqlite-wasm': 'dist/sqlite3.wasm',
   esbuild: 'lib/main.js',
   vega: 'build/vega.min.js',
   'vega-lite': 'build/vega-lite.min.js',
@@ -113,7 +114,8 @@ function keepDependenciesOut(lock: Lock): Plugin {
 function copyLibraries(lock: Lock): string[] {
   for (const [name, main] of Object.entries(copiedFiles)) {
     cpSync(join('node_modules', name, main), join(librariesFolder, name, main));
-    writeManifest(lock, name, { type: 'commonjs', main });
+    const asFile = { exports: { [`./${basename(main)}`]: `./${main}` } };
+    writeManifest(lock, name, main.endsWith('.wasm') ? asFile : { type: 'commonjs', main });
   }
   const folders = Object.keys(copiedFiles).map((name) => `node_modules/${name}`);
   const containedIn = (folder: string): string[] =>

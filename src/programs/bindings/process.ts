@@ -101,7 +101,13 @@ function assertedSource(error: object): object {
   return { ...positions, sourceLine: plain(sourceLine), startColumn: plain(before).length };
 }
 
-/** The settings of `process.report` can be read, so that `process` can be printed. Reports are refused. */
+/** Loaders of addons, such as that of better-sqlite3, ask a report for the C library. It has nothing else. */
+const libraryReport = {
+  getReport: () => JSON.stringify({ header: { glibcVersionRuntime: '2.36' }, sharedObjects: [] }),
+  setExcludeNetwork: ignore,
+};
+
+/** The settings of `process.report` can be read, so that `process` can be printed. */
 function reportSettings(): object {
   const getters = Object.keys(realBinding('report')).filter((name) => /^(?:get(?!Report)|should)/u.test(name));
   return Object.fromEntries(getters.map((name) => [name, () => false]));
@@ -124,7 +130,7 @@ export const processBindings: Makers = {
     getEmbedderOptions: () => ({}),
   }),
   process_methods: processMethods,
-  report: reportSettings,
+  report: () => ({ ...reportSettings(), ...libraryReport }),
   trace_events: () => ({ getCategoryEnabledBuffer: () => [0], trace: ignore, available: false }),
 };
 

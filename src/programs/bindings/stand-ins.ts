@@ -91,7 +91,6 @@ export const standInModules: Makers = {
   }),
   module: loader,
   repl: (runtime) => refusers(runtime, 'start REPLServer', ['node:repl', 'leave it out of the program under test']),
-  sqlite: (runtime) => refusers(runtime, 'DatabaseSync StatementSync Session backup', refusals.sqlite),
   test: (runtime) =>
     Object.assign(refuser(runtime, 'test', refusals.tests), refusers(runtime, testFunctions, refusals.tests)),
   trace_events: (runtime) =>

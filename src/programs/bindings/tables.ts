@@ -1,5 +1,6 @@
 /** All simulated bindings, and the modules that take the place of Node's own. */
 import type { Makers } from '../runtime/runtime.ts';
+import { sqliteModules } from '../sqlite/node/module.ts';
 import { addressBindings } from './addresses.ts';
 import { blobBindings } from './blob.ts';
 import { cryptoBindings } from './crypto/binding.ts';
@@ -47,6 +48,7 @@ export const modules: Makers = {
   ...fetchModules,
   ...processModules,
   ...scriptModules,
+  ...sqliteModules,
   ...tlsModules,
   ...standInModules,
   ...valueModules,

@@ -10,6 +10,7 @@ import { moduleShimCode } from './support.ts';
 const quoted = JSON.stringify;
 const builtInPattern = new RegExp(`^(?:node:.*|${builtinModules.join('|')})$`);
 const addonLoaderPattern = /^(?:bindings|node-gyp-build(?:-optional-packages)?)$/;
+const betterSqlitePattern = /better-sqlite3[^\\/]*[\\/]lib[\\/]database\.js$/;
 
 /** Source maps and stacks leave out the modules of this namespace. */
 const namespace = 'orrery';
@@ -47,8 +48,10 @@ export const asInNode = (project: Project, inputs: Set<string>, folders: Set<str
     bundler.onResolve({ filter: builtInPattern }, ({ path }) =>
       generated(path, /^(?:node:)?module$/u.test(path) ? moduleShimCode : loadedLater(path)),
     );
-    bundler.onResolve({ filter: addonLoaderPattern }, ({ path }) =>
-      generated(path, `module.exports = () => __orrery.load('a file *.node');`),
+    bundler.onResolve({ filter: addonLoaderPattern }, ({ path, importer }) =>
+      betterSqlitePattern.test(importer)
+        ? generated(`${path} of better-sqlite3`, 'module.exports = (name) => __orrery.load(name);')
+        : generated(path, `module.exports = () => __orrery.load('a file *.node');`),
     );
     bundler.onResolve({ filter: /^orrery:required$/ }, async ({ importer }) => {
       const path = simulatedPath(project.root, importer);

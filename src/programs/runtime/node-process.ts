@@ -8,6 +8,7 @@ import type { Program } from '../program.ts';
 import { crashKind, exitKind } from '../protocol.ts';
 /** One process of Node on a simulated machine, from its start to its exit or crash. */
 import { readRestartPolicy } from '../restarts/policy.ts';
+import { closeDatabases } from '../sqlite/engine.ts';
 import { hideAmbient } from './ambient.ts';
 import { ignore, owned } from './binding.ts';
 import { defineGlobals } from './globals.ts';
@@ -216,6 +217,7 @@ export class NodeProcess implements Runtime {
     if (this.#state === 'loading') process.exitCode ??= unsettledAwait;
     // The program may have replaced `process.exit`.
     loop.run(() => announceExit(process));
+    closeDatabases(this);
     this.#exitWith(exitCodeOf(process));
   }
 

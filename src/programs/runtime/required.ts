@@ -1,5 +1,6 @@
 /** The `require` that a bundle is given. It has Node's modules, and explains why it has nothing else. */
 import { extname } from 'node:path';
+import { addonFor } from '../sqlite/addons.ts';
 import type { Runtime } from './runtime.ts';
 import { callerIn } from './stacks.ts';
 
@@ -12,7 +13,7 @@ function adviceFor(name: string): string {
 
 /** A program may catch the errors, as it would under Node: many fall back on JavaScript without their addon. */
 export function required(runtime: Runtime, name: string, isImport = false): unknown {
-  const module = runtime.library.builtIn(name);
+  const module = runtime.library.builtIn(name) ?? addonFor(runtime, name);
   if (module !== undefined) return module;
   const { Error: OwnError } = runtime.realm.global;
   if (String(name).endsWith('.node')) {

@@ -5,7 +5,7 @@ const absentGlobals = ['EventSource', 'Storage', 'localStorage', 'sessionStorage
 /** These serve debuggers, coverage and the REPL. */
 const absentMembers = ['addUncaughtExceptionCaptureCallback', 'context', 'createTask', 'takeCoverage', 'stopCoverage'];
 /** These stand-ins can be imported, but have only the names that packages ask for. */
-const partial = /^(?:inspector|repl|node:sqlite|node:test$|node:ffi)/u;
+const partial = /^(?:inspector|repl|node:test$|node:ffi)/u;
 
 const show = (title, names, absent = absentMembers) =>
   console.log(

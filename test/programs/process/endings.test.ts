@@ -31,7 +31,6 @@ test.each([
   ['child processes', 'child_process', `m.spawnSync('ls')`],
   ['child processes', 'cluster', 'm.fork()'],
   ['HTTP/2', 'http2', 'm.createServer()'],
-  ['node:sqlite', 'sqlite', `new m.DatabaseSync(':memory:')`],
   ['the inspector', 'inspector', 'new m.Session()'],
   ['WASI', 'wasi', 'new m.WASI({})'],
   ['node:test', 'test', `m('a', () => {})`],

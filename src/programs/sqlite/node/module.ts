@@ -1,0 +1,55 @@
+/** node:sqlite for a simulated process. It has the members of the running Node, and refuses those that are not built. */
+import type * as NodeSqlite from 'node:sqlite';
+import { refuser } from '../../runtime/binding.ts';
+import { realBinding } from '../../runtime/internals.ts';
+import type { Makers, Runtime } from '../../runtime/runtime.ts';
+import { engineOf } from '../engine.ts';
+import { Facade } from '../facade.ts';
+import { nodeError } from './arguments.ts';
+import { startBackup } from './backup.ts';
+import { DatabaseSync } from './database.ts';
+import { Session } from './session.ts';
+import { StatementSync, StatementSyncIterator } from './statement.ts';
+import { TagStore } from './tag-store.ts';
+
+/** Gives `own` the keys of `real`. */
+function matchMembers(runtime: Runtime, own: object, real: object): void {
+  for (const key of Reflect.ownKeys(own)) if (!Object.hasOwn(real, key)) Reflect.deleteProperty(own, key);
+  for (const name of Object.keys(real)) {
+    if (!Object.hasOwn(own, name)) Reflect.set(own, name, refuser(runtime, name, [`\`${name}\` of node:sqlite`]));
+  }
+}
+
+function sqlite(runtime: Runtime): object {
+  const real = realBinding<typeof NodeSqlite>('sqlite');
+  const facade = new Facade(runtime, {
+    fromFailure({ message, code }) {
+      const errstr = engineOf(runtime).failureOf(code).message;
+      return Object.assign(nodeError('ERR_SQLITE_ERROR', message), { errcode: code, errstr });
+    },
+    illegalConstructor: () => nodeError('ERR_ILLEGAL_CONSTRUCTOR', 'Illegal constructor'),
+    callWithoutNew: () => nodeError('ERR_CONSTRUCT_CALL_REQUIRED', 'Cannot call constructor without `new`'),
+  });
+
+  facade.expose('SQLTagStore', TagStore);
+  const iterator = facade.expose('StatementSyncIterator', StatementSyncIterator);
+  Object.setPrototypeOf(iterator.prototype, Reflect.get(runtime.library.primordials, 'IteratorPrototype'));
+
+  const module = runtime.realm.adopt({
+    DatabaseSync: facade.expose(
+      'DatabaseSync',
+      DatabaseSync,
+      (path, options) => new DatabaseSync(facade, path, options),
+    ),
+    StatementSync: facade.expose('StatementSync', StatementSync),
+    Session: facade.expose('Session', Session),
+    constants: { ...real.constants },
+    backup: facade.lend('backup', (_, given) => startBackup(facade, given)),
+  });
+  matchMembers(runtime, module.DatabaseSync.prototype, real.DatabaseSync.prototype);
+  matchMembers(runtime, module.StatementSync.prototype, real.StatementSync.prototype);
+  matchMembers(runtime, module, real);
+  return module;
+}
+
+export const sqliteModules: Makers = { sqlite };
