@@ -1,9 +1,10 @@
+import type * as Schema from 'effect/Schema';
+import type { NodeId } from '../kernel/ids.ts';
 /**
  * What a kind of fault is. One file in kinds/ defines each kind, registry.ts lists them, and everything that handles
  * faults asks the definition: the scenario reader, the fault engine, reports, the shrinker, chaos and live runs.
  */
-import type * as Schema from 'effect/Schema';
-import type { NodeId } from '../kernel/ids.ts';
+import type { DnsFault } from '../kernel/program-chart.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { ProtocolDefinition } from '../protocols/define.ts';
 import type { Attacker, AttackerWorld } from './attacker.ts';
@@ -161,6 +162,8 @@ export interface NodeFaults {
   turnClock(node: NodeId, jumpUs: number, driftPpm: number): boolean;
   /** Begins a fault of a node's disk, which hits whenever a save or a restart meets it; null ends it. */
   faultDisk(node: NodeId, fault: string, disk: DiskFault | null): void;
+  /** Begins a fault of a program's name look-ups; null ends it. Only the simulator can. */
+  faultDns?(node: NodeId, fault: string, dns: DnsFault | null): void;
   /** Begins a fault of a node's simulated device; null ends it. */
   faultDevice?(node: NodeId, fault: string, device: DeviceFault | null): boolean;
   /** Copies a node's storage, if its role can be restored. */

@@ -1,9 +1,3 @@
-/**
- * Carries a scenario's faults out: waits for their triggers, applies and ends them, counts hits.
- *
- * An observation trigger is evaluated while the observing node's step is still handing over its commands,
- * so a fault can strike between two of them.
- */
 import { assert } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import { childKey, drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
@@ -14,6 +8,13 @@ import type { Micros } from '../kernel/time.ts';
 import type { FrameFault, NodeFaults } from './define.ts';
 import { endingWithin, isOverAtOnce, selectionsOf, victimsOf } from './effects.ts';
 import type { Fault, Selection } from './faults.ts';
+/**
+ * Carries a scenario's faults out: waits for their triggers, applies and ends them, counts hits.
+ *
+ * An observation trigger is evaluated while the observing node's step is still handing over its commands,
+ * so a fault can strike between two of them.
+ */
+import { isDnsEffect } from './kinds/dns.ts';
 import { waitsForWrite } from './kinds/kill.ts';
 import { faultKindOf } from './registry.ts';
 import type { FrameRule, NamedFrame, NamedFrames } from './rules.ts';
@@ -99,8 +100,9 @@ export class FaultEngine {
   schedule(fromUs: Micros = 0, beforeUs: Micros = Infinity): void {
     const isWithin = (at: Micros): boolean => at >= fromUs && at < beforeUs && at <= this.#healAtUs;
     for (const { id, effect, trigger } of this.#faults.values()) {
-      // A queued event of time 0 could come after a program's start, and so miss its first writes.
-      const waitsFromStart = waitsForWrite(effect) && trigger.kind === 'time' && trigger.atUs === 0;
+      // A queued event of time 0 could come after a program's start, and so miss its first writes or look-ups.
+      const waitsFromStart =
+        (waitsForWrite(effect) || isDnsEffect(effect)) && trigger.kind === 'time' && trigger.atUs === 0;
       if (faultKindOf(effect).fromStart === true || waitsFromStart) {
         if (isWithin(0)) this.begin(id);
       } else if (trigger.kind === 'time' && isWithin(trigger.atUs)) {

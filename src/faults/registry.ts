@@ -1,8 +1,3 @@
-/**
- * The kinds of faults, by name. A new kind is a file in kinds/ and an entry here, or a definition that is added.
- *
- * Their order is that of the keys in a scenario's schema.
- */
 import { assert } from '../kernel/assert.ts';
 import { copyOf } from '../kernel/plain-values.ts';
 import { aBoolean, anObject, aValue, warnOnce, withCheckedCalls, type Expected } from '../kernel/user-calls.ts';
@@ -10,6 +5,12 @@ import type { BasicEffect, FaultKind } from './define.ts';
 import { clock } from './kinds/clock.ts';
 import { compute } from './kinds/compute.ts';
 import { disk } from './kinds/disk.ts';
+/**
+ * The kinds of faults, by name. A new kind is a file in kinds/ and an entry here, or a definition that is added.
+ *
+ * Their order is that of the keys in a scenario's schema.
+ */
+import { dns, isDnsEffect } from './kinds/dns.ts';
 import { flood } from './kinds/flood.ts';
 import { frame } from './kinds/frame.ts';
 import { gate } from './kinds/gate.ts';
@@ -46,21 +47,26 @@ const builtinKinds = [
   flood,
 ] as const;
 
-/** These kinds are younger than `addFaultKind`, so a user's kind of the same name takes their place. */
 const memberKinds = [join, leave, upgrade] as const;
+
+/** These kinds are younger than `addFaultKind`, so a user's kind of the same name takes their place. */
+const youngerKinds = [...memberKinds, dns] as const;
 
 type EffectOf<Kind> = Kind extends FaultKind<infer Effect, infer _Words> ? Effect : never;
 
 /** What a fault does, as data: an effect of one of the kinds above. */
-export type FaultEffect = EffectOf<(typeof builtinKinds | typeof memberKinds)[number]>;
+export type FaultEffect = EffectOf<(typeof builtinKinds | typeof youngerKinds)[number]>;
 
 /** A fault kind with its specific types erased. */
 export type AnyFaultKind = FaultKind<FaultEffect, unknown>;
 
-const kinds = new Map<string, AnyFaultKind>([...builtinKinds, ...memberKinds].map((kind) => [kind.name, kind]));
+const kinds = new Map<string, AnyFaultKind>([...builtinKinds, ...youngerKinds].map((kind) => [kind.name, kind]));
 
 /** Whether a name means the built-in `join`, `leave` or `upgrade`. */
 export const isMemberKind = (name: string): boolean => memberKinds.some((kind) => kind === kinds.get(name));
+
+/** Whether a name means a built-in kind that a user's may replace. */
+export const isYoungerKind = (name: string): boolean => youngerKinds.some((kind) => kind === kinds.get(name));
 
 /** All kinds, in order. */
 export const faultKinds = (): readonly AnyFaultKind[] => [...kinds.values()];
@@ -72,6 +78,7 @@ export const faultKindNamed = (name: string): AnyFaultKind | undefined => kinds.
 export function faultKindOf(effect: BasicEffect): AnyFaultKind {
   // A stored run may have a user's own `join`, whose file a report does not load.
   if (isMemberKind(effect.kind) && !hasMemberFields(effect)) return unknownKind(effect);
+  if (effect.kind === 'dns' && isYoungerKind('dns') && !isDnsEffect(effect)) return unknownKind(effect);
   return kinds.get(effect.kind) ?? unknownKind(effect);
 }
 
@@ -138,7 +145,7 @@ export function addFaultKind<Effect extends BasicEffect, Words>(kind: FaultKind<
 /** Removes an added kind, for example after a test. */
 export function removeFaultKind(name: string): void {
   assert(!builtinKinds.some((kind) => kind.name === name), () => `the kind of fault "${name}" is built in`);
-  const replaced = memberKinds.find((kind) => kind.name === name);
+  const replaced = youngerKinds.find((kind) => kind.name === name);
   if (replaced === undefined) kinds.delete(name);
   else kinds.set(name, replaced);
 }

@@ -10,6 +10,7 @@ const happenings: Readonly<Record<string, string>> = {
   saved: 'an fsync ended',
   saveFailed: 'an fsync failed',
   diskChanged: 'its disk changed',
+  dnsChanged: 'its name server changed',
   linkDown: 'a link broke',
   sendRefused: 'a node was unreachable',
   segmentLost: 'a segment was lost',
@@ -59,3 +60,9 @@ export interface RestartPolicy {
   /** The same in a run that ends while it is failing. */
   readonly loopAtEndUs: Micros;
 }
+
+/** What the fault `dns` does to look-ups. A program gets it as `dns` of `restored` and `dnsChanged`. */
+export type DnsFault = { readonly error?: 'EAI_AGAIN' | 'ENOTFOUND' | 'ETIMEOUT'; readonly delayUs?: Micros };
+
+/** The observation of a look-up that meets such a fault. */
+export const lookUpKind = 'program-lookup-disturbed';

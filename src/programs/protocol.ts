@@ -1,4 +1,5 @@
 import * as Schema from 'effect/Schema';
+import { lookUpKind } from '../kernel/program-chart.ts';
 import { logKind } from '../kernel/program-lines.ts';
 /** What the machines of programs send each other, and what they observe by themselves. */
 import { factOf, satisfied, violated, type Property } from '../kernel/properties.ts';
@@ -70,6 +71,7 @@ export const tcpProtocol = defineProtocol({
     [logKind]: 'A program has printed a line that is no observation.',
     [exitKind]: 'A program has ended with the exit code 0.',
     [crashKind]: 'A program with a restart policy has ended with an `error`, and an exit `code` other than 0.',
+    [lookUpKind]: 'The look-up of a `name` meets the fault `dns`, with its `error` or `delayUs`.',
     [interruptedKind]: 'A kill or a loss of power falls inside a file call of a program: `where` names the point.',
   },
   invariants: [],

@@ -43,6 +43,7 @@ const hostEvents = [
   'saved',
   'saveFailed',
   'diskChanged',
+  'dnsChanged',
   'linkDown',
   'sendRefused',
   'segmentLost',

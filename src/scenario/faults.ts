@@ -1,13 +1,14 @@
+import { checkSpan } from '../faults/bounds.ts';
+import type { FaultReader } from '../faults/define.ts';
+import { effectOf } from '../faults/effects.ts';
+import type { Fault, FaultEffect, Selection } from '../faults/faults.ts';
 /**
  * Faults in words, resolved: one effect each, a moment, and nodes that exist.
  *
  * A fault that could not do anything (a selector that matches nothing, a moment that never comes, a
  * stream fault where no role uses a stream protocol) is a problem here, not a silent no-op there.
  */
-import { checkSpan } from '../faults/bounds.ts';
-import type { FaultReader } from '../faults/define.ts';
-import { effectOf } from '../faults/effects.ts';
-import type { Fault, FaultEffect, Selection } from '../faults/faults.ts';
+import { isDnsEffect } from '../faults/kinds/dns.ts';
 import { isStop, waitsForWrite } from '../faults/kinds/kill.ts';
 import { lateNodes, mayBeAbsentAt } from '../faults/members.ts';
 import { faultKindOf, faultKinds, isMemberKind, type AnyFaultKind } from '../faults/registry.ts';
@@ -95,18 +96,23 @@ function resolveFault(
     return undefined;
   }
   const effect = effectOf(kind, fields, lasting);
-  if (waitsForWrite(effect)) checkArePrograms(effect.who, [...path, 'inWrite'], context);
+  if (waitsForWrite(effect)) {
+    checkArePrograms(effect.who, [...path, 'inWrite'], "to tear a role's save, use disk.tornWrites", context);
+  }
+  if (isDnsEffect(effect) && words.drawn !== true) {
+    checkArePrograms(effect.who, [...path, 'dns'], 'other roles look up no names', context);
+  }
   if (words.drawn !== true) checkCrossesLink(effect, [...path, kind.name], context);
   return { id: words.id, trigger, effect, drawn: words.drawn ?? false };
 }
 
-/** Reports a node that is no program, and so makes no file calls. */
-function checkArePrograms(who: Selection, path: KeyPath, context: ResolveContext): void {
+/** Reports a node that is no program, and so makes no file calls or look-ups. */
+function checkArePrograms(who: Selection, path: KeyPath, advice: string, context: ResolveContext): void {
   if (isObserver(who)) return; // It is known only in the run, where the fault misses a node that is no program.
   const roles = who.kind === 'nodes' ? who.nodes.map((node) => parseNodeId(node)!.role) : [who.role];
   const other = roles.find((role) => context.vocabulary.roles.get(role)?.isProgram !== true);
   if (other === undefined) return;
-  context.report(path, `applies only to programs, and ${other} is none; to tear a role's save, use disk.tornWrites`);
+  context.report(path, `applies only to programs, and ${other} is none; ${advice}`);
 }
 
 /** Reports a fault of links whose ends are all on one machine. */

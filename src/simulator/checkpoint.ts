@@ -1,4 +1,5 @@
 import type { ComputeFault, DiskFault } from '../faults/faults.ts';
+import type { DnsFault } from '../kernel/program-chart.ts';
 /**
  * The whole world as a plain value, and back.
  *
@@ -38,6 +39,7 @@ export interface SavedNode {
   pausedBy: [string, true][];
   slowedBy: [string, number][];
   diskFaults: [string, DiskFault][];
+  dnsFaults?: [string, DnsFault][];
   computeFaults: [string, ComputeFault][];
   stalledSaves: StalledSave[];
   busyUntil: Micros;

@@ -1,13 +1,16 @@
 import type { FaultWorld } from '../faults/fault-engine.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import type { DnsFault } from '../kernel/program-chart.ts';
 import type { Attackers } from './attackers.ts';
 import type { Chance } from './chance.ts';
 import type { Floods } from './floods.ts';
+import type { Intake } from './intake.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import type { Network } from './network.ts';
 import type { Playback } from './playback.ts';
 import type { Proxying } from './proxying.ts';
 import type { Recorder } from './recorder.ts';
+import { withFault, type SimNode } from './sim-node.ts';
 import type { Timeline } from './timeline.ts';
 /** The simulated world as the fault engine and restart policies see it. */
 import type { RestartedRole } from './world-options.ts';
@@ -58,4 +61,19 @@ export function faultWorldOf(
 /** The code that restarts programs, if one of these nodes has a policy. */
 export function findRestarting(nodes: readonly { readonly role: RestartedRole }[]): RestartedRole['restarting'] {
   return nodes.find(({ role }) => role.restarting !== undefined)?.role.restarting;
+}
+
+/** The faults of a program's look-ups, as a field of its input. Where two differ, the later one counts. */
+export function dnsStateOf({ dnsFaults }: SimNode): { dns: DnsFault } | undefined {
+  return dnsFaults.size === 0 ? undefined : { dns: Object.assign({}, ...dnsFaults.values()) };
+}
+
+/** Begins or ends a fault of look-ups. The input goes through the mailbox, as the fault may strike within a step. */
+export function faultDns(intake: Intake, node: SimNode, fault: string, dns: DnsFault | null): void {
+  if (node.hosted.role.isProgram !== true) return;
+  node.dnsFaults = withFault(node.dnsFaults, fault, dns);
+  if (!node.up) return;
+
+  node.enqueue({ kind: 'host', event: { type: 'dnsChanged', ...dnsStateOf(node) }, drawKey: node.wakeKey });
+  intake.scheduleWake(node);
 }

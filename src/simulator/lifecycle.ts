@@ -1,9 +1,3 @@
-/**
- * Incarnations of nodes: starts, stops, pauses, saves and tasks.
- *
- * It owns what happens between an actor's command and its answer on one node; the network owns what
- * happens between two nodes.
- */
 import { fromBackup, ruleFor, storedAfter } from '../faults/backups.ts';
 import type { FaultWorld } from '../faults/fault-engine.ts';
 import type { DiskFault, Fault, RestoreFault } from '../faults/faults.ts';
@@ -23,6 +17,13 @@ import { acknowledgeSave, diskStateOf, recordCrashHits, recordFullHits, tellOfDi
 import type { Chance } from './chance.ts';
 import type { SimCompute } from './compute.ts';
 import { tellDevice, type Devices, type DevicesParts } from './devices.ts';
+/**
+ * Incarnations of nodes: starts, stops, pauses, saves and tasks.
+ *
+ * It owns what happens between an actor's command and its answer on one node; the network owns what
+ * happens between two nodes.
+ */
+import { dnsStateOf, faultDns } from './fault-world.ts';
 import type { Intake } from './intake.ts';
 import type { Network } from './network.ts';
 import type { Playback } from './playback.ts';
@@ -149,7 +150,15 @@ export class Lifecycle {
     const unused = incarnation > 0 && node.hosted.asksIfDiskIsUnused && node.disk.isUnused && { isDiskUnused: true };
     (told ?? intake).inform(
       node,
-      { type: 'restored', records, damaged, ...boot, ...unused, ...diskStateOf(node, timeline.now) },
+      {
+        type: 'restored',
+        records,
+        damaged,
+        ...boot,
+        ...unused,
+        ...diskStateOf(node, timeline.now),
+        ...dnsStateOf(node),
+      },
       chance.ofNode(id, incarnation, 'restored', 0),
     );
     if (devices !== undefined) devices.tell(node);
@@ -429,6 +438,7 @@ export class Lifecycle {
       },
       faultDevice: (id, fault, device) => this.#parts.devices?.fault(get(id), fault, device) === true,
       faultDisk: (id, fault, disk) => this.#faultDisk(get(id), fault, disk),
+      faultDns: (id, fault, dns) => faultDns(this.#parts.intake, get(id), fault, dns),
       backUpNode: (id, fault) => {
         if (this.isAbsent(id)) return;
         const { disk, secrets } = get(id);

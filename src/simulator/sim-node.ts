@@ -1,11 +1,3 @@
-/**
- * One node of the simulator: the hosted actor, its clock and disk, and its one processor.
- *
- * Every input takes service time, so a busy or paused node has a mailbox, which is bounded. A timer
- * whose generation has passed is dropped when its turn comes, not before.
- *
- * A node is its own host's port for timers and records, so that no event looks a node up by its id.
- */
 import { usesVault } from '../crypto/vault.ts';
 import type { NodeClock } from '../faults/clocks.ts';
 import type { ComputeFault, DiskFault } from '../faults/faults.ts';
@@ -23,6 +15,15 @@ import { numberedKey, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { NameTable } from '../kernel/name-table.ts';
+/**
+ * One node of the simulator: the hosted actor, its clock and disk, and its one processor.
+ *
+ * Every input takes service time, so a busy or paused node has a mailbox, which is bounded. A timer
+ * whose generation has passed is dropped when its turn comes, not before.
+ *
+ * A node is its own host's port for timers and records, so that no event looks a node up by its id.
+ */
+import { lookUpKind, type DnsFault } from '../kernel/program-chart.ts';
 import { ShortHash } from '../kernel/short-hash.ts';
 import type { Micros } from '../kernel/time.ts';
 import { firingOf } from '../kernel/timer-names.ts';
@@ -115,6 +116,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   slowedBy: InForce<number> = noFaults;
   computeFaults: InForce<ComputeFault> = noFaults;
   diskFaults: InForce<DiskFault> = noFaults;
+  dnsFaults: InForce<DnsFault> = noFaults;
   /** Answers that a stalling disk keeps back. */
   stalledSaves: StalledSave[] = [];
   busyUntil: Micros = 0;
@@ -379,6 +381,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     recorder.observeBy(this, kind, data, honest, standstill && observationHash.begin().word(this.index));
     standstill?.observed(observationHash.end());
     this.#world.attackers?.observed(this.id, kind, data);
+    if (kind === lookUpKind) for (const fault of this.dnsFaults.keys()) recorder.hit(fault, 'lookUp', this.id);
     // A fault triggered by this observation applies here, before the step's next command.
     if (honest) triggers.recorded(kind, data, this.id);
     return this.up;
@@ -452,6 +455,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
       slowedBy: [...this.slowedBy],
       computeFaults: [...this.computeFaults] as unknown as Value,
       diskFaults: [...this.diskFaults] as unknown as Value,
+      ...(this.dnsFaults.size > 0 && { dnsFaults: [...this.dnsFaults] }),
       stalledSaves: [...this.stalledSaves] as unknown as Value,
       busyUntil: this.busyUntil,
       wakePending: this.wakePending,
@@ -477,6 +481,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     this.slowedBy = inForce(state.slowedBy);
     this.computeFaults = inForce(state.computeFaults);
     this.diskFaults = inForce(state.diskFaults);
+    this.dnsFaults = inForce(state.dnsFaults ?? []);
     this.stalledSaves = [...state.stalledSaves];
     this.busyUntil = state.busyUntil;
     this.wakePending = state.wakePending;

@@ -1,7 +1,9 @@
-/** Name look-up among the nodes of a scenario. Answers come at once, and no fault affects them. */
+/** Name look-up among the nodes of a scenario. Answers come at once, unless the fault `dns` is in force. */
+import { backOff, microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { canonicalAddress, isLoopback, unmapped } from '../machine/addresses.ts';
 import { errorNumber, ignore, lent, requestClass } from '../runtime/binding.ts';
 import { realBinding } from '../runtime/internals.ts';
+import { asyncFrames } from '../runtime/isolate.ts';
 import type { Makers, Runtime } from '../runtime/runtime.ts';
 
 interface Query {
@@ -16,10 +18,45 @@ const services: Readonly<Record<number, string>> = { 22: 'ssh', 53: 'domain', 80
 /** No name has a record of these types. */
 const emptyTypes = 'Aaaa Caa Cname Mx Naptr Ns Ptr Soa Srv Tlsa Txt'.split(' ');
 
-function answer({ loop, realm }: Runtime, query: Query, status: number | string, ...results: unknown[]): number {
-  const own = realm.adopt(results);
-  loop.post(() => query.oncomplete(status, ...own));
+/** The tries of glibc's resolver, and the first time-out of c-ares, by default. */
+const systemTimeoutsUs = [5 * microsPerSecond, 5 * microsPerSecond];
+const resolverTimeoutMs = 2_000;
+const resolverTriesMax = 30;
+
+/** How `getaddrinfo` and c-ares report each error of a fault. */
+const systemErrors = { EAI_AGAIN: 'EAI_AGAIN', ENOTFOUND: 'EAI_NONAME', ETIMEOUT: 'EAI_AGAIN' } as const;
+const resolverErrors = { EAI_AGAIN: 'ESERVFAIL', ENOTFOUND: 'ENOTFOUND', ETIMEOUT: 'ETIMEOUT' } as const;
+
+type Answer = Parameters<Query['oncomplete']>;
+
+/** Keeps the process alive for a query, and returns the function that answers it. */
+function begin({ loop, realm }: Runtime, query: Query): (answer: Answer) => void {
+  const frame = asyncFrames.current();
+  loop.active.add(query);
+  return (answer) => {
+    const own = realm.adopt(answer);
+    loop.active.delete(query);
+    loop.post(() => query.oncomplete(...own), frame);
+  };
+}
+
+/** Answers a look-up of the system. The machine's own names are in /etc/hosts, where no fault reaches them. */
+function askSystem(runtime: Runtime, query: Query, name: string, answer: Answer): number {
+  const { hosts, nameService } = runtime.machine;
+  const finish = begin(runtime, query);
+  if (['localhost', hosts.self].includes(name.toLowerCase())) finish(answer);
+  else nameService.ask(name, systemTimeoutsUs, (error) => finish(error ? [errorNumber(systemErrors[error])] : answer));
   return 0;
+}
+
+/** The time-out of each try of a `dns.Resolver`, which doubles. An option that is not above 0 has its default. */
+function listTimeoutsUs(timeoutMs: number, tries: number, timeoutMsMax = 0): Micros[] {
+  const firstMs = timeoutMs > 0 ? timeoutMs : resolverTimeoutMs;
+  const length = Math.min(tries, resolverTriesMax);
+  return Array.from(
+    { length },
+    (_, index) => Math.min(backOff(firstMs, index), timeoutMsMax || Infinity) * microsPerMs,
+  );
 }
 
 function nameAt({ machine }: Runtime, text: string): string | undefined {
@@ -36,16 +73,32 @@ function addressesOf(runtime: Runtime, name: string, family: number, hints: numb
 }
 
 /** What `dns.Resolver` holds. All servers know the same. */
-function channel(runtime: Runtime): object {
+function channel(runtime: Runtime, timeoutsUs: readonly Micros[]): object {
   const { machine, realm } = runtime;
   let servers: (readonly [string, number])[] = [['127.0.0.53', 53]];
+  /** What cancels each query that waits. */
+  const waiting = new Set<() => void>();
+
+  const ask = (query: Query, name: string, answer: Answer): number => {
+    const finish = begin(runtime, query);
+    const cancel = (): void => {
+      abandon();
+      finish(['ECANCELLED']);
+    };
+    waiting.add(cancel);
+    const abandon = machine.nameService.ask(name, timeoutsUs, (error) => {
+      waiting.delete(cancel);
+      finish(error ? [resolverErrors[error]] : answer);
+    });
+    return 0;
+  };
   const resolving =
     (resultsOf: (addresses: readonly string[]) => unknown[] | undefined) =>
     (query: Query, name: string): number => {
       const addresses = machine.hosts.resolve(name);
-      if (addresses.length === 0) return answer(runtime, query, 'ENOTFOUND');
+      if (addresses.length === 0) return ask(query, name, ['ENOTFOUND']);
       const results = resultsOf(addresses);
-      return results === undefined ? answer(runtime, query, 'ENODATA') : answer(runtime, query, 0, ...results);
+      return ask(query, name, results === undefined ? ['ENODATA'] : [0, ...results]);
     };
   return {
     ...Object.fromEntries(emptyTypes.map((type) => [`query${type}`, resolving(() => undefined)])),
@@ -54,7 +107,7 @@ function channel(runtime: Runtime): object {
     getHostByAddr(query: Query, address: string): number {
       if ((canonicalAddress(address, 4) ?? canonicalAddress(address, 6)) === undefined) return errorNumber('EINVAL');
       const name = nameAt(runtime, address);
-      return name === undefined ? answer(runtime, query, 'ENOTFOUND') : answer(runtime, query, 0, [name]);
+      return ask(query, address, name === undefined ? ['ENOTFOUND'] : [0, [name]]);
     },
     getServers: () => realm.adopt(servers.map((server) => [...server])),
     setServers(given: readonly Server[]): number {
@@ -62,7 +115,10 @@ function channel(runtime: Runtime): object {
       return 0;
     },
     setLocalAddress: ignore,
-    cancel: ignore,
+    cancel(): void {
+      for (const cancel of waiting) cancel();
+      waiting.clear();
+    },
   };
 }
 
@@ -72,15 +128,18 @@ function caresWrap(runtime: Runtime): object {
     GetAddrInfoReqWrap: requestClass(),
     GetNameInfoReqWrap: requestClass(),
     QueryReqWrap: requestClass(),
-    ChannelWrap: runtime.realm.own(() => channel(runtime)),
+    ChannelWrap: runtime.realm.own((...options: Parameters<typeof listTimeoutsUs>) =>
+      channel(runtime, listTimeoutsUs(...options)),
+    ),
     getaddrinfo(query: Query, name: string, family: number, hints: number): number {
       const addresses = addressesOf(runtime, name, family, hints);
-      return answer(runtime, query, errorNumber(addresses.length === 0 ? 'EAI_NONAME' : undefined), [...addresses]);
+      const status = errorNumber(addresses.length === 0 ? 'EAI_NONAME' : undefined);
+      return askSystem(runtime, query, name, [status, [...addresses]]);
     },
     getnameinfo(query: Query, address: string, port: number): number {
       const name = nameAt(runtime, address);
-      if (name === undefined) return answer(runtime, query, errorNumber('EAI_NONAME'));
-      return answer(runtime, query, 0, name, services[port] ?? String(port));
+      if (name === undefined) return askSystem(runtime, query, address, [errorNumber('EAI_NONAME')]);
+      return askSystem(runtime, query, name, [0, name, services[port] ?? String(port)]);
     },
   };
 }

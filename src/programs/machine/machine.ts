@@ -1,12 +1,13 @@
+import type { InputEvent, Stamp } from '../../kernel/contract.ts';
+import { expand, type DrawsVersion } from '../../kernel/draws.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 /**
  * The operating system of one node: clocks, randomness, sockets, files and standard output. It knows nothing of Node.
  *
  * It turns the inputs of the actor contract into calls of its listeners, and calls of a process into commands. It goes
  * on after its process has ended, as a kernel does.
  */
-import type { InputEvent, Stamp } from '../../kernel/contract.ts';
-import { expand, type DrawsVersion } from '../../kernel/draws.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import type { DnsFault } from '../../kernel/program-chart.ts';
 import { interruptedKind } from '../../kernel/saves.ts';
 import type { StepCommand } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -19,6 +20,7 @@ import { Drive } from './files/drive.ts';
 import { Names } from './files/names.ts';
 import type { BundleFiles } from './files/volume.ts';
 import { Hosts, type KnownNodes } from './hosts.ts';
+import { NameService } from './name-service.ts';
 import { Printer } from './printer.ts';
 import { RandomStream } from './random.ts';
 import { Tcp } from './tcp.ts';
@@ -38,6 +40,7 @@ export class Machine {
   readonly identity: MachineIdentity;
   readonly clock: Clock;
   readonly hosts: Hosts;
+  readonly nameService = new NameService(this);
   readonly tcp: Tcp;
   readonly drive: Drive;
   readonly names: Names;
@@ -149,9 +152,13 @@ export class Machine {
       case 'restored': {
         const word = expand(input.dice, 'program');
         this.#seed = `${this.identity.self} ${this.identity.incarnation} ${word(0)} ${word(1)}`;
+        this.nameService.fault = input['dns'] as DnsFault | undefined;
         this.tcp.isSameBoot = input['isSameBoot'] === true;
         return this.drive.take(input);
       }
+      case 'dnsChanged':
+        this.nameService.fault = input['dns'] as DnsFault | undefined;
+        return;
       case 'diskChanged':
       case 'saved':
       case 'saveFailed':

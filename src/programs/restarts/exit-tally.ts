@@ -83,6 +83,8 @@ export class ExitTally implements ExitJudge {
       node.ending = 'the program exited with code 0 within a second; for a job that ends, write `restart: on-failure`';
       node.hasComeUp ||= !node.policy.isAlways;
       node.exit = undefined;
+    } else if (kind === 'world-operation-ended') {
+      node.hasComeUp ||= data['outcome'] === 'answered';
     } else if (kind === 'world-restored') {
       node.startUs = at;
       node.lastLines = [];

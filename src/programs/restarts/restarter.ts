@@ -118,7 +118,7 @@ export class Restarter implements Restarts {
     const hasFinished = (node: SimNode): boolean =>
       node.status === 'left' && !lifecycle.isAbsent(node.id) && !lifecycle.isExpected(node);
     const isStopped = (node: SimNode): boolean => node.isLeaving || (!node.up && !hasFinished(node));
-    return faults.activeEffects().some(canFailProcess) || nodes.values().some(isStopped);
+    return faults.activeEffects().some(canFailProcess) || [...nodes.values()].some(isStopped);
   }
 
   /** Whether a fault is going to end, or has just ended. */

@@ -9,7 +9,7 @@ import * as Schema from 'effect/Schema';
 import * as Getter from 'effect/SchemaGetter';
 import * as Issue from 'effect/SchemaIssue';
 import type { DrawnKind, Strength } from '../../faults/drawn-kind.ts';
-import { faultKinds, isMemberKind, type AnyFaultKind, type FaultEffect } from '../../faults/registry.ts';
+import { faultKinds, isYoungerKind, type AnyFaultKind, type FaultEffect } from '../../faults/registry.ts';
 import { dimensions, quantityPattern, readQuantity, writeQuantity } from '../../kernel/units.ts';
 import { DurationUs, Ppm, Share, withDefault } from '../../protocols/quantities.ts';
 
@@ -21,7 +21,7 @@ export function chaosKinds(): readonly ChaosKind[] {
   const drawn = faultKinds().flatMap((kind) => (kind.drawn ?? []).map((one) => ({ ...one, of: kind })));
   // A user's kind may have been drawn under a name before a built-in one took it.
   const isReplaced = (kind: ChaosKind): boolean =>
-    isMemberKind(kind.of.name) && drawn.some((other) => other !== kind && other.name === kind.name);
+    isYoungerKind(kind.of.name) && drawn.some((other) => other !== kind && other.name === kind.name);
   return drawn.filter((kind) => !isReplaced(kind)).sort((a, b) => a.number - b.number);
 }
 
@@ -122,7 +122,7 @@ export function chaosWords(roleNames: readonly string[]) {
     ),
     kinds: optional(
       Schema.Array(Schema.Literals(chaosKinds().map(({ name }) => name)).annotate({ title: 'kind of fault' })),
-    ).annotateKey(about('What may be drawn; everything but lyingSync, compute, leave and restore when left out.')),
+    ).annotateKey(about('What may be drawn; everything but lyingSync, compute, leave, restore and dns when left out.')),
     swarm: withDefault(Share, '50%').annotateKey(about('Chance that a seed leaves a kind out.')),
     strikes: withDefault(CountRange, '4..12').annotateKey(
       about('How many faults are drawn; those that would strike too many at once are left out.'),

@@ -60,7 +60,8 @@ describe('a restarted program', () => {
   test('asks for more time if the time limit cuts its back-off short', async () => {
     const words = { ...recovering, faults: [{ ...fullDisk, for: '1s' }], limits: { virtualTime: '30s' } };
     const ran = await run(writer + server, words, { policy: 'always', backOff: '90s' });
-    expect(ran.findings).toMatchObject([{ class: 'bounded', message: expect.stringContaining('raise its `limits`') }]);
+    expect(ran.verdict).toBe('vacuous');
+    expect(ran.findings.at(-1)!.message).toContain('raise its `limits`');
   });
 
   test('passes a run that ends during a fault, unless it never came up', async () => {
