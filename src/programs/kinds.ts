@@ -1,7 +1,7 @@
 /** The kinds of observations that a program may print. It declares none, so its text has to show them. */
 import type { PrintedKinds } from '../actors/role-definition.ts';
 import { mayMean } from '../kernel/misspelt.ts';
-import type { Program } from './program.ts';
+import { isImage, type Program } from './program.ts';
 import { isReservedKind } from './protocol.ts';
 
 const quotes = ['"', "'", '`'];
@@ -19,7 +19,8 @@ const kindFieldPattern = /\bkind["']?:\s*["'`][^"'`\n]{1,80}["'`]/gu;
 
 /** `ownTexts` are those of the program's files outside of packages. */
 export function printedKindsOf({ bundle, options }: Program, ownTexts: readonly string[]): PrintedKinds {
-  const code = [...ownTexts, ...(bundle.code.match(kindFieldPattern) ?? [])].join('\n');
+  const others = isImage(bundle) ? Object.values(bundle.packages).map((file) => file?.text ?? '') : [bundle.code];
+  const code = [...ownTexts, ...others.flatMap((text) => text.match(kindFieldPattern) ?? [])].join('\n');
   const { kinds = [], args = [], env = {} } = options;
   const given = [...kinds, ...args, ...Object.values(env)].map(String);
   // A hunt resolves its scenario for each seed.

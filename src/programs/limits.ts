@@ -8,6 +8,11 @@ export const programLimits = {
   summaryKindsMax: 16,
   /** The file of one bundle in a run folder. */
   storedBundleBytesMax: 64 * 1024 * 1024,
+  /** An image: the modules and folders of a project that is taken whole, all of its files, and one run of `tsc`. */
+  ownModulesMax: 2_000,
+  ownFoldersMax: 10_000,
+  imageBytesMax: 256 * 1024 * 1024,
+  compileMsMax: 600_000,
   /** Bundles that are kept between commands. */
   cachedBundlesMax: 256,
   /** Turns of the event loop in one step. A loop that has more to do goes on after `busyPauseUs`. */

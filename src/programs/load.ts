@@ -11,6 +11,8 @@ import { programRole } from './role.ts';
 import { refusalOfNode } from './runtime/fit.ts';
 import { guardHeap } from './runtime/heap-guard.ts';
 
+export { isStartable } from './bundle/image/start.ts';
+
 /** What ids and run folders need of a program. */
 export interface KnownProgram {
   readonly code: ProgramCode;

@@ -29,6 +29,33 @@ export interface Bundle {
   readonly files?: Readonly<Record<string, string>>;
 }
 
+/** The files below node_modules, by absolute path. Null stands for an installed file whose contents were left out. */
+export type PackageFiles = Readonly<
+  Record<string, { readonly text?: string; readonly base64?: string; readonly link?: string } | null>
+>;
+
+type Texts = Readonly<Record<string, string>>;
+
+/** A bundle without a script: Node's own loaders find its modules among `files` and `packages`. Keys are paths. */
+export interface Image extends Bundle {
+  readonly packages: PackageFiles;
+  /** The JavaScript that runs in the place of each file of TypeScript. */
+  readonly compiled: Texts;
+  /** Why a file of TypeScript has none. */
+  readonly failures: Texts;
+  /** Source maps, as JSON. */
+  readonly maps: Texts;
+  /** For each importer, the files of those names that only TypeScript's rules resolve. */
+  readonly aliases: Readonly<Record<string, Texts>>;
+  /** What the project's start script adds: arguments, variables, and the values of Node's options. */
+  readonly start: Readonly<Record<'args' | 'requires' | 'imports' | 'envFiles', readonly string[]> & { env: Texts }>;
+  /** Lines for the log of each process. */
+  readonly notes: readonly string[];
+}
+
+/** Whether Node's loaders run a bundle. */
+export const isImage = (bundle: Bundle): bundle is Image => 'packages' in bundle;
+
 export interface Program {
   readonly bundle: Bundle;
   readonly options: ProgramOptions;

@@ -15,6 +15,10 @@ export function reportProgramInputs(report: (paths: readonly string[]) => void):
   reportInputs = report;
 }
 
+/** Whether an absolute path names a file, the folder of a project, or the command of an installed package. */
+export const isStartable = async (program: string): Promise<boolean> =>
+  (await import('../programs/load.ts')).isStartable(program);
+
 /** The role of the program at an absolute path, or what is wrong with it, as the end of a sentence. */
 export async function importProgram(
   path: string,

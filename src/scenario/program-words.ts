@@ -39,7 +39,10 @@ const Restart = Schema.Struct({
 });
 
 export const programWords = Schema.Struct({
-  program: described(Schema.String, 'The first file of the program.'),
+  program: described(
+    Schema.String,
+    "The first file of the program, a package's command, or the folder of a project with a start script.",
+  ),
   args: described(
     optional(Schema.Array(Text)),
     `Its arguments. ${placeholders}, and \`{others.ROLE}\` those of the other nodes.`,

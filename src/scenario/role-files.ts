@@ -16,7 +16,7 @@ import type { Property } from '../kernel/properties.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { fileNear, importWords } from './import-words.ts';
 import { findMovedModules } from './moved-modules.ts';
-import { importedProgram, importProgram } from './program-imports.ts';
+import { importedProgram, importProgram, isStartable } from './program-imports.ts';
 import { fileOfRole, isProgramPath, programAt } from './program-roles.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { addressOfStored } from './stored-role-imports.ts';
@@ -131,7 +131,8 @@ export async function importRole(
   }
   if (isProgramPath(path)) {
     const { program, properties = '' } = programAt(path);
-    return (await missingWords(program)) ?? importProgram(path, name, propertiesIn(modules.get(properties)));
+    const missing = (await isStartable(program)) ? undefined : await missingWords(program);
+    return missing ?? importProgram(path, name, propertiesIn(modules.get(properties)));
   }
   const module = await importFile(path);
   if (typeof module === 'string') return module;

@@ -11,6 +11,13 @@ export const programsFolder = 'programs';
 
 const seenFrom = (folder: string, path: string): string => relative(folder, path).split(sep).join('/');
 
+/** The folders of an image's modules are judged as modules are, which may well be about tokens. */
+function isSecretPath(path: string, isOfImage: boolean): boolean {
+  const isModule = isOfImage && /\.[cm]?[jt]s$/u.test(path);
+  const folders = path.split('/').slice(1, -1);
+  return isSecret(basename(path)) || folders.some((name) => isSecret(isModule ? `${name}.js` : name));
+}
+
 /** What the run folder at `place` gets of the programs among these roles, which are named by absolute paths. */
 export function copiesOfPrograms(roles: readonly (readonly [name: string, path: string])[], place: string): RoleCopies {
   const files = new Map<string, CopiedFile>();
@@ -19,10 +26,13 @@ export function copiesOfPrograms(roles: readonly (readonly [name: string, path: 
   for (const [role, path] of roles.filter(([, one]) => isProgramPath(one))) {
     const { code, storedBytes } = importedProgram(path);
     const name = `${programsFolder}/${basename(code.source)}-${code.digest.slice(0, 8)}.bundle`;
-    const others = Object.keys(code.texts).filter((file) => basename(file) !== basename(code.source));
+    const others = Object.keys(code.texts).filter(
+      (file) => ![basename(code.source), '.swcrc'].includes(basename(file)),
+    );
     const data = Object.keys(code.bundle.files ?? {}).filter((file) => !file.endsWith('/'));
     const secret =
-      others.find((file) => isSecret(basename(file))) ?? data.find((file) => file.split('/').some(isSecret));
+      others.find((file) => isSecret(basename(file))) ??
+      data.find((file) => isSecretPath(file, 'packages' in code.bundle));
     const bytes = secret === undefined ? storedBytes(seenFrom(join(place, programsFolder), code.source)) : undefined;
     if (bytes === undefined) {
       const why = secret === undefined ? 'too large' : `it contains ${secret}, whose name suggests a secret`;

@@ -110,11 +110,7 @@ test.each([
 });
 
 test.each([
-  [
-    "require('./' + ['b'][0]);",
-    /Cannot find module '.\/b' at main.js:1:1\n.* write its name out, as in require\('.\/b'\)/u,
-  ],
-  ["await import(['./b.js'][0]);", /Cannot find module '.\/b.js' at main.js:1:7\n.* write its name out/u],
+  ["eval('require')('./b');", /Cannot find module '.\/b' at main.js:1:\d+\n.* name the project's folder/u],
   ["\nimport 'absent';", /^cannot be bundled: Could not resolve "absent" \(main.js:2\): run "npm install"/u],
   ['\nconst = 1;', /^cannot be bundled: .* \(main.js:2\)$/u],
 ])('%j says what to do', async (main, words) => {

@@ -1,6 +1,26 @@
 /** `node:vm` within the program's one context. */
 import { lentClass } from '../runtime/binding.ts';
+import { realBinding } from '../runtime/internals.ts';
 import type { Makers, Runtime } from '../runtime/runtime.ts';
+
+const commonJsParameters = ['exports', 'require', 'module', '__filename', '__dirname'];
+
+/** What Node's loaders need to compile CommonJS, and to tell it from an ES module. */
+function moduleCompilers({ realm }: Runtime): object {
+  type Detector = { containsModuleSyntax(code: string, filename: string): boolean };
+  const { containsModuleSyntax } = realBinding<Detector>('contextify');
+  return {
+    containsModuleSyntax,
+    compileFunctionForCJSLoader(code: string, filename: string, _: boolean, mayBeModule: boolean): object {
+      try {
+        return { function: realm.compile(code, commonJsParameters, filename) };
+      } catch (error) {
+        if (mayBeModule && containsModuleSyntax(code, filename)) return { canParseAsESM: true };
+        throw error;
+      }
+    },
+  };
+}
 
 function contextify(runtime: Runtime): object {
   const { realm, library } = runtime;
@@ -23,6 +43,7 @@ function contextify(runtime: Runtime): object {
   });
   Object.assign(Script.prototype, { runInContext });
   return {
+    ...moduleCompilers(runtime),
     ContextifyScript: Script,
     compileFunction: (code: string, filename: string, ...rest: unknown[]) => ({
       function: realm.compile(code, (rest[6] ?? []) as string[], filename),

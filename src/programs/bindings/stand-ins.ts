@@ -1,8 +1,8 @@
 /** Built-in modules that take the place of Node's own. Importing one always works; using what it lacks is refused. */
 import { builtinModules, isBuiltin } from 'node:module';
+import { isImage } from '../program.ts';
 import { ignore, owned, refuser } from '../runtime/binding.ts';
 import { defineLazy } from '../runtime/globals.ts';
-import { librarySource } from '../runtime/internals.ts';
 import { refusals, type Refusal } from '../runtime/refusals.ts';
 import { required } from '../runtime/required.ts';
 import type { Makers, Runtime } from '../runtime/runtime.ts';
@@ -48,9 +48,9 @@ function inspector(runtime: Runtime): object {
 }
 
 const loaderFunctions = `_findPath _nodeModulePaths _resolveLookupPaths _load _resolveFilename _initPaths _preloadModules
-  registerHooks runMain register findPackageJSON stripTypeScriptTypes`;
+  registerHooks runMain findPackageJSON`;
 
-/** A program is one bundle, so nothing is left to load. */
+/** `node:module` for a program that is one script, where nothing is left to load. */
 function loader(runtime: Runtime): object {
   const { library, realm } = runtime;
   const Module = Object.defineProperty(realm.own(ignore), 'name', { value: 'Module' });
@@ -74,6 +74,8 @@ function loader(runtime: Runtime): object {
   defineLazy(Module, 'SourceMap', () => library.require('internal/source_map/source_map')['SourceMap'], true);
   return Object.assign(Module, owned(runtime, members), refusers(runtime, loaderFunctions, refusals.loader), {
     Module,
+    register: refuser(runtime, 'register', refusals.hooks),
+    stripTypeScriptTypes: refuser(runtime, 'stripTypeScriptTypes', refusals.types),
   });
 }
 
@@ -86,10 +88,7 @@ export const standInModules: Makers = {
   http2,
   inspector,
   'inspector/promises': inspector,
-  'internal/bootstrap/realm': () => ({
-    BuiltinModule: { exists: (id: string) => librarySource(id) !== undefined, getSchemeOnlyModuleNames: () => [] },
-  }),
-  module: loader,
+  module: (runtime) => (isImage(runtime.program.bundle) ? runtime.library.original('module') : loader(runtime)),
   repl: (runtime) => refusers(runtime, 'start REPLServer', ['node:repl', 'leave it out of the program under test']),
   test: (runtime) =>
     Object.assign(refuser(runtime, 'test', refusals.tests), refusers(runtime, testFunctions, refusals.tests)),

@@ -11,6 +11,7 @@ import { httpBindings } from './http.ts';
 import { loopBindings } from './loop.ts';
 import { measureBindings } from './measures.ts';
 import { messagingBindings } from './messaging.ts';
+import { loaderBindings, loaderModules } from './modules/loaders.ts';
 import { osBindings } from './os.ts';
 import { processBindings, processModules } from './process.ts';
 import { scriptBindings, scriptModules } from './scripts.ts';
@@ -29,6 +30,7 @@ export const bindings: Makers = {
   ...dnsBindings,
   ...fileBindings,
   ...httpBindings,
+  ...loaderBindings,
   ...loopBindings,
   ...measureBindings,
   ...messagingBindings,
@@ -46,6 +48,7 @@ export const bindings: Makers = {
 
 export const modules: Makers = {
   ...fetchModules,
+  ...loaderModules,
   ...processModules,
   ...scriptModules,
   ...sqliteModules,

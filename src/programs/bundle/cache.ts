@@ -5,7 +5,10 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { readEntry, writeEntry } from '../../platform/code-cache/store.ts';
 import { programLimits } from '../limits.ts';
-import type { Bundle } from '../program.ts';
+import { isImage, type Bundle } from '../program.ts';
+import { listDataFiles } from './data-files.ts';
+import { isFile, listOwnModules } from './image/project-files.ts';
+import { findImageRoot } from './image/start.ts';
 import { nameIn, projectRootOf } from './project.ts';
 import { isOfPackage, stampOfInputs } from './stamps.ts';
 
@@ -37,40 +40,56 @@ let bundlerStamp: string | undefined;
 /** Names a program's place, and the code that bundles it. */
 function labelOf(file: string): string {
   if (bundlerStamp === undefined) {
-    const own = readdirSync(import.meta.dirname).map((name) => join(import.meta.dirname, name));
+    const names = readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' });
+    const own = names.map((name) => join(import.meta.dirname, name)).filter(isFile);
     const files = [...own, createRequire(import.meta.url).resolve('esbuild/package.json')];
     bundlerStamp = hash('sha256', Buffer.concat(files.map((path) => readFileSync(path))), 'hex');
   }
   return `${file} ${bundlerStamp} ${process.env['NODE_PATH'] ?? ''}`;
 }
 
-function keptEntry(file: string): Entry | undefined {
+/** The folder that is `/app` for the bundle of `file`. */
+export const rootOfBundle = (file: string, bundle: Bundle): string =>
+  isImage(bundle) ? findImageRoot(file) : projectRootOf(file);
+
+/** An image also depends on which modules its project has. */
+function stampOf(file: string, dataFiles: readonly string[], { inputs, found }: Omit<Entry, 'stamp'>): string {
+  if (!isImage(found.bundle)) return stampOfInputs(inputs);
+  const root = findImageRoot(file);
+  const names = JSON.stringify([listOwnModules(root), dataFiles, listDataFiles(root, dataFiles)]);
+  return stampOfInputs(inputs) + hash('sha256', names, 'base64');
+}
+
+function keptEntry(file: string, dataFiles: readonly string[]): Entry | undefined {
   const bytes = readEntry(keyOf(file), labelOf(file));
   const entry = bytes === undefined ? undefined : (JSON.parse(bytes.toString()) as Entry);
-  return entry?.stamp === (entry && stampOfInputs(entry.inputs)) ? entry : undefined;
+  return entry?.stamp === (entry && stampOf(file, dataFiles, entry)) ? entry : undefined;
 }
 
 /** Of data files, which the bundle holds already, only the names are kept. */
 const textOf = (path: string): string => (/\.[cm]?[jt]sx?$/u.test(path) ? readFileSync(path, 'utf8') : '');
 
-function textsOf(file: string, inputs: readonly string[]): FoundBundle['texts'] {
+function textsOf(root: string, inputs: readonly string[]): FoundBundle['texts'] {
   const own = inputs.filter((path) => !isOfPackage(path) && statSync(path, { throwIfNoEntry: false })?.isFile());
-  const root = projectRootOf(file);
   return Object.fromEntries(own.map((path) => [nameIn(root, path), textOf(path)]));
 }
 
 /** The bundle of the program in `file`, or what is wrong with it. The files that it needs are added to `inputs`. */
-export async function bundleOf(file: string, inputs: Set<string>): Promise<FoundBundle | string> {
-  const kept = keptEntry(file);
-  for (const path of kept?.inputs ?? [file]) inputs.add(path);
+export async function bundleOf(
+  file: string,
+  inputs: Set<string>,
+  dataFiles: readonly string[] = [],
+): Promise<FoundBundle | string> {
+  const kept = keptEntry(file, dataFiles);
+  for (const path of kept?.inputs ?? [file].filter(isFile)) inputs.add(path);
   if (kept !== undefined) return kept.found;
   const { makeBundle } = await import('./make.ts');
   const startMs = Date.now();
-  const bundle = await makeBundle(file, inputs);
+  const bundle = await makeBundle(file, dataFiles, inputs);
   if (typeof bundle === 'string') return bundle;
   const paths = [...inputs].sort();
-  const found = { bundle, digest: digestOfBundle(bundle), texts: textsOf(file, paths) };
-  const entry: Entry = { inputs: paths, stamp: stampOfInputs(paths), found };
+  const found = { bundle, digest: digestOfBundle(bundle), texts: textsOf(rootOfBundle(file, bundle), paths) };
+  const entry: Entry = { inputs: paths, stamp: stampOf(file, dataFiles, { inputs: paths, found }), found };
   // The stamp of a file that was changed meanwhile may not be that of the text in the bundle.
   const isSettled = (path: string): boolean =>
     (statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? Infinity) < startMs - tickMs;

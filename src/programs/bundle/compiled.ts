@@ -1,7 +1,10 @@
-/** A bundle as V8 runs it. It is compiled once, for all processes. */
+/** A bundle as V8 runs it, and the way from V8's places back to the source files. */
 import { SourceMap, type SourceMapPayload } from 'node:module';
+import { posix } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import vm from 'node:vm';
-import type { Bundle } from '../program.ts';
+import { isImage, programFolder, type Bundle } from '../program.ts';
+import { withoutOutside } from './project.ts';
 
 /** Lines and columns count from 1. */
 export interface Place {
@@ -10,22 +13,41 @@ export interface Place {
   readonly column: number;
 }
 
-export class CompiledBundle {
-  readonly filename: string;
-  readonly script: vm.Script;
-  readonly #mapText: string;
-  #map: SourceMap | undefined;
+const filenameOf = ({ main }: Bundle): string => `${main}.bundle.js`;
 
-  constructor({ main, code, map }: Bundle) {
-    this.filename = `${main}.bundle.js`;
-    this.script = new vm.Script(code, { filename: this.filename });
-    this.#mapText = map;
+export class CompiledBundle {
+  /** The paths of the files with code, by the names that V8 may have for them. */
+  readonly #paths = new Map<string, string>();
+  readonly #mapTexts: Readonly<Record<string, string>>;
+  readonly #maps = new Map<string, SourceMap>();
+
+  constructor(bundle: Bundle) {
+    this.#mapTexts = isImage(bundle) ? bundle.maps : { [filenameOf(bundle)]: bundle.map };
+    const files = isImage(bundle) ? { ...bundle.files, ...bundle.packages } : this.#mapTexts;
+    for (const [path, contents] of Object.entries(files)) {
+      if (contents !== null) this.#paths.set(path, path).set(pathToFileURL(path, { windows: false }).href, path);
+    }
   }
 
-  /** The place in the sources; undefined for the bundler's own code. */
-  placeOf(line: number, column: number): Place | undefined {
-    this.#map ??= new SourceMap(JSON.parse(this.#mapText) as SourceMapPayload);
-    const entry = this.#map.findEntry(line - 1, column - 1);
+  /** A module may be imported with a query. */
+  #findPath(filename: string | null | undefined): string | undefined {
+    return filename ? (this.#paths.get(filename) ?? this.#paths.get(filename.replace(/[?#].*/u, ''))) : undefined;
+  }
+
+  /** Whether code with this file name is the program's or that of a package. */
+  has(filename: string | null | undefined): boolean {
+    return this.#findPath(filename) !== undefined;
+  }
+
+  /** The place in the sources; undefined outside of the bundle, and for code that a compiler has added. */
+  placeOf(filename: string | null | undefined, line: number, column: number): Place | undefined {
+    const path = this.#findPath(filename);
+    if (path === undefined) return undefined;
+    const mapText = this.#mapTexts[path];
+    if (mapText === undefined) return { file: withoutOutside(posix.relative(programFolder, path)), line, column };
+
+    if (!this.#maps.has(path)) this.#maps.set(path, new SourceMap(JSON.parse(mapText) as SourceMapPayload));
+    const entry = this.#maps.get(path)!.findEntry(line - 1, column - 1);
     if (!('originalSource' in entry) || entry.generatedLine !== line - 1) return undefined;
     if (/^(?:orrery:|<stdin>)|\.node$/u.test(entry.originalSource)) return undefined;
     return { file: entry.originalSource, line: entry.originalLine + 1, column: entry.originalColumn + 1 };
@@ -37,4 +59,12 @@ const made = new WeakMap<Bundle, CompiledBundle>();
 export function compiled(bundle: Bundle): CompiledBundle {
   if (!made.has(bundle)) made.set(bundle, new CompiledBundle(bundle));
   return made.get(bundle)!;
+}
+
+const scripts = new WeakMap<Bundle, vm.Script>();
+
+/** Compiles a script once, for all processes. */
+export function compileScript(script: Bundle): vm.Script {
+  if (!scripts.has(script)) scripts.set(script, new vm.Script(script.code, { filename: filenameOf(script) }));
+  return scripts.get(script)!;
 }

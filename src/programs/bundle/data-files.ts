@@ -1,5 +1,5 @@
 /** Reads the files that a program's `files` names. Run folders get copies of them, so nothing is taken by accident. */
-import { readFileSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { grouped } from '../../kernel/plain-words.ts';
 import { programLimits } from '../limits.ts';
@@ -25,6 +25,17 @@ function filesAt(root: string, written: string): Iterable<string> | string {
   const status = statSync(path, { throwIfNoEntry: false });
   if (status?.isDirectory() === true) return filesBelow(path);
   return status?.isFile() === true ? [path] : `does not exist: paths begin at the project's folder, ${root}`;
+}
+
+/** Whether an entry of `files` lies below node_modules. An image has those among its packages. */
+export const namesPackage = (written: string): boolean => /^(?:\.\/)?node_modules\/[^.]/u.test(written);
+
+/** The files of the project that `list` names. Its mistakes are reported when the files are read. */
+export function listDataFiles(root: string, list: readonly string[]): string[] {
+  const found = list
+    .filter((one) => !namesPackage(one) && existsSync(resolve(root, one)))
+    .map((one) => filesAt(root, one));
+  return found.flatMap((paths) => (typeof paths === 'string' ? [] : [...paths])).sort();
 }
 
 function read(root: string, list: readonly string[], inputs: Set<string>): Record<string, string> | string {

@@ -1,9 +1,9 @@
 /** Finds the bundle that a scenario's `program` means: that of a source file, or one that a run folder holds. */
-import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { bundleOf, digestOfBundle, type FoundBundle } from './cache.ts';
-import { dataFilesOf } from './data-files.ts';
-import { projectRootOf } from './project.ts';
+import { isImage } from '../program.ts';
+import { bundleOf, digestOfBundle, rootOfBundle, type FoundBundle } from './cache.ts';
+import { dataFilesOf, namesPackage } from './data-files.ts';
+import { isStartable } from './image/start.ts';
 import { readStoredBundle } from './stored.ts';
 
 export const storedSuffix = '.bundle';
@@ -21,9 +21,10 @@ async function wholeBundleOf(
   dataFiles: readonly string[],
   inputs: Set<string>,
 ): Promise<FoundBundle | string> {
-  const found = await bundleOf(file, inputs);
+  const found = await bundleOf(file, inputs, dataFiles);
   if (typeof found === 'string' || dataFiles.length === 0) return found;
-  const files = dataFilesOf(projectRootOf(file), dataFiles, inputs);
+  const own = isImage(found.bundle) ? dataFiles.filter((name) => !namesPackage(name)) : dataFiles;
+  const files = dataFilesOf(rootOfBundle(file, found.bundle), own, inputs);
   if (typeof files === 'string') return files;
   const bundle = { ...found.bundle, files: { ...found.bundle.files, ...files } };
   return { ...found, bundle, digest: digestOfBundle(bundle) };
@@ -37,12 +38,12 @@ export async function findCode(
 ): Promise<ProgramCode | string> {
   if (!file.endsWith(storedSuffix)) {
     const found = await wholeBundleOf(file, dataFiles, inputs);
-    return typeof found === 'string' ? found : { ...found, source: file, isCurrent: true };
+    return typeof found === 'string' ? found : { ...found, source: resolve(file), isCurrent: true };
   }
   inputs.add(file);
   const stored = readStoredBundle(file);
   if (typeof stored === 'string') return stored;
   const source = resolve(dirname(file), stored.source);
-  const current = existsSync(source) ? await wholeBundleOf(source, dataFiles, new Set()) : 'gone';
+  const current = isStartable(source) ? await wholeBundleOf(source, dataFiles, new Set()) : 'gone';
   return { ...stored, source, isCurrent: typeof current !== 'string' && current.digest === stored.digest };
 }

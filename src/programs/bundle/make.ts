@@ -1,8 +1,12 @@
-/** Makes one script of a program and its packages. */
+/** Makes one script of a program and its packages, or else an image. */
 import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { build, type BuildFailure, type BuildOptions, type Message, type Metafile } from 'esbuild';
 import { programFolder, type Bundle } from '../program.ts';
+import { makeImage } from './image/make.ts';
+import { needsImage } from './image/need.ts';
+import { ProgramRefused } from './image/project-files.ts';
+import { namesFile } from './image/start.ts';
 import { placeless } from './placeless.ts';
 import { asInNode, leavingOut } from './plugins.ts';
 import { isModule, type Project } from './prelude.ts';
@@ -96,8 +100,7 @@ function wordsOf(error: Message): string {
   return `${text}${place}: ${absent.startsWith('.') ? 'correct the path' : 'run "npm install", or correct the name'}`;
 }
 
-/** The bundle of the program in `file`, or what is wrong with it, as the end of a sentence. It fills `inputs`. */
-export async function makeBundle(file: string, inputs: Set<string>): Promise<Bundle | string> {
+async function makeScript(file: string, inputs: Set<string>): Promise<Bundle> {
   const [root, main] = [projectRootOf(file), realpathSync(file)];
   const isCommonJs = !(await isModule(main));
   let attempt: Attempt = { root, main, isCommonJs, format: isCommonJs ? 'cjs' : 'esm', absent: new Set() };
@@ -106,10 +109,27 @@ export async function makeBundle(file: string, inputs: Set<string>): Promise<Bun
       return await bundled(attempt, inputs);
     } catch (error) {
       const { errors = [] } = error as Partial<BuildFailure>;
-      if (errors.length === 0) throw error;
       const next = mended(attempt, errors);
-      if (next === undefined) return `cannot be bundled: ${wordsOf(errors[0]!)}`;
+      if (next === undefined) throw error;
       attempt = next;
     }
+  }
+}
+
+/** The bundle of what `program` names, or what is wrong with it, as the end of a sentence. It fills `inputs`. */
+export async function makeBundle(
+  program: string,
+  dataFiles: readonly string[],
+  inputs: Set<string>,
+): Promise<Bundle | string> {
+  try {
+    const script = namesFile(program) ? await makeScript(program, inputs) : undefined;
+    if (script !== undefined && !needsImage(script, inputs)) return script;
+    return await makeImage(program, dataFiles, inputs);
+  } catch (error) {
+    if (error instanceof ProgramRefused) return error.message;
+    const [first] = (error as Partial<BuildFailure>).errors ?? [];
+    if (first === undefined) throw error;
+    return `cannot be bundled: ${wordsOf(first)}`;
   }
 }

@@ -36,15 +36,18 @@ const namesIn = (text: string, pattern: RegExp): string[] => [
   ...new Set(Array.from(text.matchAll(pattern), (match) => match[2]!)),
 ];
 
-/** What a file requires through `createRequire` or `module.require`, as far as it writes the names out. */
-export function requiredIn(text: string): string[] {
+/** A pattern for the functions of a file that come from `createRequire`, and for `module.require`. */
+export function requireCalleesIn(text: string): string {
   const variables = Array.from(
     text.matchAll(/(?<![\w$])([\w$]+)(?:\s*:\s*[\w.]+)?\s*=\s*(?:[\w$]+\.)?createRequire\(/gu),
     ([, name]) => name!.replaceAll('$', String.raw`\$`),
   );
   const callees = [...variables, String.raw`createRequire\([^()]*\)`, String.raw`module\.require`];
-  return namesIn(text, new RegExp(String.raw`(?<![\w$])(?:${callees.join('|')})${literal}`, 'gu'));
+  return String.raw`(?<![\w$])(?:${callees.join('|')})`;
 }
+
+/** What a file requires through those functions, as far as it writes the names out. */
+export const requiredIn = (text: string): string[] => namesIn(text, new RegExp(requireCalleesIn(text) + literal, 'gu'));
 
 /** Where the names lead that a file gives to `require.resolve` or `import.meta.resolve`. */
 function resolvedIn(text: string, path: string, root: string): Record<string, string> {

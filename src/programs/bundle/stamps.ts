@@ -40,15 +40,16 @@ function namesIn(folder: string, counts: (entry: Dirent) => boolean): string {
 const isImportable = (entry: Dirent): boolean => entry.isSymbolicLink() || /\.(?:[cm]?[jt]sx?|json)$/u.test(entry.name);
 const isPackage = ({ name }: Dirent): boolean => !name.startsWith('.');
 
-/** A tsconfig.json and those that it extends. */
-function withExtended(path: string, found = new Set<string>()): Set<string> {
+/** A tsconfig.json and those that it extends. The options of an earlier one prevail. */
+export function withExtended(path: string, found = new Set<string>()): Set<string> {
   if (found.has(path)) return found;
   found.add(path);
   const text = orMissing(() => readFileSync(path, 'utf8'));
   const list = /"extends"\s*:\s*("[^"]*"|\[[^\]]*\])/u.exec(text)?.[1] ?? '';
-  for (const [, name] of list.matchAll(/"([^"]*)"/gu)) {
-    const extended = orMissing(() => createRequire(path).resolve(name!));
-    if (extended !== 'missing') withExtended(extended, found);
+  for (const [, name] of [...list.matchAll(/"([^"]*)"/gu)].toReversed()) {
+    const candidates = [name!, `${name}/tsconfig.json`].map((one) => orMissing(() => createRequire(path).resolve(one)));
+    const extended = candidates.find((one) => one.endsWith('.json'));
+    if (extended !== undefined) withExtended(extended, found);
   }
   return found;
 }

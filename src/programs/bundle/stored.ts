@@ -6,9 +6,11 @@ import { hash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import * as Schema from 'effect/Schema';
 import { programLimits } from '../limits.ts';
+import { isImage } from '../program.ts';
 import { digestOfBundle, type FoundBundle } from './cache.ts';
 
-const format = 1;
+/** Only an image needs format 2, so earlier releases still open a script. */
+const formats = { script: 1, image: 2 };
 
 const Head = Schema.Struct({
   orrery: Schema.Literal('program'),
@@ -29,6 +31,7 @@ export type StoredBundle = FoundBundle & { readonly source: string };
 /** Undefined if it would exceed its limit. */
 export function storedBytesOf({ bundle, texts, source }: StoredBundle): Uint8Array | undefined {
   const body = JSON.stringify({ bundle, texts });
+  const format = isImage(bundle) ? formats.image : formats.script;
   const head: typeof Head.Type = { orrery: 'program', format, source, sha256: hash('sha256', body, 'hex') };
   const bytes = Buffer.from(`${JSON.stringify(head)}\n${body}\n`);
   return bytes.length > programLimits.storedBundleBytesMax ? undefined : bytes;
@@ -56,8 +59,8 @@ export function readStoredBundle(path: string): StoredBundle | string {
     .split(/[\r\n]+/u);
   const head = parsed(first);
   const written = Number((head as { format?: unknown } | null | undefined)?.format);
-  if (written > format) {
-    return `was written by a later Orrery, in format ${written}, and this one reads format ${format}: upgrade Orrery`;
+  if (written > formats.image) {
+    return `was written by a later Orrery, in format ${written}, and this one reads format ${formats.image}: upgrade Orrery`;
   }
   if (!Schema.is(Head)(head)) return `is not a program that Orrery has stored: ${advice}`;
   const isWhole = rest.length === 0 && hash('sha256', second.trim(), 'hex') === head.sha256;

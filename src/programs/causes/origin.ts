@@ -18,8 +18,7 @@ export class Origin {
   get #places(): string[] {
     const bundle = this.#bundle;
     return this.#sites()
-      .filter((site) => site.getFileName() === bundle.filename)
-      .flatMap((site) => bundle.placeOf(site.getLineNumber()!, site.getColumnNumber()!) ?? [])
+      .flatMap((site) => bundle.placeOf(site.getFileName(), site.getLineNumber()!, site.getColumnNumber()!) ?? [])
       .map(({ file, line }) => `${file}:${line}`);
   }
 
@@ -47,7 +46,7 @@ export class Origin {
 
   /** The function of `fs` that the program called. */
   get fileCall(): string {
-    const end = this.#sites().findIndex((site) => site.getFileName() === this.#bundle.filename);
+    const end = this.#sites().findIndex((site) => this.#bundle.has(site.getFileName()));
     const inner = this.#sites().slice(0, end < 0 ? undefined : end);
     const named = inner.filter((site) => /^node:(?:internal\/)?fs/u.test(site.getFileName() ?? ''));
     const name = named.findLast((site) => site.getFunctionName() !== null)?.getFunctionName() ?? 'a call of fs';

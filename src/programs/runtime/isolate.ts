@@ -25,10 +25,21 @@ export const promiseEvents = {
   deliver: (handler: RejectionHandler, ...given: Parameters<RejectionHandler>): void => handler(...given),
 };
 
+/** Marks the ES modules of all programs. With one symbol, V8 compiles a text once for all processes. */
+export const programModuleId = Symbol('module of a program');
+
+/** What Node's loader has noted on the record of an ES module. */
+export interface ModuleFacts {
+  readonly url: string;
+  readonly isMain?: boolean;
+}
+
 /** The process whose step it is. */
 export interface Borrower {
   readonly rejected: RejectionHandler;
-  readonly imported: (name: string) => Promise<unknown>;
+  readonly imported: (name: string, details: readonly unknown[]) => Promise<unknown>;
+  /** Gives the members of `import.meta`. */
+  readonly describe: (module: ModuleFacts) => object;
 }
 
 let borrower: Borrower | undefined;
@@ -39,6 +50,7 @@ export function routeCallbacks(): void {
   if (isRouted) return;
   routeRejections();
   routeImports();
+  routeImportMeta();
   isRouted = true;
 }
 
@@ -48,7 +60,18 @@ function routeImports(): void {
   const ofOrrery = capturedBy<Import>(initializeESM, 'importModuleDynamicallyCallback');
   const loader = realBinding<{ setImportModuleDynamicallyCallback(callback: Import): void }>('module_wrap');
   loader.setImportModuleDynamicallyCallback(
-    (referrer, name, ...rest) => borrower?.imported(name) ?? ofOrrery(referrer, name, ...rest),
+    (referrer, name, ...rest) => borrower?.imported(name, rest) ?? ofOrrery(referrer, name, ...rest),
+  );
+}
+
+/** Lets the running process fill the `import.meta` of its modules. */
+function routeImportMeta(): void {
+  type Fill = (id: symbol, meta: object, module: ModuleFacts) => unknown;
+  const { initializeESM } = realModule('internal/modules/esm/utils');
+  const ofOrrery = capturedBy<Fill>(initializeESM, 'initializeImportMetaObject');
+  const loader = realBinding<{ setInitializeImportMetaObjectCallback(callback: Fill): void }>('module_wrap');
+  loader.setInitializeImportMetaObjectCallback((id, meta, module) =>
+    id === programModuleId ? Object.assign(meta, borrower?.describe(module)) : ofOrrery(id, meta, module),
   );
 }
 

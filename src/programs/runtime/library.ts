@@ -68,8 +68,8 @@ export class Library {
   }
 
   /** Node's own version of a module, for a replacement that changes only a part of it, or of its imports. */
-  original<Shape = Record<string, unknown>>(id: string, require = this.#require): Shape {
-    return this.#run(id, require).exports as Shape;
+  original<Shape = Record<string, unknown>>(id: string, require = this.#require, binding = this.#binding): Shape {
+    return this.#run(id, require, binding).exports as Shape;
   }
 
   #load(id: string): { exports: unknown } {
@@ -79,14 +79,14 @@ export class Library {
     return module;
   }
 
-  #run(id: string, require = this.#require): { exports: unknown } {
+  #run(id: string, require = this.#require, binding = this.#binding): { exports: unknown } {
     const { realm, process } = this.#runtime;
     const source = librarySource(id) ?? this.#runtime.refuse(`the module ${id}`);
     const module = { exports: Object.create(this.#objectPrototype) as unknown };
     this.#modules.set(id, module);
     const text = id === 'internal/errors' ? withLateErrors(source) : source;
     const run = realm.compile(text, moduleParameters, `node:${id}`);
-    run(module.exports, withLateImports(this.#runtime, id, require), module, process, this.#binding, this.#primordials);
+    run(module.exports, withLateImports(this.#runtime, id, require), module, process, binding, this.#primordials);
     return module;
   }
 }

@@ -1,17 +1,18 @@
+/** One process of Node on a simulated machine, from its start to its exit or crash. */
 import { constants } from 'node:os';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { compiled } from '../bundle/compiled.ts';
+import { compileScript } from '../bundle/compiled.ts';
 import { programLimits } from '../limits.ts';
 import type { Machine } from '../machine/machine.ts';
-import type { Program } from '../program.ts';
+import { isImage, type Image, type Program } from '../program.ts';
 import { crashKind, exitKind } from '../protocol.ts';
-/** One process of Node on a simulated machine, from its start to its exit or crash. */
 import { readRestartPolicy } from '../restarts/policy.ts';
 import { closeDatabases } from '../sqlite/engine.ts';
 import { hideAmbient } from './ambient.ts';
 import { ignore, owned } from './binding.ts';
 import { defineGlobals } from './globals.ts';
+import { describeModule, importFromImage, startImage } from './image.ts';
 import { borrowPromiseHooks, lendIsolate, takeIsolateBack, type Borrower, type RejectionHandler } from './isolate.ts';
 import { Library } from './library.ts';
 import { Loop, type LoopCallbacks } from './loop.ts';
@@ -135,13 +136,16 @@ export class NodeProcess implements Runtime {
       if (this.#state === 'ended') return;
       this.library.binding<{ rejected: RejectionHandler }>('task_queue').rejected(type, promise, reason);
     },
-    imported: (name) => imported(this, name),
+    imported: (name, details) =>
+      isImage(this.program.bundle) ? importFromImage(this, name, details) : imported(this, name),
+    describe: (module) => describeModule(this, module),
   };
 
   #start(): void {
     const { library, loop, realm, process } = this;
     this.#state = 'loading';
-    const main = realm.evaluate(compiled(this.program.bundle).script) as Main;
+    const { bundle } = this.program;
+    const main = isImage(bundle) ? bundle : (realm.evaluate(compileScript(bundle)) as Main);
     fillProcess(this);
     mapStacks(this);
     defineGlobals(this);
@@ -159,11 +163,13 @@ export class NodeProcess implements Runtime {
     if (!this.hasEnded && !loop.isAlive) this.#idle();
   }
 
-  #runMain(main: Main): void {
+  #runMain(main: Main | Image): void {
     const { loop, realm } = this;
     const loaded = realm.own(() => {
       if (this.#state === 'loading') this.#state = 'loaded';
     });
+    if (typeof main !== 'function') return loop.run(() => startImage(this, main, loaded));
+
     // For Node, the error of an ES module is that of a promise.
     const failed = realm.own((error: unknown) => {
       loaded();

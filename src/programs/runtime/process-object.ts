@@ -1,7 +1,7 @@
 /** The `process` of a program. */
 import { fileMethods } from '../bindings/files/process.ts';
 import { commandOf } from '../placeholders.ts';
-import { programFolder } from '../program.ts';
+import { isImage, programFolder } from '../program.ts';
 import { ignore, owned, refuser } from './binding.ts';
 import { defineLazy } from './globals.ts';
 import { refusals } from './refusals.ts';
@@ -26,12 +26,13 @@ const features = {
 
 function factsOf({ program, machine }: Runtime): object {
   const { args } = commandOf(program.options, machine.identity);
+  const ofScript = isImage(program.bundle) ? program.bundle.start.args : [];
   return {
     title: 'node',
     argv0: 'node',
     execPath: '/usr/bin/node',
     execArgv: [],
-    argv: ['/usr/bin/node', program.bundle.main, ...args],
+    argv: ['/usr/bin/node', program.bundle.main, ...ofScript, ...args],
     pid: 1,
     ppid: 0,
     debugPort: 9_229,
@@ -53,7 +54,8 @@ function factsOf({ program, machine }: Runtime): object {
 function environmentOf({ program, machine, realm }: Runtime): object {
   const { env } = commandOf(program.options, machine.identity);
   const usual = { HOME: '/root', HOSTNAME: machine.identity.self, PATH: '/usr/bin:/bin', PWD: programFolder };
-  const variables = realm.adopt({ ...usual, ...env });
+  const ofScript = isImage(program.bundle) ? program.bundle.start.env : {};
+  const variables = realm.adopt({ ...usual, ...ofScript, ...env });
   const set = (_: object, name: string, value: unknown): boolean => Reflect.set(variables, name, `${value as string}`);
   const shown = realm.lend(() => Object.fromEntries(Object.entries(variables)));
   Object.defineProperty(variables, Symbol.for('nodejs.util.inspect.custom'), { value: shown });

@@ -1,4 +1,4 @@
-/** The `require` that a bundle is given. It has Node's modules, and explains why it has nothing else. */
+/** The `require` that a script is given. It has Node's modules, and explains why it has nothing else. */
 import { extname } from 'node:path';
 import { addonFor } from '../sqlite/addons.ts';
 import type { Runtime } from './runtime.ts';
@@ -8,7 +8,7 @@ function adviceFor(name: string): string {
   if (/^\.(?:txt|md|html|css|ya?ml|wasm|sql|proto)$/u.test(extname(name))) {
     return 'It is no module: list it under `files`, and read it with node:fs.';
   }
-  return `Modules are found before the run. If this one exists, write its name out, as in require('${name}').`;
+  return "If this module exists, name the project's folder as `program`, so that Node's own loader looks for it.";
 }
 
 /** A program may catch the errors, as it would under Node: many fall back on JavaScript without their addon. */

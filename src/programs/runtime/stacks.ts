@@ -1,6 +1,7 @@
 /** Stack traces of a program: with the places of its source files, and without Orrery's frames. */
 import { compiled, type Place } from '../bundle/compiled.ts';
 import { captureSites } from '../call-sites.ts';
+import { isImage } from '../program.ts';
 import { lentClass } from './binding.ts';
 import { routeStacks } from './isolate.ts';
 import type { Runtime } from './runtime.ts';
@@ -23,7 +24,7 @@ function framesOf({ program }: Runtime, sites: readonly NodeJS.CallSite[]): Fram
   for (const site of sites) {
     const file = site.getFileName() ?? '';
     if (file === 'node:vm' || /[\\/]programs[\\/]runtime[\\/]loop\.[jt]s$/u.test(file)) break;
-    const place = file === bundle.filename ? bundle.placeOf(site.getLineNumber()!, site.getColumnNumber()!) : undefined;
+    const place = bundle.placeOf(file, site.getLineNumber()!, site.getColumnNumber()!);
     if (place !== undefined || file === '' || file.startsWith('node:')) frames.push({ site, place });
   }
   return frames;
@@ -39,10 +40,13 @@ const passedOn = `getThis getTypeName getFunction getFunctionName getMethodName 
 class CallSite {
   readonly #site: NodeJS.CallSite;
   readonly #place: Place | undefined;
+  readonly #printedPlace: Place | undefined;
 
-  constructor({ site, place }: Frame) {
+  /** Packages find their caller's file by its site, so the site of a file on the disk keeps V8's place. */
+  constructor({ site, place }: Frame, isOnDisk: boolean) {
     this.#site = site;
-    this.#place = place;
+    this.#place = isOnDisk ? undefined : place;
+    this.#printedPlace = place;
   }
 
   getFileName(): string | null {
@@ -62,7 +66,7 @@ class CallSite {
   }
 
   toString(): string {
-    const [site, place] = [this.#site, this.#place];
+    const [site, place] = [this.#site, this.#printedPlace];
     if (place === undefined) return String(site);
     return String(site).replace(`${site.getFileName()}:${site.getLineNumber()}:${site.getColumnNumber()}`, () =>
       wordsOf(place),
@@ -84,7 +88,7 @@ export function mapStacks(runtime: Runtime): void {
   let Site: typeof CallSite | undefined;
   routeStacks(realm.global, (error, sites) => {
     const Own = (Site ??= lentClass(runtime, CallSite));
-    const seen = framesOf(runtime, sites).map((frame) => new Own(frame));
+    const seen = framesOf(runtime, sites).map((frame) => new Own(frame, isImage(runtime.program.bundle)));
     return errors.prepareStackTraceCallback(realm.global, error, realm.adopt(seen));
   });
   const value = errors.ErrorPrepareStackTrace;
@@ -99,10 +103,10 @@ export const framesNow = (runtime: Runtime): Frame[] => framesOf(runtime, sitesN
 
 /** The innermost place on the stack that is a file of the program or of a package. */
 export function findCaller(runtime: Runtime): string | undefined {
-  const { filename } = compiled(runtime.program.bundle);
+  const bundle = compiled(runtime.program.bundle);
   const [first] = framesOf(
     runtime,
-    sitesNow().filter((site) => site.getFileName() === filename),
+    sitesNow().filter((site) => bundle.has(site.getFileName())),
   );
   return first && wordsOf(first.place!);
 }
@@ -112,7 +116,7 @@ export const callerIn = (runtime: Runtime): string => findCaller(runtime) ?? 'th
 
 const frameInText = /^ +at (?:.*\()?(?!node:)([^\s()]+:\d+:\d+)\)?$/gmu;
 
-const missingFilePattern = /ENOENT: no such file or directory, \w+ '(?:\/app\/|[^/])/u;
+const missingFilePattern = /ENOENT: no such file or directory, \w+ '(?:\/app\/|[^/])|Cannot find module '.*\.json'/u;
 const missingFileAdvice = 'A program finds only those files of its project that its role names under `files`.';
 
 /** An uncaught error, as Node would print it. Its first line, by which hunts tell crashes apart, names its place. */

@@ -25,21 +25,23 @@ function profileOf(step: () => void, seconds: number): Profiler.Profile {
   return ask<Profiler.StopReturnType>(session, 'Profiler.stop').profile;
 }
 
+type Line = readonly [url: string, line: number];
+
 /** By `FILE:LINE` of the program. Time in Node's library counts for the line that has called it. */
 function samplesOf(bundle: Bundle, profile: Profiler.Profile): Map<string, number> {
   const code = compiled(bundle);
   const nodes = new Map(profile.nodes.map((node) => [node.id, node]));
   const samples = new Map<string, number>();
-  const count = (line: number, hits: number): void => {
-    const place = code.placeOf(line, Number.MAX_SAFE_INTEGER);
+  const count = ([url, line]: Line, hits: number): void => {
+    const place = code.placeOf(url, line, Number.MAX_SAFE_INTEGER);
     const words = `${place?.file}:${place?.line}`;
     if (place !== undefined) samples.set(words, (samples.get(words) ?? 0) + hits);
   };
-  const visit = (id: number, callerLine: number | undefined): void => {
+  const visit = (id: number, callerLine: Line | undefined): void => {
     const { callFrame, hitCount = 0, positionTicks = [], children = [] } = nodes.get(id)!;
-    const isOwn = callFrame.url.endsWith(code.filename);
-    const line = isOwn ? (positionTicks[0]?.line ?? callFrame.lineNumber + 1) : callerLine;
-    if (isOwn && positionTicks.length > 0) for (const one of positionTicks) count(one.line, one.ticks);
+    const isOwn = code.has(callFrame.url);
+    const line = isOwn ? ([callFrame.url, positionTicks[0]?.line ?? callFrame.lineNumber + 1] as const) : callerLine;
+    if (isOwn && positionTicks.length > 0) for (const one of positionTicks) count([callFrame.url, one.line], one.ticks);
     else if (line !== undefined) count(line, hitCount);
     for (const child of children) visit(child, line);
   };

@@ -39,7 +39,7 @@ test.each([
   ['`Atomics.waitAsync`', 'os', 'Atomics.waitAsync(new Int32Array(new SharedArrayBuffer(4)), 0, 0)'],
   ['native addons', 'process', `m.dlopen({}, 'a.node')`],
   ['further contexts (node:vm)', 'vm', `m.runInNewContext('1')`],
-  ['the loading of modules at run time', 'module', `m.register('./a.js')`],
+  ['module hooks in a thread', 'module', `m.register('./a.js')`],
   ['post-quantum keys', 'crypto', `m.generateKeyPairSync('ml-kem-768')`],
   ['the generation of keys of the type dsa', 'crypto', `m.generateKeyPairSync('dsa', { modulusLength: 1024 })`],
   ['random keys on the curve secp224r1', 'crypto', `m.createECDH('secp224r1').generateKeys()`],

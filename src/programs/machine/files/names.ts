@@ -54,7 +54,8 @@ export class Names {
 
   /** The entries of a folder, in the order of their names. */
   list(path: string): [string, Inode][] {
-    return [...this.folderAt(path).entries!].sort(([a], [b]) => (a < b ? -1 : 1));
+    const { entries, listMounted } = this.folderAt(path);
+    return [...entries!, ...(listMounted?.() ?? [])].sort(([a], [b]) => (a < b ? -1 : 1));
   }
 
   realPath(path: string): string {

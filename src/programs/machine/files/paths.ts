@@ -47,7 +47,7 @@ function entryOf(folder: Inode, name: string): Inode | undefined {
   if (folder.entries === undefined) fail('ENOTDIR');
   if (isLonger(name, nameBytesMax)) fail('ENAMETOOLONG');
   if (name === '.') return folder;
-  return name === '..' ? folder.parent : folder.entries.get(name);
+  return name === '..' ? folder.parent : (folder.entries.get(name) ?? folder.listMounted?.().get(name));
 }
 
 /** `followsLast` says whether a symbolic link at the end of the path stands for its target. */

@@ -17,6 +17,8 @@ export class Inode {
   readonly number: number;
   readonly attributes: Attributes;
   readonly entries: Map<string, Inode> | undefined;
+  /** Gives the read-only entries that a folder has besides (packages.ts). */
+  listMounted: (() => ReadonlyMap<string, Inode>) | undefined;
   /** See `NameChange`. A file of the bundle loses it with its first change. */
   target: string;
   /** The folder and the name that it got last. */

@@ -6,6 +6,7 @@ import { describeChange } from './change-words.ts';
 import type { Attributes, Change } from './changes.ts';
 import type { Drive } from './drive.ts';
 import { ChangeLog } from './log.ts';
+import { changesPackage, firstPackageInode, type Packages } from './packages.ts';
 import { piecesOf } from './pages.ts';
 import { fail } from './paths.ts';
 import { kinds, type Inode, type Tree } from './tree.ts';
@@ -28,6 +29,7 @@ export class Volume {
   readonly #drive: Drive;
   readonly #bundle: BundleFiles;
   readonly #decoded = new Map<string, Uint8Array>();
+  #packages: Packages | undefined;
 
   constructor(drive: Drive, records: ValueMap, bundle: BundleFiles) {
     this.#drive = drive;
@@ -58,6 +60,12 @@ export class Volume {
     this.change({ type: 'settle' });
   }
 
+  /** Shows the packages of an image in its node_modules folders. */
+  mount(packages: Packages): void {
+    this.#packages = packages;
+    packages.mount(this.tree);
+  }
+
   #put(path: string, mode: number, target: string): void {
     const names = path.split('/').filter(Boolean);
     let folder = this.tree.root;
@@ -70,6 +78,7 @@ export class Volume {
 
   /** Makes a change, before or after which a kill may fall. */
   change(change: Change): void {
+    if (changesPackage(change)) fail('EROFS');
     const { killPoints } = this.#drive;
     if (!killPoints.isAwaited || !this.#isInstalled || change.type === 'sync') return this.#apply(change);
     killPoints.passChange(describeChange(this.tree, change), () => this.#apply(change));
@@ -119,16 +128,20 @@ export class Volume {
   read(file: Inode, offset: number, count: number): Uint8Array {
     this.movedBytes += Math.max(0, Math.min(count, this.sizeOf(file) - offset));
     if (!file.isFromBundle) return file.pages.read(offset, count);
+    this.#packages?.checkReadable(file.target);
     return new Uint8Array(this.#bundled(file).subarray(offset, offset + count));
   }
 
   #bundled({ target }: Inode): Uint8Array {
-    if (!this.#decoded.has(target)) this.#decoded.set(target, Buffer.from(this.#bundle[target] ?? '', 'base64'));
+    if (!this.#decoded.has(target)) {
+      this.#decoded.set(target, this.#packages?.read(target) ?? Buffer.from(this.#bundle[target] ?? '', 'base64'));
+    }
     return this.#decoded.get(target)!;
   }
 
   #detach(file: Inode): void {
     if (!file.isFromBundle) return;
+    if (file.number >= firstPackageInode) fail('EROFS');
     for (const piece of piecesOf(this.#bundled(file), 0)) this.#apply({ type: 'fill', inode: file.number, ...piece });
   }
 

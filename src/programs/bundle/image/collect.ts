@@ -1,0 +1,260 @@
+/** Collects the files that a program may load, by following the names in each module. */
+import { readFileSync, realpathSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
+import { dirname, extname, join, resolve, sep } from 'node:path';
+import { isOfPackage } from '../stamps.ts';
+import type { Compiler, Output } from './compile.ts';
+import { Contents } from './contents.ts';
+import {
+  computesNames,
+  computesOwnPaths,
+  findNames,
+  packageOfName,
+  withoutComments,
+  type ModuleName,
+} from './names.ts';
+import {
+  findPackage,
+  isFile,
+  isModuleName,
+  listFolder,
+  listPackages,
+  needsCompiler,
+  readJson,
+  readManifest,
+} from './project-files.ts';
+import { resolveAsNode, resolveAsTypeScript } from './resolve.ts';
+
+/** What no program reads of a package: types, documents, and the sources and leavings of builds. */
+const unreadPattern = /\.(?:[cm]?ts|[jt]sx|map|md|flow|tsbuildinfo|c|cc|cpp|h|hpp|gypi?|[oad]|mk)$|^licen[cs]e/iu;
+/** Folders at the top of a package that are taken only as far as a module names their files. */
+const sideFolderPattern = /^(?:tests?|examples?|bench(?:marks?)?|docs?|browser|coverage|deps)[\\/]/u;
+/** Large tools that packages mention, and Orrery, which a project's properties import. */
+const tools = new Set(['typescript', 'ts-node', 'orrery']);
+
+const addonLoaderPattern = /node_modules\/(?:bindings|node-gyp-build(?:-optional-packages)?)\/[\w-]+\.js$/u;
+/** Stands in for the packages that search the disk for an addon. */
+const addonLoaderCode = `module.exports = (name) => require(require('path').resolve('/', name.bindings ?? name)
+  .replace(/(\\.node)?$/, '.node'));`;
+
+/** The folder of the installed package that a file belongs to. */
+const findPackageFolder = (path: string): string | undefined =>
+  /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+(?=[\\/])/u.exec(path)?.[0];
+
+/** The files below a folder of a package that a program may read. */
+export function listPackageFiles(folder: string): string[] {
+  return listFolder(folder).flatMap((entry) => {
+    const path = join(folder, entry.name);
+    if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : listPackageFiles(path);
+    return entry.isFile() && !unreadPattern.test(entry.name) ? path : [];
+  });
+}
+
+/** What a collector works with. Paths are those of the real disk. */
+export interface Sources {
+  readonly root: string;
+  /** What the project's build would write, by path. */
+  readonly outputs: ReadonlyMap<string, Output>;
+  readonly compiler: Compiler;
+  /** Gets the files that the image depends on. */
+  readonly inputs: Set<string>;
+}
+
+interface Package {
+  /** The packages that it or the project depends on. */
+  readonly dependencies: ReadonlySet<string>;
+  /** Its files, until they are all taken. */
+  readonly untaken: string[];
+  /** The other names that its modules quote. They are followed once one of them `computesNames`. */
+  readonly mentions: [importer: string, name: ModuleName][];
+  computesNames: boolean;
+}
+
+export class Collector {
+  readonly contents: Contents;
+  /** Set once the files that follow may never be loaded. Their mistakes then count only if they are. */
+  isGuessing = false;
+  /** The packages that were named so far. */
+  readonly named = new Set<string>();
+  readonly #sources: Sources;
+  readonly #outputPaths: ReadonlyMap<string, string>;
+  readonly #dependencies: readonly string[];
+  readonly #developmentOnly: ReadonlySet<string>;
+  readonly #packages = new Map<string, Package>();
+  /** Files, folders and names that need no second look. */
+  readonly #seen = new Set<string>();
+  readonly #waiting: string[] = [];
+
+  constructor(sources: Sources) {
+    const { dependencies = {}, devDependencies = {} } = readManifest(sources.root);
+    this.contents = new Contents(sources.root);
+    this.#sources = sources;
+    this.#outputPaths = new Map(Array.from(sources.outputs, ([path, { source }]) => [source, path]));
+    this.#dependencies = Object.keys(dependencies);
+    this.#developmentOnly = new Set(Object.keys(devDependencies).filter((name) => !(name in dependencies)));
+  }
+
+  #isNew(key: string): boolean {
+    return this.#seen.size < this.#seen.add(key).size;
+  }
+
+  /** The file that is loaded for a source: its output, if the build has one. */
+  findBuilt(path: string): string {
+    return this.#outputPaths.get(path) ?? path;
+  }
+
+  /** Takes files, and all that they name. */
+  async collect(paths: readonly string[]): Promise<void> {
+    this.#waiting.push(...paths);
+    for (let path = this.#waiting.pop(); path !== undefined; path = this.#waiting.pop()) {
+      if (this.#isNew(path)) await this.#take(path);
+    }
+  }
+
+  /** Takes the modules that the project's folder finds under these names. */
+  async collectNames(names: readonly string[]): Promise<void> {
+    const importer = join(this.#sources.root, 'package.json');
+    for (const name of names) await this.#follow(importer, { name, use: 'quoted' });
+    await this.collect([]);
+  }
+
+  async #take(path: string): Promise<void> {
+    this.#takeFolder(dirname(path));
+    const owner = this.#openPackage(path);
+    if (path.endsWith('.node')) return owner ? undefined : this.contents.addFile(path, Buffer.alloc(0));
+
+    const bytes = this.#read(path);
+    this.contents.addFile(path, bytes);
+    if (!isModuleName(path) && extname(path) !== '') return;
+
+    const code = withoutComments(needsCompiler(path) ? await this.#compile(path, bytes.toString()) : bytes.toString());
+    for (const found of findNames(code)) {
+      if (!this.#isWorthFollowing(found, owner)) continue;
+      const named = found.use === 'quoted' ? packageOfName(found.name) : undefined;
+      if (named !== undefined && owner?.dependencies.has(named) === false) owner.mentions.push([path, found]);
+      else await this.#follow(path, found);
+    }
+
+    if (owner === undefined) return;
+    if (computesOwnPaths(code)) this.#waiting.push(...owner.untaken.splice(0));
+    owner.computesNames ||= computesNames(code);
+    if (owner.computesNames) for (const mention of owner.mentions.splice(0)) await this.#follow(...mention);
+  }
+
+  #read(path: string): Buffer {
+    const { outputs, inputs } = this.#sources;
+    const output = outputs.get(path);
+    if (output !== undefined) {
+      if (output.source !== '') {
+        inputs.add(output.source);
+        this.contents.addMap(path, [output.source], output.mappings);
+      }
+      return Buffer.from(output.code);
+    }
+
+    inputs.add(path);
+    if (addonLoaderPattern.test(path.replaceAll(sep, '/'))) return Buffer.from(addonLoaderCode);
+    if (!isOfPackage(path)) {
+      const { sources, mappings } = readJson<{ sources: string[]; mappings: string }>(`${path}.map`);
+      if (sources !== undefined && mappings !== undefined) this.contents.addMap(path, sources, mappings);
+    }
+    return readFileSync(path);
+  }
+
+  async #compile(path: string, text: string): Promise<string> {
+    let code: string;
+    try {
+      const output = await this.#sources.compiler.compile(path, withoutComments(text));
+      this.contents.addMap(path, [path], output.mappings);
+      code = output.code;
+    } catch (error) {
+      if (!this.isGuessing) throw error;
+      this.contents.addFailure(path, (error as Error).message);
+      return '';
+    }
+    this.contents.addCompiled(path, code);
+    return code;
+  }
+
+  /** Takes what decides how the files of a folder are loaded: the manifests and the names of the packages above it. */
+  #takeFolder(folder: string): void {
+    if (!this.#isNew(folder + sep)) return;
+    const isAboveProject = this.#sources.root.startsWith(join(folder, sep));
+    const manifest = join(folder, 'package.json');
+    if (!isAboveProject && isFile(manifest)) this.#waiting.push(manifest);
+
+    const packages = join(folder, 'node_modules');
+    const manifests = listPackages(packages).map((name) => join(packages, name, 'package.json'));
+    for (const path of manifests.filter(isFile)) this.contents.addName(path);
+    this.#takeFolder(dirname(folder));
+  }
+
+  #openPackage(path: string): Package | undefined {
+    const folder = findPackageFolder(path);
+    if (folder === undefined) return undefined;
+    if (!this.#packages.has(folder)) {
+      const { dependencies, peerDependencies, optionalDependencies } = readManifest(folder);
+      const names = Object.keys({ ...dependencies, ...peerDependencies, ...optionalDependencies });
+      const files = listPackageFiles(folder);
+      for (const file of files) this.contents.addName(file);
+
+      const untaken = files.filter((file) => !sideFolderPattern.test(file.slice(folder.length + 1)));
+      this.#waiting.push(...untaken.filter((file) => file.endsWith(`${sep}package.json`)));
+      this.#packages.set(folder, {
+        dependencies: new Set([...names, ...this.#dependencies]),
+        untaken,
+        mentions: [],
+        computesNames: false,
+      });
+    }
+    return this.#packages.get(folder);
+  }
+
+  /** `owner` is the package of the module that has the name, or undefined for a module of the project. */
+  #isWorthFollowing({ name, use }: ModuleName, owner: Package | undefined): boolean {
+    const named = packageOfName(name);
+    // A path that the project only quotes may lead to its data or secrets.
+    if (named === undefined) return use !== 'quoted' || (owner !== undefined && /^\.\.?\/\w/u.test(name));
+    if (tools.has(named) && (use === 'quoted' || this.isGuessing)) return false;
+    return owner !== undefined || !this.isGuessing || !this.#developmentOnly.has(named);
+  }
+
+  /** Takes the manifest of a package and the link to it. Returns false if it is not installed. */
+  #takeInstalled(importer: string, name: string): boolean {
+    const folder = findPackage(dirname(importer), name);
+    if (folder === undefined) return false;
+    this.named.add(name);
+    if (this.#isNew(`installed ${folder}`)) {
+      this.contents.addLink(folder);
+      this.#takeFolder(realpathSync(folder));
+    }
+    return true;
+  }
+
+  async #follow(importer: string, { name, use }: ModuleName): Promise<void> {
+    const isOwn = !isOfPackage(importer);
+    if (isBuiltin(name) || !this.#isNew(`${isOwn ? importer : dirname(importer)} ${use} ${name}`)) return;
+    const named = packageOfName(name);
+    const isMissing = named !== undefined && !this.#takeInstalled(importer, named);
+    if (isMissing && use === 'quoted') return;
+
+    const { outputs, inputs } = this.#sources;
+    const source = outputs.get(importer)?.source ?? importer;
+    const beside = resolve(dirname(importer), name);
+    if (name.startsWith('.') && outputs.has(beside)) {
+      // The build has copied this file, so an edit of its original must be noticed.
+      if (name.endsWith('.json')) inputs.add(resolve(dirname(source), name));
+      return void this.#waiting.push(beside);
+    }
+
+    const uses = use === 'quoted' ? (['import', 'require'] as const) : [use];
+    const found = uses.flatMap((one) => resolveAsNode(importer, name, one) ?? []).filter(isFile);
+    this.#waiting.push(...found);
+    if (found.length > 0 || !isOwn || use === 'quoted') return;
+
+    const aliased = await resolveAsTypeScript(source, name);
+    if (aliased === undefined) return;
+    this.contents.addAlias(importer, name, this.findBuilt(aliased));
+    this.#waiting.push(this.findBuilt(aliased));
+  }
+}

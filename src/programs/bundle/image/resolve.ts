@@ -1,0 +1,34 @@
+/** Finds the file that the name of a module means on the real disk. */
+import { createRequire } from 'node:module';
+import { dirname, isAbsolute } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { build, type Plugin } from 'esbuild';
+import { realModule } from '../../runtime/internals.ts';
+
+type Resolver = { defaultResolve(name: string, context: { parentURL: string }): { url: string } };
+
+/** By the rules of Node. */
+export function resolveAsNode(importer: string, name: string, use: 'import' | 'require'): string | undefined {
+  try {
+    if (use === 'require') return createRequire(importer).resolve(name);
+    const { defaultResolve } = realModule<Resolver>('internal/modules/esm/resolve');
+    return fileURLToPath(defaultResolve(name, { parentURL: pathToFileURL(importer).href }).url);
+  } catch {
+    return undefined; // The program is told when it asks.
+  }
+}
+
+/** By the rules of TypeScript: without an extension, with `.js` for `.ts`, or by `paths` of tsconfig.json. */
+export async function resolveAsTypeScript(importer: string, name: string): Promise<string | undefined> {
+  const resolveDir = dirname(importer);
+  let path = '';
+  const asking: Plugin = {
+    name: 'resolve',
+    setup: (bundler) =>
+      bundler.onStart(async () => {
+        ({ path } = await bundler.resolve(name, { kind: 'import-statement', importer, resolveDir }));
+      }),
+  };
+  await build({ absWorkingDir: resolveDir, platform: 'node', write: false, logLevel: 'silent', plugins: [asking] });
+  return isAbsolute(path) ? path : undefined;
+}
