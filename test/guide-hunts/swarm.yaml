@@ -1,6 +1,6 @@
 name: swarm
 about: >-
-  The peers of learning/ways-of-training.md, and of README.md, all-reduce.md, matchmaking.md and
+  The peers of learning/ways-of-training.md, and of README.md, all-reduce.md and
   distributed-checkpoints.md in systems/swarm.
 draws: 4
 nodes: { swarm-peer: 5 }

@@ -3,6 +3,9 @@
  *
  * "STIM", u8 version 2, u32 header length, JSON header, u32 length of the first box, two boxes; integers are
  * big-endian. A box is a nonce of 24 bytes and the XChaCha20-Poly1305 ciphertext of the masked content.
+ *
+ * The header has the sizes of the boxes. A bundle's configuration is `{"format":1,"name":…,"root":…}`, where `root` is
+ * the Merkle root (RFC 9162) over the CBOR of each file's `[path, bytes]`, in the order of the paths.
  */
 import type { ActContext } from '../../../crypto/acts.ts';
 import { tagBytes, type Primitives } from '../../../crypto/primitives.ts';
