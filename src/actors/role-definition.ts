@@ -38,6 +38,8 @@ export interface RoleDefinition {
   readonly isProgram?: true;
   /** @internal Of a program that is restarted when it ends. */
   readonly restartPolicy?: RestartPolicy;
+  /** What no run with this role can show, as a noun. Verdicts state it. */
+  readonly unexplored?: string;
   /** Of a program: stops an attached debugger when this node next runs the program's own code. */
   readonly stopInside?: (node: NodeId) => void;
   /** Set on a program, whose records hold files. */

@@ -42,6 +42,10 @@ export function summaryLines(result: RunResult, file: string, flags: RunFlags): 
     plain(''),
     { text: `${headingOf(verdict, result.verdict.findings)}  ${scenario}, seed ${seed}`, style: verdictStyle(verdict) },
     ...expectationLines(result),
+    ...(result.verdict.unexplored ?? []).map((what): StyledLine => ({
+      text: `  not explored: ${what}`,
+      style: 'yellow',
+    })),
     ...outcomeLines(result, flags).map(plain),
     ...exitLines(result.verdict),
     ...[...commands, ...nextCommands(result, file, flags)].map((text): StyledLine =>

@@ -3,6 +3,8 @@ import type { Value, ValueMap } from './codec.ts';
 
 /** The observation of a line that a program has logged. */
 export const logKind = 'program-log';
+/** The observation of a wait that only the simulation has caused. */
+export const limitedKind = 'program-limited';
 
 const shapeWordsMax = 6;
 const shapeLettersMax = 512;

@@ -15,6 +15,8 @@ export const programLimits = {
   compileMsMax: 600_000,
   /** Bundles that are kept between commands. */
   cachedBundlesMax: 256,
+  /** Images of PostgreSQL with a schema that are kept between commands. Each has about 20 MB. */
+  cachedImagesMax: 8,
   /** Turns of the event loop in one step. A loop that has more to do goes on after `busyPauseUs`. */
   turnsPerStepMax: 256,
   busyPauseUs: 1_000,

@@ -46,7 +46,12 @@ export async function loadProgram(
   guardHeap();
   const code = await findCode(file, options.files ?? [], inputs);
   if (typeof code === 'string') return code;
-  const program = { bundle: debuggedBundle(code), options };
+
+  const { postgres } = code.bundle;
+  const server = postgres && (await import('./postgres/load.ts')).loadPostgres(postgres.sql);
+  if (server?.kind === 'refused') return server.reason;
+
+  const program = { bundle: debuggedBundle(code), options, ...(server && { startServer: server.start }) };
   return {
     program,
     role: programRole(name, program, Object.values(code.texts), properties),

@@ -7,7 +7,7 @@ import { Calls } from './calls/calls.ts';
 import { programLimits } from './limits.ts';
 import { Blocking, type MachineCommand } from './machine/blocking.ts';
 import { Machine, type MachineIdentity, type MachineInput } from './machine/machine.ts';
-import type { Program } from './program.ts';
+import type { Program, StockServer } from './program.ts';
 import { linesIn } from './protocol.ts';
 import { NodeProcess } from './runtime/node-process.ts';
 
@@ -23,7 +23,7 @@ export class ProgramNode {
   readonly #program: Program;
   readonly #machine: Machine;
   readonly #blocking: Blocking;
-  #process: NodeProcess | undefined;
+  #process: NodeProcess | StockServer | undefined;
   #calls: Calls | undefined;
 
   constructor(program: Program, identity: MachineIdentity, wakeEvent: string) {
@@ -48,7 +48,7 @@ export class ProgramNode {
       this.#calls ??= new Calls(this.#program.options.http!, machine);
       this.#calls.begin(input['id'] as string, input['name'] as string, input['input'] as ValueMap);
     }
-    this.#process ??= new NodeProcess(this.#program, machine);
+    this.#process ??= this.#program.startServer?.(machine) ?? new NodeProcess(this.#program, machine);
     if (input.type === 'leaving') this.#process.leave();
   }
 
@@ -66,7 +66,8 @@ export class ProgramNode {
   }
 
   get openHandles(): number {
-    return this.#process?.hasEnded === false ? this.#process.loop.active.size : 0;
+    if (this.#process?.hasEnded !== false) return 0;
+    return this.#process instanceof NodeProcess ? this.#process.loop.active.size : this.#process.openHandles;
   }
 
   dispose(): void {

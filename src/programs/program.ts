@@ -1,4 +1,6 @@
+import type { Micros } from '../kernel/time.ts';
 import type { HttpWords } from '../protocols/http-calls.ts';
+import type { Machine } from './machine/machine.ts';
 
 type Text = string | number | boolean;
 type Policy = 'no' | 'on-failure' | 'always' | 'unless-stopped';
@@ -27,6 +29,19 @@ export interface Bundle {
   readonly map: string;
   /** The files that a disk begins with: base64, by absolute path. */
   readonly files?: Readonly<Record<string, string>>;
+  /** Set for a PostgreSQL node, which has no code. */
+  readonly postgres?: { readonly sql: string };
+}
+
+/** A server that Orrery supplies. It runs on a machine in the place of a process of Node. */
+export interface StockServer {
+  readonly hasEnded: boolean;
+  readonly openHandles: number;
+  /** Runs what is due, and says when the next step is needed. */
+  run(): Micros;
+  /** Takes SIGTERM. */
+  leave(): void;
+  dispose(): void;
 }
 
 /** The files below node_modules, by absolute path. Null stands for an installed file whose contents were left out. */
@@ -58,6 +73,7 @@ export const isImage = (bundle: Bundle): bundle is Image => 'packages' in bundle
 
 export interface Program {
   readonly bundle: Bundle;
+  readonly startServer?: (machine: Machine) => StockServer;
   readonly options: ProgramOptions;
 }
 

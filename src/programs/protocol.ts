@@ -1,7 +1,7 @@
+/** What the machines of programs send each other, and what they observe by themselves. */
 import * as Schema from 'effect/Schema';
 import { lookUpKind } from '../kernel/program-chart.ts';
-import { logKind } from '../kernel/program-lines.ts';
-/** What the machines of programs send each other, and what they observe by themselves. */
+import { limitedKind, logKind } from '../kernel/program-lines.ts';
 import { factOf, satisfied, violated, type Property } from '../kernel/properties.ts';
 import { interruptedKind } from '../kernel/saves.ts';
 import type { StepCommand } from '../kernel/step.ts';
@@ -72,6 +72,7 @@ export const tcpProtocol = defineProtocol({
     [exitKind]: 'A program has ended with the exit code 0.',
     [crashKind]: 'A program with a restart policy has ended with an `error`, and an exit `code` other than 0.',
     [lookUpKind]: 'The look-up of a `name` meets the fault `dns`, with its `error` or `delayUs`.',
+    [limitedKind]: 'A PostgreSQL node has made a program wait where a real one need not: `reason` says why.',
     [interruptedKind]: 'A kill or a loss of power falls inside a file call of a program: `where` names the point.',
   },
   invariants: [],

@@ -109,6 +109,7 @@ export function programRole(
     knows: [],
     isProgram: true,
     ...restartPartsOf(program),
+    ...(program.bundle.postgres && { unexplored: 'races inside transactions, since PostgreSQL ran one at a time' }),
     stopInside: (node) => void stops.set(node, new Stop(compiled(program.bundle))),
     fileDamage,
     recovery: asItWas,

@@ -105,6 +105,7 @@ function factsOf(
     { name: 'events', value: grouped(verdict.events) },
     { name: 'messages', value: grouped(verdict.messages) },
   );
+  for (const value of verdict.unexplored ?? []) facts.push({ name: 'not explored', value, form: 'long' });
   if (rounds !== null) facts.push({ name: 'rounds', value: String(rounds) });
   if (accuracy !== null) facts.push({ name: quality, value: accuracy.toFixed(4) });
   facts.push({ name: 'Orrery', value: verdict.orrery ?? unnamedVersion });

@@ -17,4 +17,6 @@ export interface RunEvidence {
   readonly operations: OperationCounts;
   /** Present if a program has a restart policy. */
   readonly exits?: readonly ExitCounts[];
+  /** What the simulation could not show, if anything. */
+  readonly unexplored?: readonly string[];
 }

@@ -263,7 +263,7 @@ class RunningScenario {
         withCorruptionRemark(finding, counters.corruptions, this.#scenario),
         counters.interruptions,
       );
-    return {
+    const execution: Execution = {
       ...judged,
       summary: { ...judged.summary, findings: judged.summary.findings.map(remarked) },
       findings: this.#findings.map(remarked),
@@ -280,6 +280,8 @@ class RunningScenario {
       data: this.#prepared.data,
       ...(recreation === undefined ? {} : { recreation }),
     };
+    const { firstLimit } = this.#judged;
+    return firstLimit === undefined ? execution : (await import('./unexplored.ts')).excuseDelays(execution, firstLimit);
   }
 
   /** Advances until the world is done; every way to end early becomes a finding. */

@@ -17,6 +17,7 @@ import type { Value } from '../kernel/codec.ts';
 import { inIdOrder } from '../kernel/ids.ts';
 import { isStateKind } from '../kernel/node-states.ts';
 import { happeningOf } from '../kernel/program-chart.ts';
+import { limitedKind } from '../kernel/program-lines.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { CheckpointWatch } from '../protocols/checkpoints.ts';
@@ -131,6 +132,9 @@ export class JudgedRun {
   /** How often each property had applied when the first fault hit. */
   #appliedBeforeFault: ReadonlyMap<string, number> | undefined;
   readonly #triggerFields: TriggerFields;
+  readonly #unexplored: readonly string[];
+  /** The first wait that only the simulation has caused. */
+  firstLimit: Observation | undefined;
 
   constructor(scenario: ResolvedScenario, registry: Registry, prepared: Prepared, ports: JudgedRunPorts) {
     const { recorder, sha256, blobs } = ports;
@@ -160,6 +164,7 @@ export class JudgedRun {
     this.#faultIds = new Set(scenario.faults.map(({ id }) => id));
     this.#awaitsNodes = prepared.specifications.some((node) => isAwaited(node, scenario.calls !== undefined));
     this.#triggerFields = new TriggerFields(scenario);
+    this.#unexplored = [...new Set([...vocabulary.roles.values()].flatMap(({ unexplored }) => unexplored ?? []))];
     this.watcher = this.#makeWatcher();
   }
 
@@ -204,6 +209,7 @@ export class JudgedRun {
       return;
     }
 
+    if (observation.kind === limitedKind && this.#programs.has(observation.node)) this.firstLimit ??= observation;
     this.#kinds.observe(observation);
     this.#triggerFields.observe(observation);
     this.#calls?.observe(observation);
@@ -321,6 +327,7 @@ export class JudgedRun {
       dueAfterFault: this.#dueAfterFault,
       operations: this.#callOutcomes?.count() ?? {},
       ...(this.#exits && { exits: this.#exits.count() }),
+      ...(this.#unexplored.length > 0 && { unexplored: this.#unexplored }),
     };
   }
 

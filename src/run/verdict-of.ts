@@ -51,6 +51,7 @@ export function verdictFileOf(
     ...(execution.calls && { operations: evidence.operations }),
     ...(evidence.exits && { exits: evidence.exits }),
     ...(unjudged.length > 0 && { unjudged: Object.fromEntries(unjudged) }),
+    ...(evidence.unexplored && { unexplored: evidence.unexplored }),
     findings,
     replay: naming.replayLine,
     ...(recreation === undefined ? {} : { recreation }),

@@ -6,6 +6,7 @@
  */
 import type { ValueMap } from '../kernel/codec.ts';
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
+import { emptyPostgres, isEmptyPostgres } from '../kernel/program-placeholders.ts';
 import type { ProgramOptions } from '../programs/program.ts';
 import type { ProgramWords } from './program-words.ts';
 import type { ResolvedScenario } from './resolved.ts';
@@ -50,6 +51,8 @@ export function programNodesOf({ roles, nodes }: Pick<ResolvedScenario, 'roles' 
 
 /** The key `roles` as a scenario file has it. */
 export function roleWordsOf(roles: Readonly<Record<string, string>>): ValueMap {
-  const entries = Object.entries(roles).map(([name, path]) => [name, isProgramPath(path) ? programAt(path) : path]);
+  const wordsAt = (path: string): ProgramWords =>
+    isEmptyPostgres(fileOfRole(path)) ? { ...programAt(path), program: emptyPostgres } : programAt(path);
+  const entries = Object.entries(roles).map(([name, path]) => [name, isProgramPath(path) ? wordsAt(path) : path]);
   return Object.fromEntries(entries) as ValueMap;
 }

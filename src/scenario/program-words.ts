@@ -1,12 +1,13 @@
+/** The words of a role that is an ordinary Node program, and what may be wrong with them. */
 import * as Schema from 'effect/Schema';
 import { parseNodeId } from '../kernel/ids.ts';
 import { isModulePath } from '../kernel/modules.ts';
-import { placeholdersOf, resemblesPlaceholder } from '../kernel/program-placeholders.ts';
-/** The words of a role that is an ordinary Node program, and what may be wrong with them. */
+import { emptyPostgres, isPostgresFile, placeholdersOf, resemblesPlaceholder } from '../kernel/program-placeholders.ts';
 import { dimensions, readQuantity } from '../kernel/units.ts';
 import { httpWords, mistakesOfHttp } from '../protocols/http-calls.ts';
 import { described } from '../protocols/quantities.ts';
 import { nearestWord } from './nearest-word.ts';
+import type { Change } from './overrides.ts';
 import type { KeyPath, Problem } from './problems.ts';
 import { decodeStrictly, type SchemaProblem } from './schema-problems.ts';
 import { nodeAt, placeOf, plainValue, type SourceNode } from './source.ts';
@@ -41,7 +42,8 @@ const Restart = Schema.Struct({
 export const programWords = Schema.Struct({
   program: described(
     Schema.String,
-    "The first file of the program, a package's command, or the folder of a project with a start script.",
+    "The first file of the program, a package's command, or the folder of a project with a start script. " +
+      'A file of SQL, or `orrery:postgres`, gives PostgreSQL.',
   ),
   args: described(
     optional(Schema.Array(Text)),
@@ -136,6 +138,20 @@ function wrongWithAlias(alias: string, target: string, roles: readonly string[])
   ];
 }
 
+function wrongWithPostgres(words: ProgramWords): SchemaProblem[] {
+  const message =
+    'has no effect on PostgreSQL, which takes any user and password, and restarts by itself: leave it out';
+  return Object.keys(words).flatMap((key) => (key === 'program' ? [] : [{ path: [key], message }]));
+}
+
+/** Gives nodes named `postgres` their role, if they stand beside a program and have none. */
+export function stockRoleChanges(root: SourceNode, given: ReadonlySet<string>): Change[] {
+  const nodes = nodeAt(root, ['nodes', 'postgres']);
+  const hasRole = given.has('postgres') || nodeAt(root, ['roles', 'postgres']) !== undefined;
+  if (nodes === undefined || hasRole || programsIn(root).length === 0) return [];
+  return [{ path: ['roles', 'postgres', 'program'], value: { kind: 'scalar', at: nodes.at, value: emptyPostgres } }];
+}
+
 function wrongWithProgram(program: SourceNode, roles: readonly string[]): readonly SchemaProblem[] {
   const ofTexts = textsIn(program).flatMap(([path, node]) => wrongWithText(path, node, roles));
   if (ofTexts.length > 0) return ofTexts;
@@ -144,6 +160,7 @@ function wrongWithProgram(program: SourceNode, roles: readonly string[]): readon
   const { properties, http, hostAliases = {} } = decoded.value as ProgramWords;
   const ofAliases = Object.entries(hostAliases).flatMap(([alias, target]) => wrongWithAlias(alias, target, roles));
   if (ofAliases.length > 0) return ofAliases;
+  if (isPostgresFile((decoded.value as ProgramWords).program)) return wrongWithPostgres(decoded.value as ProgramWords);
   if (properties !== undefined && !isModulePath(properties)) {
     return [{ path: ['properties'], message: 'expected the path of a module, such as ./checks.ts' }];
   }

@@ -12,6 +12,7 @@ import { pathToFileURL } from 'node:url';
 import type { RoleDefinition } from '../actors/define.ts';
 import { concatBytes, toHex } from '../kernel/bytes.ts';
 import { isModulePath, readTitle, registerModule, type ModuleExports, type OwnModule } from '../kernel/modules.ts';
+import { isEmptyPostgres } from '../kernel/program-placeholders.ts';
 import type { Property } from '../kernel/properties.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { fileNear, importWords } from './import-words.ts';
@@ -49,6 +50,7 @@ const importedDigests = new Map<string, string>();
 const importFrames = 50;
 
 async function missingWords(path: string): Promise<string | undefined> {
+  if (isEmptyPostgres(path)) return undefined;
   const isFile = await stat(path).then(
     (found) => found.isFile(),
     () => false,

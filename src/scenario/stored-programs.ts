@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { shellWord } from '../kernel/plain-words.ts';
+import { emptyPostgres, isEmptyPostgres } from '../kernel/program-placeholders.ts';
 import { importedProgram } from './program-imports.ts';
 import { isProgramPath, withProgramFile } from './program-roles.ts';
 import { isSecret, type CopiedFile, type RoleCopies } from './stored-roles.ts';
@@ -25,6 +26,10 @@ export function copiesOfPrograms(roles: readonly (readonly [name: string, path: 
   const notes = new Set<string>();
   for (const [role, path] of roles.filter(([, one]) => isProgramPath(one))) {
     const { code, storedBytes } = importedProgram(path);
+    if (isEmptyPostgres(code.source)) {
+      paths[role] = withProgramFile(path, emptyPostgres);
+      continue;
+    }
     const name = `${programsFolder}/${basename(code.source)}-${code.digest.slice(0, 8)}.bundle`;
     const others = Object.keys(code.texts).filter(
       (file) => ![basename(code.source), '.swcrc'].includes(basename(file)),

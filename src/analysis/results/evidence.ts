@@ -51,6 +51,8 @@ export const Evidence = Schema.Struct({
       }),
     ),
   ),
+  /** What the simulation could not show, with the runs that say so. Absent if there is nothing. */
+  unexplored: Schema.optionalKey(Schema.Array(Schema.Struct({ name: Schema.String, runs: Count }))),
 });
 export type Evidence = typeof Evidence.Type;
 
@@ -80,7 +82,8 @@ export function countEvidence(
     if (counts.kind === 'sometimes' || isHeldTo(counts.name)) return counts;
     return { ...counts, runs: 0, excusedRuns: Number(missed.has(counts.name)) };
   });
-  if (!complete) return { ...noEvidence, expectations };
+  const unexplored = evidence.unexplored && { unexplored: evidence.unexplored.map((name) => ({ name, runs: 1 })) };
+  if (!complete) return { ...noEvidence, expectations, ...unexplored };
 
   const { shortfalls, dueAfterFault, operations } = evidence;
   const crashes = (evidence.exits ?? [])
@@ -102,6 +105,7 @@ export function countEvidence(
     unrecoveredRuns: Number(afterFaults.length > 0 && afterFaults.every(({ answered }) => answered === 0)),
     operations,
     ...(crashes.length > 0 && { crashes }),
+    ...unexplored,
   };
 }
 
@@ -128,6 +132,9 @@ export function sumEvidence(parts: readonly Evidence[]): Evidence {
     runs: sum(group, 'runs'),
     because: chooseReason(group),
   }));
+  const unexplored = groupByName(parts.flatMap((part) => part.unexplored ?? []))
+    .map((group) => ({ name: group[0]!.name, runs: sum(group, 'runs') }))
+    .sort((a, b) => compareText(a.name, b.name));
   return {
     expectations,
     shortfalls: shortfalls.sort((a, b) => compareText(a.name, b.name)),
@@ -137,6 +144,7 @@ export function sumEvidence(parts: readonly Evidence[]): Evidence {
     unrecoveredRuns: sum(parts, 'unrecoveredRuns'),
     operations: sumOperations(parts),
     ...(crashes.length > 0 && { crashes: crashes.sort((a, b) => compareText(a.name, b.name)) }),
+    ...(unexplored.length > 0 && { unexplored }),
   };
 }
 

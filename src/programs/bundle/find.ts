@@ -1,9 +1,11 @@
 /** Finds the bundle that a scenario's `program` means: that of a source file, or one that a run folder holds. */
 import { dirname, resolve } from 'node:path';
+import { isPostgresFile } from '../../kernel/program-placeholders.ts';
 import { isImage } from '../program.ts';
 import { bundleOf, digestOfBundle, rootOfBundle, type FoundBundle } from './cache.ts';
 import { dataFilesOf, namesPackage } from './data-files.ts';
 import { isStartable } from './image/start.ts';
+import { sqlBundleOf } from './sql.ts';
 import { readStoredBundle } from './stored.ts';
 
 export const storedSuffix = '.bundle';
@@ -21,6 +23,7 @@ async function wholeBundleOf(
   dataFiles: readonly string[],
   inputs: Set<string>,
 ): Promise<FoundBundle | string> {
+  if (isPostgresFile(file)) return sqlBundleOf(file, inputs);
   const found = await bundleOf(file, inputs, dataFiles);
   if (typeof found === 'string' || dataFiles.length === 0) return found;
   const own = isImage(found.bundle) ? dataFiles.filter((name) => !namesPackage(name)) : dataFiles;

@@ -9,11 +9,13 @@ type ExpectationCounts = Evidence['expectations'][number];
 /** The lines on expectations, calls and liveness. Each kind of hunt has its own line on `sometimes`. */
 export function listEvidenceFacts(evidence: Evidence): DigestFact[] {
   const rarestFirst = evidence.expectations.filter(({ kind }) => kind !== 'sometimes').sort((a, b) => a.runs - b.runs);
+  const unexplored = (evidence.unexplored ?? []).map(({ name, runs }) => `in ${amount(runs, 'run')}: ${name}`);
   const facts = [
     { label: 'judged', parts: rarestFirst.map(describeJudged), isList: true },
     { label: 'calls', parts: describeOperations(evidence.operations), isList: true },
     { label: 'restarts', parts: describeCrashes(evidence), isList: true },
     { label: 'liveness', parts: describeLiveness(evidence), isList: true },
+    { label: 'unexplored', parts: unexplored, isList: true },
   ];
   return facts.filter(({ parts }) => parts.length > 0);
 }
@@ -84,7 +86,7 @@ export function listGapFacts(
 
   const isFullyJudged = evidence.expectations.every(({ runs, excusedRuns }) => runs > 0 && excusedRuns === 0);
   const isLive = evidence.livenessRuns > 0 && evidence.unrecoveredRuns === 0;
-  if (gaps.length + unmet.length === 0 && isFullyJudged && isLive) {
+  if (gaps.length + unmet.length === 0 && isFullyJudged && isLive && evidence.unexplored === undefined) {
     gaps.push('(no gaps: each property applied, and each kind of fault that was tried hit)');
   }
 

@@ -98,6 +98,8 @@ export const VerdictFile = Schema.Struct({
       }),
     ),
   ),
+  /** Present when the simulation could not show something, such as races inside transactions. */
+  unexplored: Schema.optionalKey(Schema.Array(Schema.String)),
   findings: Schema.Array(FindingEntry),
   /** The command that repeats the run. */
   replay: Schema.String,

@@ -1,0 +1,23 @@
+/** The way into this folder: from the SQL of a bundle to a server. */
+import type { Machine } from '../machine/machine.ts';
+import type { StockServer } from '../program.ts';
+import { compileProgram } from './emscripten.ts';
+import { findImage, ScriptError } from './image.ts';
+import { PostgresServer } from './server.ts';
+
+export type LoadedServer =
+  | { readonly kind: 'loaded'; readonly start: (machine: Machine) => StockServer }
+  /** `reason` is the end of a sentence about the file. */
+  | { readonly kind: 'refused'; readonly reason: string };
+
+/** Does all that needs real files, since a step may not read them. */
+export function loadPostgres(sql: string): LoadedServer {
+  compileProgram('pglite');
+  try {
+    const prepared = { image: findImage(sql), sql };
+    return { kind: 'loaded', start: (machine) => new PostgresServer(machine, prepared) };
+  } catch (error) {
+    if (error instanceof ScriptError) return { kind: 'refused', reason: error.message };
+    throw error;
+  }
+}

@@ -1,0 +1,178 @@
+/** What a real backend would remember of its connection, and how messages change that. */
+import type { Backend } from './backend.ts';
+import { isCopyIn, quoteText, readName, splitStatements } from './sql.ts';
+import { encodeMessage, headerBytes, isError, readTexts, reply, request, typeOf } from './wire.ts';
+
+/** Thrown for what needs a backend of its own. The message is a noun, and `advice` says what to do. */
+export class Unsupported extends Error {
+  readonly advice: string;
+
+  constructor(what: string, advice: string) {
+    super(what);
+    this.advice = advice;
+  }
+}
+
+/** These are set last, because they may take away the right to set others. */
+const identities = ['session_authorization', 'role'];
+const changedSettings = `select name, setting from pg_catalog.pg_settings
+  where source = 'session' and name not like 'transaction%'`;
+
+/** The prepared statement that a message names. */
+function statementNamedBy(message: Buffer): string | undefined {
+  const type = typeOf(message);
+  if (type === request.parse) return readTexts(message)[0];
+  if (type === request.bind) return readTexts(message)[1];
+  const isOfStatement = message.toString('utf8', headerBytes, headerBytes + 1) === 'S';
+  return (type === request.describe || type === request.close) && isOfStatement ? readTexts(message, 1)[0] : undefined;
+}
+
+export class Session {
+  readonly processId: number;
+  database = '';
+  /** The Parse message, or the query with PREPARE, of each prepared statement. */
+  statements = new Map<string, Buffer>();
+  /** The channels of LISTEN. */
+  channels = new Set<string>();
+  /** The key of each advisory lock of the session, once for each time that it was taken. */
+  locks: { readonly key: string; readonly isShared: boolean }[] = [];
+  #user = '';
+  /** The settings of the login, and then also those of ALTER DATABASE and ALTER ROLE. */
+  #defaults = new Map<string, string>();
+  #settings: Map<string, string> | undefined;
+  /** The statements that the backend has at present. */
+  readonly #loaded = new Set<string>();
+  /** The SQL of each portal. */
+  readonly #portals = new Map<string, string>();
+  /** The channels after the open transaction, if that changes them. */
+  #nextChannels: Set<string> | undefined;
+
+  constructor(processId: number) {
+    this.processId = processId;
+  }
+
+  takeLoginParameter(name: string, value: string): void {
+    if (name === 'user') this.#user = value;
+    else if (name === 'database') this.database = value;
+    else if (name === 'replication') throw new Unsupported('replication', 'poll a table, or use LISTEN');
+    else if (name === 'options') {
+      for (const [, key, text] of value.matchAll(/(?:-c\s*|--)([\w.-]+)=((?:\\.|\S)*)/gu)) {
+        this.#defaults.set(key!.replaceAll('-', '_').toLowerCase(), text!.replaceAll(/\\(.)/gu, '$1'));
+      }
+    } else this.#defaults.set(name.toLowerCase(), value);
+  }
+
+  /** A user who is no role of the database acts as the superuser. */
+  #readDefaults(backend: Backend): Map<string, string> {
+    const ofUser = `from pg_catalog.pg_roles where rolname = ${quoteText(this.#user)}`;
+    const rows = backend.select(`select 'session_authorization=' || rolname ${ofUser};
+      select unnest(setconfig) from pg_catalog.pg_db_role_setting
+      where setrole = 0 or setrole = (select oid ${ofUser}) order by setrole`);
+    const stored = rows
+      .map(([row]) => row!.split(/=(.*)/su))
+      .map(([name, value]) => [name!.toLowerCase(), value!] as const);
+    this.#defaults = new Map([...stored, ...this.#defaults]);
+    return this.#defaults;
+  }
+
+  /** Makes an idle backend that of this session. Gives the error of a setting that it refuses. */
+  enter(backend: Backend): Buffer | undefined {
+    backend.run('set session authorization postgres; reset role; reset all; deallocate all');
+    this.#loaded.clear();
+
+    this.#settings ??= this.#readDefaults(backend);
+    const calls = [...this.#settings]
+      .sort(([a], [b]) => identities.indexOf(a) - identities.indexOf(b))
+      .map(([name, value]) => `pg_catalog.set_config(${quoteText(name)}, ${quoteText(value)}, false)`);
+    const error = calls.length === 0 ? undefined : backend.run(`select ${calls.join()}`).find(isError);
+
+    for (const [name, message] of this.statements) if (typeOf(message) === request.query) this.#load(backend, name);
+    return error;
+  }
+
+  /** Remembers the settings of an idle backend. pg_settings lacks those with a dot, so `customNames` are tried. */
+  saveSettings(backend: Backend, customNames: Iterable<string>): void {
+    const unlisted = [...customNames, ...identities].map((name) => [name, backend.readSetting(name)]);
+    const isSet = ([name, value]: string[]): boolean => value !== (name === identities[0] ? 'postgres' : '');
+    this.#settings = new Map(this.#defaults);
+    for (const [name, value] of [...backend.select(changedSettings), ...unlisted.filter(isSet)]) {
+      this.#settings.set(name!.toLowerCase(), value!);
+    }
+  }
+
+  /** The SQL that a Query, Parse or Bind message concerns. */
+  sqlOf(message: Buffer): string {
+    const type = typeOf(message);
+    if (type === request.query) return readTexts(message)[0]!;
+    if (type === request.parse) return readTexts(message)[1] ?? '';
+    const name = type === request.bind ? statementNamedBy(message) : undefined;
+    const statement = name === undefined ? undefined : this.statements.get(name);
+    return statement === undefined ? '' : this.sqlOf(statement);
+  }
+
+  /** Prepares a statement again, and gives the errors of that. */
+  #load(backend: Backend, name: string): Buffer[] {
+    const message = this.statements.get(name);
+    if (message === undefined || this.#loaded.has(name)) return [];
+    const replies = backend.send(message);
+    if (replies.length > 0 && !replies.some(isError)) this.#loaded.add(name);
+    return replies.filter(isError);
+  }
+
+  /** Gives the replies to a message of the client. The session must have entered the backend. */
+  send(backend: Backend, message: Buffer): Buffer[] {
+    const type = typeOf(message);
+    if (type === request.query) this.statements.delete('');
+    if (type === request.query) return this.#execute(backend, message, this.sqlOf(message));
+    if (type === request.execute) {
+      return this.#execute(backend, message, this.#portals.get(readTexts(message)[0]!) ?? '');
+    }
+    if (type === request.bind) this.#portals.set(readTexts(message)[0]!, this.sqlOf(message));
+
+    const name = statementNamedBy(message);
+    if (name === undefined) return backend.send(message);
+    if (type === request.close || (type === request.parse && name === '')) this.statements.delete(name);
+    const replies = [...this.#load(backend, name), ...backend.send(message)];
+    if (replies.some((one) => typeOf(one) === reply.parsed)) this.#remember(name, message);
+    return replies;
+  }
+
+  #remember(name: string, message: Buffer): void {
+    this.statements.set(name, message);
+    this.#loaded.add(name);
+  }
+
+  #execute(backend: Backend, message: Buffer, sql: string): Buffer[] {
+    const texts = splitStatements(sql).map(({ text }) => text);
+    if (texts.filter(isCopyIn).length > (typeOf(message) === request.query ? 1 : 0)) {
+      throw new Unsupported('this form of COPY FROM STDIN', 'send each COPY as a simple query of its own');
+    }
+    for (const text of texts) if (/^(?:deallocate|execute)\b/iu.test(text)) this.#load(backend, readName(text));
+
+    const replies = backend.send(message);
+    const tags = replies.filter((one) => typeOf(one) === reply.complete).map((one) => readTexts(one)[0]!);
+    for (const [index, tag] of tags.entries()) this.#follow(tag, texts[index] ?? '');
+    return replies;
+  }
+
+  /** Follows a statement that has succeeded, by the tag of its CommandComplete. */
+  #follow(tag: string, text: string): void {
+    const name = readName(text);
+    if (tag === 'PREPARE') this.#remember(name, encodeMessage(request.query, text));
+    if (tag === 'DEALLOCATE') this.statements.delete(name);
+    if (tag === 'DEALLOCATE ALL' || tag === 'DISCARD ALL') this.statements.clear();
+    if (tag === 'DISCARD ALL') this.locks = [];
+
+    if (tag === 'LISTEN') (this.#nextChannels ??= new Set(this.channels)).add(name);
+    if (tag === 'UNLISTEN') (this.#nextChannels ??= new Set(this.channels)).delete(name);
+    if (tag === 'DISCARD ALL' || (tag === 'UNLISTEN' && name === '')) this.#nextChannels = new Set();
+    if (tag === 'COMMIT') this.endTransaction(true);
+    if (tag === 'ROLLBACK' && !/\bto\b/iu.test(text)) this.endTransaction(false);
+  }
+
+  endTransaction(isCommitted: boolean): void {
+    if (isCommitted) this.channels = this.#nextChannels ?? this.channels;
+    this.#nextChannels = undefined;
+    this.#portals.clear();
+  }
+}

@@ -1,0 +1,13 @@
+name: shop
+draws: 4
+roles:
+  api:
+    program: ./shop.mjs
+    env: { WAY: keyed-retry }
+    http: { port: 8080, operations: { add: 'POST /{value}', list: 'GET /' } }
+  postgres: { program: ./shop.sql }
+nodes: { api: 2, postgres: 1 }
+workload: { calls: 100 }
+expect:
+  - always: set
+  - eventually: recovers
