@@ -1,5 +1,5 @@
 /** Counts how the calls of each operation ended before, during and after the faults of a run, in any world. */
-import { calledKind, endedKind } from '../faults/calls/plan.ts';
+import { calledKind, endedKind, retriedKind } from '../faults/calls/plan.ts';
 import type { BasicEffect } from '../faults/define.ts';
 import { isOverAtOnce } from '../faults/effects.ts';
 import type { Fault } from '../faults/faults.ts';
@@ -19,8 +19,11 @@ export const callOutcomes = ['answered', 'declined', 'open'] as const;
 type FaultPhase = (typeof faultPhases)[number];
 type CallOutcome = (typeof callOutcomes)[number];
 
+/** `retried` counts those of the calls that were made again after an attempt that may have taken effect. */
+type OutcomeCounts = Record<CallOutcome, number> & { retried?: number };
+
 /** The calls of one operation. In a run in which no fault took effect, all are `before`. */
-export type PhaseCounts = Record<FaultPhase, Record<CallOutcome, number>>;
+export type PhaseCounts = Record<FaultPhase, OutcomeCounts>;
 /** For each operation that was called, how its calls ended before, during and after the faults. */
 export type OperationCounts = Readonly<Record<string, PhaseCounts>>;
 
@@ -29,6 +32,7 @@ interface TimedCall {
   readonly calledAtUs: Micros;
   endedAtUs: Micros;
   outcome: CallOutcome;
+  wasRetried?: true;
 }
 
 const { isKind } = observing<WorldData>();
@@ -62,6 +66,9 @@ export class CallOutcomeCounter {
     else if (isKind(observation, calledKind)) {
       const { call, name } = observation.data;
       this.#calls.set(call, { name, calledAtUs: at, endedAtUs: Infinity, outcome: 'open' });
+    } else if (isKind(observation, retriedKind)) {
+      const call = this.#calls.get(observation.data.call);
+      if (call !== undefined && observation.data.outcome === 'unknown') call.wasRetried = true;
     } else if (isKind(observation, endedKind)) {
       const call = this.#calls.get(observation.data.call);
       if (call === undefined) return;
@@ -97,10 +104,12 @@ export class CallOutcomeCounter {
     const faultsEndUs = Math.max(this.#lastEffectUs, plannedEndUs);
 
     const operations = new Map<string, PhaseCounts>();
-    for (const { name, calledAtUs, endedAtUs, outcome } of this.#calls.values()) {
+    for (const { name, calledAtUs, endedAtUs, outcome, wasRetried } of this.#calls.values()) {
       const isBefore = this.#hitFaults.size === 0 || endedAtUs < this.#faultsBeginUs;
       const counts = operations.get(name) ?? createPhaseCounts();
-      counts[isBefore ? 'before' : calledAtUs > faultsEndUs ? 'after' : 'during'][outcome] += 1;
+      const ofPhase = counts[isBefore ? 'before' : calledAtUs > faultsEndUs ? 'after' : 'during'];
+      ofPhase[outcome] += 1;
+      if (wasRetried) ofPhase.retried = (ofPhase.retried ?? 0) + 1;
       operations.set(name, counts);
     }
     return Object.fromEntries([...operations].sort(([a], [b]) => compareText(a, b)));
@@ -141,7 +150,8 @@ export function describeOperations(operations: OperationCounts): string[] {
 
 function describePhase(counts: PhaseCounts[FaultPhase]): string {
   const seen = callOutcomes.filter((outcome) => counts[outcome] > 0);
-  return seen.map((outcome) => `${grouped(counts[outcome])} ${outcome}`).join(', ') || 'no call';
+  const outcomes = seen.map((outcome) => `${grouped(counts[outcome])} ${outcome}`).join(', ') || 'no call';
+  return counts.retried === undefined ? outcomes : `${outcomes} (${grouped(counts.retried)} retried)`;
 }
 
 /** The same as a table, with a row for each operation and phase that had calls. */

@@ -168,6 +168,8 @@ function sumOperations(parts: readonly Evidence[]): Evidence['operations'] {
     const total = totals.get(name) ?? createPhaseCounts();
     for (const phase of faultPhases) {
       for (const outcome of callOutcomes) total[phase][outcome] += counts[phase][outcome];
+      const { retried } = counts[phase];
+      if (retried !== undefined) total[phase].retried = (total[phase].retried ?? 0) + retried;
     }
     totals.set(name, total);
   }

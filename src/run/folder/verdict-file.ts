@@ -32,7 +32,7 @@ export const TimelineEntry = Schema.Struct({
   omitted: Count,
 });
 
-const Outcomes = Schema.Struct({ answered: Count, declined: Count, open: Count });
+const Outcomes = Schema.Struct({ answered: Count, declined: Count, open: Count, retried: Schema.optionalKey(Count) });
 
 /** By operation, how its calls ended before, during and after the faults (run/call-outcomes.ts). */
 export const OperationsEntry = Schema.Record(

@@ -21,6 +21,7 @@ test('a decline after an attempt that may have taken effect leaves the call open
   const ran = await run({ operate: [{ ...call, retries: 2 }], faults: [{ ...down, at: '1000001us' }] });
   expect(retriesOf(ran).map(({ data }) => data['reason'])).toEqual(['nodeStopped', 'nodeDown']);
   expect(ran.calls).toMatchObject([{ outcome: 'unknown', reason: 'nodeStopped' }]);
+  expect(ran.operations['put']!.during).toEqual({ answered: 0, declined: 0, open: 1, retried: 1 });
 });
 
 test.each([
