@@ -3,7 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { runScenario } from '../../src/testing/testing.ts';
+import { orrery } from '../end-to-end/orrery-process.ts';
 import { installPackages, packagesFolder } from '../support/published-packages.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { bugs, runForReal, type Bug } from './packages/for-real.ts';
 
@@ -24,6 +26,16 @@ async function outcomeForReal(bug: Bug, isTwin: boolean, expected: string): Prom
 test('the page lists these bugs', () => {
   const page = readFileSync(join(repositoryRoot, 'docs/guides/package-bugs.md'), 'utf8');
   expect(page.split('\n## ')[0]!.match(/(?<=^\| `)[a-z-]+/gmu)).toEqual(Object.keys(bugs));
+});
+
+test('a hunt finds the bug of aedes without a written fault', async () => {
+  const words = [
+    'hunt',
+    join(packagesFolder, 'bugs/aedes-hunt.yaml'),
+    ...'--search guided --first --jobs 1 --runs 200'.split(' '),
+  ];
+  const { stdout } = await orrery(words, { folder: temporaryFolder() });
+  expect(stdout).toContain('was delivered twice');
 });
 
 describe.each(Object.entries(bugs))('%s', (name, bug) => {

@@ -17,6 +17,10 @@ export interface Bug {
   /** A part of the error with which a program ends. */
   readonly error: string;
   readonly env?: Readonly<Record<string, string>>;
+  /** A third program, which reaches the server without the relay. */
+  readonly bystander?: string;
+  /** How long the relay holds what the server sends. */
+  readonly delayMs?: number;
   /** The role that the twin changes. */
   readonly mended: 'server' | 'client';
 }
@@ -30,6 +34,14 @@ export const bugs: Readonly<Record<string, Bug>> = {
   'socket-io-lost-ack': { folder: 'socket-io', fault: 'reset', error: 'neither answered nor', mended: 'client' },
   'undici-paused-parser': { folder: 'undici', fault: 'none', error: '(!this.paused)', mended: 'client' },
   'y-websocket-presence': { folder: 'y-websocket', fault: 'reset', error: 'shown as absent', mended: 'client' },
+  'aedes-twice': {
+    folder: 'aedes',
+    fault: 'reset',
+    error: 'delivered twice',
+    mended: 'server',
+    bystander: 'publisher',
+    delayMs: 150,
+  },
 };
 
 const loopback = '127.0.0.1';
@@ -60,10 +72,12 @@ interface Relayed {
   readonly toServer: Socket;
 }
 
-function relayed(toClient: Socket, port: number): Relayed {
+function relayed(toClient: Socket, port: number, delayMs: number | undefined): Relayed {
   const toServer = connect(port, loopback);
   for (const socket of [toClient, toServer]) socket.on('error', () => socket.destroy());
-  toClient.pipe(toServer).pipe(toClient);
+  toClient.pipe(toServer);
+  if (delayMs === undefined) toServer.pipe(toClient);
+  else toServer.on('data', (bytes) => setTimeout(() => toClient.write(bytes), delayMs));
   return { toClient, toServer };
 }
 
@@ -78,7 +92,7 @@ async function reboot({ toServer, toClient }: Relayed, programs: Programs, resta
 
 /** Gives `recovered`, or what a failed program has printed. */
 export async function runForReal(
-  { folder, fault, env, mended }: Bug,
+  { folder, fault, env, mended, bystander, delayMs }: Bug,
   isTwin: boolean,
   signal?: AbortSignal,
 ): Promise<string> {
@@ -100,7 +114,8 @@ export async function runForReal(
   }
 
   programs.once('listening', ({ port }: { port: number }) => {
-    relay.on('connection', (socket) => connections.push(relayed(socket, port)));
+    relay.on('connection', (socket) => connections.push(relayed(socket, port, delayMs)));
+    if (bystander !== undefined) start(bystander, { SERVER: loopback, PORT: String(port) });
     const client = startClient();
     programs.once('ready', () => strike(client));
   });
