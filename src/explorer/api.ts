@@ -217,7 +217,7 @@ export const EventDetail = Schema.Struct({
   wallUs: Schema.NullOr(Schema.Finite).annotate(about('The local clock of the node; null for a lost message.')),
   payloads: Schema.optionalKey(
     Schema.Array(Schema.Struct({ words: Schema.String, text: Schema.String })).annotate(
-      about('What a program received and sent in this step, as far as it is text.'),
+      about('What a program received and sent in this step, decoded and without credentials.'),
     ),
   ),
   input: Schema.Json.annotate(about('What the node was given, or the message that was lost; values as in a snapshot.')),

@@ -1,4 +1,3 @@
-/** One event in full: its input, the commands of its step, and the node's state before and after. */
 import { keyFieldsOf, inputWords } from '../analysis/explain/step-words.ts';
 import { sentBy, type SentMessage } from '../analysis/time-travel/frame-of-event.ts';
 import { activeStates, shownState } from '../analysis/time-travel/node-states.ts';
@@ -10,18 +9,30 @@ import type { InputEvent } from '../kernel/contract.ts';
 import { parseNodeId } from '../kernel/ids.ts';
 import { labelsOf } from '../kernel/labels.ts';
 import { titleOf } from '../kernel/modules.ts';
-import { counted } from '../kernel/plain-words.ts';
-import { payloadOf, payloadText } from '../kernel/program-payloads.ts';
+import { abridged, counted } from '../kernel/plain-words.ts';
+import { payloadOf } from '../kernel/program-payloads.ts';
 import { isRecord, withoutTrees } from '../kernel/rich-values.ts';
 import { jsonOf } from '../platform/json-value.ts';
 import { FolderRefused } from '../platform/refused.ts';
+/** One event in full: its input, the commands of its step, and the node's state before and after. */
+import type { Traffic } from '../programs/wire/traffic.ts';
 import type { EventReader, StoredEvent } from '../run/folder/event-reader.ts';
 import type { EventDetail, NodeState } from './api.ts';
+import { maskForRun, trafficOfRun } from './program-masking.ts';
 import type { ShownRun } from './shown-run.ts';
 
 type Json = NodeState['snapshot'];
 
-const toJson = (value: Value): Json => jsonOf(abridgedValue(withoutTrees(value))) as Json;
+/** `traffic` is present for a run with programs. */
+function toJson(value: Value, traffic: Traffic | undefined): Json {
+  const flat = withoutTrees(value);
+  return jsonOf(abridgedValue(traffic?.masker.maskValue(flat) ?? flat)) as Json;
+}
+
+function describeInput(event: InputEvent, keyFields: ReadonlySet<string>, traffic: Traffic | undefined): string {
+  const isMasked = traffic !== undefined && event.type === 'operation';
+  return inputWords(isMasked ? traffic.masker.maskValue(event) : event, keyFields, traffic);
+}
 
 export async function detailOf(opened: ShownRun, event: StoredEvent): Promise<EventDetail> {
   const { sequence, at, node, kind, origin, cause } = event;
@@ -43,7 +54,8 @@ type Common = Pick<EventDetail, 'event' | 'atUs' | 'node' | 'role' | 'kind' | 's
 
 async function inputDetail(opened: ShownRun, event: StoredEvent, common: Common): Promise<EventDetail> {
   const input = opened.records.input(event.sequence);
-  const base = { ...common, wallUs: input.at, input: toJson(input.event), fate: null };
+  const traffic = await trafficOfRun(opened);
+  const base = { ...common, wallUs: input.at, input: toJson(input.event, traffic), fate: null };
   try {
     const { registry } = await opened.scenario();
     const states = await opened.states();
@@ -51,29 +63,35 @@ async function inputDetail(opened: ShownRun, event: StoredEvent, common: Common)
     const upgraded = states.upgradedRoleOf(step);
     return {
       ...base,
-      ...payloadsOf([input.event, ...step.commands]),
+      ...payloadsOf([input.event, ...step.commands], traffic),
       ...(upgraded && { role: titleOf(upgraded) }),
-      words: inputWords(input.event, keyFieldsOf(registry)),
-      commands: step.commands.map((command) => toJson(command as unknown as Value)),
+      words: describeInput(input.event, keyFieldsOf(registry), traffic),
+      commands: step.commands.map((command) => toJson(command as unknown as Value, traffic)),
       arrivals: arrivalsOf(opened.events, event, step.commands as unknown as readonly Value[]),
-      before: stateOf(step.before),
-      after: stateOf(step.after),
-      stateRefusal: step.thrown === '' ? null : `The step threw: ${step.thrown}`,
+      before: stateOf(step.before, traffic),
+      after: stateOf(step.after, traffic),
+      stateRefusal: step.thrown === '' ? null : `The step threw: ${maskForRun(opened, step.thrown)}`,
     };
   } catch (error) {
     if (!(error instanceof FolderRefused)) throw error;
-    return { ...base, ...withoutRoles(opened, event, input.event), stateRefusal: error.message };
+    return { ...base, ...withoutRoles(opened, event, input.event, traffic), stateRefusal: error.message };
   }
 }
 
 /** The parts that the trace alone contains, for runs whose roles or data are not available. */
-function withoutRoles({ records, events }: ShownRun, event: StoredEvent, given: InputEvent) {
+function withoutRoles(
+  { records, events }: ShownRun,
+  event: StoredEvent,
+  given: InputEvent,
+  traffic: Traffic | undefined,
+) {
   const commands = [...records.afterInput(event.sequence)]
     .filter(({ kind, node }) => kind === 'commands' && node === event.node)
     .map(({ value }) => commandOf(value));
   return {
-    words: inputWords(given, new Set()),
-    commands: commands.map(toJson),
+    ...payloadsOf([given, ...commands.filter(isRecord)], traffic),
+    words: describeInput(given, new Set(), traffic),
+    commands: commands.map((command) => toJson(command, traffic)),
     arrivals: arrivalsOf(events, event, commands),
     before: null,
     after: null,
@@ -88,28 +106,32 @@ function commandOf(value: Value): Value {
   return { type, id: first, generation: second, delayUs: third, event: fourth };
 }
 
-const [payloadsMax, payloadBytesMax] = [8, 8_192];
+const [payloadsMax, payloadLettersMax] = [8, 8_192];
 
 /** The texts in the messages of an input and its commands. */
-function payloadsOf(holders: readonly object[]): Pick<EventDetail, 'payloads'> {
+function payloadsOf(holders: readonly object[], traffic: Traffic | undefined): Pick<EventDetail, 'payloads'> {
   const payloads = holders.flatMap((holder) => {
     const { message, from, to } = holder as ValueMap;
     const bytes = isRecord(message) ? payloadOf(message) : undefined;
-    const text = bytes && payloadText(bytes.subarray(0, payloadBytesMax));
-    if (bytes === undefined || text === undefined) return [];
+    const text = bytes && traffic?.describeInFull(message as ValueMap);
+    if (bytes === undefined || !text) return [];
     const way = to === undefined ? (from === undefined ? 'Lost' : `From ${String(from)}`) : `To ${String(to)}`;
     return {
       words: `${way}, ${counted(bytes.length, 'byte')}`,
-      text: bytes.length > payloadBytesMax ? `${text}…` : text,
+      text: abridged(text, payloadLettersMax),
     };
   });
   return payloads.length === 0 ? {} : { payloads: payloads.slice(0, payloadsMax) };
 }
 
-function stateOf(state: ActorState | undefined): NodeState | null {
+function stateOf(state: ActorState | undefined, traffic: Traffic | undefined): NodeState | null {
   if (state === undefined) return null;
   const labels = [...new Set(chartsOf(state).flatMap(labelsOf))];
-  return { active: activeStates(state), ...(labels.length > 0 && { labels }), snapshot: toJson(shownState(state)) };
+  return {
+    active: activeStates(state),
+    ...(labels.length > 0 && { labels }),
+    snapshot: toJson(shownState(state), traffic),
+  };
 }
 
 /** Number of events that are searched for the arrivals of a step's messages. */
@@ -141,7 +163,8 @@ function arrivalsOf(
   return arrivals;
 }
 
-function lostDetail(opened: ShownRun, event: StoredEvent, common: Common): EventDetail {
+async function lostDetail(opened: ShownRun, event: StoredEvent, common: Common): Promise<EventDetail> {
+  const traffic = await trafficOfRun(opened);
   const { value } = opened.records.record(event.sequence);
   const [fate, identity] = (value as readonly string[]).map(String) as [string, string];
   const place = common.cause === null ? undefined : opened.events.placeOf(common.cause);
@@ -149,11 +172,11 @@ function lostDetail(opened: ShownRun, event: StoredEvent, common: Common): Event
   const message = sent.find((one) => isNamed(one, identity))?.message;
   return {
     ...common,
-    ...payloadsOf([{ message }]),
+    ...payloadsOf([{ message }], traffic),
     fate,
-    words: `${event.kind} that never arrived: ${fate}`,
+    words: `${(message && traffic?.describeMessage(message)) ?? event.kind} that never arrived: ${fate}`,
     wallUs: null,
-    input: message === undefined ? null : toJson(message),
+    input: message === undefined ? null : toJson(message, traffic),
     commands: [],
     arrivals: [],
     before: null,

@@ -1,8 +1,9 @@
-/** Answers requests about runs by name, both for a server with runs in folders and for a page with runs in memory. */
 import { partingOf } from '../analysis/time-travel/parting.ts';
 import { sideText } from '../judge/first-difference.ts';
 import { counted } from '../kernel/plain-words.ts';
 import type { Difference, ScenarioText } from './api.ts';
+/** Answers requests about runs by name, both for a server with runs in folders and for a page with runs in memory. */
+import { maskForRun } from './program-masking.ts';
 import type { Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';
 import { answerAboutRun } from './run-answers.ts';
@@ -26,7 +27,7 @@ export async function answerAboutRuns(
   const run = await runs.open(name);
   switch (rest.join('/')) {
     case '':
-      return summaryOf(name, run, runs.branchOf(name));
+      return maskForRun(run, summaryOf(name, run, runs.branchOf(name)));
     case 'scenario':
       return scenarioOf(run, runs.branchOf(name));
     case 'difference':
@@ -56,7 +57,10 @@ async function differenceOf(runs: NamedRuns, name: string, other: string): Promi
   const { sequence } = parting;
   const times = [parting.left, parting.right].flatMap((side) => ('record' in side ? [side.record.at] : []));
   const shared = sequence === 0 ? null : eventUpTo(left.events, sequence - 1);
-  const sides = [`${name}: ${sideText(parting.left)}`, `${other}: ${sideText(parting.right)}`];
+  const sides = [
+    `${name}: ${maskForRun(left, sideText(parting.left))}`,
+    `${other}: ${maskForRun(right, sideText(parting.right))}`,
+  ];
   return {
     event: shared,
     atUs: Math.min(...times),

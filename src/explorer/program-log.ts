@@ -1,7 +1,8 @@
-/** The lines that the programs of a run have logged. They are read from its observations once. */
 import { logKind } from '../kernel/program-lines.ts';
 import { isMap } from '../report/run-tables/reading.ts';
 import type { ProgramLog } from './api.ts';
+/** The lines that the programs of a run have logged. They are read from its observations once. */
+import { maskForRun } from './program-masking.ts';
 import type { Query } from './query.ts';
 import { eventUpTo, type ShownRun } from './shown-run.ts';
 
@@ -14,15 +15,15 @@ const observationsPerBatch = 20_000;
 
 const logs = new WeakMap<ShownRun, Promise<{ readonly lines: readonly Line[]; readonly dropped: number }>>();
 
-async function read({ observations }: ShownRun): Promise<{ lines: Line[]; dropped: number }> {
+async function read(run: ShownRun): Promise<{ lines: Line[]; dropped: number }> {
   const lines: Line[] = [];
   let [count, characters, dropped] = [0, 0, 0];
-  for (const { at, node, sequence, value } of observations?.reader.records(true) ?? []) {
+  for (const { at, node, sequence, value } of run.observations?.reader.records(true) ?? []) {
     count += 1;
     if (count % observationsPerBatch === 0) await new Promise((done) => setTimeout(done));
     const [kind, data] = Array.isArray(value) ? (value as readonly unknown[]) : [];
     if (kind !== logKind || !isMap(data)) continue;
-    const line = String(data['line']);
+    const line = maskForRun(run, String(data['line']));
     lines.push({ event: sequence, atUs: at, node, isError: data['stream'] === 'stderr', line });
     characters += line.length + node.length;
     if (characters <= charactersMax) continue;

@@ -1,4 +1,3 @@
-/** Answers requests about one run: each is a function of the run, the rest of the path, and the parameters. */
 import { futureOf, pastOf } from '../analysis/time-travel/causality.ts';
 import { nextEvent } from '../analysis/time-travel/next-event.ts';
 import { searchRun } from '../analysis/time-travel/search.ts';
@@ -9,6 +8,8 @@ import type { Causality, Chart, Found, NextEvent } from './api.ts';
 import { densityCountsMax } from './event-columns.ts';
 import { detailOf } from './event-detail.ts';
 import { answerLog } from './program-log.ts';
+/** Answers requests about one run: each is a function of the run, the rest of the path, and the parameters. */
+import { trafficOfRun } from './program-masking.ts';
 import { wholeNumber, type Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';
 import { chartOf } from './role-chart.ts';
@@ -99,9 +100,10 @@ function answerNext(run: ShownRun, query: Query): NextEvent {
   return { event: found[0]?.event ?? null, finding: found[0]?.place ?? null };
 }
 
-function answerSearch({ events, records }: ShownRun, query: Query): Found {
+async function answerSearch(run: ShownRun, query: Query): Promise<Found> {
   const [role, node, kind] = [query.text('role'), query.text('node'), query.text('kind')];
-  const { found, until } = searchRun(events, records, {
+  const { found, until } = searchRun(run.events, run.records, {
+    traffic: await trafficOfRun(run),
     text: query.text('text') ?? '',
     // The first event has the number 0, so "after no event" is -1.
     after: query.optionalNumber('after') ?? -1,

@@ -1,7 +1,3 @@
-/**
- * Makes runs for the page: scenarios from their files, and branches of existing runs. Each gets a normal run
- * folder.
- */
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { TaskCache } from '../compute/task-cache.ts';
@@ -15,6 +11,12 @@ import { readDataFiles } from '../scenario/data/data-files.ts';
 import { foreignCommand } from '../scenario/foreign-command.ts';
 import { loadScenario, type Loaded } from '../scenario/load.ts';
 import { problemText } from '../scenario/problems.ts';
+/**
+ * Makes runs for the page: scenarios from their files, and branches of existing runs. Each gets a normal run
+ * folder.
+ */
+import { programNodesOf } from '../scenario/program-roles.ts';
+import { maskerOfScenario } from '../scenario/program-secrets.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { roleFilesOf } from '../scenario/role-files.ts';
@@ -145,6 +147,7 @@ export class RunMaker {
   ): ReturnType<Work> {
     const { executeScenario, writeReport } = this.#engine;
     const feed = observationFeed(report.id, report.tell);
+    const masker = programNodesOf(scenario).size > 0 ? maskerOfScenario(scenario) : undefined;
     let growing: string | null = null;
     try {
       const { verdict, folder } = await executeScenario(scenario, registry, {
@@ -158,7 +161,7 @@ export class RunMaker {
           growing ??= place.folder === undefined ? null : this.#catalogue.nameOf(`${place.folder}.tmp`);
           report.job({ atUs: virtualUs, events, round, rounds, measures, run: growing });
         },
-        onObservation: feed.observe,
+        onObservation: (observation) => feed.observe(masker?.maskValue(observation) ?? observation),
         ...(writeReport === undefined ? {} : { writeReport }),
       });
       return { run: folder === null ? null : this.#catalogue.nameOf(folder), verdict: verdict.verdict };

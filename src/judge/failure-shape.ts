@@ -99,7 +99,7 @@ function kindOf(event: string): string {
 }
 
 /** A message without the parts that differ between two runs of one bug. */
-function openWords(message: string): string {
+export function openWords(message: string): string {
   const firstLine = printable(message.split('\n')[0]!);
   const general = firstLine
     .replaceAll(/\b[0-9a-f]{12,64}\b/gu, '…')

@@ -1,10 +1,3 @@
-/**
- * Compares two runs: their verdicts, the differences of their scenarios, and their charts with one colour for
- * each run.
- *
- * For runs of the same scenario and seed it also reports the first difference of the traces; those of other
- * pairs differ from the start.
- */
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { numericsWords } from '../judge/acceleration.ts';
@@ -15,8 +8,17 @@ import { grouped } from '../kernel/plain-words.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import { withTimerNames } from '../kernel/timer-names.ts';
 import { sha256Node } from '../platform/sha256.ts';
+/**
+ * Compares two runs: their verdicts, the differences of their scenarios, and their charts with one colour for
+ * each run.
+ *
+ * For runs of the same scenario and seed it also reports the first difference of the traces; those of other
+ * pairs differ from the start.
+ */
+import type { Masker } from '../programs/wire/masker.ts';
 import { openRunFolder } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
+import { maskerOfText } from '../scenario/program-secrets.ts';
 import { parseSource, type SourceNode } from '../scenario/source.ts';
 import { comparisonCharts } from './comparison-charts.ts';
 import { pageOf } from './page.ts';
@@ -143,7 +145,12 @@ export interface ScenarioDifference {
 export function scenarioDifferences(left: string, right: string): ScenarioDifference[] {
   const [a, b] = [valuesOf(left), valuesOf(right)];
   const keys = [...new Set([...a.keys(), ...b.keys()])].sort(compareText);
-  return keys.filter((key) => a.get(key) !== b.get(key)).map((key) => ({ key, left: a.get(key), right: b.get(key) }));
+  const [ofLeft, ofRight] = [maskerOfText(left), maskerOfText(right)];
+  const show = (text: string | undefined, masker: Masker | undefined): string | undefined =>
+    masker?.maskValue(text) ?? text;
+  return keys
+    .filter((key) => a.get(key) !== b.get(key))
+    .map((key) => ({ key, left: show(a.get(key), ofLeft), right: show(b.get(key), ofRight) }));
 }
 
 function valuesOf(text: string): Map<string, string> {

@@ -84,8 +84,27 @@ export async function chartsOf({ verdict, scenario, tables, statistics }: RunMat
   return { statistics: await statisticsCharts(statistics), ...ofRun };
 }
 
+/** The material without the credentials of programs. Other runs do not load the masker. */
+async function maskMaterial(material: RunMaterial): Promise<RunMaterial> {
+  const { verdict, scenarioText, tables } = material;
+  if (verdict.node === undefined) return material;
+
+  const { maskerOfText } = await import('../scenario/program-secrets.ts');
+  const masker = maskerOfText(scenarioText);
+  if (masker === undefined) return material;
+
+  const { findings, replay } = verdict;
+  return {
+    ...material,
+    verdict: { ...verdict, ...masker.maskValue({ findings, replay }) },
+    scenarioText: masker.maskText(scenarioText),
+    tables: { ...tables, logs: masker.maskValue(tables.logs) },
+  };
+}
+
 /** The report as an HTML text. */
-export async function runReportOf(material: RunMaterial): Promise<string> {
+export async function runReportOf(given: RunMaterial): Promise<string> {
+  const material = await maskMaterial(given);
   const { verdict, scenario } = material;
   const charts = await chartsOf(material);
   return pageOf({
@@ -140,7 +159,9 @@ function sectionsOf(
     { title: 'Observations', charts: charts.observations, body: observationsOf(tables) },
     {
       title: 'Scenario',
-      lead: 'Run this text as a scenario file to repeat the run.',
+      lead: scenarioText.includes('***')
+        ? 'Credentials are masked here. To repeat the run, use the file in its folder.'
+        : 'Run this text as a scenario file to repeat the run.',
       body: scenarioBody(scenarioText),
     },
   ];

@@ -1,3 +1,10 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { FailureShape } from '../../judge/failure-shape.ts';
+import type { Finding, VerdictClass } from '../../judge/verdict.ts';
+import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import type { Property } from '../../kernel/properties.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { isWorldKind } from '../../kernel/world-kinds.ts';
 /**
  * Explains why a scenario's run failed: executes it again and computes the causal slice and the story of the failure.
  *
@@ -6,19 +13,14 @@
  * details; it ends right after the failure. Programs are always followed in such a second one. Memory is bounded:
  * 4,194,304 steps in the step log, 100,000 details and 50,000 disrupted frames, the newest of each.
  */
-import { isDeepStrictEqual } from 'node:util';
-import type { FailureShape } from '../../judge/failure-shape.ts';
-import type { Finding, VerdictClass } from '../../judge/verdict.ts';
-import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import type { Property } from '../../kernel/properties.ts';
-import type { Micros } from '../../kernel/time.ts';
-import { isWorldKind } from '../../kernel/world-kinds.ts';
+import { Traffic } from '../../programs/wire/traffic.ts';
 import { bothWitnesses } from '../../run/both-witnesses.ts';
 import type { RunProgress } from '../../run/result.ts';
 import { trialEnd, type TrialOptions, type TrialRunner } from '../../run/trial.ts';
 import { evaluationOptions } from '../../scenario/evaluation-options.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
 import { programNodesOf } from '../../scenario/program-roles.ts';
+import { maskerOfScenario } from '../../scenario/program-secrets.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { Witness } from '../../simulator/recorder.ts';
@@ -26,6 +28,7 @@ import { CallWatch, type CallMoment } from './call-watch.ts';
 import { causalPast } from './causal-past.ts';
 import { causalSliceOf, type CausalSlice, type SliceOptions } from './causal-slice.ts';
 import { focusOf, isOfRecovery, predictedFocus, type Focus } from './focus.ts';
+import { maskWitness } from './masked-witness.ts';
 import { needsOf, type Needs, type Reruns } from './needed-faults.ts';
 import { StandstillWatch, type Standstill } from './standstill.ts';
 import { StepDetails } from './step-details.ts';
@@ -94,10 +97,12 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   const predicted =
     stored === undefined || typeof expected === 'string' ? null : predictedFocus(stored.folder, expected);
   const keyFields = keyFieldsOf(registry);
+  const traffic = programNodesOf(scenario).size > 0 ? new Traffic(maskerOfScenario(scenario)) : undefined;
   const seen = {
+    traffic,
     log: new StepLog(),
     details: new StepDetails(predicted, keyFields),
-    watch: new StandstillWatch(keyFields, programNodesOf(scenario)),
+    watch: new StandstillWatch(keyFields, programNodesOf(scenario), traffic),
     calls: new CallWatch(),
     hits: new FaultWatch(),
     narration: Narration.of(scenario, registry),
@@ -107,7 +112,7 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
     registry,
     files,
     signal,
-    witness: bothWitnesses(witnessOf(seen), witnessOfSteps(seen.steps)),
+    witness: maskWitness(bothWitnesses(witnessOf(seen), witnessOfSteps(seen.steps)), traffic),
     ...progressOf(request, 'first'),
   });
   if (signal.aborted) return { kind: 'interrupted' };
@@ -118,13 +123,21 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   const focus = focusOf(seen.log, seen.calls.anchorFailedCalls(finding, seen.log));
   const first = windowStart(focus?.facts.at(-1) ?? stallEnd(basisOf(request, seen, finding, focus), seen.hits));
   const isPredicted = isDeepStrictEqual(focus, predicted) && first === seen.steps.first;
-  if (!isPredicted || programNodesOf(request.scenario).size > 0) await watchAgain(request, seen, focus, first);
+  if (!isPredicted || traffic !== undefined) await watchAgain(request, seen, focus, first);
   if (signal.aborted) return { kind: 'interrupted' };
   const failure = { finding, shape: finding === findings[0] ? shape : null };
   const needs = await needsOf(request, failure, suspectsOf(seen.hits, endOf(request, seen, finding, focus)));
   if (signal.aborted) return { kind: 'interrupted' };
   const about = { verdict, ...failure, trace, forgotten: seen.log.forgotten, needs };
-  return { kind: 'told', explanation: { ...about, ...tell(request, seen, about, focus) } };
+  const explanation = { ...about, ...tell(request, seen, about, focus) };
+  return { kind: 'told', explanation: traffic === undefined ? explanation : maskExplanation(explanation, traffic) };
+}
+
+/** Masks the parts that do not come through a witness. The name of the property identifies the failure, and stays. */
+function maskExplanation(explanation: Explanation, { masker }: Traffic): Explanation {
+  const { finding, story } = explanation;
+  const masked = { ...masker.maskValue(finding), property: finding.property };
+  return { ...explanation, finding: masked, story: masker.maskValue(story) };
 }
 
 /** Where the window of full steps begins, if it is to end with a given step. */
@@ -153,27 +166,28 @@ function suspectsOf({ strikes, messages }: FaultWatch, endAt: Micros): string[] 
   return [...new Set(earlier.map(({ fault }) => fault))];
 }
 
-/** The second execution, which replaces the details and, if their window was wrong, the full steps. */
+/** The second execution, which replaces the details and, if their window was wrong or has programs, the full steps. */
 async function watchAgain(request: WhyRequest, seen: Seen, focus: Focus, first: number): Promise<void> {
   const { scenario, registry, files, trials, signal } = request;
   const keyFields = keyFieldsOf(registry);
-  const hasSteps = first === seen.steps.first;
+  const { traffic } = seen;
+  const hasSteps = first === seen.steps.first && traffic === undefined;
   const execute = (other?: Witness): Promise<unknown> => {
     const over = new AbortController();
-    seen.details = new StepDetails(focus, keyFields, () => over.abort());
-    if (!hasSteps) seen.steps = new StepWatch(first, keyFields);
+    seen.details = new StepDetails(focus, keyFields, () => over.abort(), traffic);
+    if (!hasSteps) seen.steps = new StepWatch(first, keyFields, traffic);
     const own = hasSteps ? seen.details : bothWitnesses(seen.details, witnessOfSteps(seen.steps));
     return trials.execute(scenario, {
       registry,
       files,
-      witness: other === undefined ? own : bothWitnesses(own, other),
+      witness: maskWitness(other === undefined ? own : bothWitnesses(own, other), traffic),
       signal: AbortSignal.any([signal, over.signal]),
       ...progressOf(request, 'second'),
     });
   };
   const nodes = programNodesOf(request.scenario);
   const window = { log: seen.log, first, last: focus?.facts.at(-1) ?? first };
-  if (nodes.size > 0) seen.programs = await followPrograms(nodes, window, execute);
+  if (traffic !== undefined) seen.programs = await followPrograms(nodes, window, traffic.masker, execute);
   if (seen.programs === undefined) await execute();
 }
 
@@ -191,6 +205,8 @@ interface Seen {
   readonly watch: StandstillWatch;
   readonly calls: CallWatch;
   readonly narration: Narration | undefined;
+  /** Undefined for a run without programs. */
+  readonly traffic: Traffic | undefined;
   programs?: FollowedPrograms | undefined;
 }
 
@@ -278,6 +294,7 @@ function tell(
     isNarrated: seen.narration !== undefined,
     programNodes: programNodesOf(request.scenario),
     programs: seen.programs,
+    traffic: seen.traffic,
     property: propertyNamed(request.scenario, request.registry, finding.property),
     carriers: new Set(request.scenario.carry?.flatMap(({ carriers }) => carriers)),
   });

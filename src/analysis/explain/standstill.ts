@@ -1,3 +1,9 @@
+import type { StepCommand } from '../../host/stepper/stepper.ts';
+import type { Input } from '../../kernel/contract.ts';
+import { compareNodeIds, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import type { Observation } from '../../kernel/properties.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { computedTimerOf, isComputedTimer } from '../../kernel/timer-names.ts';
 /**
  * Finds the nodes that were waiting when progress stopped, for failures in which something did not happen.
  *
@@ -6,12 +12,7 @@
  * observation that the property watches or, if there is none, the last one that introduced a new key, such as
  * `round=5`. What a node repeats forever is not progress.
  */
-import type { StepCommand } from '../../host/stepper/stepper.ts';
-import type { Input } from '../../kernel/contract.ts';
-import { compareNodeIds, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import type { Observation } from '../../kernel/properties.ts';
-import type { Micros } from '../../kernel/time.ts';
-import { computedTimerOf, isComputedTimer } from '../../kernel/timer-names.ts';
+import type { Traffic } from '../../programs/wire/traffic.ts';
 import type { Witness } from '../../simulator/recorder.ts';
 import { keptBack, type FrameTrouble } from './step-details.ts';
 import { addKeyPairs, inputWords, observationWords, programInputWords, timerWords } from './step-words.ts';
@@ -73,6 +74,7 @@ const keysMax = 100_000;
 export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'observed' | 'hit'> {
   readonly #keyFields: ReadonlySet<string>;
   readonly #programs: ReadonlySet<NodeId>;
+  readonly #traffic: Traffic | undefined;
   readonly #nodes = new Map<NodeId, Standing>();
   /**
    * The last observation of each kind, with its index among all observations: which kinds matter is known only after
@@ -84,7 +86,8 @@ export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'obs
   #newest: Observation | null = null;
   readonly #keys = new Set<string>();
 
-  constructor(keyFields: ReadonlySet<string>, programs: ReadonlySet<NodeId>) {
+  constructor(keyFields: ReadonlySet<string>, programs: ReadonlySet<NodeId>, traffic?: Traffic) {
+    this.#traffic = traffic;
     this.#keyFields = keyFields;
     this.#programs = programs;
   }
@@ -185,8 +188,9 @@ export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'obs
   #waiting(node: NodeId, troubles: readonly FrameTrouble[]): Waiting {
     const { life, given, record, timers, computed } = this.#standing(node);
     const isProgram = this.#programs.has(node);
-    const wordsOf = isProgram ? programInputWords : inputWords;
-    const words = given === null ? '' : wordsOf(given.input.event, this.#keyFields);
+    const wordsOf = ({ event }: Input): string =>
+      isProgram ? programInputWords(event, this.#traffic) : inputWords(event, this.#keyFields);
+    const words = given === null ? '' : wordsOf(given.input);
     return {
       node,
       life,

@@ -1,11 +1,3 @@
-/**
- * Details of selected steps of a run, and of frames that were lost, held or altered.
- *
- * Given the causal past of a failure, it keeps the details of the steps in it that had a lasting effect: an
- * observation, a save, the response to a save, or a restart. Other steps are kept only on request (`wanted`); otherwise
- * they appear only in the step log. Memory is bounded: it keeps the newest `detailsMax` details and `troublesMax` frame
- * disruptions, and the requested steps.
- */
 import { calledKind, endedKind } from '../../faults/calls/plan.ts';
 import { frameIdentityText, type Frame } from '../../host/frames.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
@@ -15,6 +7,15 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import { changesOf } from '../../kernel/saves.ts';
 import type { Micros } from '../../kernel/time.ts';
+/**
+ * Details of selected steps of a run, and of frames that were lost, held or altered.
+ *
+ * Given the causal past of a failure, it keeps the details of the steps in it that had a lasting effect: an
+ * observation, a save, the response to a save, or a restart. Other steps are kept only on request (`wanted`); otherwise
+ * they appear only in the step log. Memory is bounded: it keeps the newest `detailsMax` details and `troublesMax` frame
+ * disruptions, and the requested steps.
+ */
+import type { Traffic } from '../../programs/wire/traffic.ts';
 import type { Witness } from '../../simulator/recorder.ts';
 import type { Focus } from './focus.ts';
 import { addKeyPairs, inputWords } from './step-words.ts';
@@ -98,6 +99,7 @@ interface OpenStep {
 
 export class StepDetails implements Witness {
   readonly #focus: Focus;
+  readonly #traffic: Traffic | undefined;
   readonly #keyFields: ReadonlySet<string>;
   readonly #onPassed: () => void;
   readonly #wanted: StepDetail[] = [];
@@ -114,7 +116,8 @@ export class StepDetails implements Witness {
   readonly #lives = new Map<NodeId, number>();
 
   /** `onPassed` is called at the first input after the last fact of the focus; what follows is ignored. */
-  constructor(focus: Focus, keyFields: ReadonlySet<string>, onPassed: () => void = () => {}) {
+  constructor(focus: Focus, keyFields: ReadonlySet<string>, onPassed: () => void = () => {}, traffic?: Traffic) {
+    this.#traffic = traffic;
     this.#focus = focus;
     this.#keyFields = keyFields;
     this.#onPassed = onPassed;
@@ -206,9 +209,9 @@ export class StepDetails implements Witness {
     this.#current = undefined;
     if (step === undefined) return;
     if (this.#focus?.wanted.has(step.sequence) === true) {
-      this.#wanted.push(detailOf(step, this.#keyFields));
+      this.#wanted.push(detailOf(step, this.#keyFields, this.#traffic));
     } else if (step.settles || step.records !== undefined || step.commands.some(({ type }) => type === 'save')) {
-      this.#others[this.#otherCount % detailsMax] = detailOf(step, this.#keyFields);
+      this.#others[this.#otherCount % detailsMax] = detailOf(step, this.#keyFields, this.#traffic);
       this.#otherCount += 1;
     }
   }
@@ -222,6 +225,7 @@ const bySequence = (a: StepDetail, b: StepDetail): number => a.sequence - b.sequ
 function detailOf(
   { sequence, at, node, event, settles, commands, records = [] }: OpenStep,
   keyFields: ReadonlySet<string>,
+  traffic: Traffic | undefined,
 ): StepDetail {
   const pairs = new Set<string>();
   const saves: string[] = [];
@@ -240,7 +244,16 @@ function detailOf(
     if (changes.length > changesShownMax) saves.push(`${changes.length - changesShownMax} more`);
   }
   for (const { data } of records) addKeyPairs(data, keyFields, pairs);
-  return { sequence, at, node, given: inputWords(event, keyFields), records, saves, settles, pairs: [...pairs] };
+  return {
+    sequence,
+    at,
+    node,
+    given: inputWords(event, keyFields, traffic),
+    records,
+    saves,
+    settles,
+    pairs: [...pairs],
+  };
 }
 
 /** Key fields in a name such as `vote term=3`. */

@@ -1,9 +1,3 @@
-/**
- * Formats inputs, observations and frames as short text, and extracts their key fields.
- *
- * A key field is one that some message of the scenario's protocols declares as its key: round, term, attempt. `round=5`
- * in an observation, a message and a save shows that they belong together. Nothing here decides what matters.
- */
 import { calledKind, endedKind } from '../../faults/calls/plan.ts';
 import { valueText } from '../../judge/first-difference.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -13,6 +7,13 @@ import { happeningOf } from '../../kernel/program-chart.ts';
 import { loggedFieldsIn, logKind, partedFields } from '../../kernel/program-lines.ts';
 import { payloadOf, payloadWords } from '../../kernel/program-payloads.ts';
 import { computedTimerOf } from '../../kernel/timer-names.ts';
+/**
+ * Formats inputs, observations and frames as short text, and extracts their key fields.
+ *
+ * A key field is one that some message of the scenario's protocols declares as its key: round, term, attempt. `round=5`
+ * in an observation, a message and a save shows that they belong together. Nothing here decides what matters.
+ */
+import type { Traffic } from '../../programs/wire/traffic.ts';
 import type { Registry } from '../../scenario/registry.ts';
 
 /** Names of the fields that identify messages of these protocols. */
@@ -47,6 +48,8 @@ const isKey = (field: string, part: Value | undefined, fields: ReadonlySet<strin
   (typeof part === 'string' || Number.isInteger(part)) && fields.has(field);
 
 const wordsMax = 90;
+/** The room for a program's message where more follows on its line. */
+export const payloadLettersMax = 60;
 
 function short(text: string): string {
   const flat = printable(text);
@@ -65,13 +68,14 @@ export function timerWords(event: string): string {
   return match === null ? event : `timer "${match[1]}" of ${match[2]}`;
 }
 
-/** A node's input, as text. */
-export function inputWords(event: InputEvent, fields: ReadonlySet<string>): string {
+/** A node's input, as text. With `traffic`, the bytes of a program are decoded and masked. */
+export function inputWords(event: InputEvent, fields: ReadonlySet<string>, traffic?: Traffic): string {
   const { type } = event;
   if ('message' in event) {
     const message = event['message'] as ValueMap;
     const bytes = payloadOf(message);
-    if (bytes !== undefined) return short(`${payloadWords(bytes)} from ${String(event['from'])}`);
+    const payload = bytes && (traffic?.describeMessage(message, payloadLettersMax) ?? payloadWords(bytes));
+    if (payload !== undefined) return short(`${payload} from ${String(event['from'])}`);
     let words = type;
     for (const field in message) {
       if (isKey(field, message[field], fields)) words += ` ${field}=${String(message[field])}`;
@@ -125,8 +129,8 @@ export function inputWords(event: InputEvent, fields: ReadonlySet<string>): stri
 }
 
 /** The input of a program, as a clause in the terms of its author: `an fsync ended`. */
-export function programInputWords(event: InputEvent): string {
-  const [happening, given] = [happeningOf(event.type), inputWords(event, new Set())];
+export function programInputWords(event: InputEvent, traffic?: Traffic): string {
+  const [happening, given] = [happeningOf(event.type), inputWords(event, new Set(), traffic)];
   if (event.type === 'operation') return short(`${happening}: ${given}`);
   if (!('message' in event)) return happening;
   const hasPayload = payloadOf(event['message'] as ValueMap) !== undefined;

@@ -8,10 +8,10 @@
 import type { TraceRecord } from '../../judge/trace-reader.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
-import { payloadOf, payloadText } from '../../kernel/program-payloads.ts';
 import { isRecord } from '../../kernel/rich-values.ts';
 import { isList } from '../../kernel/sparse-tree.ts';
 import { valueToJson } from '../../platform/json-value.ts';
+import type { Traffic } from '../../programs/wire/traffic.ts';
 import type { EventReader, StoredEvent } from '../../run/folder/event-reader.ts';
 import type { TraceRecords } from './trace-records.ts';
 
@@ -23,6 +23,8 @@ export interface Wanted {
   /** Only events after this one. */
   readonly after: number;
   readonly limit: number;
+  /** For a run with programs: their messages are searched as they are shown, decoded and masked. */
+  readonly traffic?: Traffic | undefined;
 }
 
 export interface FoundEvent {
@@ -49,7 +51,7 @@ export function searchRun(events: EventReader, records: TraceRecords, wanted: Wa
   for (let place = events.firstFrom('sequence', after + 1); place < events.length; place += 1) {
     const event = events.at(place);
     if (isWanted(event)) {
-      const excerpt = text === '' ? '' : excerptOf(records.record(event.sequence), text);
+      const excerpt = text === '' ? '' : excerptOf(records.record(event.sequence), text, wanted.traffic);
       if (excerpt !== undefined) found.push({ event, excerpt });
     }
     const isLast = place === events.length - 1;
@@ -73,18 +75,22 @@ const plain = (text: string): string => text.toLowerCase().replaceAll(/["\s]/gu,
 const aroundMax = 60;
 
 /** What the message of a program carries, as text. */
-function payloadsIn(value: Value): string {
-  if (isList(value)) return value.filter(isRecord).map(payloadsIn).join('');
+function payloadsIn(value: Value, traffic: Traffic): string {
+  if (isList(value))
+    return value
+      .filter(isRecord)
+      .map((part) => payloadsIn(part, traffic))
+      .join('');
   if (!isRecord(value)) return '';
-  const bytes = payloadOf(isRecord(value['message']) ? value['message'] : value);
-  return (bytes && payloadText(bytes)) ?? '';
+  return traffic.describeInFull(isRecord(value['message']) ? value['message'] : value) ?? '';
 }
 
 /** The text around the first place where it is found; undefined where it is not. */
-function excerptOf({ kind, value }: TraceRecord, text: string): string | undefined {
+function excerptOf({ kind, value }: TraceRecord, text: string, traffic: Traffic | undefined): string | undefined {
   // An input begins with clocks and dice, whose digits would be found everywhere.
   const told = kind === 'input' && Array.isArray(value) ? (value as readonly Value[]).slice(3) : value;
-  const whole = plain(payloadsIn(told) + valueToJson(told));
+  const payloads = traffic === undefined ? '' : payloadsIn(told, traffic);
+  const whole = plain(payloads + valueToJson(traffic?.masker.maskValue(told) ?? told));
   const at = whole.indexOf(text);
   if (at < 0) return undefined;
   const [from, to] = [Math.max(0, at - aroundMax), Math.min(whole.length, at + text.length + aroundMax)];

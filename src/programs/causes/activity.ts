@@ -1,7 +1,9 @@
-/** What `why` learns of programs. One step may serve several requests, so it is divided into activities. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
+/** What `why` learns of programs. One step may serve several requests, so it is divided into activities. */
+import type { Span } from '../wire/traffic.ts';
+import type { Origin } from './origin.ts';
 
 export interface StepPlace {
   readonly sequence: number;
@@ -9,11 +11,53 @@ export interface StepPlace {
   readonly node: NodeId;
 }
 
+/** A point at which a program asked for something: a callback, a promise or a write. */
+export interface Wait {
+  readonly activity: Activity;
+  readonly origin: Origin;
+  /** Grows with each wait of a run. */
+  readonly order: number;
+  /** The waits whose end made this code run, the most direct first. */
+  readonly earlier: readonly Wait[];
+  /** The length of the longest chain of `earlier`. */
+  readonly depth: number;
+}
+
+/** The writes in a row to one connection, or a datagram. */
+export interface Write {
+  readonly type: 'write';
+  readonly activity: Activity;
+  /** Undefined on the loopback. */
+  readonly to: NodeId | undefined;
+  span: Span;
+  readonly wait: Wait | undefined;
+  /** The older promises that were settled when its answer was read, each with the number of its callback. */
+  readonly settled: { readonly made: Wait; readonly turn: number }[];
+  /** Where its last byte arrived. */
+  receiver?: Activity;
+  /** The first write of the peer after that. */
+  answer?: Write;
+  /** The latest write of the peer that had arrived before. */
+  question?: Write | undefined;
+}
+
+/** A statement of SQLite. Its texts are masked. */
+export interface Statement {
+  readonly type: 'statement';
+  readonly activity: Activity;
+  readonly text: string;
+  readonly wait: Wait | undefined;
+  /** Absent if the process was stopped within it. */
+  result?: string;
+}
+
+/** What an activity did that can be seen from outside. */
 export type Deed =
   | { readonly type: 'record'; readonly kind: string; readonly data: ValueMap }
   | { readonly type: 'answer'; readonly call: string }
-  /** The writes in a row to one connection. `to` is undefined on the loopback. */
-  | { readonly type: 'write'; readonly to: NodeId | undefined; readonly way: string; head: Uint8Array; length: number }
+  | Write
+  | Statement
+  | { readonly type: 'connect' | 'close' | 'reset'; readonly peer: string; readonly wait: Wait | undefined }
   | { readonly type: 'file'; readonly words: string; isDone: boolean };
 
 /** An HTTP request that a program has received. */
@@ -26,8 +70,10 @@ export interface Request {
 
 /** A callback or a continuation, with the ticks and microtasks that follow from it alone. */
 export interface Activity extends StepPlace {
-  /** What it reacts to, as `receives PUT /kv/a`; empty where that says nothing. */
+  /** What it reacts to, as `a timer of Node fires`; empty for bytes, and where that says nothing. */
   readonly words: string;
+  /** The bytes that it reacts to. `from` is undefined on the loopback. */
+  readonly received?: { readonly span: Span; readonly from: NodeId | undefined };
   /** Whether it is worth telling even without deeds. */
   isNotable: boolean;
   /** What made it run: the sender of its bytes, the setter of its timer, or what settled its promise. */

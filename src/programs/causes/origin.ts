@@ -2,7 +2,7 @@
 import type { CompiledBundle } from '../bundle/compiled.ts';
 import { captureSites } from '../call-sites.ts';
 
-const framesMax = 24;
+const framesMax = 40;
 
 const isOwn = (place: string): boolean => !place.includes('node_modules/');
 
@@ -25,6 +25,14 @@ export class Origin {
   /** The innermost place in the program's own files. */
   get ownPlace(): string | undefined {
     return this.#places.find(isOwn);
+  }
+
+  /** Whether the program's own code is running, rather than a package or a function of Node that it has called. */
+  get isInOwnCode(): boolean {
+    const end = this.#sites().findIndex((site) => site.getFileName() === this.#bundle.filename);
+    const inner = this.#sites().slice(0, end);
+    const isInNode = inner.some((site) => /^node:(?!internal\/promise_hooks)/u.test(site.getFileName() ?? ''));
+    return !isInNode && this.#places.slice(0, 1).some(isOwn);
   }
 
   /** ` at FILE:LINE`, if possible outside of packages; empty if only Node's library is on the stack. */

@@ -1,9 +1,6 @@
-/**
- * Connects a follower to machines, event loops and promises. The methods are wrapped only while `why` replays a run, so
- * other runs pay nothing. No tap changes what a program can observe.
- */
 import { promiseHooks } from 'node:v8';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { payloadOf } from '../../kernel/program-payloads.ts';
 import { bindings } from '../bindings/tables.ts';
 import { compiled } from '../bundle/compiled.ts';
 import { Connection } from '../machine/connection.ts';
@@ -15,8 +12,16 @@ import { asyncFrames, promiseEvents } from '../runtime/isolate.ts';
 import { Loop } from '../runtime/loop.ts';
 import { NodeProcess } from '../runtime/node-process.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { Activity } from './activity.ts';
-import { wayOf, type Follower, type Wait } from './follower.ts';
+/**
+ * Connects a follower to machines, event loops and promises. The methods are wrapped only while `why` replays a run, so
+ * other runs pay nothing. No tap changes what a program can observe.
+ */
+import { sqliteTap } from '../sqlite/tap.ts';
+import { spanOf } from '../wire/traffic.ts';
+import type { Activity, Wait } from './activity.ts';
+import type { Follower } from './follower.ts';
+import { listenToStatements } from './statements.ts';
+import { keyOfWay, type Way } from './writes.ts';
 
 type Method = (...given: never[]) => unknown;
 type Stores = Map<unknown, unknown> & { disable(store: unknown): void };
@@ -76,6 +81,21 @@ class Taps {
       };
     this.replace(owner, name, (original) => wrap(original) as Owner[Name]);
   }
+
+  /** Calls `note` after each call of a method. */
+  after<Name extends string, Owner extends Record<Name, Method>>(
+    owner: Owner,
+    name: Name,
+    note: (self: Owner, result: ReturnType<Owner[Name]>, ...given: Parameters<Owner[Name]>) => unknown,
+  ): void {
+    const wrap = (original: Owner[Name]): Method =>
+      function (this: Owner, ...given: Parameters<Owner[Name]>): unknown {
+        const result = Reflect.apply(original, this, given) as ReturnType<Owner[Name]>;
+        note(this, result, ...given);
+        return result;
+      };
+    this.replace(owner, name, (original) => wrap(original) as Owner[Name]);
+  }
 }
 
 function tapCallbacks(taps: Taps, follower: Follower): void {
@@ -106,20 +126,49 @@ function tapCallbacks(taps: Taps, follower: Follower): void {
   );
 }
 
+/** Each end of a connection is told to end once, by the first of its reasons. */
+function tapConnections(taps: Taps, follower: Follower): void {
+  const ended = new WeakSet<Connection>();
+  const close = (connection: Connection, type: 'close' | 'reset'): void => {
+    if (!ended.has(connection)) follower.changesConnection(type, connection.route);
+    ended.add(connection);
+  };
+  const lose = (connection: Connection, reason: string): void => {
+    if (!ended.has(connection)) follower.losesConnection(connection.route, reason);
+    ended.add(connection);
+  };
+
+  taps.after(Tcp.prototype, 'open', (_, opened) => {
+    if (opened instanceof Connection) follower.changesConnection('connect', opened.route);
+  });
+  taps.before(Connection.prototype, 'end', (connection) => close(connection, 'close'));
+  taps.before(Connection.prototype, 'reset', (connection) => close(connection, 'reset'));
+  taps.before(Connection.prototype, 'fail', lose);
+  taps.after(Connection.prototype, 'peerDied', (connection) => lose(connection, 'EOF'));
+  taps.after(Connection.prototype, 'receive', (connection, _, { kind }) => kind === 'End' && lose(connection, 'EOF'));
+}
+
 function tapNetwork(taps: Taps, follower: Follower): void {
   /** Bytes leave at the end of a step. By connection and direction. */
   const writers = new Map<string, Activity | undefined>();
-  const written = ({ route }: Connection): void =>
-    void writers.set(wayOf(route.name, !route.isClient), follower.current);
-  taps.before(Connection.prototype, 'write', (connection, bytes) => {
-    written(connection);
-    follower.writes(connection.route.peer, connection.route.name, bytes);
+  const writtenBytes = new WeakMap<Connection, number>();
+  const outboundOf = ({ route }: Connection): Way => ({ connection: route.name, toClient: !route.isClient });
+  const noteWriter = (connection: Connection): unknown =>
+    writers.set(keyOfWay(outboundOf(connection)), follower.current);
+
+  taps.after(Connection.prototype, 'write', (connection, error, bytes) => {
+    if (error !== undefined) return;
+    const start = writtenBytes.get(connection) ?? 0;
+    writtenBytes.set(connection, start + bytes.length);
+    noteWriter(connection);
+    follower.writes(connection.route.peer, { ...outboundOf(connection), start, end: start + bytes.length }, bytes);
   });
-  taps.before(Connection.prototype, 'end', written);
-  taps.before(Connection.prototype, 'read', ({ route }) => follower.reads(wayOf(route.name, route.isClient)));
+  taps.before(Connection.prototype, 'end', noteWriter);
+  taps.before(Connection.prototype, 'read', ({ route }) => follower.reads(route));
   taps.before(Tcp.prototype, 'send', (_, to, segment) => {
-    const writer = 'bytes' in segment ? writers.get(wayOf(segment.connection, segment.toClient)) : undefined;
-    follower.sends(to, segment, writer);
+    const span = spanOf(segment);
+    const writer = span && follower.written.within(span).at(-1)?.activity;
+    follower.sends(to, segment, writer ?? ('bytes' in segment ? writers.get(keyOfWay(segment)) : undefined));
   });
   for (const stack of [Tcp.prototype, Udp.prototype] as { receive(from: string, message: ValueMap): void }[]) {
     taps.before(stack, 'receive', (_, from, message) => {
@@ -128,8 +177,8 @@ function tapNetwork(taps: Taps, follower: Follower): void {
   }
   taps.before(Machine.prototype, 'issue', (_, command) => {
     if (command.type !== 'send' || 'connection' in command.message) return follower.issues(command);
-    const { bytes } = command.message as ValueMap;
-    if (bytes instanceof Uint8Array) follower.writes(command.to, '', bytes);
+    const span = spanOf(command.message);
+    if (span !== undefined) follower.writes(command.to, span, payloadOf(command.message)!);
     follower.sends(command.to, command.message);
   });
 }
@@ -186,7 +235,7 @@ function tapFiles(taps: Taps, follower: Follower): void {
 
 function tapPromises(taps: Taps, follower: Follower): void {
   type Hook = (promise: object, parent?: object) => void;
-  const init: Hook = (promise, parent) => parent !== undefined && follower.awaits(promise, parent);
+  const init: Hook = (promise, parent) => follower.makes(promise, parent);
   const before: Hook = (promise) => follower.reacts(promise);
   const settled: Hook = (promise) => follower.settles(promise);
   const stop = promiseHooks.createHook({ init, before, settled });
@@ -217,9 +266,11 @@ export function tapPrograms(follower: Follower): () => void {
   taps.before(NodeProcess.prototype, 'uncaught', (_, error) => follower.fails(error));
   taps.before(NodeProcess.prototype, 'exit', () => follower.fails(Symbol('exit')));
   tapCallbacks(taps, follower);
+  tapConnections(taps, follower);
   tapNetwork(taps, follower);
   tapBlocking(taps, follower);
   tapFiles(taps, follower);
+  taps.replace(sqliteTap, 'ran', () => listenToStatements(follower));
   tapPromises(taps, follower);
   return () => {
     for (const undo of taps.undo.toReversed()) undo();

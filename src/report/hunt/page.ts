@@ -1,8 +1,10 @@
-/** report.html of a hunt: all that its lines on the terminal say, uncut, with the curve and the tables. */
 import { html } from 'htm/preact';
 import type { ComponentChildren } from 'preact';
+/** report.html of a hunt: all that its lines on the terminal say, uncut, with the curve and the tables. */
+import { openWords } from '../../judge/failure-shape.ts';
 import { capitalized, grouped } from '../../kernel/plain-words.ts';
 import { withTimerNames } from '../../kernel/timer-names.ts';
+import { maskerOfSource } from '../../scenario/program-secrets.ts';
 import { behaviourScript } from '../page-behaviour.ts';
 import { documentOf } from '../page-document.ts';
 import { curveFigure } from './curve.ts';
@@ -14,7 +16,21 @@ const tones = { found: 'bad', clean: 'good', vacuous: 'alert', unfinished: 'aler
 export function huntPage(digests: readonly ScenarioDigest[]): string {
   const title = `Hunt in ${digests.map(({ name }) => name).join(', ')}`;
   const ordered = digests.toSorted((a, b) => b.failures.length - a.failures.length);
-  return documentOf(title, ordered.map(scenarioPart), [behaviourScript()]);
+  return documentOf(title, ordered.map(maskDigest).map(scenarioPart), [behaviourScript()]);
+}
+
+/** The digest without the credentials of programs. */
+function maskDigest(digest: ScenarioDigest): ScenarioDigest {
+  const masker = maskerOfSource(digest.source.root);
+  if (masker === undefined) return digest;
+
+  // A shape quotes the message without its digits, where a secret would not be recognized.
+  const failures = digest.failures.map((failure) => ({
+    ...failure,
+    shape: failure.shape.replace(openWords(failure.message), () => openWords(masker.maskText(failure.message))),
+  }));
+  const { facts, next, tables } = digest;
+  return { ...digest, ...masker.maskValue({ failures, facts, next, tables }) };
 }
 
 function scenarioPart(digest: ScenarioDigest, number: number): ComponentChildren {

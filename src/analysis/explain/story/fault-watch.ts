@@ -1,4 +1,3 @@
-/** Notes what each fault did: the nodes that it struck, and what became of the messages that it met. */
 import { isDeepStrictEqual } from 'node:util';
 import { frameIdentityText, type Frame } from '../../../host/frames.ts';
 import type { Input } from '../../../kernel/contract.ts';
@@ -6,6 +5,8 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { isRecord } from '../../../kernel/rich-values.ts';
 import type { Micros } from '../../../kernel/time.ts';
+/** Notes what each fault did: the nodes that it struck, and what became of the messages that it met. */
+import { spanOf, type Span } from '../../../programs/wire/traffic.ts';
 import { keptBack, type Strike } from '../step-details.ts';
 import { messageOf, type Said } from './step-watch.ts';
 
@@ -13,6 +14,8 @@ export interface MetMessage extends Said {
   readonly at: Micros;
   readonly from: NodeId;
   readonly to: NodeId;
+  /** Present for the bytes of a program. */
+  readonly span?: Span | undefined;
   /** The step that sent it. */
   readonly cause: number;
   /** Empty where the network itself did it. */
@@ -110,6 +113,7 @@ export class FaultWatch {
       const { from, to, cause, plain, message } = frame;
       met = {
         ...messageOf(plain?.message ?? message),
+        span: spanOf(message),
         at,
         from,
         to,

@@ -1,20 +1,22 @@
-/**
- * The steps of programs in a story. From the facts it goes back along messages, timers, callbacks and promises, so that
- * requests which only ran at the same time are left out. What passes through a plain variable is not seen.
- */
 import type { Finding } from '../../../judge/verdict.ts';
 import { isUnblockEvent } from '../../../kernel/program-chart.ts';
-import { shapeOf } from '../../../kernel/program-lines.ts';
-import { payloadWords } from '../../../kernel/program-payloads.ts';
+import { partedFields, shapeOf } from '../../../kernel/program-lines.ts';
 import type { Property } from '../../../kernel/properties.ts';
 import { interruptedKind } from '../../../kernel/saves.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Activity, Deed, Request } from '../../../programs/causes/activity.ts';
 import type { StepLog } from '../step-log.ts';
-import { observationWords } from '../step-words.ts';
+/**
+ * The steps of programs in a story. From the facts it goes back along messages, timers, callbacks and promises, so that
+ * requests which only ran at the same time are left out. What passes through a plain variable is not seen.
+ */
+import type { MetMessage } from './fault-watch.ts';
 import { rankOf, type Moment, type Reason } from './moments.ts';
+import { listChanges, selectChanges, traceChanges } from './program-changes.ts';
 import { counterpartsOf } from './program-counterparts.ts';
 import type { FollowedPrograms } from './program-watch.ts';
+import { ProgramWords } from './program-words.ts';
+import { leavesOf, sketchOf } from './sketches.ts';
 
 export interface ProgramSources {
   readonly programs: FollowedPrograms;
@@ -24,6 +26,8 @@ export interface ProgramSources {
   readonly property?: Property | undefined;
   readonly log: StepLog;
   readonly endAt: Micros;
+  /** Those that a fault or the network disrupted. */
+  readonly messages: readonly MetMessage[];
 }
 
 type Calls = ReadonlySet<string | undefined>;
@@ -99,7 +103,8 @@ function interruptedOf(activities: readonly Activity[]): Activity[] {
   return activities.filter(({ deeds }) => deeds.some(isInterruption)).slice(-cutShortMax);
 }
 
-function addCauses(chosen: Chosen): void {
+/** Causes up to `mainDistanceMax` are main ones. */
+function addCauses(chosen: Chosen, words: ProgramWords, mainDistanceMax: number): void {
   const met = new Map<string, number>();
   let nearest = [...chosen.keys()];
   for (let distance = 1; distance <= distanceMax; distance += 1) {
@@ -109,10 +114,10 @@ function addCauses(chosen: Chosen): void {
       for (const cause of [effect.waiter, effect.trigger, ...effect.sources]) {
         if (cause === undefined || chosen.has(cause)) continue;
         const isFarther = isTold(cause) && cause.sequence !== effect.sequence;
-        const likeness = `${cause.node} ${shapeOf(cause.words)} ${cause.resumes}`;
+        const likeness = `${cause.node} ${shapeOf(words.describeInput(cause))} ${cause.resumes}`;
         if (isFarther) met.set(likeness, (met.get(likeness) ?? 0) + 1);
         if (isFarther && distance > 2 && met.get(likeness)! > repeatsMax) continue;
-        chosen.set(cause, distance <= mainDistance ? 'value' : 'related');
+        chosen.set(cause, distance <= mainDistanceMax ? 'value' : 'related');
         (isFarther ? next : nearest).push(cause);
       }
     }
@@ -147,62 +152,95 @@ function addRequests(chosen: Chosen, activities: readonly Activity[]): Set<Reque
   return new Set(told.map(([request]) => request));
 }
 
-function deedWords(deed: Deed): string[] {
-  if (deed.type === 'answer') return [];
-  if (deed.type === 'file') return [`calls ${deed.words}${deed.isDone ? '' : ' (still pending)'}`];
-  if (deed.type === 'write') {
-    const quoted = payloadWords(deed.head, deed.length);
-    return [deed.to === undefined ? `answers ${quoted}` : `sends ${quoted} to ${deed.to}`];
-  }
-  if (deed.kind === interruptedKind) return [`is stopped ${String(deed.data['where'])}`];
-  return [observationWords(deed.kind, deed.data)];
+/** What a failure says of itself, and then the values that its facts have printed. */
+function listFailureTexts({ message }: Finding, facts: readonly Activity[], watches: ReadonlySet<string>): string[] {
+  const printed = facts
+    .flatMap(({ deeds }) => deeds)
+    .flatMap((deed) => (deed.type === 'record' && watches.has(deed.kind) ? partedFields(deed.data).own : []))
+    .map((fields) => JSON.stringify(leavesOf(sketchOf(fields)).map(({ value }) => value)));
+  const firstLine = message.split('\n')[0]!.replace(/ at \S+:\d+.*$/u, '');
+  return [firstLine, ...printed.toReversed()];
 }
 
-function momentOf(own: readonly Activity[], chosen: Chosen, rivals: ReadonlySet<Request | undefined>): Moment {
+/** The activities that the failure names, and those on which its faults had a direct effect. */
+function chooseNamed(moments: readonly Moment[], sources: ProgramSources): Chosen {
+  const { programs } = sources;
+  const chosen: Chosen = new Map();
+  const calls = namedCalls(sources);
+  const facts = factsOf(sources, calls);
+  const affected = [
+    ...otherSideOf(sources, facts),
+    ...cutShortOf(moments, programs),
+    ...interruptedOf(programs.activities),
+  ];
+
+  for (const one of requestsAndAnswersOf(calls, programs.activities)) chosen.set(one, 'value');
+  for (const one of affected) chosen.set(one, 'effect');
+  for (const one of facts) chosen.set(one, 'fact');
+  return chosen;
+}
+
+/** `own` are the chosen activities of one step. */
+function describeStep(own: readonly Activity[], chosen: Chosen, isRival: boolean, words: ProgramWords): Moment {
   const { at, sequence, node } = own[0]!;
   const [reason = 'related'] = own.map((one) => chosen.get(one)!).sort((a, b) => rankOf(a) - rankOf(b));
-  const inputs = [...new Set(own.flatMap(({ words }) => words || []))];
+  const isSenderShown = ({ trigger }: Activity): boolean =>
+    trigger !== undefined && trigger.node !== node && rankOf(chosen.get(trigger) ?? 'related') <= rankOf('value');
+  const inputs = [...new Set(own.flatMap((one) => words.describeInput(one, isSenderShown(one)) || []))];
+
   const resumed = own.findLast(({ resumes }) => resumes !== undefined);
   const waiter = resumed?.waiter ?? resumed?.trigger;
   const resumes = resumed === undefined ? [] : [`step ${waiter?.sequence} resumes at ${resumed.resumes}`];
-  const effects = [...new Set(own.flatMap(({ deeds }) => deeds.flatMap(deedWords)))];
-  const remark = own.every(({ request }) => rivals.has(request)) ? 'meanwhile: ' : '';
-  const words = remark + ([...inputs.slice(-2), ...resumes].join(', ') || 'goes on');
-  return { at, event: sequence, mark: reason === 'fact' ? '*' : ' ', node, reason, words, effects };
+
+  const input = (isRival ? 'meanwhile: ' : '') + ([...inputs.slice(-2), ...resumes].join(', ') || 'goes on');
+  const effects = [...new Set(own.flatMap(({ deeds }) => deeds.flatMap((deed) => words.describeDeed(deed))))];
+  return { at, event: sequence, mark: reason === 'fact' ? '*' : ' ', node, reason, words: input, effects };
+}
+
+/** Adds to a loss of power what it took. That comes before the lost messages, because later effects may find no room. */
+function addLosses(moment: Moment, { losses }: FollowedPrograms): Moment {
+  const loss = losses.find(({ at, node }) => moment.mark === '!' && at === moment.at && node === moment.node);
+  if (loss === undefined) return moment;
+  return { ...moment, effects: moment.effects.toSpliced(1, 0, `lost: ${loss.lost.join(', ')}`) };
 }
 
 /** The moments of a story, with those of programs told in their own terms. */
 export function withProgramMoments(moments: readonly Moment[], sources: ProgramSources): Moment[] {
-  const { programs, endAt } = sources;
-  const activities = programs.activities.filter(({ at }) => at <= endAt);
-  const chosen: Chosen = new Map();
-  const calls = namedCalls(sources);
-  for (const one of requestsAndAnswersOf(calls, activities)) chosen.set(one, 'value');
-  const facts = factsOf(sources, calls);
-  for (const one of [...otherSideOf(sources, facts), ...cutShortOf(moments, programs)]) chosen.set(one, 'effect');
-  for (const one of interruptedOf(activities)) chosen.set(one, 'effect');
-  for (const one of facts) chosen.set(one, 'fact');
-  addCauses(chosen);
+  const { finding, watches, messages, endAt } = sources;
+  const activities = sources.programs.activities.filter(({ at }) => at <= endAt);
+  const programs = { ...sources.programs, activities };
+
+  // Begin with what the failure names, and with the changes that carry its values.
+  const chosen = chooseNamed(moments, { ...sources, programs });
+  const facts = [...chosen.keys()].filter((one) => chosen.get(one) === 'fact');
+  const changes = selectChanges(listChanges(activities, programs.written), listFailureTexts(finding, facts, watches));
+  for (const one of traceChanges(changes, programs)) if (!chosen.has(one)) chosen.set(one, 'value');
+
+  // Where the changes are known, farther causes are mostly earlier requests of the same client.
+  const words = new ProgramWords(programs.written, messages, changes);
+  addCauses(chosen, words, changes.length > 0 ? 1 : mainDistance);
   const rivals = addRequests(chosen, activities);
+
   const restarts = new Set(moments.filter(({ reason }) => reason === 'effect').map(({ event }) => event));
   const isRestart = (one: Activity): boolean => one.words === 'starts' && restarts.has(one.sequence);
   for (const one of activities.filter(isRestart)) if (chosen.get(one) !== 'fact') chosen.set(one, 'effect');
+
   const steps = Map.groupBy(
     activities.filter((one) => chosen.has(one)),
     ({ sequence }) => sequence,
   );
   const told = [...steps.values()]
     .filter((own) => own.some((one) => isTold(one) || isRestart(one) || chosen.get(one) === 'fact'))
-    .map((own) => momentOf(own, chosen, rivals));
+    .map((own) =>
+      describeStep(
+        own,
+        chosen,
+        own.every(({ request }) => rivals.has(request)),
+        words,
+      ),
+    );
+
   const isKept = ({ event, node, mark }: Moment): boolean =>
     event === null || !programs.nodes.has(node) || (mark === '*' && !told.some((one) => one.node === node));
-  const withLosses = (moment: Moment): Moment => {
-    const loss = programs.losses.find(
-      ({ at, node }) => moment.mark === '!' && at === moment.at && node === moment.node,
-    );
-    if (loss === undefined) return moment;
-    // It comes before the lost messages, because later effects may find no room.
-    return { ...moment, effects: moment.effects.toSpliced(1, 0, `lost: ${loss.lost.join(', ')}`) };
-  };
-  return [...moments.filter(isKept).map(withLosses), ...told].sort((a, b) => a.at - b.at);
+  return [...moments.filter(isKept).map((moment) => addLosses(moment, programs)), ...told].sort((a, b) => a.at - b.at);
 }

@@ -1,7 +1,9 @@
-/** Follows the programs of a run through their promises and callbacks, in a window of its steps. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Activity } from '../../../programs/causes/activity.ts';
+/** Follows the programs of a run through their promises and callbacks, in a window of its steps. */
+import type { Writes } from '../../../programs/causes/writes.ts';
+import type { Masker } from '../../../programs/wire/masker.ts';
 import type { Witness } from '../../../simulator/recorder.ts';
 import type { StepLog } from '../step-log.ts';
 import { windowRecords } from './step-watch.ts';
@@ -9,6 +11,7 @@ import { windowRecords } from './step-watch.ts';
 export interface FollowedPrograms {
   readonly nodes: ReadonlySet<NodeId>;
   readonly activities: readonly Activity[];
+  readonly written: Writes;
   readonly crashed: Activity | undefined;
   /** What losses of power took from files. */
   readonly losses: readonly { readonly at: Micros; readonly node: NodeId; readonly lost: readonly string[] }[];
@@ -26,11 +29,12 @@ export interface Window {
 export async function followPrograms(
   nodes: ReadonlySet<NodeId>,
   { log, first, last }: Window,
+  masker: Masker,
   execute: (witness: Witness) => Promise<unknown>,
 ): Promise<FollowedPrograms | undefined> {
   const { Follower } = await import('../../../programs/causes/follower.ts');
   const { tapPrograms } = await import('../../../programs/causes/taps.ts');
-  const follower = new Follower();
+  const follower = new Follower(masker);
   const losses: FollowedPrograms['losses'][number][] = [];
   const progress = { isSame: true, isOver: false };
   const ignore = (): void => {};
@@ -52,5 +56,8 @@ export async function followPrograms(
   const stop = tapPrograms(follower);
   await execute(witness).finally(stop);
   if (!progress.isSame || !progress.isOver) return undefined;
-  return { nodes, activities: follower.activities, crashed: follower.crashed, losses };
+
+  follower.finish();
+  const { activities, written, crashed } = follower;
+  return { nodes, activities, written, crashed, losses };
 }

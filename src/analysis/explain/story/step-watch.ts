@@ -4,14 +4,14 @@ import type { StepCommand } from '../../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Input, InputEvent } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { payloadOf, payloadWords } from '../../../kernel/program-payloads.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { isRecord } from '../../../kernel/rich-values.ts';
 import { changesOf } from '../../../kernel/saves.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { isWorldKind } from '../../../kernel/world-kinds.ts';
+import { spanOf, type Traffic } from '../../../programs/wire/traffic.ts';
 import type { NodeMemory } from '../../../simulator/recorder.ts';
-import { inputWords } from '../step-words.ts';
+import { inputWords, payloadLettersMax } from '../step-words.ts';
 import { changesBetween, stateOf, type Change } from './changes.ts';
 import { sketchOf } from './sketches.ts';
 
@@ -61,22 +61,26 @@ interface WatchedNode {
   version: string;
 }
 
-export function messageOf({ kind, ...fields }: ValueMap): Said {
-  const bytes = payloadOf(fields);
-  if (bytes === undefined) return { kind: String(kind), fields: sketchOf(fields) };
-  return { kind: 'bytes', fields: sketchOf(payloadWords(bytes)) };
+/** The bytes of a program can be decoded only after a run. Without its `traffic`, their place stands for them. */
+export function messageOf({ kind, ...fields }: ValueMap, traffic?: Traffic): Said {
+  const span = spanOf(fields);
+  if (span === undefined) return { kind: String(kind), fields: sketchOf(fields) };
+  if (traffic === undefined) return { kind: 'bytes', fields: { ...span } };
+  return { kind: traffic.describe(span, payloadLettersMax), fields: null };
 }
 
 export class StepWatch {
   /** The sequence number with which the window begins. */
   readonly first: number;
   readonly #keyFields: ReadonlySet<string>;
+  readonly #traffic: Traffic | undefined;
   readonly #steps: FullStep[] = [];
   readonly #nodes = new Map<NodeId, WatchedNode>();
   /** The step whose changes are not known yet. */
   #open: FullStep | undefined;
 
-  constructor(first: number, keyFields: ReadonlySet<string>) {
+  constructor(first: number, keyFields: ReadonlySet<string>, traffic?: Traffic) {
+    this.#traffic = traffic;
     this.first = first;
     this.#keyFields = keyFields;
   }
@@ -114,7 +118,7 @@ export class StepWatch {
       sequence,
       at,
       node: id,
-      input: inputOf(event),
+      input: inputOf(event, this.#traffic),
       from,
       words,
       isSealed: 'session' in event,
@@ -132,7 +136,7 @@ export class StepWatch {
     const step = this.#steps.at(-1);
     if (step?.sequence !== sequence) return;
     if (command.type === 'send' && step.sent.length < outputsMax) {
-      step.sent.push({ ...messageOf(command.message), to: command.to });
+      step.sent.push({ ...messageOf(command.message, this.#traffic), to: command.to });
     }
     if (command.type !== 'save') return;
     const { disk, saving } = this.#nodes.get(id)!;
@@ -179,9 +183,9 @@ function currentState({ memory }: WatchedNode): ValueMap | undefined {
   return chart && stateOf(chart);
 }
 
-function inputOf(event: InputEvent): Said {
+function inputOf(event: InputEvent, traffic: Traffic | undefined): Said {
   const { type, message, id = null, input, records, result } = event;
-  if (isRecord(message)) return messageOf(message);
+  if (isRecord(message)) return messageOf(message, traffic);
   if (type === 'operation' && isRecord(input)) return { kind: type, fields: sketchOf({ ...input, call: id }) };
   return { kind: type, fields: sketchOf(records ?? result) };
 }

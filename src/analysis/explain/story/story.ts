@@ -1,14 +1,16 @@
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Property } from '../../../kernel/properties.ts';
 /**
  * The story of a failure: its faults, and the steps that made the disputed values, in the order of time.
  *
  * It needs no knowledge of a protocol. Which faults matter is tested (needed-faults.ts); which steps matter is inferred
  * from equal values and from rarity.
  */
-import type { NodeId } from '../../../kernel/ids.ts';
-import type { Property } from '../../../kernel/properties.ts';
+import type { Traffic } from '../../../programs/wire/traffic.ts';
 import type { CallMoment } from '../call-watch.ts';
 import type { CausalSlice } from '../causal-slice.ts';
 import { isOfRecovery } from '../focus.ts';
+import { payloadLettersMax } from '../step-words.ts';
 import { chooseSteps, type Material } from './choose-steps.ts';
 import { counterpartOf, Disputed, disputedValuesOf, type Evidence } from './disputed.ts';
 import { findEarlySends } from './early-sends.ts';
@@ -49,15 +51,27 @@ export interface Sources extends Evidence, FaultSources {
   readonly carriers: ReadonlySet<NodeId>;
   readonly programNodes: ReadonlySet<NodeId>;
   readonly programs?: FollowedPrograms | undefined;
+  /** What the programs sent, if the run has any. */
+  readonly traffic?: Traffic | undefined;
   /** The property that has failed, if any. */
   readonly property?: Property | undefined;
 }
 
 const stepsMax = 300;
 
+/** The segments without data (programs/protocol.ts), as TCP names them. */
+const segmentNames: Readonly<Record<string, string>> = {
+  Connect: 'TCP SYN',
+  Accept: 'TCP SYN-ACK',
+  Ack: 'TCP ACK',
+  Probe: 'TCP probe',
+  End: 'TCP FIN',
+  Reset: 'TCP RST',
+};
+
 /** Selects the calls, steps, faults and lost messages that explain a failure. */
 export function buildStory(sources: Sources): Story {
-  const { steps, hits, endAt, isAbsence, programs, carriers } = sources;
+  const { steps, hits, isAbsence, programs, carriers } = sources;
 
   // Follow the values of the failure through the run, and keep those that it is most about.
   const hasValues = !isAbsence && !isOfRecovery(sources.finding);
@@ -67,9 +81,7 @@ export function buildStory(sources: Sources): Story {
   const mainMoves = moves.filter(({ value }) => disputed.values.includes(value));
 
   // Rank each fault by whether it is needed, and by how directly it touched a disputed value.
-  const messages = hits.messages
-    .filter(({ at }) => at <= endAt)
-    .map((message) => ({ ...message, arrivals: message.arrivals.filter(({ at }) => at <= endAt) }));
+  const messages = listDisruptedMessages(sources);
   const firstHitsUs = [hits.strikes[0], messages.find(({ faults }) => faults.size > 0)].flatMap((hit) => hit?.at ?? []);
   const routine = new Routine([...steps.values()], firstHitsUs.length === 0 ? 0 : Math.min(...firstHitsUs));
   const impacts = collectFaultImpacts(sources, messages, mainMoves, routine);
@@ -92,7 +104,21 @@ export function buildStory(sources: Sources): Story {
 
   const story = { disputed: disputed.values.map(({ words }) => words), moments };
   if (programs === undefined) return story;
-  return { ...story, moments: withProgramMoments(moments, { ...sources, programs }), programs: 'followed' };
+  return { ...story, moments: withProgramMoments(moments, { ...sources, programs, messages }), programs: 'followed' };
+}
+
+/** The messages that a fault or the network disrupted before the failure. Those of programs are named by content. */
+function listDisruptedMessages({ hits, endAt, traffic, programNodes }: Sources): MetMessage[] {
+  return hits.messages
+    .filter(({ at }) => at <= endAt)
+    .map((message) => {
+      const { from, span, kind } = message;
+      const arrivals = message.arrivals.filter(({ at }) => at <= endAt);
+      if (traffic === undefined || !programNodes.has(from)) return { ...message, arrivals };
+
+      const content = span === undefined ? (segmentNames[kind] ?? kind) : traffic.describe(span, payloadLettersMax);
+      return { ...message, arrivals, kind: content, fields: null };
+    });
 }
 
 /** The steps at which a node gains or loses a value of the facts. The variables of a program cannot be seen. */

@@ -1,0 +1,93 @@
+/**
+ * The requests, statements and publications that a failure of programs is about. No promise leads from a wrong read to
+ * the write behind it, since the data rest in a database or a broker. So they are found by the values that they carry.
+ */
+import type { Activity, Statement, Write } from '../../../programs/causes/activity.ts';
+import type { Writes } from '../../../programs/causes/writes.ts';
+import { isChange } from '../../../programs/wire/sql.ts';
+import type { FollowedPrograms } from './program-watch.ts';
+
+/** A message or statement that asks to store or deliver something. */
+export interface DataChange {
+  readonly text: string;
+  readonly deed: Write | Statement;
+}
+
+/** A value that more changes carry does not single any out. */
+const carriersMax = 12;
+/** So many of the activities that serve one request are told. */
+const servingMax = 12;
+
+const splitWords = (text: string): string[] => text.match(/(?<![$\p{L}\d])[\p{L}\d]+(?:[-_.@][\p{L}\d]+)*/gu) ?? [];
+
+/** All changes in some activities, in the order of time. */
+export function listChanges(activities: readonly Activity[], { traffic }: Writes): DataChange[] {
+  return activities
+    .flatMap(({ deeds }) => deeds)
+    .flatMap((deed): DataChange[] => {
+      if (deed.type === 'statement') return isChange(deed.text) ? [{ text: deed.text, deed }] : [];
+      if (deed.type !== 'write') return [];
+
+      const messages = traffic.messagesIn(deed.span);
+      const begun = messages.filter(({ purpose, start }) => purpose === 'change' && start >= deed.span.start);
+      return begun.map(({ summary }) => ({ text: summary, deed }));
+    });
+}
+
+/**
+ * The changes that carry a value of the failure. `texts` tell of the failure, the most direct first. A quoted text is
+ * the surest sign of a value, then a word with letters and digits, and then a number.
+ */
+export function selectChanges(changes: readonly DataChange[], texts: readonly string[]): DataChange[] {
+  const carried = changes.flatMap((change) =>
+    Array.from(new Set(splitWords(change.text)), (word) => ({ word, change })),
+  );
+  const carriers = Map.groupBy(carried, ({ word }) => word);
+
+  const candidates = [
+    ...texts.flatMap((text) => [
+      splitWords(text.match(/"[^"]*"/gu)?.join(' ') ?? ''),
+      splitWords(text).filter((word) => /\d/u.test(word) && /\p{L}/u.test(word)),
+    ]),
+    ...texts.map((text) => splitWords(text).filter((word) => /^\d+$/u.test(word))),
+  ];
+  const found = candidates.flat().map((word) => carriers.get(word) ?? []);
+  return found.find(({ length }) => length > 0 && length <= carriersMax)?.map(({ change }) => change) ?? [];
+}
+
+/** Where a write was made and arrived, and the same for its answer. */
+const listRoundTrip = ({ activity, receiver, answer }: Write): Activity[] =>
+  [activity, receiver, answer?.activity, answer?.receiver].filter((one) => one !== undefined);
+
+const isWrite = (deed: { readonly type: string }): deed is Write => deed.type === 'write';
+
+/** The activities that carry out some changes: their round trips, and the HTTP requests that they belong to. */
+export function traceChanges(changes: readonly DataChange[], { activities, written }: FollowedPrograms): Set<Activity> {
+  // A pool may send a query within the activity of another request.
+  const findOwner = (deed: Write | Statement): Activity =>
+    (isWrite(deed) && written.findSource(deed)?.activity) || deed.activity;
+  const traced = new Set(changes.flatMap(({ deed }) => (isWrite(deed) ? listRoundTrip(deed) : deed.activity)));
+  const requests = changes.flatMap(({ deed }) => [
+    findOwner(deed).request,
+    isWrite(deed) ? deed.receiver?.request : undefined,
+  ]);
+
+  for (const request of new Set(requests)) {
+    if (request === undefined) continue;
+
+    const serving = activities.filter((one) => one.request === request);
+    const [first, last] = [serving[0]!, serving.at(-1)!];
+    const writes = activities
+      .filter(({ node, sequence }) => node === first.node && sequence >= first.sequence && sequence <= last.sequence)
+      .flatMap(({ deeds }) => deeds.filter(isWrite))
+      .filter((write) => findOwner(write).request === request);
+
+    const acting = serving.filter(({ deeds }) => deeds.length > 0).slice(0, servingMax);
+    // What follows the answer to a request is the next request.
+    const trips = writes
+      .slice(0, servingMax)
+      .flatMap((write) => (write.span.toClient ? (write.receiver ?? []) : listRoundTrip(write)));
+    for (const one of [first.trigger ?? first, first, ...acting, ...trips]) traced.add(one);
+  }
+  return traced;
+}

@@ -1,0 +1,93 @@
+import { interruptedKind } from '../../../kernel/saves.ts';
+import type { Activity, Deed, Statement, Wait, Write } from '../../../programs/causes/activity.ts';
+import { findOwnWait, type Writes } from '../../../programs/causes/writes.ts';
+import { quote, type Span } from '../../../programs/wire/traffic.ts';
+import { observationWords } from '../step-words.ts';
+/** Puts what programs received and did into the words of their protocols, with the lines of their source. */
+import { fateOf } from './fault-moments.ts';
+import type { MetMessage } from './fault-watch.ts';
+import type { DataChange } from './program-changes.ts';
+import { fewOf } from './step-moments.ts';
+
+/** The room for a message that its sender's step shows in full. */
+const reminderLettersMax = 32;
+
+const connectionVerbs = {
+  connect: 'connects to',
+  close: 'closes its connection to',
+  reset: 'resets its connection to',
+};
+
+const describePlace = (wait: Wait | undefined): string => (wait === undefined ? '' : ` at ${wait.origin.ownPlace}`);
+
+/** Whether two spans share a byte. */
+const overlaps = (a: Span, b: Span): boolean =>
+  a.connection === b.connection && a.toClient === b.toClient && a.start < b.end && b.start < a.end;
+
+export class ProgramWords {
+  readonly #written: Writes;
+  readonly #disrupted: readonly MetMessage[];
+  readonly #changes: readonly DataChange[];
+
+  /** `changes` are those that the failure is about. */
+  constructor(written: Writes, disrupted: readonly MetMessage[], changes: readonly DataChange[]) {
+    this.#written = written;
+    this.#disrupted = disrupted;
+    this.#changes = changes;
+  }
+
+  /** What an activity reacts to; empty where that says nothing. */
+  describeInput({ words, received }: Activity, isSenderShown = false): string {
+    if (received === undefined) return words;
+
+    const { span, from } = received;
+    const content = this.#written.traffic.describe(span, isSenderShown ? reminderLettersMax : undefined);
+    return `receives ${content}${from === undefined ? '' : ` from ${from}`}`;
+  }
+
+  describeDeed(deed: Deed): string[] {
+    switch (deed.type) {
+      case 'answer':
+        return [];
+      case 'file':
+        return [`calls ${deed.words}${deed.isDone ? '' : ' (still pending)'}`];
+      case 'write':
+        return [this.#describeWrite(deed)];
+      case 'statement': {
+        const { text, wait, result = 'never returns' } = deed;
+        const action = `runs ${this.#markRepeat(deed)}${quote(text)}${describePlace(findOwnWait(wait))}`;
+        return [result === '' ? action : `${action}: ${quote(result).slice(1, -1)}`];
+      }
+      case 'record':
+        if (deed.kind === interruptedKind) return [`is stopped ${String(deed.data['where'])}`];
+        return [observationWords(deed.kind, this.#written.traffic.masker.maskValue(deed.data))];
+      default:
+        return [`${connectionVerbs[deed.type]} ${deed.peer}${describePlace(findOwnWait(deed.wait))}`];
+    }
+  }
+
+  #describeWrite(write: Write): string {
+    const { to, span } = write;
+    const content = this.#markRepeat(write) + this.#written.traffic.describe(span);
+    const place = describePlace(this.#written.findSource(write));
+    if (to === undefined) return `${span.toClient ? 'answers' : 'sends'} ${content}${place}`;
+    return `sends ${content} to ${to}${place}${this.#describeFate(write)}`;
+  }
+
+  /** Marks a change that went the same way before. MQTT numbers each delivery, which makes no difference here. */
+  #markRepeat(deed: Write | Statement): string {
+    const identify = ({ text, deed: one }: DataChange): string =>
+      `${one.type === 'write' ? one.to : one.activity.node} ${text.replace(/(?<= qos=\d) id=\d+(?: dup)?/u, '')}`;
+    const index = this.#changes.findIndex((change) => change.deed === deed);
+    const earlier = this.#changes.slice(0, Math.max(0, index));
+    return earlier.some((change) => identify(change) === identify(this.#changes[index]!)) ? 'AGAIN ' : '';
+  }
+
+  #describeFate({ span, receiver }: Write): string {
+    const met = this.#disrupted.filter((message) => message.span !== undefined && overlaps(message.span, span));
+    const faults = fewOf(met.flatMap((message) => [...message.faults]));
+    if (receiver === undefined && met.length > 0) return `, which NEVER ARRIVES${faults && ` (fault ${faults})`}`;
+    if (faults === '') return '';
+    return ` (${fateOf(met[0]!) === 'altered' ? 'altered' : 'delayed'} by fault ${faults})`;
+  }
+}

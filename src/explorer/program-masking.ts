@@ -1,0 +1,38 @@
+/** What the explorer needs to show programs without their credentials. */
+import { sentBy } from '../analysis/time-travel/frame-of-event.ts';
+import type { Masker } from '../programs/wire/masker.ts';
+import { Traffic } from '../programs/wire/traffic.ts';
+import { maskerOfText } from '../scenario/program-secrets.ts';
+import type { ShownRun } from './shown-run.ts';
+
+/** Other requests are answered between so many events. */
+const eventsPerBatch = 5_000;
+
+const maskers = new WeakMap<ShownRun, Masker | undefined>();
+const traffics = new WeakMap<ShownRun, Promise<Traffic>>();
+
+/** Undefined for a run without programs. */
+export function maskerOfRun(run: ShownRun): Masker | undefined {
+  if (!maskers.has(run)) maskers.set(run, maskerOfText(run.scenarioText));
+  return maskers.get(run);
+}
+
+/** A copy of plain data without credentials, if the run has programs. */
+export const maskForRun = <Data>(run: ShownRun, data: Data): Data => maskerOfRun(run)?.maskValue(data) ?? data;
+
+async function readTraffic({ events, records }: ShownRun, masker: Masker): Promise<Traffic> {
+  const traffic = new Traffic(masker);
+  for (let place = 0; place < events.length; place += 1) {
+    if ((place + 1) % eventsPerBatch === 0) await new Promise((done) => setTimeout(done));
+    const event = events.at(place);
+    if (event.origin !== 'lost') for (const { message } of sentBy(records, event)) traffic.addMessage(message);
+  }
+  return traffic;
+}
+
+/** What the programs of a run sent, which is read from its trace once; undefined if it has none. */
+export async function trafficOfRun(run: ShownRun): Promise<Traffic | undefined> {
+  const masker = maskerOfRun(run);
+  if (masker !== undefined && !traffics.has(run)) traffics.set(run, readTraffic(run, masker));
+  return traffics.get(run);
+}

@@ -1,0 +1,101 @@
+/** Finds credentials in a text by the names and forms around them. Every pattern does bounded work at each position. */
+
+/** The characters from `start` up to `end`. */
+export type Range = readonly [start: number, end: number];
+
+const secretWords = [
+  'pass(?:word|wd|phrase|code)|pwd|secret|token|credential|authorization|cookie|jwt|signature|sessionid',
+  '(?:api|access|private|signing|encryption|subscription|license|master|auth)key',
+].join('|');
+const secretEnding = new RegExp(
+  `(?:${secretWords})(?:s|\\d|hash|digest|confirm|confirmation|key|keybase|value)?$`,
+  'u',
+);
+const shortSecretEnding = /(?:^|[_-])(?:pass|pw|auth|sig|otp|cvv|cvc)$/iu;
+
+/** Whether a header, field, column or variable of this name holds a credential. An idempotency token is none. */
+export function isSecretName(name: string): boolean {
+  const letters = name.toLowerCase().replaceAll(/[^a-z\d]/gu, '');
+  if (/idempoten|fencing/u.test(letters)) return false;
+  return secretEnding.test(letters) || shortSecretEnding.test(name);
+}
+
+/** Whether a value under a secret name reveals nothing: a flag, a placeholder of SQL, or a count, as a lock's token is. */
+export function isHarmless(name: string, value: string): boolean {
+  if (/^(?:true|false|null|undefined|\$\d{1,3}|\?|\*\*\*|)$/u.test(value)) return true;
+  return /(?:tokens?|auth)$/iu.test(name) && /^\d{1,5}$/u.test(value);
+}
+
+/** The first group of each is a credential. */
+const forms = [
+  // The user and password of a URL.
+  /:\/\/([^\s/?#"`]{1,1024})@/dgu,
+  /:\/\/([^\s/:@"`]{1,256}:(?!\d{1,5}…)[^\s/@"`]{1,256})…/dgu,
+  /\b(?:Bearer|Basic) ((?![a-z]{1,14}\b(?![-.=]))[\w.~+/=-]{6,})/dgu,
+  // A JSON Web Token.
+  /(?<![\w-])(eyJ[\w-]{8,}\.[\w.-]*)/dgu,
+  // A short `key` or `code` in a query is usually the key of an item.
+  /[?&](?:key|code)=([^\s&#"`]{20,})/dgu,
+  /\bpassword\s{1,8}E?'((?:[^']|''){1,1024})/dgiu,
+  /PRIVATE KEY-----([^-]{16,})/dgu,
+  // The command AUTH of Redis.
+  /\nAUTH\r\n((?:\$\d{1,5}\r\n[^\r]*(?:\r\n)?){1,2})/dgiu,
+];
+
+/** `name=`, `name: `, `"name":` and `user[name]=`, also within a JSON string. `//auth:80` is a host. */
+const fieldStart = /(?<![\w@-]|\/\/)([\w-]{2,80})(?:\\{0,3}["']|\]|%5D|%22)?[ \t]{0,8}(?:=>|[:=]|%3[AD])[ \t]{0,64}/giu;
+const multipartField = /\bname="([^"\r\n]{1,80})"(?:[^\r]{0,256}\r\n){1,4}?\r\n([^]{0,4096}?)(?=\r\n--|$)/dgu;
+/** The first group of each is a value without its quotes. A text that was cut may lack the closing one. */
+const quotedValues = [/\s*"((?:[^"\\]|\\[^])*)/duy, /'((?:[^'\\]|\\[^]|'')*)/duy, /\\+"([^]*?)(?:(?<!\\)\\"|$)/duy];
+
+function matchAt(pattern: RegExp, text: string, start: number): Range | undefined {
+  pattern.lastIndex = start;
+  return pattern.exec(text)?.indices?.[1];
+}
+
+/** The end of the list or object that begins at `start`. */
+function findClosingBracket(text: string, start: number): number {
+  let depth = 0;
+  for (const { 0: token, index } of text.slice(start).matchAll(/"(?:[^"\\]|\\[^])*"?|[[\]{}]/gu)) {
+    if (token === '[' || token === '{') depth += 1;
+    if (token === ']' || token === '}') depth -= 1;
+    if (depth === 0) return start + index + 1;
+  }
+  return text.length;
+}
+
+/** How far a value without quotes goes. That depends on the character before its name, and on the separator. */
+function chooseBarePattern(before: string, field: string): RegExp {
+  if (/["']/u.test(field) || before === '{' || before === ',') return /([^,}\r\n`]*)/duy;
+
+  const isHeader = field.includes(':') && (before === '\n' || /authorization|cookie/iu.test(field));
+  return isHeader ? /([^\r\n`]*)/duy : /(\*\*\*|(?:\$\d{1,3}|\?)(?=[,);])|[^\s&"`]*)/duy;
+}
+
+function findValue(text: string, { 0: field, index }: RegExpExecArray): Range {
+  const start = index + field.length;
+  if (text[start] === '[' || text[start] === '{') return [start, findClosingBracket(text, start)];
+
+  const quoted = quotedValues.map((pattern) => matchAt(pattern, text, start)).find((range) => range !== undefined);
+  return quoted ?? matchAt(chooseBarePattern(text[index - 1] ?? '\n', field), text, start)!;
+}
+
+function findSecretFields(text: string): Range[] {
+  const found: Range[] = [];
+  for (const match of text.matchAll(fieldStart)) {
+    const name = match[1]!;
+    if (match.index < (found.at(-1)?.[1] ?? 0) || !isSecretName(name)) continue;
+
+    const range = findValue(text, match);
+    if (!isHarmless(name, text.slice(...range))) found.push(range);
+  }
+
+  for (const match of text.matchAll(multipartField)) if (isSecretName(match[1]!)) found.push(match.indices![2]!);
+  return found;
+}
+
+/** Where a text has credentials. The ranges are in no order, and may overlap. */
+export function findCredentials(text: string): Range[] {
+  const byForm = forms.flatMap((form) => Array.from(text.matchAll(form), ({ indices }) => indices![1]!));
+  return [...byForm, ...findSecretFields(text)];
+}
