@@ -89,7 +89,7 @@ function withoutRoles(
     .filter(({ kind, node }) => kind === 'commands' && node === event.node)
     .map(({ value }) => commandOf(value));
   return {
-    ...payloadsOf([given, ...commands.filter(isRecord)], traffic),
+    ...payloadsOf([given, ...commands.filter((command) => isRecord(command))], traffic),
     words: describeInput(given, new Set(), traffic),
     commands: commands.map((command) => toJson(command, traffic)),
     arrivals: arrivalsOf(events, event, commands),

@@ -27,7 +27,7 @@ export async function answerAboutRuns(
   const run = await runs.open(name);
   switch (rest.join('/')) {
     case '':
-      return maskForRun(run, summaryOf(name, run, runs.branchOf(name)));
+      return summaryOf(name, run, runs.branchOf(name));
     case 'scenario':
       return scenarioOf(run, runs.branchOf(name));
     case 'difference':

@@ -1,7 +1,3 @@
-/**
- * The summary of a run: its nodes and their lives, its faults as time spans, its findings. It reads only the
- * heads and tails of files.
- */
 import type { Selection } from '../faults/faults.ts';
 import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { Ways } from '../kernel/machines.ts';
@@ -15,6 +11,11 @@ import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { FaultBand, RunEntry, RunFinding, RunNode, RunSummary } from './api.ts';
 import { bandOf, networkSelectionsOf } from './fault-bands.ts';
 import { labelSpansOf } from './label-spans.ts';
+/**
+ * The summary of a run: its nodes and their lives, its faults as time spans, its findings. It reads only the
+ * heads and tails of files.
+ */
+import { maskForRun } from './program-masking.ts';
 import { selectedByLabel, selectedByState } from './selected-nodes.ts';
 import { eventUpTo, type RunStatus, type ShownRun } from './shown-run.ts';
 import { offeredViews } from './system-views.ts';
@@ -61,10 +62,10 @@ export function summaryOf(run: string, opened: ShownRun, { of, edits }: BranchWo
     nodes,
     kinds: events.tail.kinds,
     faults: times.map((time) => bandOf(time, opened.nodes, (who) => selectedByLabel(who, nodes, time.beginUs), ways)),
-    findings: standing.findings.map((finding) => findingOf(events, finding)),
+    findings: standing.findings.map((finding) => findingOf(events, maskForRun(opened, finding))),
     edits,
     notes: [...notes, ...(standing.notes ?? [])],
-    replay: standing.replay,
+    replay: maskForRun(opened, standing.replay),
     ...(standing.node !== undefined && { hasPrograms: true }),
     ...(views.length === 0 ? {} : { views }),
   };
@@ -87,7 +88,8 @@ function findingOf(
   };
 }
 
-function nodesOf({ nodes, events }: ShownRun, scenario: StoredScenario | undefined, endUs: Micros): RunNode[] {
+function nodesOf(run: ShownRun, scenario: StoredScenario | undefined, endUs: Micros): RunNode[] {
+  const { nodes, events } = run;
   const behaviours = new Map((scenario?.wrap ?? []).flatMap(({ as, nodes: ids }) => ids.map((id) => [id, as])));
   const starts = Map.groupBy(events.tail.starts, ({ node }) => node);
   const ends = Map.groupBy(events.tail.ends, ({ node }) => node);
@@ -97,7 +99,7 @@ function nodesOf({ nodes, events }: ShownRun, scenario: StoredScenario | undefin
   const leaves = events.tail.hits.filter(({ fault }) => leaveIds.has(fault));
   return nodes.map((id) => {
     const calls = called.get(id)?.map(({ at, endAt, words, outcome }) => ({
-      label: words,
+      label: maskForRun(run, words),
       startUs: at,
       endUs: endAt ?? Math.max(at, endUs),
       outcome,

@@ -44,9 +44,9 @@ function listSecrets(value: unknown, name = ''): string[] {
   return [...(isSecret ? [text, ...text.split('\n')] : []), ...listSecretsIn(text)];
 }
 
-/** A password such as `postgres` that is also the name of a role would mask the ids of nodes. */
+/** A password such as `postgres` that is also in the name of a role would mask the ids of nodes. */
 function makeMasker(settings: unknown, roleNames: readonly string[]): Masker {
-  return new Masker(listSecrets(settings).filter((secret) => !roleNames.includes(secret)));
+  return new Masker(listSecrets(settings).filter((secret) => !roleNames.some((name) => name.includes(secret))));
 }
 
 /** The masker for the programs of a scenario. */

@@ -15,7 +15,7 @@ export function maskWitness(witness: Witness, traffic: Traffic | undefined): Wit
       if (command.type === 'send') traffic.addMessage(command.message);
       witness.command(step, node, command, frame);
     },
-    observed: (observation) => witness.observed(masker.maskValue(observation)),
+    observed: (observation) => witness.observed({ ...observation, data: masker.maskValue(observation.data) }),
     fate: (...given) => witness.fate(...given),
     hit: (...given) => witness.hit(...given),
     lifeChanging: (memory) => witness.lifeChanging?.(memory),

@@ -6,7 +6,7 @@
  */
 import { reportColumnsMax, reportLinesMax, wrapped } from '../../judge/failure-report.ts';
 import { timelineLines } from '../../kernel/call-timeline.ts';
-import { abridged, counted, printable } from '../../kernel/plain-words.ts';
+import { abridged, counted, printable, truncated } from '../../kernel/plain-words.ts';
 import { microsPerSecond, toSecondsText } from '../../kernel/time.ts';
 import type { Explanation } from './explain.ts';
 import type { FaultNeed, Needs } from './needed-faults.ts';
@@ -18,6 +18,9 @@ const twoScreens = 100;
 const tracebackLinesMax = 40;
 /** The room that each fault beyond `usualMainFaultsMax` adds. */
 const linesPerFault = 6;
+
+/** One step of a program may run a whole transaction. */
+const programEffectLinesMax = 8;
 
 const programLimits = {
   followed:
@@ -55,10 +58,12 @@ function headLines(explanation: Explanation, { scenario, seed }: WhyNames): stri
   ];
   if (story.isNarrated === true) return [...title.map(shortened), ...narratedHeadLines(explanation)];
 
+  // Later lines list the waiting nodes, which are shown below, or the last output of a process.
+  const firstLine = `  ${finding.message.split('\n')[0]!}`;
+  const firstLines = story.programs === undefined ? [firstLine] : folded(firstLine, '    ', false);
   const head = [
     ...title,
-    // Later lines list the waiting nodes, which are shown below, or the last output of a process.
-    ...(finding.timeline === undefined ? [`  ${finding.message.split('\n')[0]!}`] : wrapped(finding.message, '  ', 3)),
+    ...(finding.timeline === undefined ? firstLines : wrapped(finding.message, '  ', 3)),
     ...timelineLines(finding.timeline),
     ...(standstill === null ? [] : standstillLines(standstill)),
     ...needLines(needs).flatMap((line) => wrapped(line, '  ', 10)),
@@ -110,7 +115,7 @@ function needLines({ faults, areEnough, cut }: Needs): string[] {
 
 /** The moments that fit between the head and the last line, each with its lines. */
 function fittingMoments(
-  { story: { moments }, standstill }: Explanation,
+  { story: { moments, programs }, standstill }: Explanation,
   head: readonly string[],
 ): Map<Moment, string[]> {
   const widths = [
@@ -127,7 +132,7 @@ function fittingMoments(
   };
   let used = head.length + 1;
   for (const moment of moments.toSorted((a, b) => rankOf(a.reason) - rankOf(b.reason) || b.at - a.at)) {
-    const lines = momentLines(moment, ...widths);
+    const lines = momentLines(moment, ...widths, programs !== undefined);
     used += lines.length;
     if (used > roomFor(moment)) break;
     shown.set(moment, lines);
@@ -142,10 +147,12 @@ function momentLines(
   { at, event, mark, node, words, effects, reason }: Moment,
   width: number,
   nodeWidth: number,
+  hasPrograms: boolean,
 ): string[] {
   const margin = `${(at / microsPerSecond).toFixed(6).padStart(11)} ${String(event ?? '').padStart(width)} ${mark} `;
   const indent = ' '.repeat(margin.length + 2);
-  const linesMax = rankOf(reason) <= rankOf('value') ? 2 : 1;
+  const mainLinesMax = hasPrograms && event !== null ? programEffectLinesMax : 2;
+  const linesMax = rankOf(reason) <= rankOf('value') ? mainLinesMax : 1;
   const first = `${margin}${node.padEnd(nodeWidth)} ${words}`;
   const whole = effects.length === 0 ? first : `${first} → ${effects.join('; ')}`;
   if (whole.length <= reportColumnsMax) return [shortened(whole)];
@@ -160,11 +167,11 @@ function momentLines(
   if (isCut && lines.at(-1)!.length <= reportColumnsMax - 2 && !lines.at(-1)!.endsWith('…')) {
     lines.push(`${lines.pop()!} …`);
   }
-  return [first, ...lines].flatMap((line) => folded(line, `${indent}    `)).map(shortened);
+  return [first, ...lines].flatMap((line) => folded(line, `${indent}    `, hasPrograms)).map(shortened);
 }
 
-/** A line that is too long as two, if possible parted between its phrases. */
-function folded(line: string, indent: string): string[] {
+/** A line that is too long as two, if possible parted between its phrases. One that `isKeptWhole` may take more. */
+function folded(line: string, indent: string, isKeptWhole: boolean): string[] {
   if (line.length <= reportColumnsMax) return [line];
   const phrase = Math.max(
     ...[' (was ', ' (took ', ' (delayed ', ' (duplicated ', ' from ', ' to ', ' until '].map((start) =>
@@ -172,7 +179,11 @@ function folded(line: string, indent: string): string[] {
     ),
   );
   const end = phrase > 0.7 * reportColumnsMax ? phrase : line.lastIndexOf(' ', reportColumnsMax);
-  return end <= indent.length ? [line] : [line.slice(0, end), indent + line.slice(end + 1)];
+  if (!isKeptWhole) return end <= indent.length ? [line] : [line.slice(0, end), indent + line.slice(end + 1)];
+
+  // JSON may have no space to part it at.
+  const first = end > indent.length + 10 ? line.slice(0, end) : truncated(line, reportColumnsMax);
+  return [first, ...folded(indent + line.slice(first.length).trimStart(), indent, true)];
 }
 
 const waitingLinesMax = 12;

@@ -76,11 +76,7 @@ const aroundMax = 60;
 
 /** What the message of a program carries, as text. */
 function payloadsIn(value: Value, traffic: Traffic): string {
-  if (isList(value))
-    return value
-      .filter(isRecord)
-      .map((part) => payloadsIn(part, traffic))
-      .join('');
+  if (isList(value)) return value.map((part) => (isRecord(part) ? payloadsIn(part, traffic) : '')).join('');
   if (!isRecord(value)) return '';
   return traffic.describeInFull(isRecord(value['message']) ? value['message'] : value) ?? '';
 }

@@ -37,8 +37,6 @@ export interface Write {
   receiver?: Activity;
   /** The first write of the peer after that. */
   answer?: Write;
-  /** The latest write of the peer that had arrived before. */
-  question?: Write | undefined;
 }
 
 /** A statement of SQLite. Its texts are masked. */

@@ -55,7 +55,6 @@ export class Writes {
 
     const question = this.#byWay.get(keyOfWay(reverse(write.span)))?.findLast(({ receiver }) => receiver !== undefined);
     if (question !== undefined) question.answer ??= write;
-    write.question = question;
   }
 
   latestOn(way: Way): Write | undefined {

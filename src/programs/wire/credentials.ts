@@ -4,7 +4,7 @@
 export type Range = readonly [start: number, end: number];
 
 const secretWords = [
-  'pass(?:word|wd|phrase|code)|pwd|secret|token|credential|authorization|cookie|jwt|signature|sessionid',
+  'pass(?:word|wd|phrase|code)|pwd|secret|token|credential|authorization|cookie|jwt|.signature|sessionid',
   '(?:api|access|private|signing|encryption|subscription|license|master|auth)key',
 ].join('|');
 const secretEnding = new RegExp(
@@ -35,7 +35,7 @@ const forms = [
   // A JSON Web Token.
   /(?<![\w-])(eyJ[\w-]{8,}\.[\w.-]*)/dgu,
   // A short `key` or `code` in a query is usually the key of an item.
-  /[?&](?:key|code)=([^\s&#"`]{20,})/dgu,
+  /[?&](?:key|code|signature)=([^\s&#"`]{20,})/dgiu,
   /\bpassword\s{1,8}E?'((?:[^']|''){1,1024})/dgiu,
   /PRIVATE KEY-----([^-]{16,})/dgu,
   // The command AUTH of Redis.

@@ -43,8 +43,10 @@ class Session {
       const body = new Cursor(cursor.take(takeVariableNumber(cursor)));
 
       const name = packetNames[first >> 4]!;
-      const summary = [name, ...this.#readFields(name, first, body)].filter(Boolean).join(' ');
-      messages.push({ start, end: cursor.position, summary, purpose: purposes[name] });
+      const fields = this.#readFields(name, first, body);
+      const packetId = fields.find((field) => field.startsWith('id='));
+      const summary = [name, ...fields].filter(Boolean).join(' ');
+      messages.push({ start, end: cursor.position, summary, packetId, purpose: purposes[name] });
     }
     return messages;
   }

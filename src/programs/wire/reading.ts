@@ -8,6 +8,8 @@ export interface WireMessage {
   readonly summary: string;
   /** A longer form on several lines, if there is more to show. */
   readonly detail?: string;
+  /** In MQTT, the number that a publication shares with its acknowledgements. */
+  readonly packetId?: string | undefined;
   /** A `change` asks to store or deliver something. Handshakes and pings are `routine`. */
   readonly purpose?: 'change' | 'routine' | undefined;
 }

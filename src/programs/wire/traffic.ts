@@ -168,18 +168,22 @@ export class Traffic {
     return messages.length > 0 && messages.every(({ purpose }) => purpose === 'routine');
   }
 
-  /** A span on one line, such as `` `PUBREC id=1`, `PUBREC id=2` ``. `lettersMax` is the room for each message. */
-  describe(span: Span, lettersMax = quoteLettersMax): string {
+  /**
+   * A span on one line, such as `` `PUBREC id=1`, `PUBREC id=2` ``. `lettersMax` is the room for each message. If some
+   * of its messages matter, the others are only counted.
+   */
+  describe(span: Span, lettersMax = quoteLettersMax, matters: (message: WireMessage) => boolean = () => false): string {
     const all = this.messagesIn(span);
     if (all.length === 0) return counted(span.end - span.start, 'byte');
 
     const messages = this.isRoutine(span) ? all : all.filter(({ purpose }) => purpose !== 'routine');
-    const quoted = messages.slice(0, quotedMax).map(({ summary, start, end }) => {
+    const shown = messages.some(matters) ? messages.filter(matters) : messages;
+    const quoted = shown.slice(0, quotedMax).map(({ summary, start, end }) => {
       const words = quote(summary, lettersMax);
       if (start < span.start) return `${end > span.end ? 'more' : 'the rest'} of ${words}`;
       return end > span.end ? `the start of ${words}` : words;
     });
-    return quoted.join(', ') + (messages.length > quotedMax ? ` and ${messages.length - quotedMax} more` : '');
+    return quoted.join(', ') + (messages.length > quoted.length ? ` and ${messages.length - quoted.length} more` : '');
   }
 
   /** The payload of a message between nodes on one line; undefined if it has none. */

@@ -124,6 +124,8 @@ limits: { virtualTime: 3s }
   });
   const { stdout, stderr } = await orreryHere(['why', 's.yaml'], { folder });
   const text = stdout.replaceAll(/\s+/gu, ' ');
-  expect(text, stderr).toContain('receives `PUT /a/v1` → answers `200 OK`; calls fsync at store.ts:7 (still pending)');
+  expect(text, stderr).toContain(
+    'receives `PUT /a/v1` → answers `200 OK` at store.ts:6; calls fsync at store.ts:7 (still pending)',
+  );
   expect(text).toContain('but not what one step leaves in a variable or a file for another');
 });

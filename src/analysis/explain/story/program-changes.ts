@@ -1,16 +1,19 @@
+import type { Activity, Statement, Write } from '../../../programs/causes/activity.ts';
+import type { Writes } from '../../../programs/causes/writes.ts';
 /**
  * The requests, statements and publications that a failure of programs is about. No promise leads from a wrong read to
  * the write behind it, since the data rest in a database or a broker. So they are found by the values that they carry.
  */
-import type { Activity, Statement, Write } from '../../../programs/causes/activity.ts';
-import type { Writes } from '../../../programs/causes/writes.ts';
+import type { WireMessage } from '../../../programs/wire/reading.ts';
 import { isChange } from '../../../programs/wire/sql.ts';
+import type { Span } from '../../../programs/wire/traffic.ts';
 import type { FollowedPrograms } from './program-watch.ts';
 
 /** A message or statement that asks to store or deliver something. */
 export interface DataChange {
   readonly text: string;
   readonly deed: Write | Statement;
+  readonly message?: WireMessage;
 }
 
 /** A value that more changes carry does not single any out. */
@@ -19,6 +22,15 @@ const carriersMax = 12;
 const servingMax = 12;
 
 const splitWords = (text: string): string[] => text.match(/(?<![$\p{L}\d])[\p{L}\d]+(?:[-_.@][\p{L}\d]+)*/gu) ?? [];
+
+/** The text of a change, without what MQTT adds to each delivery. */
+export const contentOf = ({ text }: DataChange): string => text.replace(/ qos=\d(?: id=\d+)?(?: dup)?/u, '');
+
+/** Whether a message in a span is a change, or one of its acknowledgements in MQTT. */
+export function belongsTo({ deed, message }: DataChange, { connection }: Span, other: WireMessage): boolean {
+  if (deed.type !== 'write' || deed.span.connection !== connection) return false;
+  return other === message || (other.packetId !== undefined && other.packetId === message?.packetId);
+}
 
 /** All changes in some activities, in the order of time. */
 export function listChanges(activities: readonly Activity[], { traffic }: Writes): DataChange[] {
@@ -30,7 +42,7 @@ export function listChanges(activities: readonly Activity[], { traffic }: Writes
 
       const messages = traffic.messagesIn(deed.span);
       const begun = messages.filter(({ purpose, start }) => purpose === 'change' && start >= deed.span.start);
-      return begun.map(({ summary }) => ({ text: summary, deed }));
+      return begun.map((message) => ({ text: message.summary, deed, message }));
     });
 }
 
@@ -40,7 +52,7 @@ export function listChanges(activities: readonly Activity[], { traffic }: Writes
  */
 export function selectChanges(changes: readonly DataChange[], texts: readonly string[]): DataChange[] {
   const carried = changes.flatMap((change) =>
-    Array.from(new Set(splitWords(change.text)), (word) => ({ word, change })),
+    Array.from(new Set(splitWords(contentOf(change))), (word) => ({ word, change })),
   );
   const carriers = Map.groupBy(carried, ({ word }) => word);
 
@@ -61,12 +73,24 @@ const listRoundTrip = ({ activity, receiver, answer }: Write): Activity[] =>
 
 const isWrite = (deed: { readonly type: string }): deed is Write => deed.type === 'write';
 
+/** Where a change was sent, arrived and was answered. */
+function listExchange(change: DataChange, { all, traffic }: Writes): Activity[] {
+  const { deed } = change;
+  if (deed.type === 'statement') return [deed.activity];
+  if (traffic.protocolOf(deed.span) !== 'mqtt') return listRoundTrip(deed);
+
+  return all
+    .filter(({ span }) => traffic.messagesIn(span).some((message) => belongsTo(change, span, message)))
+    .slice(0, servingMax)
+    .map(({ activity }) => activity);
+}
+
 /** The activities that carry out some changes: their round trips, and the HTTP requests that they belong to. */
 export function traceChanges(changes: readonly DataChange[], { activities, written }: FollowedPrograms): Set<Activity> {
   // A pool may send a query within the activity of another request.
   const findOwner = (deed: Write | Statement): Activity =>
     (isWrite(deed) && written.findSource(deed)?.activity) || deed.activity;
-  const traced = new Set(changes.flatMap(({ deed }) => (isWrite(deed) ? listRoundTrip(deed) : deed.activity)));
+  const traced = new Set(changes.flatMap((change) => listExchange(change, written)));
   const requests = changes.flatMap(({ deed }) => [
     findOwner(deed).request,
     isWrite(deed) ? deed.receiver?.request : undefined,

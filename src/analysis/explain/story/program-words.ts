@@ -1,3 +1,4 @@
+import { parseNodeId } from '../../../kernel/ids.ts';
 import { interruptedKind } from '../../../kernel/saves.ts';
 import type { Activity, Deed, Statement, Wait, Write } from '../../../programs/causes/activity.ts';
 import { findOwnWait, type Writes } from '../../../programs/causes/writes.ts';
@@ -6,11 +7,11 @@ import { observationWords } from '../step-words.ts';
 /** Puts what programs received and did into the words of their protocols, with the lines of their source. */
 import { fateOf } from './fault-moments.ts';
 import type { MetMessage } from './fault-watch.ts';
-import type { DataChange } from './program-changes.ts';
+import { belongsTo, contentOf, type DataChange } from './program-changes.ts';
 import { fewOf } from './step-moments.ts';
 
 /** The room for a message that its sender's step shows in full. */
-const reminderLettersMax = 32;
+const reminderLettersMax = 40;
 
 const connectionVerbs = {
   connect: 'connects to',
@@ -24,6 +25,14 @@ const describePlace = (wait: Wait | undefined): string => (wait === undefined ? 
 const overlaps = (a: Span, b: Span): boolean =>
   a.connection === b.connection && a.toClient === b.toClient && a.start < b.end && b.start < a.end;
 
+/** A retry may go through another node of the same role, but reaches the same database. */
+function identify(change: DataChange): string {
+  const { deed } = change;
+  const receiver = deed.type === 'write' ? deed.to : deed.activity.node;
+  return `${parseNodeId(deed.activity.node)?.role} ${receiver} ${contentOf(change)}`;
+}
+
+/** The words for the activities of one story. */
 export class ProgramWords {
   readonly #written: Writes;
   readonly #disrupted: readonly MetMessage[];
@@ -41,7 +50,7 @@ export class ProgramWords {
     if (received === undefined) return words;
 
     const { span, from } = received;
-    const content = this.#written.traffic.describe(span, isSenderShown ? reminderLettersMax : undefined);
+    const content = this.#describeSpan(span, isSenderShown ? reminderLettersMax : undefined);
     return `receives ${content}${from === undefined ? '' : ` from ${from}`}`;
   }
 
@@ -66,18 +75,22 @@ export class ProgramWords {
     }
   }
 
+  #describeSpan(span: Span, lettersMax?: number): string {
+    return this.#written.traffic.describe(span, lettersMax, (message) =>
+      this.#changes.some((change) => belongsTo(change, span, message)),
+    );
+  }
+
   #describeWrite(write: Write): string {
     const { to, span } = write;
-    const content = this.#markRepeat(write) + this.#written.traffic.describe(span);
+    const content = this.#markRepeat(write) + this.#describeSpan(span);
     const place = describePlace(this.#written.findSource(write));
     if (to === undefined) return `${span.toClient ? 'answers' : 'sends'} ${content}${place}`;
     return `sends ${content} to ${to}${place}${this.#describeFate(write)}`;
   }
 
-  /** Marks a change that went the same way before. MQTT numbers each delivery, which makes no difference here. */
+  /** Marks a change that a node of the same role has made before, for the same receiver. */
   #markRepeat(deed: Write | Statement): string {
-    const identify = ({ text, deed: one }: DataChange): string =>
-      `${one.type === 'write' ? one.to : one.activity.node} ${text.replace(/(?<= qos=\d) id=\d+(?: dup)?/u, '')}`;
     const index = this.#changes.findIndex((change) => change.deed === deed);
     const earlier = this.#changes.slice(0, Math.max(0, index));
     return earlier.some((change) => identify(change) === identify(this.#changes[index]!)) ? 'AGAIN ' : '';
