@@ -1,0 +1,64 @@
+/** What counts as a credential in texts, in SQL and in the settings of a program, and what does not. */
+import { expect, test } from 'vitest';
+import { Masker } from '../../../src/programs/wire/masker.ts';
+import { describeStatement, type SqlParameters } from '../../../src/programs/wire/sql.ts';
+import { maskerOfText } from '../../../src/scenario/program-secrets.ts';
+
+const masker = new Masker();
+
+// The credentials stand between « and ».
+test.each([
+  'Proxy-Authorization: «Digest user="a", response="b"»\r\nHost: a',
+  'X-Auth-Token: «abc»',
+  'cannot reach postgres://«app:p@ss»@db:5432/app',
+  'cannot reach postgres://«app:cut-sho»…',
+  'GET /a?access_token=«abc»&page=2&key=«AIzaSyA1234567890abcdefgh»',
+  'name=ada&user%5Bpassword%5D=«a+b»&x=1',
+  'name=ada&password=«?a,b»&x=1',
+  '{"clientSecret": "«a \\" b»", "password":«1234», "tokens":«["a]", {"b":1}]»,"n":1}',
+  '{"password":\n  "«cut short»',
+  String.raw`{"body":"{\"password\":\"«a b»\"}"}`,
+  "{ user: 'ada', password: '«a b»' }",
+  'login {password:«two words»,user:ada}',
+  'Content-Disposition: form-data; name="password"\r\n\r\n«a b»\r\n--x',
+  'refused Bearer «abc.123-def» and «eyJhbGciOiJIUzI1NiJ9.e30.abc»',
+  '*2\r\n$4\r\nAUTH\r\n«$3\r\nabc\r\n»*1',
+  'Idempotency-Key: 4f2a\r\nX-Idempotency-Token: 4f2a',
+  'GET http://auth:8080/kv?key=a at token.ts:12',
+  'granted token=33 token_type=bearer hasPassword=true author=ada',
+  'UPDATE users SET password = $1, token = ? WHERE id = $2',
+])('%j', (marked) => {
+  const masked = marked.replaceAll(/«[^»]*»/gu, '***');
+  expect(masker.maskText(marked.replaceAll(/[«»]/gu, ''))).toBe(masked);
+  expect(masker.maskText(masked)).toBe(masked);
+});
+
+test.each<[string, SqlParameters, string]>([
+  ['INSERT INTO t VALUES (?, ?, ?)', ['k', 5n, null], "['k', 5, NULL]"],
+  ['INSERT INTO t ("password_hash", name) VALUES (crypt($1, $2), $3), ($4, $5)', [1, 2, 3, 4, 5], '[***, ***, 3, ***, 5]'],
+  ["INSERT INTO t (name, token) VALUES ('a,b', '«it''s»')", [], ''],
+  ['UPDATE t SET password = lower(?), name = ? WHERE ? = api_key', [1, 2, 3], '[***, 2, ***]'],
+  ['UPDATE t SET secret = :a WHERE id = @b', { ':a': 1, b: 2 }, '[a=***, b=2]'],
+  ['INSERT INTO t VALUES (:password)', { password: 1 }, '[password=***]'],
+  ['INSERT INTO t (a, token) SELECT $1, $2', [1, 2], '[***, ***]'],
+  ['INSERT INTO t (idempotency_key, body) VALUES ($1, $2)', ['k1', '{"token":"a"}'], `['k1', '{"token":"***"}']`],
+])('%s', (marked, parameters, list) => {
+  const shown = describeStatement(marked.replaceAll(/[«»]/gu, ''), parameters, masker);
+  expect(shown).toBe(`${marked.replaceAll(/«[^»]*»/gu, '***')} ${list}`.trim());
+});
+
+test.each(['$$a b$$', '$x$a$$b$x$', String.raw`E'a\'b'`, "/* it's */ 'a'"])('the password %s is masked', (literal) => {
+  expect(describeStatement(`ALTER USER u PASSWORD ${literal} LOGIN`, [], masker)).toMatch(/ '\*\*\*' LOGIN$/u);
+});
+
+test('the secrets of a scenario are masked under any name, also where a text is cut', () => {
+  const own = maskerOfText(`roles:
+  api:
+    program: ./api.ts
+    args: [--token, first-one, --mode, fast]
+    env: { STRIPE_KEY: sk_live_123, URL: 'postgres://shop:p%40ssw0rd@db', PGPASSWORD: postgres, TOKEN_TTL: 3600, DB_PASS: test }
+nodes: { api: 1, postgres: 1 }`)!;
+  expect(own.maskText('first-one sk_live_123 p@ssw0rd test sk_liv…')).toBe('*** *** *** *** ***…');
+  expect(own.maskText('fast shop postgres-00 3600 latest')).toBe('fast shop postgres-00 3600 latest');
+  expect(maskerOfText('roles: { program: ./role.ts }')).toBeUndefined();
+});
