@@ -1,5 +1,5 @@
 /** The calls of a run, for its explanation. Like faults, they come from outside and between the steps. */
-import { calledKind, endedKind, isFinalCall } from '../../faults/calls/plan.ts';
+import { calledKind, callOfAttempt, endedKind, isFinalCall, retriedKind } from '../../faults/calls/plan.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import type { Input } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -8,13 +8,14 @@ import type { Micros } from '../../kernel/time.ts';
 import type { StepLog } from './step-log.ts';
 import { observationWords } from './step-words.ts';
 
-/** The beginning of a call, or its end without an answer. */
+/** The beginning of a call, a retry, or its end without an answer. */
 export type CallMoment = { readonly at: Micros; readonly node: NodeId; readonly words: string };
 
 type WatchedCall = CallMoment & {
   readonly isFinal: boolean;
   /** The step in which its node got it. */
   step?: number;
+  readonly retries: CallMoment[];
   end?: CallMoment & { readonly isAnswer: boolean };
 };
 
@@ -34,7 +35,7 @@ export class CallWatch {
   readonly #calls = new Map<string, WatchedCall>();
 
   input(step: number, { event }: Input): void {
-    const call = event.type === 'operation' ? this.#calls.get(String(event['id'])) : undefined;
+    const call = event.type === 'operation' ? this.#calls.get(callOfAttempt(String(event['id']))) : undefined;
     if (call !== undefined) call.step = step;
   }
 
@@ -42,7 +43,10 @@ export class CallWatch {
     if (phaseWords.has(kind)) this.phases.push({ at, node, words: phaseWords.get(kind)! });
     if (kind === calledKind && this.#calls.size < callsMax) {
       const id = String(data['call']);
-      this.#calls.set(id, { at, node, isFinal: isFinalCall(id), words: observationWords(kind, data) });
+      this.#calls.set(id, { at, node, isFinal: isFinalCall(id), retries: [], words: observationWords(kind, data) });
+    }
+    if (kind === retriedKind) {
+      this.#calls.get(String(data['call']))?.retries.push({ at, node, words: observationWords(kind, data) });
     }
     const call = kind === endedKind ? this.#calls.get(String(data['call'])) : undefined;
     if (call === undefined) return;
@@ -74,9 +78,8 @@ export class CallWatch {
       ? earlier.filter((call) => !call.isFinal || isNamed(call))
       : earlier.filter(isNamed).slice(-fewCalls);
     return shown
-      .flatMap((call): CallMoment[] =>
-        call.end?.isAnswer === false && call.end.at <= failedAt ? [call, call.end] : [call],
-      )
+      .flatMap((call) => [call, ...call.retries.slice(-fewCalls), ...(call.end?.isAnswer === false ? [call.end] : [])])
+      .filter(({ at }) => at <= failedAt)
       .map(({ at, node, words }) => ({ at, node, words }));
   }
 }

@@ -1,4 +1,4 @@
-import { calledKind, endedKind } from '../../faults/calls/plan.ts';
+import { calledKind, endedKind, retriedKind } from '../../faults/calls/plan.ts';
 import { valueText } from '../../judge/first-difference.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
@@ -141,6 +141,9 @@ export function programInputWords(event: InputEvent, traffic?: Traffic): string 
 export function observationWords(kind: string, data: Readonly<Record<string, Value>>): string {
   if (kind === calledKind) {
     return short(`call ${String(data['call'])}: ${String(data['name'])} ${bareText(data['input'])}`);
+  }
+  if (kind === retriedKind) {
+    return short(`${String(data['call'])} is retried: ${bareText(data['reason'] ?? data['outcome'])}`);
   }
   if (kind === logKind) return short(printWords(String(data['line'])));
   if (kind === endedKind) {

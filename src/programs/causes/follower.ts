@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { callOfAttempt } from '../../faults/calls/plan.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { payloadOf, requestIn } from '../../kernel/program-payloads.ts';
@@ -129,7 +130,7 @@ export class Follower {
     if (this.#step === undefined) return;
     const { type, message, from, peer, to, reason, id } = input;
     if (message !== undefined) return this.#receives(String(from), message as ValueMap);
-    if (type === 'operation') this.#begin({ call: String(id) });
+    if (type === 'operation') this.#begin({ call: callOfAttempt(String(id)) });
     else if (type === 'restored') this.#begin({ words: 'starts' });
     else if (type !== 'linkDown' && type !== 'sendRefused') this.#begin({});
     else this.#begin({ words: `loses its link to ${String(peer ?? to)} (${String(reason)})` });

@@ -29,7 +29,7 @@ export class Origin {
 
   /** Whether the program's own code is running, rather than a package or a function of Node that it has called. */
   get isInOwnCode(): boolean {
-    const end = this.#sites().findIndex((site) => site.getFileName() === this.#bundle.filename);
+    const end = this.#sites().findIndex((site) => this.#bundle.has(site.getFileName()));
     const inner = this.#sites().slice(0, end);
     const isInNode = inner.some((site) => /^node:(?!internal\/promise_hooks)/u.test(site.getFileName() ?? ''));
     return !isInNode && this.#places.slice(0, 1).some(isOwn);

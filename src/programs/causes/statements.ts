@@ -1,17 +1,16 @@
 /** Tells a follower of the statements of SQLite, which cross no connection. */
 import { counted } from '../../kernel/plain-words.ts';
-import type { sqliteTap } from '../sqlite/tap.ts';
+import type { sqliteTap, StatementEnd } from '../sqlite/tap.ts';
 import type { Masker } from '../wire/masker.ts';
 import { describeRows, describeStatement, isChange, rowsMax } from '../wire/sql.ts';
 import type { Follower } from './follower.ts';
 
 type Listener = NonNullable<typeof sqliteTap.ran>;
-type Ending = Parameters<ReturnType<Listener>>[0];
 
 /** Rows are shown only with the names of their columns, which tell what to mask. */
 const hasColumns = (row: unknown): row is object => Object.prototype.toString.call(row) === '[object Object]';
 
-function describeEnding(sql: string, { error, rows, changes, inTransaction }: Ending, masker: Masker): string {
+function describeEnding(sql: string, { error, rows, changes, inTransaction }: StatementEnd, masker: Masker): string {
   if (error !== undefined) return `error: ${masker.maskText(error)}`;
 
   const first = rows?.slice(0, rowsMax + 1).filter(hasColumns) ?? [];

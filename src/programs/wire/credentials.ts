@@ -87,7 +87,10 @@ function findSecretFields(text: string): Range[] {
     if (match.index < (found.at(-1)?.[1] ?? 0) || !isSecretName(name)) continue;
 
     const range = findValue(text, match);
-    if (!isHarmless(name, text.slice(...range))) found.push(range);
+    const value = text.slice(...range);
+    // sql.ts masks the parameters and literals of such an expression.
+    const isSql = text.startsWith(' = ', range[0] - 3) && /^(?:[:@][a-z]|[a-z_]+\()/iu.test(value);
+    if (!isSql && !isHarmless(name, value)) found.push(range);
   }
 
   for (const match of text.matchAll(multipartField)) if (isSecretName(match[1]!)) found.push(match.indices![2]!);

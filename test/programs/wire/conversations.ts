@@ -19,9 +19,12 @@ const hello = (standInForTls: 'client' | 'server'): Turn => [
 ];
 
 const packet = (type: string, body = ''): string => type + number(body.length + 4, 4) + body;
-const values = (...all: string[]): string => number(all.length, 2) + all.map((one) => number(one.length, 4) + one).join('');
-const bind = (...all: string[]): string => packet('B', `\0s\0\0\0${values(...all)}\0\0`) + packet('E', '\0\0\0\0\0') + packet('S');
-const columns = (...names: string[]): string => packet('T', number(names.length, 2) + names.map((name) => name + '\0'.repeat(19)).join(''));
+const values = (...all: string[]): string =>
+  number(all.length, 2) + all.map((one) => number(one.length, 4) + one).join('');
+const bind = (...all: string[]): string =>
+  packet('B', `\0s\0\0\0${values(...all)}\0\0`) + packet('E', '\0\0\0\0\0') + packet('S');
+const columns = (...names: string[]): string =>
+  packet('T', number(names.length, 2) + names.map((name) => name + '\0'.repeat(19)).join(''));
 const complete = (tag: string, status = 'I'): string => packet('C', `${tag}\0`) + packet('Z', status);
 const insert = 'INSERT INTO users (name, password) VALUES ($1, $2)';
 
@@ -40,7 +43,11 @@ export const conversations: Record<string, { client: Turn[]; server: Turn[] }> =
     client: [
       hello('client'),
       [
-        http('POST /pay HTTP/1.1', `Authorization: Key ${secret}\r\nIdempotency-Key: k1`, `{"a":5,"token":"${secret}"}`),
+        http(
+          'POST /pay HTTP/1.1',
+          `Authorization: Key ${secret}\r\nIdempotency-Key: k1`,
+          `{"a":5,"token":"${secret}"}`,
+        ),
         'POST /pay {"a":5,"token":"***"} (Idempotency-Key: k1)',
       ],
       [http(`HEAD /a?api_key=${secret}&b=1 HTTP/1.1`, `Cookie: a=${secret}; b=${secret}`), 'HEAD /a?api_key=***&b=1'],
@@ -49,7 +56,10 @@ export const conversations: Record<string, { client: Turn[]; server: Turn[] }> =
     server: [
       hello('server'),
       ['HTTP/1.1 100 Continue\r\n\r\n', '100 Continue'],
-      [`HTTP/1.1 201 Created\r\nTransfer-Encoding: chunked\r\n\r\n${chunks('{"sec', `ret":"${secret}`, '"}', '')}`, '201 Created {"secret":"***"}'],
+      [
+        `HTTP/1.1 201 Created\r\nTransfer-Encoding: chunked\r\n\r\n${chunks('{"sec', `ret":"${secret}`, '"}', '')}`,
+        '201 Created {"secret":"***"}',
+      ],
       [`HTTP/1.1 200 OK\r\nSet-Cookie: id=${secret}\r\nContent-Length: 50\r\n\r\n`, '200 OK'],
       ['HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n', '200 OK'],
       [chunks('data: {"token":'), 'data: {"token":'],
@@ -74,7 +84,10 @@ export const conversations: Record<string, { client: Turn[]; server: Turn[] }> =
       [packet('R', number(0, 4)) + packet('K', secret) + packet('Z', 'I'), 'authenticated'],
       [packet('1') + packet('2') + complete('INSERT 0 1'), 'INSERT 0 1, committed'],
       [complete('INSERT 0 1', 'T'), 'INSERT 0 1'],
-      [columns('id', 'api_key') + packet('D', values('7', secret)) + complete('SELECT 1'), 'SELECT 1 (id=7, api_key=***)'],
+      [
+        columns('id', 'api_key') + packet('D', values('7', secret)) + complete('SELECT 1'),
+        'SELECT 1 (id=7, api_key=***)',
+      ],
       [packet('D', values(secret)) + complete('SELECT 1'), 'SELECT 1'],
       [packet('E', `SERROR\0C23505\0Mduplicate key\0DRow (${secret})\0\0`), 'ERROR 23505 duplicate key'],
     ],
@@ -92,7 +105,10 @@ export const conversations: Record<string, { client: Turn[]; server: Turn[] }> =
   },
   'mqtt 5': {
     client: [
-      [mqtt(0x10, `${string('MQTT')}\u0005\u0002\0\0\u000F\u0016${string(secret)}${string('c1')}`), 'CONNECT c1 clean=true'],
+      [
+        mqtt(0x10, `${string('MQTT')}\u0005\u0002\0\0\u000F\u0016${string(secret)}${string('c1')}`),
+        'CONNECT c1 clean=true',
+      ],
       [mqtt(0xf0, secret), 'AUTH'],
     ],
     server: [[mqtt(0x30, `${string('t')}\u0002\u0001\u0001\0\u00FF`), 'PUBLISH t qos=0 0x00ff (2 bytes)']],
@@ -103,7 +119,11 @@ export const conversations: Record<string, { client: Turn[]; server: Turn[] }> =
       [frame(0x01, '{"passw') + frame(0x89, '') + frame(0x80, `ord":"${secret}"}`), 'ws {"password":"***"}'],
       [frame(0xc1, secret), 'ws (12 compressed bytes)'],
     ],
-    server: [upgraded, [`\u0081\u007E${string('a'.repeat(130))}`, `ws ${'a'.repeat(130)}`], [`\u0088\u0005${number(1000, 2)}bye`, 'ws close 1000 bye']],
+    server: [
+      upgraded,
+      [`\u0081\u007E${string('a'.repeat(130))}`, `ws ${'a'.repeat(130)}`],
+      [`\u0088\u0005${number(1000, 2)}bye`, 'ws close 1000 bye'],
+    ],
   },
   'mqtt in websocket': {
     client: [upgrade, [frame(0x82, connect.slice(0, -12)) + frame(0x82, secret), 'CONNECT c1 clean=false login=***']],

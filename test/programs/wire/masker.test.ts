@@ -35,7 +35,11 @@ test.each([
 
 test.each<[string, SqlParameters, string]>([
   ['INSERT INTO t VALUES (?, ?, ?)', ['k', 5n, null], "['k', 5, NULL]"],
-  ['INSERT INTO t ("password_hash", name) VALUES (crypt($1, $2), $3), ($4, $5)', [1, 2, 3, 4, 5], '[***, ***, 3, ***, 5]'],
+  [
+    'INSERT INTO t ("password_hash", name) VALUES (crypt($1, $2), $3), ($4, $5)',
+    [1, 2, 3, 4, 5],
+    '[***, ***, 3, ***, 5]',
+  ],
   ["INSERT INTO t (name, token) VALUES ('a,b', '«it''s»')", [], ''],
   ['UPDATE t SET password = lower(?), name = ? WHERE ? = api_key', [1, 2, 3], '[***, 2, ***]'],
   ['UPDATE t SET secret = :a WHERE id = @b', { ':a': 1, b: 2 }, '[a=***, b=2]'],

@@ -1,5 +1,5 @@
 /** The decoders show the same messages however a stream is divided, keep credentials back, and survive any bytes. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isPrintable } from '../../../src/kernel/plain-words.ts';
 import { Masker } from '../../../src/programs/wire/masker.ts';
@@ -14,7 +14,7 @@ const cases = Object.entries(conversations);
 function send(streams: readonly string[], sizesBytes: readonly number[], masker = new Masker()) {
   const segments = [];
   for (const [side, stream] of streams.entries()) {
-    for (let offset = 0; offset < stream.length; ) {
+    for (let offset = 0; offset < stream.length;) {
       const sizeBytes: number = sizesBytes[segments.length % sizesBytes.length]!;
       const bytes = Buffer.from(stream.slice(offset, offset + sizeBytes), 'latin1');
       segments.push({ connection: 'c', toClient: side === 1, ack: 0, offset, bytes });

@@ -1,0 +1,20 @@
+// Its pool has one connection, so a query is often sent when another request ends.
+import Fastify from 'fastify';
+import pg from 'pg';
+
+const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, max: 1 });
+pool.on('error', () => {});
+const app = Fastify();
+
+app.post('/payments', async ({ body }) => {
+  await pool.query('INSERT INTO payments (item, token) VALUES ($1, $2)', [body.item, body.token]);
+  return { paid: body.item };
+});
+
+app.get('/payments', async () => {
+  const { rows } = await pool.query('SELECT item FROM payments');
+  return rows.map(({ item }) => item);
+});
+
+await app.listen({ port: 80, host: '0.0.0.0' });
+setInterval(() => pool.query('SELECT 1').catch(() => {}), Number(process.env.CHECK_MS));

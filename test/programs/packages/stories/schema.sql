@@ -1,0 +1,1 @@
+CREATE TABLE payments (item text, token text);
