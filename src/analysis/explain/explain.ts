@@ -130,14 +130,12 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   if (signal.aborted) return { kind: 'interrupted' };
   const about = { verdict, ...failure, trace, forgotten: seen.log.forgotten, needs };
   const explanation = { ...about, ...tell(request, seen, about, focus) };
-  return { kind: 'told', explanation: traffic === undefined ? explanation : maskExplanation(explanation, traffic) };
+  return { kind: 'told', explanation: { ...explanation, finding: maskFinding(finding, traffic) } };
 }
 
-/** Masks the parts that do not come through a witness. The name of the property identifies the failure, and stays. */
-function maskExplanation(explanation: Explanation, { masker }: Traffic): Explanation {
-  const { finding, story } = explanation;
-  const masked = { ...masker.maskValue(finding), property: finding.property };
-  return { ...explanation, finding: masked, story: masker.maskValue(story) };
+/** The name of the property identifies the failure, and stays. */
+function maskFinding(finding: Finding, traffic: Traffic | undefined): Finding {
+  return traffic === undefined ? finding : { ...traffic.masker.maskValue(finding), property: finding.property };
 }
 
 /** Where the window of full steps begins, if it is to end with a given step. */

@@ -23,8 +23,7 @@ const linesPerFault = 6;
 const programEffectLinesMax = 8;
 
 const programLimits = {
-  followed:
-    'in programs the story follows messages, promises, timers and callbacks, but not what one step leaves in a variable or a file for another',
+  followed: 'in programs the story does not follow what one step leaves in a variable or a file for another',
   unfollowed: 'a program ran differently when its promises were followed, so the story has only messages and timers',
 };
 
@@ -63,7 +62,7 @@ function headLines(explanation: Explanation, { scenario, seed }: WhyNames): stri
   const firstLines = story.programs === undefined ? [firstLine] : folded(firstLine, '    ', false);
   const head = [
     ...title,
-    ...(finding.timeline === undefined ? firstLines : wrapped(finding.message, '  ', 3)),
+    ...(finding.timeline === undefined ? firstLines : wrapped(finding.message.replaceAll('\n', ' '), '  ', 3)),
     ...timelineLines(finding.timeline),
     ...(standstill === null ? [] : standstillLines(standstill)),
     ...needLines(needs).flatMap((line) => wrapped(line, '  ', 10)),
@@ -174,9 +173,16 @@ function momentLines(
 function folded(line: string, indent: string, isKeptWhole: boolean): string[] {
   if (line.length <= reportColumnsMax) return [line];
   const phrase = Math.max(
-    ...[' (was ', ' (took ', ' (delayed ', ' (duplicated ', ' from ', ' to ', ' until '].map((start) =>
-      line.lastIndexOf(start, reportColumnsMax),
-    ),
+    ...[
+      ' (was ',
+      ' (took ',
+      ' (delayed ',
+      ' (duplicated ',
+      ' from ',
+      ' to ',
+      ' until ',
+      ...(isKeptWhole ? [' at '] : []),
+    ].map((start) => line.lastIndexOf(start, reportColumnsMax)),
   );
   const end = phrase > 0.7 * reportColumnsMax ? phrase : line.lastIndexOf(' ', reportColumnsMax);
   if (!isKeptWhole) return end <= indent.length ? [line] : [line.slice(0, end), indent + line.slice(end + 1)];

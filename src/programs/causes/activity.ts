@@ -21,6 +21,8 @@ export interface Wait {
   readonly earlier: readonly Wait[];
   /** The length of the longest chain of `earlier`. */
   readonly depth: number;
+  /** Whether a promise was settled here, as by the end of an async function. */
+  readonly isSettlement?: true;
 }
 
 /** The writes in a row to one connection, or a datagram. */

@@ -128,12 +128,11 @@ export class Follower {
 
   takes(input: MachineInput): void {
     if (this.#step === undefined) return;
-    const { type, message, from, peer, to, reason, id } = input;
+    const { type, message, from, id } = input;
     if (message !== undefined) return this.#receives(String(from), message as ValueMap);
     if (type === 'operation') this.#begin({ call: callOfAttempt(String(id)) });
     else if (type === 'restored') this.#begin({ words: 'starts' });
-    else if (type !== 'linkDown' && type !== 'sendRefused') this.#begin({});
-    else this.#begin({ words: `loses its link to ${String(peer ?? to)} (${String(reason)})` });
+    else this.#begin({});
   }
 
   #receives(from: NodeId, message: ValueMap): void {
@@ -305,7 +304,7 @@ export class Follower {
     const wait = this.waits();
     if (wait === undefined) return;
 
-    this.#settlers.set(promise, wait);
+    this.#settlers.set(promise, { ...wait, isSettlement: true });
     const made = this.#promises.get(promise)?.made;
     if (made !== undefined) this.#waits.settle(made);
   }

@@ -126,11 +126,12 @@ function tapCallbacks(taps: Taps, follower: Follower): void {
   );
 }
 
-/** Each end of a connection is told to end once, by the first of its reasons. */
+/** Only the first reason for the end of a connection is noted, and not the end of its process. */
 function tapConnections(taps: Taps, follower: Follower): void {
   const ended = new WeakSet<Connection>();
+  let isProcessEnding = false;
   const close = (connection: Connection, type: 'close' | 'reset'): void => {
-    if (!ended.has(connection)) follower.changesConnection(type, connection.route);
+    if (!ended.has(connection) && !isProcessEnding) follower.changesConnection(type, connection.route);
     ended.add(connection);
   };
   const lose = (connection: Connection, reason: string): void => {
@@ -138,6 +139,8 @@ function tapConnections(taps: Taps, follower: Follower): void {
     ended.add(connection);
   };
 
+  taps.before(Tcp.prototype, 'closeAll', () => (isProcessEnding = true));
+  taps.after(Tcp.prototype, 'closeAll', () => (isProcessEnding = false));
   taps.after(Tcp.prototype, 'open', (_, opened) => {
     if (opened instanceof Connection) follower.changesConnection('connect', opened.route);
   });

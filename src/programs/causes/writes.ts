@@ -79,7 +79,12 @@ export class Writes {
    */
   findSource(write: Write): Wait | undefined {
     const { span, wait } = write;
-    if (span.toClient) return findOwnWait(wait);
+    if (span.toClient) {
+      // V8 places the rejection of an async function at its last statement, which may not have run.
+      const handler = findOwnWait(wait);
+      const isError = this.traffic.messagesIn(span).some(({ summary }) => /^[45]\d\d /u.test(summary));
+      return isError && handler?.isSettlement === true ? undefined : handler;
+    }
 
     const protocol = this.traffic.protocolOf(span);
     const caller = protocol === 'postgres' || protocol === 'http' ? findCaller(write) : undefined;

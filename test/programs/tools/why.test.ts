@@ -127,5 +127,5 @@ limits: { virtualTime: 3s }
   expect(text, stderr).toContain(
     'receives `PUT /a/v1` → answers `200 OK` at store.ts:6; calls fsync at store.ts:7 (still pending)',
   );
-  expect(text).toContain('but not what one step leaves in a variable or a file for another');
+  expect(text).toContain('does not follow what one step leaves in a variable or a file for another');
 });

@@ -1,3 +1,4 @@
+import { callOfAttempt } from '../../../faults/calls/plan.ts';
 import type { Finding } from '../../../judge/verdict.ts';
 import { isUnblockEvent } from '../../../kernel/program-chart.ts';
 import { partedFields, shapeOf } from '../../../kernel/program-lines.ts';
@@ -10,24 +11,20 @@ import type { StepLog } from '../step-log.ts';
  * The steps of programs in a story. From the facts it goes back along messages, timers, callbacks and promises, so that
  * requests which only ran at the same time are left out. What passes through a plain variable is not seen.
  */
-import type { MetMessage } from './fault-watch.ts';
 import { rankOf, type Moment, type Reason } from './moments.ts';
 import { listChanges, selectChanges, traceChanges } from './program-changes.ts';
 import { counterpartsOf } from './program-counterparts.ts';
 import type { FollowedPrograms } from './program-watch.ts';
-import { ProgramWords } from './program-words.ts';
+import { ProgramWords, type DeliverySources } from './program-words.ts';
 import { leavesOf, sketchOf } from './sketches.ts';
 
-export interface ProgramSources {
-  readonly programs: FollowedPrograms;
+export interface ProgramSources extends DeliverySources {
   readonly finding: Finding;
   readonly facts: readonly number[];
   readonly watches: ReadonlySet<string>;
   readonly property?: Property | undefined;
   readonly log: StepLog;
   readonly endAt: Micros;
-  /** Those that a fault or the network disrupted. */
-  readonly messages: readonly MetMessage[];
 }
 
 type Calls = ReadonlySet<string | undefined>;
@@ -48,7 +45,7 @@ function factsOf({ programs, finding, facts, watches, log }: ProgramSources, cal
   const { activities, crashed } = programs;
   const isNamed = (deed: Deed): boolean =>
     deed.type === 'answer'
-      ? calls.size === 0 || calls.has(deed.call)
+      ? calls.size === 0 || calls.has(callOfAttempt(deed.call))
       : deed.type === 'record' && watches.has(deed.kind);
   return facts.flatMap((fact) => {
     const step = log.step(fact);
@@ -63,19 +60,18 @@ function factsOf({ programs, finding, facts, watches, log }: ProgramSources, cal
 }
 
 /** The calls that show why a history is not linearizable. */
-function namedCalls({ programs: { activities }, finding: { timeline } }: ProgramSources): Calls {
-  const isNamed = ({ node, at }: Activity): boolean =>
-    timeline?.calls.some((call) => call.node === node && call.calledAt === at) === true;
-  const calls = new Set(activities.filter((one) => one.trigger === undefined && isNamed(one)).map(({ call }) => call));
-  calls.delete(undefined);
-  return calls;
+function namedCalls({ programs, finding: { timeline } }: ProgramSources): Calls {
+  const named = programs.calls.filter(({ node, at }) =>
+    timeline?.calls.some((call) => call.node === node && call.calledAt === at),
+  );
+  return new Set(named.map(({ id }) => id));
 }
 
 function requestsAndAnswersOf(calls: Calls, activities: readonly Activity[]): Activity[] {
   return activities.filter(
     ({ call, request, sequence, deeds }) =>
       (calls.has(call) && request?.sequence === sequence) ||
-      deeds.some((deed) => deed.type === 'answer' && calls.has(deed.call)),
+      deeds.some((deed) => deed.type === 'answer' && calls.has(callOfAttempt(deed.call))),
   );
 }
 
@@ -122,6 +118,15 @@ function addCauses(chosen: Chosen, words: ProgramWords, mainDistanceMax: number)
       }
     }
     nearest = next;
+  }
+}
+
+/** Adds what some activities reacted to within their own steps, such as a timer or the end of a connection. */
+function addInputs(chosen: Chosen, activities: Iterable<Activity>): void {
+  for (const { trigger, sequence } of activities) {
+    for (let cause = trigger; cause?.sequence === sequence; cause = cause.trigger) {
+      if (!chosen.has(cause)) chosen.set(cause, 'related');
+    }
   }
 }
 
@@ -190,7 +195,8 @@ function describeStep(own: readonly Activity[], chosen: Chosen, isRival: boolean
 
   const resumed = own.findLast(({ resumes }) => resumes !== undefined);
   const waiter = resumed?.waiter ?? resumed?.trigger;
-  const resumes = resumed === undefined ? [] : [`step ${waiter?.sequence} resumes at ${resumed.resumes}`];
+  const isKnown = inputs.includes(`timer set at ${resumed?.resumes} fires`);
+  const resumes = resumed === undefined || isKnown ? [] : [`step ${waiter?.sequence} resumes at ${resumed.resumes}`];
 
   const input = (isRival ? 'meanwhile: ' : '') + ([...inputs.slice(-2), ...resumes].join(', ') || 'goes on');
   const effects = [...new Set(own.flatMap(({ deeds }) => deeds.flatMap((deed) => words.describeDeed(deed))))];
@@ -206,7 +212,7 @@ function addLosses(moment: Moment, { losses }: FollowedPrograms): Moment {
 
 /** The moments of a story, with those of programs told in their own terms. */
 export function withProgramMoments(moments: readonly Moment[], sources: ProgramSources): Moment[] {
-  const { finding, watches, messages, endAt } = sources;
+  const { finding, watches, endAt } = sources;
   const activities = sources.programs.activities.filter(({ at }) => at <= endAt);
   const programs = { ...sources.programs, activities };
 
@@ -214,11 +220,13 @@ export function withProgramMoments(moments: readonly Moment[], sources: ProgramS
   const chosen = chooseNamed(moments, { ...sources, programs });
   const facts = [...chosen.keys()].filter((one) => chosen.get(one) === 'fact');
   const changes = selectChanges(listChanges(activities, programs.written), listFailureTexts(finding, facts, watches));
-  for (const one of traceChanges(changes, programs)) if (!chosen.has(one)) chosen.set(one, 'value');
+  const traced = traceChanges(changes, programs);
 
-  // Where the changes are known, farther causes are mostly earlier requests of the same client.
-  const words = new ProgramWords(programs.written, messages, changes);
+  // Where the changes are known, the farther causes of the facts are mostly earlier requests of the same client.
+  const words = new ProgramWords(sources, changes);
   addCauses(chosen, words, changes.length > 0 ? 1 : mainDistance);
+  for (const one of traced) if ((chosen.get(one) ?? 'related') === 'related') chosen.set(one, 'value');
+  addInputs(chosen, traced);
   const rivals = addRequests(chosen, activities);
 
   const restarts = new Set(moments.filter(({ reason }) => reason === 'effect').map(({ event }) => event));

@@ -1,3 +1,4 @@
+import { calledKind } from '../../../faults/calls/plan.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Activity } from '../../../programs/causes/activity.ts';
@@ -13,6 +14,10 @@ export interface FollowedPrograms {
   readonly activities: readonly Activity[];
   readonly written: Writes;
   readonly crashed: Activity | undefined;
+  /** The calls of the scenario. A program that is blocked gets them later. */
+  readonly calls: readonly { readonly id: string; readonly at: Micros; readonly node: NodeId }[];
+  /** The attempts of calls whose answers have left their programs. */
+  readonly answered: ReadonlySet<string>;
   /** What losses of power took from files. */
   readonly losses: readonly { readonly at: Micros; readonly node: NodeId; readonly lost: readonly string[] }[];
 }
@@ -36,6 +41,8 @@ export async function followPrograms(
   const { tapPrograms } = await import('../../../programs/causes/taps.ts');
   const follower = new Follower(masker);
   const losses: FollowedPrograms['losses'][number][] = [];
+  const calls: FollowedPrograms['calls'][number][] = [];
+  const answered = new Set<string>();
   const progress = { isSame: true, isOver: false };
   const ignore = (): void => {};
   const witness: Witness = {
@@ -46,10 +53,13 @@ export async function followPrograms(
       if (sequence <= last && isInWindow) progress.isSame &&= known?.node === node && known.at === at;
       progress.isOver ||= sequence >= last;
     },
-    observed: ({ at, node, kind, data: { lost } }) => {
+    observed: ({ at, node, kind, data: { lost, call } }) => {
+      if (kind === calledKind) calls.push({ id: String(call), at, node });
       if (kind === 'world-killed' && Array.isArray(lost)) losses.push({ at, node, lost: lost.map(String) });
     },
-    command: ignore,
+    command: (_step, _node, command) => {
+      if (command.type === 'answer' || command.type === 'decline') answered.add(command.id);
+    },
     fate: ignore,
     hit: ignore,
   };
@@ -59,5 +69,5 @@ export async function followPrograms(
 
   follower.finish();
   const { activities, written, crashed } = follower;
-  return { nodes, activities, written, crashed, losses };
+  return { nodes, activities, written, crashed, calls, answered, losses };
 }

@@ -2,16 +2,27 @@ import { parseNodeId } from '../../../kernel/ids.ts';
 import { interruptedKind } from '../../../kernel/saves.ts';
 import type { Activity, Deed, Statement, Wait, Write } from '../../../programs/causes/activity.ts';
 import { findOwnWait, type Writes } from '../../../programs/causes/writes.ts';
-import { quote, type Span } from '../../../programs/wire/traffic.ts';
+import { quote, type Span, type Traffic } from '../../../programs/wire/traffic.ts';
 import { observationWords } from '../step-words.ts';
+import type { FollowedPrograms } from './program-watch.ts';
 /** Puts what programs received and did into the words of their protocols, with the lines of their source. */
 import { fateOf } from './fault-moments.ts';
-import type { MetMessage } from './fault-watch.ts';
+import type { FaultWatch, MetMessage } from './fault-watch.ts';
 import { belongsTo, contentOf, type DataChange } from './program-changes.ts';
 import { fewOf } from './step-moments.ts';
 
+/** What is known of the ways that writes took. */
+export interface DeliverySources {
+  readonly programs: FollowedPrograms;
+  /** The messages that a fault or the network disrupted. */
+  readonly messages: readonly MetMessage[];
+  readonly hits: FaultWatch;
+  /** The bytes that left their nodes. */
+  readonly traffic?: Traffic | undefined;
+}
+
 /** The room for a message that its sender's step shows in full. */
-const reminderLettersMax = 40;
+const reminderLettersMax = 24;
 
 const connectionVerbs = {
   connect: 'connects to',
@@ -35,13 +46,13 @@ function identify(change: DataChange): string {
 /** The words for the activities of one story. */
 export class ProgramWords {
   readonly #written: Writes;
-  readonly #disrupted: readonly MetMessage[];
+  readonly #sources: DeliverySources;
   readonly #changes: readonly DataChange[];
 
   /** `changes` are those that the failure is about. */
-  constructor(written: Writes, disrupted: readonly MetMessage[], changes: readonly DataChange[]) {
-    this.#written = written;
-    this.#disrupted = disrupted;
+  constructor(sources: DeliverySources, changes: readonly DataChange[]) {
+    this.#written = sources.programs.written;
+    this.#sources = sources;
     this.#changes = changes;
   }
 
@@ -51,7 +62,7 @@ export class ProgramWords {
 
     const { span, from } = received;
     const content = this.#describeSpan(span, isSenderShown ? reminderLettersMax : undefined);
-    return `receives ${content}${from === undefined ? '' : ` from ${from}`}`;
+    return `receives ${content}${from === undefined || (isSenderShown && this.#changes.length > 0) ? '' : ` from ${from}`}`;
   }
 
   describeDeed(deed: Deed): string[] {
@@ -85,8 +96,8 @@ export class ProgramWords {
     const { to, span } = write;
     const content = this.#markRepeat(write) + this.#describeSpan(span);
     const place = describePlace(this.#written.findSource(write));
-    if (to === undefined) return `${span.toClient ? 'answers' : 'sends'} ${content}${place}`;
-    return `sends ${content} to ${to}${place}${this.#describeFate(write)}`;
+    const verb = to === undefined && span.toClient ? 'answers' : 'sends';
+    return `${verb} ${content}${to === undefined ? '' : ` to ${to}`}${place}${this.#describeFate(write)}`;
   }
 
   /** Marks a change that a node of the same role has made before, for the same receiver. */
@@ -96,8 +107,24 @@ export class ProgramWords {
     return earlier.some((change) => identify(change) === identify(this.#changes[index]!)) ? 'AGAIN ' : '';
   }
 
-  #describeFate({ span, receiver }: Write): string {
-    const met = this.#disrupted.filter((message) => message.span !== undefined && overlaps(message.span, span));
+  /** A step that waits for its disk takes time, and its later output is lost if the node dies meanwhile. */
+  #hasLeft({ to, span, receiver }: Write): boolean {
+    const { programs, traffic } = this.#sources;
+    if (to !== undefined) return receiver !== undefined || traffic?.messagesIn(span).length !== 0;
+    return receiver?.deeds.every((deed) => deed.type !== 'answer' || programs.answered.has(deed.call)) ?? true;
+  }
+
+  #describeFate(write: Write): string {
+    const { span, receiver, activity } = write;
+    const { hits, messages } = this.#sources;
+    if (!this.#hasLeft(write)) {
+      const death = hits.strikes.find(
+        ({ isDeath, node, after }) => isDeath && node === activity.node && after >= activity.sequence,
+      );
+      if (death !== undefined) return `, which NEVER LEAVES (fault ${death.fault} stops the node first)`;
+    }
+
+    const met = messages.filter((message) => message.span !== undefined && overlaps(message.span, span));
     const faults = fewOf(met.flatMap((message) => [...message.faults]));
     if (receiver === undefined && met.length > 0) return `, which NEVER ARRIVES${faults && ` (fault ${faults})`}`;
     if (faults === '') return '';

@@ -102,7 +102,10 @@ export function buildStory(sources: Sources): Story {
     ...describeRandomLosses(messages, disputed, sources.cut),
   ].sort((a, b) => a.at - b.at);
 
-  const story = { disputed: disputed.values.map(({ words }) => words), moments };
+  const story = {
+    disputed: disputed.values.map(({ words }) => sources.traffic?.masker.maskText(words) ?? words),
+    moments,
+  };
   if (programs === undefined) return story;
   return { ...story, moments: withProgramMoments(moments, { ...sources, programs, messages }), programs: 'followed' };
 }

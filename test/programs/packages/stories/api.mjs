@@ -1,8 +1,8 @@
 // Its pool has one connection, so a query is often sent when another request ends.
 import Fastify from 'fastify';
-import pg from 'pg';
+import { Pool } from 'pg';
 
-const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, max: 1 });
+const pool = new Pool({ connectionString: process.env.DATABASE_URL, max: 1 });
 pool.on('error', () => {});
 const app = Fastify();
 
