@@ -1,6 +1,6 @@
 /** Node's own loaders of CommonJS and ES modules, over the files of an image. */
 import { pathToFileURL } from 'node:url';
-import { isImage } from '../../program.ts';
+import { isImage, programFolder, type Image } from '../../program.ts';
 import { lent, refuser } from '../../runtime/binding.ts';
 import { refusals } from '../../runtime/refusals.ts';
 import { required } from '../../runtime/required.ts';
@@ -18,9 +18,12 @@ interface ModuleClass {
   ['_resolveFilename'](name: string, parent?: CommonJsModule, ...rest: unknown[]): string;
 }
 
-interface Resolver {
-  defaultResolve(name: string, context: { parentURL?: string }): { url: string; format?: string | null };
+interface Resolution {
+  readonly url: string;
+  readonly format?: string | null;
 }
+
+type Resolve = (name: string, context: { parentURL?: string; conditions?: readonly string[] }) => Resolution;
 
 /** A part of Node's loaders that reads files. */
 function loadPart<Shape extends object>(runtime: Runtime, id: string): Shape {
@@ -32,7 +35,8 @@ function loadPart<Shape extends object>(runtime: Runtime, id: string): Shape {
 
 /** The file that TypeScript's rules find for a name, where Node's find none. */
 function findAlias(runtime: Runtime, importer: string | undefined, name: string): string | undefined {
-  const aliases = imageOf(runtime).aliases[pathOf(importer ?? '')] ?? {};
+  if (!importer || importer.includes('/node_modules/')) return undefined;
+  const aliases = imageOf(runtime).aliases[pathOf(importer)] ?? {};
   return Object.hasOwn(aliases, name) ? aliases[name] : undefined;
 }
 
@@ -59,9 +63,38 @@ function commonJsLoader(runtime: Runtime, id: string): object {
 const telemetryFolder = '/node_modules/@nestjs/observe/';
 const idleThreadUrl = 'data:text/javascript,export class Worker { on() {} unref() {} async terminate() {} }';
 
+const packagesUrl = `file://${programFolder}/node_modules/`;
+const resolutionsByImage = new WeakMap<Image, Map<string, Resolution>>();
+
+/** Packages cannot change, so all processes share what one package's name of another resolves to. */
+function withSharedResolutions(runtime: Runtime, resolve: Resolve): Resolve {
+  const { process } = runtime;
+  const resolutions = resolutionsByImage.get(imageOf(runtime)) ?? new Map<string, Resolution>();
+  resolutionsByImage.set(imageOf(runtime), resolutions);
+
+  return (name, context) => {
+    if (!context.parentURL?.startsWith(packagesUrl)) return resolve(name, context);
+    const key = `${context.parentURL} ${name} ${context.conditions?.join()}`;
+    if (resolutions.has(key)) return { ...resolutions.get(key)! };
+
+    // Otherwise only the first process would warn of an outdated package.json.
+    const wasSet = Object.hasOwn(process, 'noDeprecation');
+    const { noDeprecation } = process;
+    process.noDeprecation = true;
+    try {
+      const found = resolve(name, context);
+      if (found.url.startsWith(packagesUrl)) resolutions.set(key, { ...found });
+      return { ...found };
+    } finally {
+      if (wasSet) Object.assign(process, { noDeprecation });
+      else delete process.noDeprecation;
+    }
+  };
+}
+
 function moduleResolver(runtime: Runtime, id: string): object {
-  const resolver = loadPart<Resolver>(runtime, id);
-  const { defaultResolve } = resolver;
+  const resolver = loadPart<{ defaultResolve: Resolve }>(runtime, id);
+  const defaultResolve = withSharedResolutions(runtime, resolver.defaultResolve);
   resolver.defaultResolve = (name, context) => {
     if (name.endsWith('worker_threads') && context.parentURL?.includes(telemetryFolder)) {
       runtime.machine.note('the thread of @nestjs/observe is not simulated, so it uploads no telemetry');

@@ -31,11 +31,9 @@ function evaluateWithAwait({ library }: Runtime, evaluate: () => unknown): unkno
   wrapped.catch(ignore);
 
   const { prototype } = library.primordials.Promise;
-  // oxlint-disable-next-line unicorn/no-thenable -- The object is the prototype of promises.
-  const method = 'then';
-  const original = Object.getOwnPropertyDescriptor(prototype, method)!;
+  const original = Object.getOwnPropertyDescriptor(prototype, 'then')!;
   const readers: object[] = [];
-  Object.defineProperty(prototype, method, {
+  Object.defineProperty(prototype, 'then', {
     get(this: object): undefined {
       return void readers.push(this);
     },
@@ -43,7 +41,7 @@ function evaluateWithAwait({ library }: Runtime, evaluate: () => unknown): unkno
   try {
     evaluate();
   } finally {
-    Object.defineProperty(prototype, method, original);
+    Object.defineProperty(prototype, 'then', original);
   }
   return readers[0];
 }

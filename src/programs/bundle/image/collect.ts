@@ -32,6 +32,9 @@ const sideFolderPattern = /^(?:tests?|examples?|bench(?:marks?)?|docs?|browser|c
 /** Large tools that packages mention, and Orrery, which a project's properties import. */
 const tools = new Set(['typescript', 'ts-node', 'orrery']);
 
+/** What `require` may add to the name of a built file. */
+const builtEndings = ['', '.js', `${sep}index.js`];
+
 const addonLoaderPattern = /node_modules\/(?:bindings|node-gyp-build(?:-optional-packages)?)\/[\w-]+\.js$/u;
 /** Stands in for the packages that search the disk for an addon. */
 const addonLoaderCode = `module.exports = (name) => require(require('path').resolve('/', name.bindings ?? name)
@@ -74,7 +77,7 @@ export class Collector {
   readonly contents: Contents;
   /** Set once the files that follow may never be loaded. Their mistakes then count only if they are. */
   isGuessing = false;
-  /** The packages that were named so far. */
+  /** The packages whose first files were named so far. */
   readonly named = new Set<string>();
   readonly #sources: Sources;
   readonly #outputPaths: ReadonlyMap<string, string>;
@@ -223,7 +226,6 @@ export class Collector {
   #takeInstalled(importer: string, name: string): boolean {
     const folder = findPackage(dirname(importer), name);
     if (folder === undefined) return false;
-    this.named.add(name);
     if (this.#isNew(`installed ${folder}`)) {
       this.contents.addLink(folder);
       this.#takeFolder(realpathSync(folder));
@@ -237,14 +239,16 @@ export class Collector {
     const named = packageOfName(name);
     const isMissing = named !== undefined && !this.#takeInstalled(importer, named);
     if (isMissing && use === 'quoted') return;
+    if (name === named) this.named.add(name);
 
     const { outputs, inputs } = this.#sources;
     const source = outputs.get(importer)?.source ?? importer;
-    const beside = resolve(dirname(importer), name);
-    if (name.startsWith('.') && outputs.has(beside)) {
+    const candidates = builtEndings.map((ending) => resolve(dirname(importer), name) + ending);
+    const built = name.startsWith('.') ? candidates.find((path) => outputs.has(path)) : undefined;
+    if (built !== undefined) {
       // The build has copied this file, so an edit of its original must be noticed.
       if (name.endsWith('.json')) inputs.add(resolve(dirname(source), name));
-      return void this.#waiting.push(beside);
+      return void this.#waiting.push(built);
     }
 
     const uses = use === 'quoted' ? (['import', 'require'] as const) : [use];

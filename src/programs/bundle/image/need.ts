@@ -25,7 +25,7 @@ const loaderMemberPattern = new RegExp(
   'u',
 );
 /** Views of Express, `require` as a value, and the members of `module` that a script leaves empty. */
-const ownNeedPattern = /['"]view engine['"]|[(,=] *require *[),;]|\bmodule\.(?:children|paths)\b/u;
+const ownNeedPattern = /['"]view engine['"]|(?:\.\w+\(|= *)require *[),;\n]|\bmodule\.(?:children|paths)\b/u;
 const listingPattern = /\b(?:readdir|opendir|glob)(?:Sync)?\b/u;
 
 function usesLoader(path: string): boolean {

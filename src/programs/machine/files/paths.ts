@@ -8,7 +8,11 @@ export class FileError extends Error {
   readonly syscall: string | undefined;
 
   constructor(code: string, syscall?: string) {
+    // A search for a module fails thousands of times, and the program gets an error with a stack of its own.
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
     super(code);
+    Error.stackTraceLimit = stackTraceLimit;
     this.code = code;
     this.syscall = syscall;
   }

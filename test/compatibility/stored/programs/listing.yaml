@@ -1,0 +1,6 @@
+name: listing
+roles:
+  lister: { program: ./lister.bundle }
+nodes: { lister: 1 }
+expect:
+  - sometimes: program-exited

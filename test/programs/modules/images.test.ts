@@ -1,0 +1,199 @@
+/** What an image holds, how it starts, and how it is kept. */
+import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { findCode, type ProgramCode } from '../../../src/programs/bundle/find.ts';
+import { programLimits } from '../../../src/programs/limits.ts';
+import { isImage } from '../../../src/programs/program.ts';
+import { verdictLineOf } from '../../end-to-end/orrery-process.ts';
+import { orreryHere } from '../../support/orrery-here.ts';
+import { folderWith } from '../../support/programs.ts';
+import { storedProject } from '../../support/stored-project.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { repositoryRoot } from '../../tidy/sources.ts';
+import { printedAlone } from '../alone.ts';
+import { decoratedPattern, decoratedProject, type Files } from './projects.ts';
+
+const printedBy = async (...path: string[]): Promise<string> => (await printedAlone(join(...path))).join('\n');
+const codeOf = async (program: string): Promise<ProgramCode> => (await findCode(program, [], new Set())) as ProgramCode;
+
+function link(folder: string, name: string, target: string): void {
+  mkdirSync(dirname(join(folder, name)), { recursive: true });
+  symlinkSync(target, join(folder, name));
+}
+
+const scenarioWith = (words: string): string =>
+  `name: s\nroles: { app: { ${words} } }\nnodes: { app: 1 }\nexpect: [{ sometimes: program-exited }]`;
+
+async function run(folder: string, file = 's.yaml') {
+  const { stdout, stderr } = await orreryHere(['run', file, '--no-report', '--out', 'run'], { folder });
+  return { line: verdictLineOf(stdout), words: stderr.replaceAll(/\s+/gu, ' ') };
+}
+
+const listing: Files = {
+  'package.json': '{}',
+  'index.js': "for (const name of require('fs').readdirSync('routes')) require(__dirname + '/routes/' + name);",
+  'routes/a.js': "console.log('a');",
+  's.yaml': scenarioWith('program: .'),
+};
+
+test.each([
+  "require('fs'); // require(name)",
+  'console.log(\'use require() or require("fs")\');',
+  'class Keys { import(key) {} require(name) {} }; new Keys().require(1);',
+  '(function (require) { require(process.title); })(String);',
+  "require('module').createRequire(__filename)('fs');",
+])('%s stays one script', async (main) => {
+  expect(isImage((await codeOf(join(folderWith({ 'main.js': main }), 'main.js'))).bundle)).toBe(false);
+});
+
+function projectWithScripts(scripts: object): string {
+  const folder = folderWith({
+    'package.json': JSON.stringify({ scripts }),
+    'server.js': 'console.log(process.argv.slice(2).join("|"), process.env.MODE, globalThis.first);',
+    'first.js': 'globalThis.first = "preloaded";',
+    'typed.ts': "import { Size } from './size'; console.log(Size.Big, __dirname);",
+    'size.ts': 'export enum Size { Big = 9 }',
+    'node_modules/tool/package.json': '{ "bin": { "serve": "cli.js" } }',
+    'node_modules/tool/cli.js': "require(process.cwd() + '/server.js');",
+    'node_modules/.bin/serve': '#!/bin/sh',
+  });
+  link(folder, 'node_modules/.bin/linked', '../tool/cli.js');
+  return folder;
+}
+
+test.each([
+  [{}, ' undefined undefined'],
+  [{ start: 'MODE=x node -r ./first server "a b" c' }, 'a b|c x preloaded'],
+  [{ start: 'rm -rf dist && npm run go', go: 'node --import=./first.js server.js' }, ' undefined preloaded'],
+  [{ start: 'cross-env MODE=y serve a' }, 'a y undefined'],
+  [{ start: 'tsx typed.ts' }, '9 /app'],
+  [{ start: 'node server.js | tee log' }, 'does not follow | in the script'],
+  [{ prestart: 'node first.js', start: 'node server.js' }, 'runs a second program'],
+  [{ start: 'node --frozen-intrinsics server.js' }, 'the option --frozen-intrinsics'],
+  [{ start: 'npm start' }, 'calls itself'],
+  [{ start: 'absent' }, 'no installed package offers'],
+  [{ start: 'node dist/main' }, 'starts dist/main, which does not exist'],
+  [{ start: 'tsc && node dist/main' }, 'tsc, which is not installed'],
+])('a project with the scripts %j', async (scripts, words) => {
+  expect(await printedBy(projectWithScripts(scripts))).toContain(words);
+});
+
+test.each(['serve', './node_modules/.bin/linked', './node_modules/tool/cli.js'])(
+  'the command %s runs',
+  async (name) => {
+    const folder = projectWithScripts({});
+    writeFileSync(join(folder, 's.yaml'), scenarioWith(`program: ${name}, args: [one, two]`));
+    expect((await run(folder)).line['verdict']).toBe('pass');
+    expect(readFileSync(join(folder, 'run/observations'), 'latin1')).toContain('one|two');
+  },
+);
+
+test.each(['src/main.ts', '.'])("%s gets decorator metadata from the project's compiler", async (program) => {
+  const folder = folderWith({ ...decoratedProject, 'package.json': '{ "scripts": { "start": "nest start" } }' });
+  expect(await printedBy(folder, program)).toMatch(/(?:emitDecoratorMetadata in src.main.ts|not installed): run "npm/u);
+
+  link(folder, 'node_modules/typescript', join(repositoryRoot, 'node_modules/typescript'));
+  const before = readdirSync(folder);
+  expect(await printedBy(folder, program)).toMatch(decoratedPattern);
+  expect(readdirSync(folder)).toEqual(before);
+
+  writeFileSync(join(folder, 'src/store.ts'), 'export const = 1;');
+  expect(await printedBy(folder, program)).toMatch(/^cannot be .*src\/store.ts/u);
+});
+
+test('a module that cannot be compiled matters only if it is loaded', async () => {
+  const files = { ...listing, 'index.js': `try { ${listing['index.js']} } catch {}` };
+  expect(await printedBy(folderWith({ ...files, 'b.ts': 'const = 1' }))).toBe('a');
+  expect(await printedBy(folderWith({ ...files, 'routes/b.ts': 'const = 1' }))).toContain(
+    'uncompiled file /app/routes',
+  );
+});
+
+test('linked packages load, as pnpm and workspaces install them', async () => {
+  const folder = folderWith({
+    'apps/api/package.json': '{}',
+    'apps/api/index.js': "console.log(require('a'), require('shared'), require('a') === require('shared').a);",
+    'libs/shared/package.json': '{}',
+    'libs/shared/index.js': "exports.a = require('a');",
+    'node_modules/.pnpm/a@1/node_modules/a/package.json': '{}',
+    'node_modules/.pnpm/a@1/node_modules/a/index.js': "module.exports = [require('b')];",
+    'node_modules/.pnpm/b@1/node_modules/b/index.js': 'module.exports = 2;',
+  });
+  for (const user of ['apps/api', 'libs/shared']) {
+    link(folder, `${user}/node_modules/a`, '../../../node_modules/.pnpm/a@1/node_modules/a');
+  }
+  link(folder, 'node_modules/.pnpm/a@1/node_modules/b', '../../b@1/node_modules/b');
+  link(folder, 'node_modules/shared', '../libs/shared');
+  expect(await printedBy(folder, 'apps/api')).toBe('[ 2 ] { a: [ 2 ] } true');
+});
+
+test('an installed package that the image lacks is refused, with advice that works', async () => {
+  const folder = folderWith({
+    ...listing,
+    'index.js': "try { require(['ra', 're'].join('')); } catch {}",
+    'node_modules/rare/package.json': '{}',
+    'node_modules/rare/index.js': "try { require('fs').rmSync(__filename); } catch ({ code }) { console.log(code); }",
+    'mended.yaml': scenarioWith('program: ., files: [node_modules/rare]'),
+  });
+  expect(await printedBy(folder)).toMatch(/index.js:1:\d+ uses: .* add node_modules\/rare to `files`/u);
+  expect((await run(folder, 'mended.yaml')).line['verdict']).toBe('pass');
+  expect(readFileSync(join(folder, 'run/observations'), 'latin1')).toContain('EROFS');
+});
+
+test('a project with too many modules says so, and loads what `files` names', async () => {
+  const { ownModulesMax } = programLimits;
+  Object.assign(programLimits, { ownModulesMax: 1 });
+  onTestFinished(() => void Object.assign(programLimits, { ownModulesMax }));
+  expect(await printedBy(folderWith(listing))).toMatch(/ENOENT[^]*the project has over/u);
+  const { line } = await run(folderWith({ ...listing, 's.yaml': scenarioWith('program: ., files: [routes]') }));
+  expect(line['verdict']).toBe('pass');
+});
+
+test('a kept image follows new, edited and removed modules', async () => {
+  const folder = folderWith(listing);
+  // The image of a file that was just written is not kept.
+  vi.useFakeTimers({ toFake: ['Date'], now: new Date('2100-01-01') });
+  onTestFinished(() => void vi.useRealTimers());
+  expect(await printedBy(folder)).toBe('a');
+
+  mkdirSync(join(folder, 'routes/b'));
+  for (const word of ['new', 'edited']) {
+    writeFileSync(join(folder, 'routes/b/index.js'), `console.log('${word}');`);
+    expect(await printedBy(folder)).toBe(`a\n${word}`);
+  }
+  rmSync(join(folder, 'routes/a.js'));
+  expect(await printedBy(folder)).toBe('edited');
+});
+
+test("a run replays and is explained without its project, and holds none of the project's data", async () => {
+  const data = { '.env': 'sesame', 'config.json': '"sesame"', 'routes/tls.key': 'sesame' };
+  const late = 'type A = 1;\n\nsetTimeout(() => {\n  throw new Error("late");\n}, 5);';
+  const files = { ...listing, ...data, 'routes/tokens/index.ts': late };
+  const [folder, elsewhere] = [folderWith(files), temporaryFolder()];
+  const { line, words } = await run(folder);
+  expect(words).toContain('late at routes/tokens/index.ts:4:9');
+  expect((await codeOf(folder)).digest).toBe((await codeOf(folderWith(files))).digest);
+
+  cpSync(join(folder, 'run'), join(elsewhere, 'deep/moved'), { recursive: true });
+  const [stored] = readdirSync(join(folder, 'run/programs'));
+  expect(readFileSync(join(folder, 'run/programs', stored!), 'utf8')).not.toMatch(
+    /sesame|\.env|config\.json|tls\.key/u,
+  );
+  const replayed = await orreryHere(['replay', 'deep/moved'], { folder: elsewhere });
+  expect(verdictLineOf(replayed.stdout)).toMatchObject({ trace: line['trace'], id: line['id'] });
+  const { stdout, stderr } = await orreryHere(['why', 'deep/moved'], { folder: elsewhere });
+  expect(stdout + stderr).toContain('routes/tokens/index.ts:3');
+});
+
+test.each(['secrets.js', 'credentials/db.js'])('an image with %s is not stored', async (name) => {
+  const folder = folderWith({ ...listing, [name]: '' });
+  expect((await run(folder)).words).toContain(`${name}, whose name suggests a secret`);
+  expect(existsSync(join(folder, 'run/programs'))).toBe(false);
+});
+
+test('a bundle of format 2 runs', async () => {
+  const folder = storedProject();
+  expect((await run(folder, 'programs/listing.yaml')).line['verdict']).toBe('pass');
+  expect(readFileSync(join(folder, 'run/observations'), 'latin1')).toContain('hello, stored image');
+});
