@@ -1,5 +1,5 @@
 import type { ValueMap } from './codec.ts';
-/** All that hosts and tools know of the chart of a program (programs/role.ts): its inputs and its context. */
+/** All that hosts and tools know of a program (programs/role.ts) without loading it: its inputs, context and surroundings. */
 import type { Micros } from './time.ts';
 
 /** The types of a program's inputs, in the terms of its author. */
@@ -66,3 +66,18 @@ export type DnsFault = { readonly error?: 'EAI_AGAIN' | 'ENOTFOUND' | 'ETIMEOUT'
 
 /** The observation of a look-up that meets such a fault. */
 export const lookUpKind = 'program-lookup-disturbed';
+
+/** Well-known servers for which there is no stock node, with what a program can use under test. */
+export const absentServers: readonly { name: string; pattern: RegExp; port: number; instead: string }[] = [
+  { name: 'Redis', pattern: /redis|valkey/iu, port: 6_379, instead: 'ioredis-mock, whose data stay in one process' },
+  { name: 'MySQL', pattern: /mysql|mariadb/iu, port: 3_306, instead: "your query builder's driver for PostgreSQL" },
+  { name: 'MongoDB', pattern: /mongo/iu, port: 27_017, instead: 'a jsonb column of PostgreSQL' },
+  { name: 'Kafka', pattern: /kafka/iu, port: 9_092, instead: 'a table of PostgreSQL as the queue' },
+];
+
+/** What to do without the server that the name of a role or host suggests; undefined for other names. */
+export function adviseOnAbsentServer(name: string): string | undefined {
+  const server = absentServers.find(({ pattern }) => pattern.test(name));
+  const mock = 'write a program that answers the requests you need, and add it to `roles`';
+  return server && `there is no stock node for ${server.name}: under test, use ${server.instead}, or ${mock}`;
+}

@@ -31,6 +31,8 @@ export const programLimits = {
   partialDatagramsMax: 64,
   /** Different lines that Orrery itself adds to the log of one incarnation. */
   notesMax: 100,
+  /** Pieces of advice on absent servers, for one incarnation. */
+  adviceMax: 5,
   /** One printed observation, and one line of the log. A longer line is cut. */
   observationBytesMax: 1024 * 1024,
   logLineLengthMax: 8_192,

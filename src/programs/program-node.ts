@@ -25,6 +25,7 @@ export class ProgramNode {
   readonly #blocking: Blocking;
   #process: NodeProcess | StockServer | undefined;
   #calls: Calls | undefined;
+  #adviceTaken = 0;
 
   constructor(program: Program, identity: MachineIdentity, wakeEvent: string) {
     this.#program = program;
@@ -63,6 +64,13 @@ export class ProgramNode {
     } catch (error) {
       throw error instanceof InvariantViolation ? explainedBy(machine.issued, error) : error;
     }
+  }
+
+  /** The advice that the machine has given since the last call. */
+  takeAdvice(): string[] {
+    const fresh = [...this.#machine.advice].slice(this.#adviceTaken);
+    this.#adviceTaken += fresh.length;
+    return fresh;
   }
 
   get openHandles(): number {

@@ -7,7 +7,6 @@ import type { Property } from '../kernel/properties.ts';
 import { asItWas } from '../kernel/recovery.ts';
 import { showProgramLog } from '../platform/user-logs.ts';
 /** A program as a role: a chart with one state, which hands each input to the program's process. */
-import type { RestartedRole } from '../simulator/world-options.ts';
 import { compiled } from './bundle/compiled.ts';
 import { Stop } from './bundle/debugging.ts';
 import { definitionsOf } from './calls/operations.ts';
@@ -19,9 +18,7 @@ import type { KnownNodes } from './machine/hosts.ts';
 import { Processes } from './processes.ts';
 import type { Program } from './program.ts';
 import { crashKind, exitKind, linesIn, tcpProtocol, udpProtocol } from './protocol.ts';
-import { ExitTally } from './restarts/exit-tally.ts';
-import { readRestartPolicy } from './restarts/policy.ts';
-import { Restarter } from './restarts/restarter.ts';
+import { restartPartsOf } from './restarts/restarter.ts';
 import { firstSummary, summaryAfter, type Summary } from './summary.ts';
 
 /** A process cannot be written down, so the snapshot holds the inputs from which it follows. */
@@ -61,15 +58,6 @@ function firstContext({ self, incarnation, config }: StartInput): ProgramContext
   };
 }
 
-function restartPartsOf({ options }: Program): Pick<RestartedRole, 'restartPolicy' | 'restarting'> {
-  const restartPolicy = readRestartPolicy(options);
-  if (restartPolicy === undefined) return {};
-  return {
-    restartPolicy,
-    restarting: { supervise: (parts) => new Restarter(parts), judge: (nodes) => new ExitTally(nodes) },
-  };
-}
-
 export function programRole(
   name: string,
   program: Program,
@@ -84,7 +72,7 @@ export function programRole(
     const { journal, commands, node } =
       stop === undefined ? processes.step(context, event) : stop.around(() => processes.step(context, event));
     const processSummary = summaryAfter(context.processSummary, event, commands, node.openHandles);
-    showProgramLog(() => linesIn(commands));
+    showProgramLog(() => [...linesIn(commands), ...node.takeAdvice()]);
     const exits = commands.some((command) => command.type === 'record' && endKinds.has(command.kind));
     // Hosts also accept timers here, which `Effects` does not promise to the authors of charts.
     return {

@@ -1,3 +1,8 @@
+import * as Result from 'effect/Result';
+import * as AST from 'effect/SchemaAST';
+import type { Issue } from 'effect/SchemaIssue';
+import * as Parser from 'effect/SchemaParser';
+import { truncated } from '../kernel/plain-words.ts';
 /**
  * Decodes plain values by a schema, and turns what the schema refuses into problems with a path,
  * what was expected in words, and the nearest right word.
@@ -6,11 +11,7 @@
  * built-in keys. A schema helps with annotations: `expected` is the right form of a text, and
  * `title` on a struct or a union of literals says what its keys or literals are ("role").
  */
-import * as Result from 'effect/Result';
-import * as AST from 'effect/SchemaAST';
-import type { Issue } from 'effect/SchemaIssue';
-import * as Parser from 'effect/SchemaParser';
-import { truncated } from '../kernel/plain-words.ts';
+import { adviseOnAbsentServer } from '../kernel/program-chart.ts';
 import { dimensions } from '../kernel/units.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath } from './problems.ts';
@@ -122,6 +123,8 @@ function unexpectedKey(path: KeyPath, ast: AST.AST): SchemaProblem {
   // `rounds` at the left margin is meant to be under `training`.
   const inside = AST.isObjects(ast) ? ast.propertySignatures.filter(({ type }) => keysOf(type).includes(key)) : [];
   const nearest = inside.length === 1 ? `${String(inside[0]!.name)}.${key}` : nearestWord(key, known);
+  const advice = nounOf(ast) === 'role' && nearest === undefined ? adviseOnAbsentServer(key) : undefined;
+  if (advice !== undefined) return { path, message: `unknown role "${key}": ${advice}` };
   return withNearest({ path, message: `unknown ${nounOf(ast) ?? 'key'} "${key}"` }, nearest);
 }
 

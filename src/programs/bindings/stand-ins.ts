@@ -38,7 +38,7 @@ function cluster(runtime: Runtime): object {
     disconnect: (done?: () => void) => done && runtime.process.nextTick(done),
   };
   const members = owned(runtime, runtime.realm.adopt({ ...facts, ...policies, ...methods }));
-  return Object.assign(new EventEmitter(), members, refusers(runtime, 'fork Worker', refusals.children));
+  return Object.assign(new EventEmitter(), members, refusers(runtime, 'fork Worker', refusals.cluster));
 }
 
 function inspector(runtime: Runtime): object {

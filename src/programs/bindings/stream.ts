@@ -113,7 +113,9 @@ export abstract class StreamHandle {
 
 export const streamBindings: Makers = {
   js_stream: (runtime) => ({
-    JSStream: runtime.realm.own(() => runtime.refuse('TLS over a stream that is no socket')),
+    JSStream: runtime.realm.own(() =>
+      runtime.refuse('TLS over a stream that is no socket', 'pass a net.Socket, or turn TLS off under test'),
+    ),
   }),
   stream_wrap: () => ({ WriteWrap: requestClass(), ShutdownWrap: requestClass() }),
 };

@@ -1,6 +1,7 @@
-/** A stand-in for TLS under Node's own modules. It encrypts nothing, and reads neither keys nor certificates. */
 import { constants } from 'node:crypto';
 import { ignore, lent } from '../runtime/binding.ts';
+/** A stand-in for TLS under Node's own modules. It encrypts nothing, and reads neither keys nor certificates. */
+import { tlsAdvice } from '../runtime/refusals.ts';
 import type { Makers, Runtime } from '../runtime/runtime.ts';
 import type { StreamHandle } from './stream.ts';
 import { TlsHandle } from './tls-handle.ts';
@@ -31,7 +32,9 @@ function connectionFacts(runtime: Runtime): object {
   const certificate = (): object => adopt({ subject: { CN: standIn }, issuer: { CN: standIn } });
   return {
     ...ignoring(connectionSettings),
-    ...Object.fromEntries(Object.entries(refusals).map(([name, what]) => [name, () => runtime.refuse(what)])),
+    ...Object.fromEntries(
+      Object.entries(refusals).map(([name, what]) => [name, () => runtime.refuse(what, tlsAdvice)]),
+    ),
     getCertificate: certificate,
     getPeerCertificate: certificate,
     getCipher: () => adopt({ name: standIn, standardName: standIn, version: standIn }),

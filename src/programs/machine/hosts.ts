@@ -1,6 +1,8 @@
-/** The names and addresses of a scenario's nodes. An address follows from the id, so shrinking moves none. */
 import type { NodeId } from '../../kernel/ids.ts';
 import { isIpv6, isLoopback, isWildcard, loopbackAddress, type Endpoint } from './addresses.ts';
+import { adviseOnName } from './advice.ts';
+/** The names and addresses of a scenario's nodes. An address follows from the id, so shrinking moves none. */
+import type { Machine } from './machine.ts';
 
 /** The nodes of each role. */
 export type KnownNodes = { readonly [role: string]: readonly NodeId[] };
@@ -27,10 +29,10 @@ export class Hosts {
   readonly #nodes = new Map<string, NodeId>();
   /** The role or node behind each alias. */
   readonly #aliases = new Map<string, string>();
-  readonly #note: (line: string) => void;
+  readonly #log: Pick<Machine, 'note' | 'advise'>;
 
-  constructor(self: NodeId, known: KnownNodes, note: (line: string) => void) {
-    this.#note = note;
+  constructor(self: NodeId, known: KnownNodes, log: Pick<Machine, 'note' | 'advise'>) {
+    this.#log = log;
     this.self = self;
     const taken = new Set<number>();
     for (const role of Object.keys(known).sort()) {
@@ -76,7 +78,11 @@ export class Hosts {
   /** Like `lookUp`, for a program: the log explains a name that does not exist. */
   resolve(name: string): readonly string[] {
     const addresses = this.lookUp(name.replace(/\.$/u, ''));
-    if (addresses.length === 0) this.#noteOutside(`the name ${this.#aliases.get(name) ?? name}`);
+    if (addresses.length > 0) return addresses;
+
+    const target = this.#aliases.get(name);
+    this.#noteOutside(`the name ${target ?? name}`);
+    if (target === undefined) this.#log.advise(adviseOnName(name));
     return addresses;
   }
 
@@ -92,7 +98,9 @@ export class Hosts {
   }
 
   #noteOutside(what: string): void {
-    this.#note(`${what} belongs to no node, and the outside world is not there: use a node's id, as in ${this.self}`);
+    this.#log.note(
+      `${what} belongs to no node, and the outside world is not there: use a node's id, as in ${this.self}`,
+    );
   }
 
   mayBind(address: string): boolean {

@@ -54,6 +54,8 @@ export class Machine {
   isInterrupted = false;
   /** Gives the place in the program's source that is running, if there is one. The process sets it. */
   findCaller: () => string | undefined = () => undefined;
+  /** What its user can do about servers that the program has missed (advice.ts). */
+  readonly advice = new Set<string>();
   readonly #wakeEvent: string;
   readonly #streams = new Map<string, RandomStream>();
   readonly #notes = new Set<string>();
@@ -72,7 +74,7 @@ export class Machine {
       this.block();
       this.#mustWait = true;
     });
-    this.hosts = new Hosts(identity.self, identity.known, (line) => this.note(line));
+    this.hosts = new Hosts(identity.self, identity.known, this);
     this.tcp = new Tcp(this);
     this.drive = new Drive(this, files);
     this.names = new Names(this.drive);
@@ -130,6 +132,11 @@ export class Machine {
     this.#notes.add(text);
     const line = `orrery: ${text}`.slice(0, programLimits.logLineLengthMax).toWellFormed();
     this.issue({ type: 'record', kind: logKind, data: { stream: 'stderr', line } });
+  }
+
+  advise(text: string | undefined): void {
+    if (text === undefined || this.advice.size >= programLimits.adviceMax) return;
+    this.advice.add(`orrery: ${text}`.slice(0, programLimits.logLineLengthMax));
   }
 
   /** The commands of this step so far. */

@@ -1,8 +1,9 @@
-/** The TCP of a machine, and its Unix sockets: listeners and connections, as messages over the links of the world. */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Segment } from '../protocol.ts';
 import { destinationOf, endpointText, isLoopback, isWildcard, type Endpoint } from './addresses.ts';
+/** The TCP of a machine, and its Unix sockets: listeners and connections, as messages over the links of the world. */
+import { adviseOnLocalPort } from './advice.ts';
 import type { Clock } from './clock.ts';
 import { Connection, type Route, type Socket, type Stack } from './connection.ts';
 import type { Machine } from './machine.ts';
@@ -178,7 +179,8 @@ export class Tcp implements Stack {
     const listeners = this.ports.at(local);
     const listener = port === 0 ? this.paths.get(address) : listeners[fromPort % listeners.length];
     if (listener === undefined) {
-      if (peer !== this.#machine.hosts.self) this.#explainRefusal(peer, port);
+      if (peer === this.#machine.hosts.self) this.#machine.advise(adviseOnLocalPort(port));
+      else this.#explainRefusal(peer, port);
       return false;
     }
     const connection = this.#add({

@@ -1,9 +1,3 @@
-/**
- * Carries out the restart policies of a simulated world.
- *
- * The machine of a process that has ended stays up during the back-off: it refuses connections, and faults can strike
- * it. The next process is a new incarnation of the node, on the same files.
- */
 import type { FaultEffect } from '../../faults/faults.ts';
 import { waitsForWrite } from '../../faults/kinds/kill.ts';
 import { present } from '../../kernel/assert.ts';
@@ -13,9 +7,25 @@ import type { RestartPolicy } from '../../kernel/program-chart.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { SimNode } from '../../simulator/sim-node.ts';
 import type { SimEvent } from '../../simulator/timeline.ts';
-import type { RestartParts, Restarts } from '../../simulator/world-options.ts';
+import type { RestartedRole, RestartParts, Restarts } from '../../simulator/world-options.ts';
+import type { Program } from '../program.ts';
 import { crashKind, exitKind } from '../protocol.ts';
-import { backOffUsOf, extendStreak, loopFailuresMin, stableUs, startedUs, type Streak } from './policy.ts';
+/**
+ * Carries out the restart policies of a simulated world.
+ *
+ * The machine of a process that has ended stays up during the back-off: it refuses connections, and faults can strike
+ * it. The next process is a new incarnation of the node, on the same files.
+ */
+import { ExitTally } from './exit-tally.ts';
+import {
+  backOffUsOf,
+  extendStreak,
+  loopFailuresMin,
+  readRestartPolicy,
+  stableUs,
+  startedUs,
+  type Streak,
+} from './policy.ts';
 
 type History = {
   /** When the node's latest process started. */
@@ -46,7 +56,7 @@ function canFailProcess(effect: FaultEffect): boolean {
 }
 
 /** The supervisor of all programs of one world. */
-export class Restarter implements Restarts {
+class Restarter implements Restarts {
   readonly #parts: RestartParts;
   #state: State = { histories: {}, healedUs: 0, backUs: 0 };
 
@@ -147,4 +157,14 @@ export class Restarter implements Restarts {
   load(saved: Value): void {
     this.#state = { ...(saved as State) };
   }
+}
+
+/** What the key `restart` adds to the role of a program. */
+export function restartPartsOf({ options }: Program): Pick<RestartedRole, 'restartPolicy' | 'restarting'> {
+  const restartPolicy = readRestartPolicy(options);
+  if (restartPolicy === undefined) return {};
+  return {
+    restartPolicy,
+    restarting: { supervise: (parts) => new Restarter(parts), judge: (nodes) => new ExitTally(nodes) },
+  };
 }

@@ -6,7 +6,7 @@ import { compileScript } from '../bundle/compiled.ts';
 import { programLimits } from '../limits.ts';
 import type { Machine } from '../machine/machine.ts';
 import { isImage, type Image, type Program } from '../program.ts';
-import { crashKind, exitKind } from '../protocol.ts';
+import { crashKind, exitKind, linesIn } from '../protocol.ts';
 import { readRestartPolicy } from '../restarts/policy.ts';
 import { closeDatabases } from '../sqlite/engine.ts';
 import { hideAmbient } from './ambient.ts';
@@ -18,6 +18,7 @@ import { Library } from './library.ts';
 import { Loop, type LoopCallbacks } from './loop.ts';
 import { announceExit, exitCodeOf, fillProcess } from './process-object.ts';
 import { Realm } from './realm.ts';
+import { adviseOnAddon } from './refusals.ts';
 import { imported, required } from './required.ts';
 import type { Runtime } from './runtime.ts';
 import { callerIn, findCaller, mapStacks, wordsOfUncaught } from './stacks.ts';
@@ -257,8 +258,11 @@ export class NodeProcess implements Runtime {
   #reportEnd(): void {
     if (this.#crash === undefined) return this.machine.issue({ type: 'record', kind: exitKind, data: {} });
 
-    const { error, code, isRefusal } = this.#crash;
-    if (isRefusal === true) this.#fatal = error;
+    // A program may catch the error of an addon, print it, and exit.
+    const { error: cause, code, isRefusal } = this.#crash;
+    const ofAddon = adviseOnAddon([cause, ...linesIn(this.machine.issued)].join('\n'));
+    const error = [cause, ...(ofAddon === undefined ? this.machine.advice : [ofAddon])].join('\n');
+    if (isRefusal === true || ofAddon !== undefined) this.#fatal = error;
     else if (this.#isRestarted) {
       const data = { error: error.slice(0, programLimits.logLineLengthMax).toWellFormed(), code };
       this.machine.issue({ type: 'record', kind: crashKind, data });

@@ -3,9 +3,22 @@
 export type Refusal = readonly [what: string, advice: string];
 
 export const refusals = {
-  threads: ['worker threads', 'do the work on the main thread when under test, such as logging without a transport'],
-  children: ['child processes', 'make the other program a role of the scenario'],
-  http2: ['HTTP/2', 'use HTTP/1.1 when under test'],
+  threads: [
+    'worker threads',
+    'under test, do the work on the main thread. For pino, leave out `transport`, or pass a stream: pino(pretty({ sync: true }))',
+  ],
+  children: [
+    'child processes',
+    'import the other program and call it, or make it a role of the scenario and reach it over a socket',
+  ],
+  cluster: [
+    'child processes of `cluster`',
+    "start the worker's code directly, and give its role one node for each worker",
+  ],
+  http2: [
+    'HTTP/2',
+    'under test, serve the same handlers with node:http. For gRPC, use Connect (@connectrpc/connect-node) with httpVersion 1.1',
+  ],
   addons: ['native addons', 'use a package in JavaScript or WebAssembly'],
   inspector: ['the inspector', 'debug the program with `orrery replay`'],
   wasi: ['WASI', 'give the WebAssembly module imports that are written in JavaScript'],
@@ -17,6 +30,27 @@ export const refusals = {
   storage: ['Web Storage', 'keep the data in files'],
   tests: ['node:test', 'print observations, and state properties in the scenario'],
 } as const satisfies Record<string, Refusal>;
+
+/** For all that the stand-in for TLS lacks. */
+export const tlsAdvice = 'TLS is a stand-in without keys, so under test skip this call, and name the peer in a header';
+
+/** What replaces popular packages that have a native addon, by a pattern of their files. */
+const addonReplacements: readonly (readonly [RegExp, string])[] = [
+  [/node_modules\/bcrypt\//u, 'bcryptjs has the same functions and hashes: npm install bcrypt@npm:bcryptjs'],
+  [/node_modules\/sqlite3\//u, 'in place of sqlite3, use better-sqlite3 or node:sqlite, which are simulated'],
+  [/node_modules\/(?:pg-native|libpq)\//u, 'use pg itself in place of pg.native, and unset NODE_PG_FORCE_NATIVE'],
+  [/prisma/iu, 'generate the Prisma client with engineType = "client", and give it the adapter @prisma/adapter-pg'],
+];
+
+/** Prisma looks for the file of its addon itself, and does not find it. */
+const missedAddonPattern = /Orrery does not simulate native addons|could not locate the Query Engine/u;
+
+/** Advice for a process whose error or last output says that it has missed a native addon; otherwise undefined. */
+export function adviseOnAddon(text: string): string | undefined {
+  if (!missedAddonPattern.test(text)) return undefined;
+  const advice = addonReplacements.find(([pattern]) => pattern.test(text))?.[1] ?? refusals.addons[1];
+  return `orrery: native addons are not simulated: ${advice}`;
+}
 
 /** The refusal for all that a binding lacks. */
 export const refusalsOfBindings: Readonly<Record<string, Refusal>> = {

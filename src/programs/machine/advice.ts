@@ -1,0 +1,24 @@
+/**
+ * Advice for a program that looks for a server which the scenario lacks. It is shown beside the log and with a crash.
+ * It is no line of the log, because that would change the traces of existing scenarios.
+ */
+import { absentServers, adviseOnAbsentServer } from '../../kernel/program-chart.ts';
+
+const postgresPort = 5_432;
+
+/** For a host name that belongs to no node. */
+export function adviseOnName(name: string): string {
+  const alias = `to let a role answer for ${name}, give this program \`hostAliases: { ${name}: ROLE }\``;
+  const ofServer = adviseOnAbsentServer(name);
+  return ofServer === undefined ? alias : `${ofServer}; ${alias}`;
+}
+
+/** For a port of the own machine on which nothing listens. Undefined if no well-known server has it. */
+export function adviseOnLocalPort(port: number): string | undefined {
+  const alias = (role: string): string => `give this program \`hostAliases: { 'localhost:${port}': ${role} }\``;
+  if (port === postgresPort) {
+    return `each node has its own localhost: for PostgreSQL, add \`postgres: 1\` to \`nodes\`, and ${alias('postgres')}`;
+  }
+  const server = absentServers.find((one) => one.port === port);
+  return server && `${adviseOnAbsentServer(server.name)}; to reach a role at this port, ${alias('ROLE')}`;
+}
