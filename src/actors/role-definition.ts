@@ -1,9 +1,9 @@
+/** What a role declares about itself. */
 import type * as Schema from 'effect/Schema';
 import type { AnyStateMachine } from 'xstate';
 import type { AnyAct, SessionCipher } from '../crypto/acts.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
-/** What a role declares about itself. */
 import type { RestartPolicy } from '../kernel/program-chart.ts';
 import type { Property } from '../kernel/properties.ts';
 import type { RecoveryRule } from '../kernel/recovery.ts';

@@ -1,9 +1,9 @@
-import type * as Schema from 'effect/Schema';
-import type { NodeId } from '../kernel/ids.ts';
 /**
  * What a kind of fault is. One file in kinds/ defines each kind, registry.ts lists them, and everything that handles
  * faults asks the definition: the scenario reader, the fault engine, reports, the shrinker, chaos and live runs.
  */
+import type * as Schema from 'effect/Schema';
+import type { NodeId } from '../kernel/ids.ts';
 import type { DnsFault } from '../kernel/program-chart.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { ProtocolDefinition } from '../protocols/define.ts';

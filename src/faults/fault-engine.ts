@@ -1,3 +1,9 @@
+/**
+ * Carries a scenario's faults out: waits for their triggers, applies and ends them, counts hits.
+ *
+ * An observation trigger is evaluated while the observing node's step is still handing over its commands,
+ * so a fault can strike between two of them.
+ */
 import { assert } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import { childKey, drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
@@ -8,12 +14,6 @@ import type { Micros } from '../kernel/time.ts';
 import type { FrameFault, NodeFaults } from './define.ts';
 import { endingWithin, isOverAtOnce, selectionsOf, victimsOf } from './effects.ts';
 import type { Fault, Selection } from './faults.ts';
-/**
- * Carries a scenario's faults out: waits for their triggers, applies and ends them, counts hits.
- *
- * An observation trigger is evaluated while the observing node's step is still handing over its commands,
- * so a fault can strike between two of them.
- */
 import { isDnsEffect } from './kinds/dns.ts';
 import { waitsForWrite } from './kinds/kill.ts';
 import { faultKindOf } from './registry.ts';

@@ -1,3 +1,8 @@
+/**
+ * The kinds of faults, by name. A new kind is a file in kinds/ and an entry here, or a definition that is added.
+ *
+ * Their order is that of the keys in a scenario's schema.
+ */
 import { assert } from '../kernel/assert.ts';
 import { copyOf } from '../kernel/plain-values.ts';
 import { aBoolean, anObject, aValue, warnOnce, withCheckedCalls, type Expected } from '../kernel/user-calls.ts';
@@ -5,11 +10,6 @@ import type { BasicEffect, FaultKind } from './define.ts';
 import { clock } from './kinds/clock.ts';
 import { compute } from './kinds/compute.ts';
 import { disk } from './kinds/disk.ts';
-/**
- * The kinds of faults, by name. A new kind is a file in kinds/ and an entry here, or a definition that is added.
- *
- * Their order is that of the keys in a scenario's schema.
- */
 import { dns, isDnsEffect } from './kinds/dns.ts';
 import { flood } from './kinds/flood.ts';
 import { frame } from './kinds/frame.ts';

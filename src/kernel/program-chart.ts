@@ -1,5 +1,5 @@
-import type { ValueMap } from './codec.ts';
 /** All that hosts and tools know of a program (programs/role.ts) without loading it: its inputs, context and surroundings. */
+import type { ValueMap } from './codec.ts';
 import type { Micros } from './time.ts';
 
 /** The types of a program's inputs, in the terms of its author. */

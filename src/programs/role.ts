@@ -1,3 +1,4 @@
+/** A program as a role: a chart with one state, which hands each input to the program's process. */
 import { timerId } from '../actors/alarms.ts';
 import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../actors/define.ts';
 import { byStanding } from '../actors/handlers/property.ts';
@@ -6,7 +7,6 @@ import type { DrawsVersion } from '../kernel/draws.ts';
 import type { Property } from '../kernel/properties.ts';
 import { asItWas } from '../kernel/recovery.ts';
 import { showProgramLog } from '../platform/user-logs.ts';
-/** A program as a role: a chart with one state, which hands each input to the program's process. */
 import { compiled } from './bundle/compiled.ts';
 import { Stop } from './bundle/debugging.ts';
 import { definitionsOf } from './calls/operations.ts';

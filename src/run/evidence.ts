@@ -1,5 +1,5 @@
-import type { Judgement } from '../judge/evaluate.ts';
 /** What a verdict rests on: the expectations that were judged, and how the calls ended. Types only. */
+import type { Judgement } from '../judge/evaluate.ts';
 import type { ExitCounts } from '../judge/tally.ts';
 import type { OperationCounts } from './call-outcomes.ts';
 

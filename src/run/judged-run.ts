@@ -1,13 +1,13 @@
-import { isAwaited, withoutSecrets } from '../faults/calls/plan.ts';
-import type { Acceleration } from '../judge/acceleration.ts';
-import { CauseRing, type Cause } from '../judge/causes.ts';
-import { Evaluation, type EvaluationSummary } from '../judge/evaluate.ts';
 /**
  * Judges a run in progress: trace, properties, causes and outcome, fed by one watcher.
  *
  * It does not depend on the runtime. The simulator feeds it as things happen; for a live run, the journals of all nodes
  * are fed to it in order when the run is over.
  */
+import { isAwaited, withoutSecrets } from '../faults/calls/plan.ts';
+import type { Acceleration } from '../judge/acceleration.ts';
+import { CauseRing, type Cause } from '../judge/causes.ts';
+import { Evaluation, type EvaluationSummary } from '../judge/evaluate.ts';
 import type { ExitJudge } from '../judge/tally.ts';
 import type { TraceHeader } from '../judge/trace-format.ts';
 import { TraceWriter, type TraceHashes, type TraceWriterOptions } from '../judge/trace.ts';

@@ -1,13 +1,13 @@
-import { checkSpan } from '../faults/bounds.ts';
-import type { FaultReader } from '../faults/define.ts';
-import { effectOf } from '../faults/effects.ts';
-import type { Fault, FaultEffect, Selection } from '../faults/faults.ts';
 /**
  * Faults in words, resolved: one effect each, a moment, and nodes that exist.
  *
  * A fault that could not do anything (a selector that matches nothing, a moment that never comes, a
  * stream fault where no role uses a stream protocol) is a problem here, not a silent no-op there.
  */
+import { checkSpan } from '../faults/bounds.ts';
+import type { FaultReader } from '../faults/define.ts';
+import { effectOf } from '../faults/effects.ts';
+import type { Fault, FaultEffect, Selection } from '../faults/faults.ts';
 import { isDnsEffect } from '../faults/kinds/dns.ts';
 import { isStop, waitsForWrite } from '../faults/kinds/kill.ts';
 import { lateNodes, mayBeAbsentAt } from '../faults/members.ts';

@@ -1,8 +1,3 @@
-import * as Result from 'effect/Result';
-import * as AST from 'effect/SchemaAST';
-import type { Issue } from 'effect/SchemaIssue';
-import * as Parser from 'effect/SchemaParser';
-import { truncated } from '../kernel/plain-words.ts';
 /**
  * Decodes plain values by a schema, and turns what the schema refuses into problems with a path,
  * what was expected in words, and the nearest right word.
@@ -11,6 +6,11 @@ import { truncated } from '../kernel/plain-words.ts';
  * built-in keys. A schema helps with annotations: `expected` is the right form of a text, and
  * `title` on a struct or a union of literals says what its keys or literals are ("role").
  */
+import * as Result from 'effect/Result';
+import * as AST from 'effect/SchemaAST';
+import type { Issue } from 'effect/SchemaIssue';
+import * as Parser from 'effect/SchemaParser';
+import { truncated } from '../kernel/plain-words.ts';
 import { adviseOnAbsentServer } from '../kernel/program-chart.ts';
 import { dimensions } from '../kernel/units.ts';
 import { nearestWord } from './nearest-word.ts';

@@ -1,5 +1,3 @@
-import type { ComputeFault, DiskFault } from '../faults/faults.ts';
-import type { DnsFault } from '../kernel/program-chart.ts';
 /**
  * The whole world as a plain value, and back.
  *
@@ -7,11 +5,13 @@ import type { DnsFault } from '../kernel/program-chart.ts';
  * which order they come back. Chance comes before the nodes, whose frames draw from it, and blobs
  * before everything that names them.
  */
+import type { ComputeFault, DiskFault } from '../faults/faults.ts';
 import { assert } from '../kernel/assert.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import type { DnsFault } from '../kernel/program-chart.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
 import type { NodeStatus, SimNode, StalledSave } from './sim-node.ts';

@@ -1,3 +1,4 @@
+/** The simulated world as the fault engine and restart policies see it. */
 import type { FaultWorld } from '../faults/fault-engine.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { DnsFault } from '../kernel/program-chart.ts';
@@ -12,7 +13,6 @@ import type { Proxying } from './proxying.ts';
 import type { Recorder } from './recorder.ts';
 import { withFault, type SimNode } from './sim-node.ts';
 import type { Timeline } from './timeline.ts';
-/** The simulated world as the fault engine and restart policies see it. */
 import type { RestartedRole } from './world-options.ts';
 
 interface EarlierParts {

@@ -1,3 +1,9 @@
+/**
+ * Incarnations of nodes: starts, stops, pauses, saves and tasks.
+ *
+ * It owns what happens between an actor's command and its answer on one node; the network owns what
+ * happens between two nodes.
+ */
 import { fromBackup, ruleFor, storedAfter } from '../faults/backups.ts';
 import type { FaultWorld } from '../faults/fault-engine.ts';
 import type { DiskFault, Fault, RestoreFault } from '../faults/faults.ts';
@@ -17,12 +23,6 @@ import { acknowledgeSave, diskStateOf, recordCrashHits, recordFullHits, tellOfDi
 import type { Chance } from './chance.ts';
 import type { SimCompute } from './compute.ts';
 import { tellDevice, type Devices, type DevicesParts } from './devices.ts';
-/**
- * Incarnations of nodes: starts, stops, pauses, saves and tasks.
- *
- * It owns what happens between an actor's command and its answer on one node; the network owns what
- * happens between two nodes.
- */
 import { dnsStateOf, faultDns } from './fault-world.ts';
 import type { Intake } from './intake.ts';
 import type { Network } from './network.ts';

@@ -1,3 +1,11 @@
+/**
+ * One node of the simulator: the hosted actor, its clock and disk, and its one processor.
+ *
+ * Every input takes service time, so a busy or paused node has a mailbox, which is bounded. A timer
+ * whose generation has passed is dropped when its turn comes, not before.
+ *
+ * A node is its own host's port for timers and records, so that no event looks a node up by its id.
+ */
 import { usesVault } from '../crypto/vault.ts';
 import type { NodeClock } from '../faults/clocks.ts';
 import type { ComputeFault, DiskFault } from '../faults/faults.ts';
@@ -15,14 +23,6 @@ import { numberedKey, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { NameTable } from '../kernel/name-table.ts';
-/**
- * One node of the simulator: the hosted actor, its clock and disk, and its one processor.
- *
- * Every input takes service time, so a busy or paused node has a mailbox, which is bounded. A timer
- * whose generation has passed is dropped when its turn comes, not before.
- *
- * A node is its own host's port for timers and records, so that no event looks a node up by its id.
- */
 import { lookUpKind, type DnsFault } from '../kernel/program-chart.ts';
 import { ShortHash } from '../kernel/short-hash.ts';
 import type { Micros } from '../kernel/time.ts';

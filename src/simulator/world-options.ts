@@ -1,3 +1,4 @@
+/** What a simulated world is made of. */
 import type { RoleDefinition } from '../actors/define.ts';
 import type { Primitives } from '../crypto/primitives.ts';
 import type { Environment } from '../faults/environment.ts';
@@ -6,7 +7,6 @@ import type { Fault, Reseed } from '../faults/faults.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
-/** What a simulated world is made of. */
 import type { ExitJudge } from '../judge/tally.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';

@@ -43,7 +43,8 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   // Only the former places of three modules that models import.
   ['src/worlds', ['src/checker']],
   ['src/judge', ['src/kernel']],
-  ['src/programs', [...hosts, 'src/platform']],
+  // Restart policies extend the simulator and the judge, which load them only with a program.
+  ['src/programs', [...hosts, 'src/platform', 'src/simulator', 'src/judge']],
   ['src/scenario', upToScenario],
   ['src/compute', upToScenario],
   ['src/live/service', [...upToScenario, 'src/compute', ...live]],

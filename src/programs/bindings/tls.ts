@@ -1,6 +1,6 @@
+/** A stand-in for TLS under Node's own modules. It encrypts nothing, and reads neither keys nor certificates. */
 import { constants } from 'node:crypto';
 import { ignore, lent } from '../runtime/binding.ts';
-/** A stand-in for TLS under Node's own modules. It encrypts nothing, and reads neither keys nor certificates. */
 import { tlsAdvice } from '../runtime/refusals.ts';
 import type { Makers, Runtime } from '../runtime/runtime.ts';
 import type { StreamHandle } from './stream.ts';

@@ -1,7 +1,7 @@
+/** The names and addresses of a scenario's nodes. An address follows from the id, so shrinking moves none. */
 import type { NodeId } from '../../kernel/ids.ts';
 import { isIpv6, isLoopback, isWildcard, loopbackAddress, type Endpoint } from './addresses.ts';
 import { adviseOnName } from './advice.ts';
-/** The names and addresses of a scenario's nodes. An address follows from the id, so shrinking moves none. */
 import type { Machine } from './machine.ts';
 
 /** The nodes of each role. */

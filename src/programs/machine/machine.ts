@@ -1,12 +1,12 @@
-import type { InputEvent, Stamp } from '../../kernel/contract.ts';
-import { expand, type DrawsVersion } from '../../kernel/draws.ts';
-import type { NodeId } from '../../kernel/ids.ts';
 /**
  * The operating system of one node: clocks, randomness, sockets, files and standard output. It knows nothing of Node.
  *
  * It turns the inputs of the actor contract into calls of its listeners, and calls of a process into commands. It goes
  * on after its process has ended, as a kernel does.
  */
+import type { InputEvent, Stamp } from '../../kernel/contract.ts';
+import { expand, type DrawsVersion } from '../../kernel/draws.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import type { DnsFault } from '../../kernel/program-chart.ts';
 import { interruptedKind } from '../../kernel/saves.ts';
 import type { StepCommand } from '../../kernel/step.ts';

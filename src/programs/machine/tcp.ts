@@ -1,8 +1,8 @@
+/** The TCP of a machine, and its Unix sockets: listeners and connections, as messages over the links of the world. */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Segment } from '../protocol.ts';
 import { destinationOf, endpointText, isLoopback, isWildcard, type Endpoint } from './addresses.ts';
-/** The TCP of a machine, and its Unix sockets: listeners and connections, as messages over the links of the world. */
 import { adviseOnLocalPort } from './advice.ts';
 import type { Clock } from './clock.ts';
 import { Connection, type Route, type Socket, type Stack } from './connection.ts';

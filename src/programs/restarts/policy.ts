@@ -1,5 +1,5 @@
-import { present } from '../../kernel/assert.ts';
 /** The restart policy of a program: how long it waits after an exit, and which exits make a crash loop. Pure. */
+import { present } from '../../kernel/assert.ts';
 import type { RestartPolicy } from '../../kernel/program-chart.ts';
 import { backOff, microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { dimensions, readQuantity } from '../../kernel/units.ts';

@@ -1,3 +1,9 @@
+/**
+ * Carries out the restart policies of a simulated world.
+ *
+ * The machine of a process that has ended stays up during the back-off: it refuses connections, and faults can strike
+ * it. The next process is a new incarnation of the node, on the same files.
+ */
 import type { FaultEffect } from '../../faults/faults.ts';
 import { waitsForWrite } from '../../faults/kinds/kill.ts';
 import { present } from '../../kernel/assert.ts';
@@ -10,12 +16,6 @@ import type { SimEvent } from '../../simulator/timeline.ts';
 import type { RestartedRole, RestartParts, Restarts } from '../../simulator/world-options.ts';
 import type { Program } from '../program.ts';
 import { crashKind, exitKind } from '../protocol.ts';
-/**
- * Carries out the restart policies of a simulated world.
- *
- * The machine of a process that has ended stays up during the back-off: it refuses connections, and faults can strike
- * it. The next process is a new incarnation of the node, on the same files.
- */
 import { ExitTally } from './exit-tally.ts';
 import {
   backOffUsOf,

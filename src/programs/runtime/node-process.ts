@@ -18,7 +18,7 @@ import { Library } from './library.ts';
 import { Loop, type LoopCallbacks } from './loop.ts';
 import { announceExit, exitCodeOf, fillProcess } from './process-object.ts';
 import { Realm } from './realm.ts';
-import { adviseOnAddon } from './refusals.ts';
+import { adviseOnLimit } from './refusals.ts';
 import { imported, required } from './required.ts';
 import type { Runtime } from './runtime.ts';
 import { callerIn, findCaller, mapStacks, wordsOfUncaught } from './stacks.ts';
@@ -260,9 +260,9 @@ export class NodeProcess implements Runtime {
 
     // A program may catch the error of an addon, print it, and exit.
     const { error: cause, code, isRefusal } = this.#crash;
-    const ofAddon = adviseOnAddon([cause, ...linesIn(this.machine.issued)].join('\n'));
-    const error = [cause, ...(ofAddon === undefined ? this.machine.advice : [ofAddon])].join('\n');
-    if (isRefusal === true || ofAddon !== undefined) this.#fatal = error;
+    const ofLimit = adviseOnLimit([cause, ...linesIn(this.machine.issued)].join('\n'));
+    const error = [cause, ...(ofLimit === undefined ? this.machine.advice : [ofLimit])].join('\n');
+    if (isRefusal === true || ofLimit !== undefined) this.#fatal = error;
     else if (this.#isRestarted) {
       const data = { error: error.slice(0, programLimits.logLineLengthMax).toWellFormed(), code };
       this.machine.issue({ type: 'record', kind: crashKind, data });

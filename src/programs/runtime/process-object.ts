@@ -62,8 +62,8 @@ function environmentOf({ program, machine, realm }: Runtime): object {
   return new Proxy(variables, { set, defineProperty: (_, name: string, { value }) => set(_, name, value) });
 }
 
-/** Old packages read limits and constants from these. */
-const openBindings = new Set(['buffer', 'config', 'constants', 'uv']);
+/** Old packages read limits and constants from these. ioredis-mock loads a package that asks for `tty_wrap`. */
+const openBindings = new Set(['buffer', 'config', 'constants', 'uv', 'tty_wrap']);
 
 /** Tells the listeners of `exit`, unless they have been told. */
 export function announceExit(process: NodeJS.Process): void {

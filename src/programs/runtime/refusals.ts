@@ -12,8 +12,8 @@ export const refusals = {
     'import the other program and call it, or make it a role of the scenario and reach it over a socket',
   ],
   cluster: [
-    'child processes of `cluster`',
-    "start the worker's code directly, and give its role one node for each worker",
+    'child processes',
+    "in place of `cluster`, start the worker's code directly, and give its role one node for each worker",
   ],
   http2: [
     'HTTP/2',
@@ -42,11 +42,16 @@ const addonReplacements: readonly (readonly [RegExp, string])[] = [
   [/prisma/iu, 'generate the Prisma client with engineType = "client", and give it the adapter @prisma/adapter-pg'],
 ];
 
-/** Prisma looks for the file of its addon itself, and does not find it. */
-const missedAddonPattern = /Orrery does not simulate native addons|could not locate the Query Engine/u;
+/** Prisma looks for the file of its addon itself, and starts a child process to choose it. */
+const missedAddonPattern =
+  /Orrery does not simulate native addons|could not locate the Query Engine|child processes, which \S*prisma/u;
 
-/** Advice for a process whose error or last output says that it has missed a native addon; otherwise undefined. */
-export function adviseOnAddon(text: string): string | undefined {
+/** Advice for a process whose error or last output shows that it needs an addon or a thread; otherwise undefined. */
+export function adviseOnLimit(text: string): string | undefined {
+  // pino looks for the file of a transport before it starts the thread.
+  if (text.includes('unable to determine transport target')) {
+    return `orrery: the transports of pino need worker threads, which are not simulated: ${refusals.threads[1]}`;
+  }
   if (!missedAddonPattern.test(text)) return undefined;
   const advice = addonReplacements.find(([pattern]) => pattern.test(text))?.[1] ?? refusals.addons[1];
   return `orrery: native addons are not simulated: ${advice}`;

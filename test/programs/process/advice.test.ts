@@ -1,0 +1,36 @@
+/** What is not simulated comes with advice, which a restart policy does not hide. */
+import { expect, test } from 'vitest';
+import { runScenario } from '../../../src/testing/testing.ts';
+import { folderWith, runPrograms } from '../../support/programs.ts';
+
+test.each([
+  [`5432, 'db.internal'`, '`hostAliases: { db.internal: ROLE }`'],
+  ['5432', "`hostAliases: { 'localhost:5432': postgres }`"],
+  ['6379', 'no stock node for Redis'],
+  ['3306', 'no stock node for MySQL'],
+  [`27017, 'mongo'`, 'no stock node for MongoDB'],
+])('a crash of connect(%s) says %s', async (target, advice) => {
+  const { findings } = await runPrograms({ app: `import net from 'node:net'; net.connect(${target});` });
+  expect(findings[0]!.message).toContain(advice);
+});
+
+test('a node of an absent server is refused with advice', async () => {
+  await expect(runPrograms({ app: '' }, { nodes: { app: 1, kafka: 1 } })).rejects.toThrow('no stock node for Kafka');
+});
+
+test.each([
+  ['bcrypt', `require('bindings')('bcrypt');`, 'bcrypt@npm:bcryptjs'],
+  ['sqlite3', `require('bindings')('sqlite3');`, 'use better-sqlite3'],
+  ['pino', `throw new Error('unable to determine transport target for "a"');`, 'leave out `transport`'],
+  ['@prisma/client', `require('child_process').exec('uname');`, '@prisma/adapter-pg'],
+  ['throng', `require('cluster').fork();`, 'one node for each worker'],
+])('a program that prints the error of %s and exits is not restarted', async (name, code, advice) => {
+  const folder = folderWith({
+    'app.cjs': `try { require('${name}'); } catch (error) { console.error(error); process.exit(1); }`,
+    [`node_modules/${name}/index.js`]: code,
+  });
+  const roles = { app: { program: './app.cjs', restart: 'always' } };
+  const scenario = { name: 'advice', roles, nodes: { app: 1 }, expect: [{ sometimes: 'program-log' }] };
+  const { findings } = await runScenario(scenario, { folder });
+  expect(findings).toMatchObject([{ property: '', message: expect.stringContaining(advice) }]);
+});
