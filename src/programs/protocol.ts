@@ -72,7 +72,7 @@ export const tcpProtocol = defineProtocol({
     [exitKind]: 'A program has ended with the exit code 0.',
     [crashKind]: 'A program with a restart policy has ended with an `error`, and an exit `code` other than 0.',
     [lookUpKind]: 'The look-up of a `name` meets the fault `dns`, with its `error` or `delayUs`.',
-    [limitedKind]: 'A PostgreSQL node has made a program wait where a real one need not: `reason` says why.',
+    [limitedKind]: 'A wait begins or ends (`isWaiting`) that real PostgreSQL might not have; `reason` says why.',
     [interruptedKind]: 'A kill or a loss of power falls inside a file call of a program: `where` names the point.',
   },
   invariants: [],

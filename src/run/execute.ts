@@ -280,8 +280,8 @@ class RunningScenario {
       data: this.#prepared.data,
       ...(recreation === undefined ? {} : { recreation }),
     };
-    const { firstLimit } = this.#judged;
-    return firstLimit === undefined ? execution : (await import('./unexplored.ts')).excuseDelays(execution, firstLimit);
+    if (this.#judged.limits.length === 0) return execution;
+    return (await import('./unexplored.ts')).excuseDelays(execution, this.#judged.limits);
   }
 
   /** Advances until the world is done; every way to end early becomes a finding. */

@@ -133,8 +133,8 @@ export class JudgedRun {
   #appliedBeforeFault: ReadonlyMap<string, number> | undefined;
   readonly #triggerFields: TriggerFields;
   readonly #unexplored: readonly string[];
-  /** The first wait that only the simulation has caused. */
-  firstLimit: Observation | undefined;
+  /** The waits that only the simulation has caused and, after the first, the kills and the settling of the run. */
+  readonly limits: Observation[] = [];
 
   constructor(scenario: ResolvedScenario, registry: Registry, prepared: Prepared, ports: JudgedRunPorts) {
     const { recorder, sha256, blobs } = ports;
@@ -209,7 +209,7 @@ export class JudgedRun {
       return;
     }
 
-    if (observation.kind === limitedKind && this.#programs.has(observation.node)) this.firstLimit ??= observation;
+    this.#followLimits(observation);
     this.#kinds.observe(observation);
     this.#triggerFields.observe(observation);
     this.#calls?.observe(observation);
@@ -224,6 +224,13 @@ export class JudgedRun {
     this.#ports.recorder?.observe(observation);
     this.#ports.onObservation?.(observation);
     if (this.#checkpoints?.observe(observation) === true) this.#writeCheckpoint(true);
+  }
+
+  #followLimits(observation: Observation): void {
+    const { kind, node } = observation;
+    const isLimit = kind === limitedKind && this.#programs.has(node);
+    const endsLimits = this.limits.length > 0 && (kind === 'world-killed' || kind === 'world-settled');
+    if (isLimit || endsLimits) this.limits.push(observation);
   }
 
   #writeCheckpoint(stays: boolean): void {

@@ -1,43 +1,64 @@
-/** Keeps the limits of the simulation apart from the failures of the system under test. */
+/** Keeps waits that only the simulation has caused apart from the failures of the system under test. */
 import type { Finding } from '../judge/verdict.ts';
+import { limitedKind } from '../kernel/program-lines.ts';
 import type { Observation } from '../kernel/properties.ts';
+import type { Micros } from '../kernel/time.ts';
 import type { FinishedRun } from './judged-run.ts';
 
-type Findings = Pick<FinishedRun, 'findings' | 'summary' | 'evidence'>;
+type Judged = Pick<FinishedRun, 'findings' | 'summary' | 'evidence'>;
 
 const property = 'the run stays within what is simulated';
+const unexplored = 'a stall or crash while a query waited for the transaction of another connection';
+/** A crash this long after a wait may still be due to it. */
+const aftermathUs = 2_000_000;
+
+/** Each wait lasts until the next observation of its node: the end of the wait, or a kill. */
+function listWaits(observations: readonly Observation[]): { start: Observation; endUs: Micros }[] {
+  return observations.flatMap((start, index) => {
+    if (start.kind !== limitedKind || start.data['isWaiting'] !== true) return [];
+    const end = observations.slice(index + 1).find(({ node }) => node === start.node);
+    return [{ start, endUs: end?.at ?? Infinity }];
+  });
+}
 
 /**
- * Makes a run vacuous if it failed by a delay, or crashed, after the simulation had made a program wait. `limit` is the
- * first such observation. A broken `always` remains a failure, since a real server may be slow too.
+ * Makes a run vacuous if such a wait may explain its stall, crash or missed call. A broken `always` remains a failure,
+ * since a real server may be slow too. `observations` are the `limits` of the `JudgedRun`.
  */
-export function excuseDelays<Run extends Findings>(run: Run, limit: Observation): Run {
+export function excuseDelays<Run extends Judged>(run: Run, observations: readonly Observation[]): Run {
   const { summary, evidence } = run;
-  const timed = new Set(evidence.expectations.filter(({ kind }) => kind !== 'always').map(({ name }) => name));
-  const isExcused = ({ class: verdict, property: name, at }: Finding): boolean =>
-    at >= limit.at && (verdict === 'stalled' || verdict === 'crash' || (verdict === 'fail' && timed.has(name)));
-  const excused = [...run.findings, ...summary.findings].filter(isExcused);
-  if (excused.length === 0) return run;
+  const waits = listWaits(observations);
+  const settledUs = observations.find(({ kind }) => kind === 'world-settled')?.at ?? 0;
+  const kinds = new Map(evidence.expectations.map(({ name, kind }) => [name, kind]));
 
-  const because = String(limit.data['reason']);
-  const message = `${because}. So this is not judged: ${excused[0]!.message}`;
-  const { at, node, sequence: event } = limit;
+  const findExcuse = ({ class: verdict, property: name, at }: Finding): Observation | undefined => {
+    const isLate = verdict === 'stalled' || (verdict === 'fail' && (kinds.get(name) ?? 'always') !== 'always');
+    if (!isLate && verdict !== 'crash') return undefined;
+    // A system has to recover from waits that ended before it settled.
+    const sinceUs = verdict === 'crash' ? at - aftermathUs : name.endsWith('recovers') ? settledUs : 0;
+    return waits.find(({ start, endUs }) => start.at <= at && endUs >= sinceUs)?.start;
+  };
+  const excused = [...run.findings, ...summary.findings].filter(findExcuse);
+  const [first] = excused;
+  if (first === undefined) return run;
+
+  const { at, node, sequence: event, data } = findExcuse(first)!;
+  const because = String(data['reason']);
+  const message = `${because}. So this is not judged: ${first.message}`;
   const vacuous: Finding = { class: 'vacuous', property, at, node, event, message, facts: [] };
+  const remains = (finding: Finding): boolean => !excused.includes(finding);
   const expectations = evidence.expectations.map((one) =>
     excused.some((finding) => finding.property === one.name) ? { ...one, isJudged: false, because } : one,
   );
   return {
     ...run,
-    findings: run.findings.filter((one) => !isExcused(one)),
-    summary: { ...summary, findings: [vacuous, ...summary.findings.filter((one) => !isExcused(one))] },
+    findings: run.findings.filter(remains),
+    summary: { ...summary, findings: [vacuous, ...summary.findings.filter(remains)] },
     evidence: {
       ...evidence,
       expectations,
       dueAfterFault: evidence.dueAfterFault && [],
-      unexplored: [
-        ...(evidence.unexplored ?? []),
-        'a stall or crash after a wait for an open transaction, which made the run vacuous',
-      ],
+      unexplored: [...(evidence.unexplored ?? []), unexplored],
     },
   };
 }

@@ -146,6 +146,11 @@ export const figures: readonly FigureSource[] = [
     byNameOnly: true,
     take: async (repeat) => (await import('./programs.ts')).programFigures(repeat),
   },
+  {
+    name: 'postgres',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./postgres.ts')).postgresFigures(repeat),
+  },
   { name: 'http-abuse', byNameOnly: true, take: async () => (await import('./abuse/measure.ts')).abuseFigures() },
   {
     name: 'explorer',

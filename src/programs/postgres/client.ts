@@ -29,6 +29,8 @@ export class Client {
   readonly batches: Buffer[][] = [];
   /** Whether no more batches will come. */
   hasEnded = false;
+  /** Whether the connection has ended with an error. */
+  hasFailed = false;
   /** Whether the server has too many connections to let this one log in. */
   isSurplus = false;
   readonly #host: Host;
@@ -58,8 +60,13 @@ export class Client {
   read(): void {
     while (!this.hasEnded && this.connection.isReadable) {
       const item = this.connection.read();
-      if (typeof item === 'string') this.hasEnded = true;
-      else this.#unread.push(item);
+      if (typeof item === 'string') {
+        this.hasEnded = true;
+        this.hasFailed = item !== 'EOF';
+        return;
+      }
+
+      this.#unread.push(item);
       if (this.#state === 'hello') this.#greet();
       if (this.#state === 'hello') continue;
 

@@ -54,7 +54,7 @@ export class Database {
   readonly #customNames = new Set<string>();
   /** The messages that began the transaction of a session, which was rolled back to wait for a lock. */
   readonly #beginnings = new WeakMap<Session, Buffer[]>();
-  /** The session whose state the backend has, and the one that ran the latest batch. */
+  /** The session whose state the backend has. */
   #entered: Session | undefined;
   #attempt: Attempt | undefined;
   #transaction: { statements: string[]; messages: Buffer[] } = { statements: [], messages: [] };
@@ -62,7 +62,9 @@ export class Database {
   #objectOwner: Session | undefined;
   /** Whether the body of a function may change settings, take advisory locks or notify. */
   #hasHiddenEffects = false;
+  /** The second backend, and the number of saved changes that it has. */
   #copy: { backend: Backend; changes: number } | undefined;
+  /** What clients call the database. */
   #name: string | undefined;
 
   /** Starts PostgreSQL. This and all methods throw a `BackendExit` if it ends. */
@@ -71,9 +73,7 @@ export class Database {
     this.#startCopy = () => new Backend(world, image, file.saved);
     this.backend = new Backend(world, image, file.saved, file);
     replaceFunctions(this.backend, this.#sessions, () => this.#attempt!);
-    for (const text of sql.match(/\bcreate\s+(?:or\s+replace\s+)?(?:function|procedure)\b[^]*/iu) ?? []) {
-      this.#notice(text);
-    }
+    for (const { text } of splitStatements(sql)) if (/^(?:create|alter)\b/iu.test(text)) this.#notice(text);
     file.save();
   }
 
@@ -88,10 +88,9 @@ export class Database {
   }
 
   #refuseShared(session: Session, statements: readonly string[]): void {
-    if (
-      !['', 'postgres', 'template1'].includes(session.database) &&
-      (this.#name ??= session.database) !== session.database
-    ) {
+    const isOwnName = !['', 'postgres', 'template1'].includes(session.database);
+    if (isOwnName) this.#name ??= session.database;
+    if (isOwnName && this.#name !== session.database) {
       throw new Unsupported(`two databases (${this.#name}, ${session.database})`, 'give each a role of its own');
     }
     if ((this.#objectOwner ?? session) !== session && statements.some((text) => sessionObjectPattern.test(text))) {

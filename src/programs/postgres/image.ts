@@ -24,6 +24,7 @@ export class ScriptError extends Error {}
 /** One second before a run begins. */
 const madeAtUs = Date.UTC(2029, 11, 31, 23, 59, 59) * 1_000;
 
+/** The clock and the random bytes with which an image is made. */
 function fixedSurroundings(seed: string): Surroundings {
   const random = new RandomStream(seed);
   let readings = 0;
@@ -48,7 +49,7 @@ function runScript(backend: Backend, sql: string): void {
 }
 
 /** Makes an image from the empty one. Throws a `ScriptError`. */
-export function makeImage(empty: Image, sql: string): Image {
+function makeImage(empty: Image, sql: string): Image {
   const backend = new Backend(fixedSurroundings('script'), empty);
   try {
     runScript(backend, sql);

@@ -10,7 +10,7 @@ import { readErrorField, readTexts, reply, typeOf } from './wire.ts';
 
 /** A transaction that has been idle for this time lets reads pass. Starting a second backend is too costly for less. */
 const readsPassAfterUs = 250_000;
-/** A wait of this time may cause a failure that real PostgreSQL would not have. */
+/** A wait of this time may cause a failure that real PostgreSQL would not have, even if no transaction is idle. */
 const harmfulWaitUs = 1_000_000;
 /** Three times `wal_writer_delay`: the most that `synchronous_commit = off` may lose. */
 const lazyCommitUs = 600_000;
@@ -39,7 +39,7 @@ export class Scheduler {
   #idleSinceUs: Micros = 0;
   #checkpointUs: Micros = Infinity;
   #dueUs: Micros = Infinity;
-  #hasReportedWait = false;
+  #isWaitReported = false;
 
   constructor(machine: Machine, database: Database) {
     this.#machine = machine;
@@ -60,6 +60,7 @@ export class Scheduler {
     for (const client of this.clients) client.read();
     do this.#dueUs = Infinity;
     while (this.#advanceOne());
+    if (this.#database.holder === undefined) this.endWait();
 
     if (this.#database.holder === undefined && this.#isDue(this.#checkpointUs)) {
       this.#checkpointUs = Infinity;
@@ -138,6 +139,10 @@ export class Scheduler {
   }
 
   #close(client: Client): boolean {
+    const { keepAlive, route } = client.connection;
+    if (client.hasFailed && keepAlive === urgentKeepAlive) {
+      this.#machine.note(`a transaction of ${route.peer} is rolled back; real PostgreSQL may keep its locks for hours`);
+    }
     if (!client.connection.isClosed) client.connection.close();
     return this.#database.close(client.session) && this.#turns.delete(client);
   }
@@ -163,17 +168,23 @@ export class Scheduler {
         return true;
       }
     }
-    if (!this.#hasReportedWait && this.#isDue(turn.queuedUs + harmfulWaitUs)) this.#reportWait(client, holder);
+    const isHarmful = turn.wasOffered === true || this.#isDue(turn.queuedUs + harmfulWaitUs);
+    if (isHarmful && !this.#isWaitReported) this.#reportWait(client, holder);
     return false;
   }
 
   #reportWait(waiter: Client, holder: Client): void {
     const [who, whom] = [waiter, holder].map(({ connection }) => connection.route.peer);
     const reason =
-      `${who} waited over ${harmfulWaitUs / 1e6} s for an open transaction of ${whom}, ` +
-      'where real PostgreSQL waits only for the same rows: end a transaction before waiting for anything else';
-    this.#hasReportedWait = true;
-    this.#machine.note(reason);
-    this.#machine.issue({ type: 'record', kind: limitedKind, data: { reason } });
+      `a query of ${who} waited for an open transaction of ${whom}, which real PostgreSQL does only for the same rows: ` +
+      "send a transaction's writes on its own connection, and end it before waiting for anything else";
+    this.#isWaitReported = true;
+    this.#machine.issue({ type: 'record', kind: limitedKind, data: { isWaiting: true, reason } });
+  }
+
+  /** Reports that no client waits for the backend any more. */
+  endWait(): void {
+    if (this.#isWaitReported) this.#machine.issue({ type: 'record', kind: limitedKind, data: { isWaiting: false } });
+    this.#isWaitReported = false;
   }
 }

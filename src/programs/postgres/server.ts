@@ -26,6 +26,8 @@ export class PostgresServer implements StockServer {
   /** Undefined while the database is down. */
   #scheduler: Scheduler | undefined;
   #startUs: Micros = 0;
+  /** The free room with which a start has failed. Starts are costly, so the next one waits for more. */
+  #tooFewBytes = 0;
   #nextProcessId = 100;
 
   constructor(machine: Machine, prepared: Prepared) {
@@ -49,7 +51,7 @@ export class PostgresServer implements StockServer {
     } catch (error) {
       if (error instanceof BackendExit) return this.#goDown(error);
       if (!(error instanceof Unsupported)) throw error;
-      const message = `Orrery does not simulate ${error.message} on one PostgreSQL node: ${error.advice}`;
+      const message = `Orrery does not simulate ${error.message} on a PostgreSQL node: ${error.advice}`;
       throw new InvariantViolation(message, { node: identity.self });
     }
   }
@@ -65,9 +67,15 @@ export class PostgresServer implements StockServer {
       randomBytes: (count) => machine.random('postgres').bytes(count),
       print: (line) => this.#print(line),
     };
+
+    const { freeBytes } = machine.drive.volume;
+    machine.drive.reportFull();
+    if (freeBytes <= this.#tooFewBytes) throw new BackendExit('could not start: No space left on device');
+
+    this.#tooFewBytes = freeBytes;
     this.#file = new ChangeFile(machine);
-    if (!this.#file.hasRoom()) throw new BackendExit('could not write lock file: No space left on device');
     const database = new Database(world, this.#prepared, this.#file);
+    this.#tooFewBytes = 0;
     const scheduler = new Scheduler(machine, database);
 
     const host = { parameters: database.backend.parameters, note: (line: string) => machine.note(line) };
@@ -85,6 +93,7 @@ export class PostgresServer implements StockServer {
   #goDown({ message, replies }: BackendExit): Micros {
     this.#print(`database system is down: ${message}`);
     this.#scheduler?.running?.send(replies.slice(-1));
+    this.#scheduler?.endWait();
     this.#machine.tcp.closeAll();
     this.#file?.close();
     this.dispose();

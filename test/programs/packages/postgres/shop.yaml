@@ -8,6 +8,7 @@ roles:
   postgres: { program: ./shop.sql }
 nodes: { api: 2, postgres: 1 }
 workload: { calls: 100 }
+chaos: { until: 8s, atOnce: { api: 1, postgres: 1 } }
 expect:
   - always: set
   - eventually: recovers
