@@ -17,7 +17,7 @@ import { drawSvg } from './chart.ts';
 import { tableFileNames, type PageChart } from './figure.ts';
 import { chartKind, pageKind, tableKind } from './file-kinds.ts';
 import { nodeMetricsFile } from './node-metrics-words.ts';
-import { chartsOf, readRunMaterial, runReportOf, type RunMaterial } from './run-report.ts';
+import { chartsOf, maskMaterial, readRunMaterial, runReportOf, type RunMaterial } from './run-report.ts';
 import { csvOf } from './table.ts';
 
 /**
@@ -25,7 +25,7 @@ import { csvOf } from './table.ts';
  * `FolderRefused`.
  */
 export async function writeRunReport(folder: string, registry: Registry): Promise<readonly string[]> {
-  const material = readRunMaterial(folder, { registry, verifies: false, isBeingWritten: true });
+  const material = await maskMaterial(readRunMaterial(folder, { registry, verifies: false, isBeingWritten: true }));
   replaceFile(join(folder, runFiles.report), await runReportOf(material));
   const shown = material.tables.listings.filter(({ isInSummary }) => isInSummary === true);
   return shown.flatMap(({ title, table }) => [`${title}:`, ...alignedLines(table).map((line) => `  ${line}`)]);
@@ -79,7 +79,7 @@ export async function readFinishedRun(
   // descriptions of their observations.
   const registry = createRegistry(await loadSystems(systems));
   const watch = onRead === undefined ? {} : { onRead };
-  return readRunMaterial(folder, { registry, verifies: true, acceptPartial: wanted === 'any', ...watch });
+  return maskMaterial(readRunMaterial(folder, { registry, verifies: true, acceptPartial: wanted === 'any', ...watch }));
 }
 
 async function chartFiles(charts: readonly PageChart[], folder: string): Promise<OwnFile[]> {

@@ -36,6 +36,8 @@ export interface RunMaterial {
   readonly verdict: VerdictFile;
   /** The resolved scenario as YAML text. */
   readonly scenarioText: string;
+  /** The same without credentials, if the run has programs. */
+  readonly maskedScenarioText?: string;
   readonly scenario: StoredScenario;
   readonly tables: RunTables;
   readonly artifact?: ArtifactWords | undefined;
@@ -85,7 +87,7 @@ export async function chartsOf({ verdict, scenario, tables, statistics }: RunMat
 }
 
 /** The material without the credentials of programs. Other runs do not load the masker. */
-async function maskMaterial(material: RunMaterial): Promise<RunMaterial> {
+export async function maskMaterial(material: RunMaterial): Promise<RunMaterial> {
   const { verdict, scenarioText, tables } = material;
   if (verdict.node === undefined) return material;
 
@@ -97,14 +99,13 @@ async function maskMaterial(material: RunMaterial): Promise<RunMaterial> {
   return {
     ...material,
     verdict: { ...verdict, ...masker.maskValue({ findings, replay }) },
-    scenarioText: masker.maskText(scenarioText),
-    tables: { ...tables, logs: masker.maskValue(tables.logs) },
+    maskedScenarioText: masker.maskText(scenarioText),
+    tables: { ...tables, ...masker.maskValue({ logs: tables.logs, timeline: tables.timeline }) },
   };
 }
 
 /** The report as an HTML text. */
-export async function runReportOf(given: RunMaterial): Promise<string> {
-  const material = await maskMaterial(given);
+export async function runReportOf(material: RunMaterial): Promise<string> {
   const { verdict, scenario } = material;
   const charts = await chartsOf(material);
   return pageOf({
@@ -117,7 +118,7 @@ export async function runReportOf(given: RunMaterial): Promise<string> {
 }
 
 function sectionsOf(
-  { verdict, scenario, scenarioText, tables, artifact, statistics }: RunMaterial,
+  { verdict, scenario, scenarioText, maskedScenarioText = scenarioText, tables, artifact, statistics }: RunMaterial,
   charts: ReportCharts,
 ): PageSection[] {
   const { traceReadUntilUs } = tables;
@@ -159,10 +160,11 @@ function sectionsOf(
     { title: 'Observations', charts: charts.observations, body: observationsOf(tables) },
     {
       title: 'Scenario',
-      lead: scenarioText.includes('***')
-        ? 'Credentials are masked here. To repeat the run, use the file in its folder.'
-        : 'Run this text as a scenario file to repeat the run.',
-      body: scenarioBody(scenarioText),
+      lead:
+        maskedScenarioText !== scenarioText
+          ? 'Credentials are masked here. To repeat the run, use the file in its folder.'
+          : 'Run this text as a scenario file to repeat the run.',
+      body: scenarioBody(maskedScenarioText),
     },
   ];
 }

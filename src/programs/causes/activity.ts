@@ -74,6 +74,8 @@ export interface Activity extends StepPlace {
   readonly words: string;
   /** The bytes that it reacts to. `from` is undefined on the loopback. */
   readonly received?: { readonly span: Span; readonly from: NodeId | undefined };
+  /** The name of the connection with whose end it begins, if its node had opened that. */
+  readonly lostConnection?: string;
   /** Whether it is worth telling even without deeds. */
   isNotable: boolean;
   /** What made it run: the sender of its bytes, the setter of its timer, or what settled its promise. */

@@ -179,7 +179,12 @@ export class Follower {
 
     const words = describeEnding(describePeer(route), reason);
     const trigger = this.#losses.has(this.current) ? this.current.trigger : this.current;
-    const activity = this.#begin({ words, trigger, isNotable: true });
+    const activity = this.#begin({
+      words,
+      trigger,
+      isNotable: true,
+      ...(route.isClient && { lostConnection: route.name }),
+    });
     this.#losses.add(activity);
     this.#receivers.set(keyOfWay(inboundOf(route)), activity);
     if (!route.isClient) return;

@@ -82,7 +82,7 @@ function listExchange(change: DataChange, { all, traffic }: Writes): Activity[] 
   return all
     .filter(({ span }) => traffic.messagesIn(span).some((message) => belongsTo(change, span, message)))
     .slice(0, servingMax)
-    .map(({ activity }) => activity);
+    .flatMap(({ activity, receiver }) => [activity, receiver ?? activity]);
 }
 
 /** The activities that carry out some changes: their round trips, and the HTTP requests that they belong to. */
@@ -112,6 +112,14 @@ export function traceChanges(changes: readonly DataChange[], { activities, writt
       .slice(0, servingMax)
       .flatMap((write) => (write.span.toClient ? (write.receiver ?? []) : listRoundTrip(write)));
     for (const one of [first.trigger ?? first, first, ...acting, ...trips]) traced.add(one);
+  }
+
+  // The end of a connection is often the reason for a repeat.
+  const connections = new Set(changes.flatMap(({ deed }) => (isWrite(deed) ? deed.span.connection : [])));
+  const lastStep = changes.at(-1)?.deed.activity.sequence ?? 0;
+  for (const one of activities) {
+    if (one.lostConnection !== undefined && connections.has(one.lostConnection) && one.sequence <= lastStep)
+      traced.add(one);
   }
   return traced;
 }

@@ -121,12 +121,14 @@ function addCauses(chosen: Chosen, words: ProgramWords, mainDistanceMax: number)
   }
 }
 
-/** Adds what some activities reacted to within their own steps, such as a timer or the end of a connection. */
+/** Adds what each of some activities reacted to at its node: bytes, the end of a connection or a timer. */
 function addInputs(chosen: Chosen, activities: Iterable<Activity>): void {
-  for (const { trigger, sequence } of activities) {
-    for (let cause = trigger; cause?.sequence === sequence; cause = cause.trigger) {
-      if (!chosen.has(cause)) chosen.set(cause, 'related');
-    }
+  for (const activity of activities) {
+    let cause = activity;
+    while (!cause.isNotable && cause.words === '' && cause.trigger?.node === activity.node) cause = cause.trigger;
+
+    const isWorthTelling = cause.isNotable || cause.sequence === activity.sequence;
+    if (isWorthTelling && (chosen.get(cause) ?? 'related') === 'related') chosen.set(cause, 'value');
   }
 }
 
@@ -192,11 +194,7 @@ function describeStep(own: readonly Activity[], chosen: Chosen, isRival: boolean
   const isSenderShown = ({ trigger }: Activity): boolean =>
     trigger !== undefined && trigger.node !== node && rankOf(chosen.get(trigger) ?? 'related') <= rankOf('value');
   const inputs = [...new Set(own.flatMap((one) => words.describeInput(one, isSenderShown(one)) || []))];
-
-  const resumed = own.findLast(({ resumes }) => resumes !== undefined);
-  const waiter = resumed?.waiter ?? resumed?.trigger;
-  const isKnown = inputs.includes(`timer set at ${resumed?.resumes} fires`);
-  const resumes = resumed === undefined || isKnown ? [] : [`step ${waiter?.sequence} resumes at ${resumed.resumes}`];
+  const resumes = words.describeResumption(own);
 
   const input = (isRival ? 'meanwhile: ' : '') + ([...inputs.slice(-2), ...resumes].join(', ') || 'goes on');
   const effects = [...new Set(own.flatMap(({ deeds }) => deeds.flatMap((deed) => words.describeDeed(deed))))];

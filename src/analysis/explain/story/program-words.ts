@@ -22,7 +22,7 @@ export interface DeliverySources {
 }
 
 /** The room for a message that its sender's step shows in full. */
-const reminderLettersMax = 24;
+const reminderLettersMax = 36;
 
 const connectionVerbs = {
   connect: 'connects to',
@@ -63,6 +63,16 @@ export class ProgramWords {
     const { span, from } = received;
     const content = this.#describeSpan(span, isSenderShown ? reminderLettersMax : undefined);
     return `receives ${content}${from === undefined || (isSenderShown && this.#changes.length > 0) ? '' : ` from ${from}`}`;
+  }
+
+  /** Where the activities of a step go on after an `await`, unless the step names a line as good. */
+  describeResumption(own: readonly Activity[]): string[] {
+    const resumed = own.findLast(({ resumes }) => resumes !== undefined);
+    if (resumed === undefined || own.some(({ words }) => words === `timer set at ${resumed.resumes} fires`)) return [];
+
+    const hasSource = (deed: Deed): boolean => deed.type === 'write' && this.#written.findSource(deed) !== undefined;
+    if (this.#changes.length > 0 && own.some(({ deeds }) => deeds.some(hasSource))) return [];
+    return [`step ${(resumed.waiter ?? resumed.trigger)?.sequence} resumes at ${resumed.resumes}`];
   }
 
   describeDeed(deed: Deed): string[] {
@@ -111,7 +121,7 @@ export class ProgramWords {
   #hasLeft({ to, span, receiver }: Write): boolean {
     const { programs, traffic } = this.#sources;
     if (to !== undefined) return receiver !== undefined || traffic?.messagesIn(span).length !== 0;
-    return receiver?.deeds.every((deed) => deed.type !== 'answer' || programs.answered.has(deed.call)) ?? true;
+    return receiver?.deeds.every((deed) => deed.type !== 'answer' || programs.answered.has(deed.call)) ?? false;
   }
 
   #describeFate(write: Write): string {

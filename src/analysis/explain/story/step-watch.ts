@@ -94,7 +94,7 @@ export class StepWatch {
     if (this.#open?.node === memory.id) this.#close();
     const node = this.#nodes.get(memory.id);
     if (node === undefined) this.#nodes.set(memory.id, { memory, disk: new Map(), saving: [], life: 0, version: '' });
-    else node.state = currentState(node) ?? node.state;
+    else node.state = currentState(node, this.#traffic) ?? node.state;
   }
 
   input(sequence: number, at: Micros, id: NodeId, { event }: Input): void {
@@ -109,7 +109,7 @@ export class StepWatch {
     if (event.type === 'saved' || event.type === 'saveFailed') finishSave(node, event);
     const isRestart = event.type === 'restored' && node.life > 0;
     if (sequence < this.first || sequence > this.first + windowRecords) return;
-    if (event.type !== 'start' && !isRestart) node.state = currentState(node);
+    if (event.type !== 'start' && !isRestart) node.state = currentState(node, this.#traffic);
     const from = 'message' in event ? String(event['from']) : null;
     const given = from === null ? inputWords(event, this.#keyFields) : '';
     const words = isRestart ? `restarts${node.version}: ${given}` : given;
@@ -163,7 +163,7 @@ export class StepWatch {
     this.#open = undefined;
     if (step === undefined || step.input.kind === 'start') return;
     const node = this.#nodes.get(step.node)!;
-    const state = currentState(node);
+    const state = currentState(node, this.#traffic);
     if (state !== undefined && node.state !== undefined) step.changes.push(...changesBetween(node.state, state));
   }
 }
@@ -177,10 +177,11 @@ function finishSave({ saving }: WatchedNode, event: InputEvent): void {
   saving.splice(place, 1);
 }
 
-/** Undefined while the node is down. */
-function currentState({ memory }: WatchedNode): ValueMap | undefined {
+/** Undefined while the node is down. The summary of a program has its last line, and is masked. */
+function currentState({ memory }: WatchedNode, traffic: Traffic | undefined): ValueMap | undefined {
   const [chart] = memory.hosted.charts;
-  return chart && stateOf(chart);
+  const state = chart && stateOf(chart);
+  return state !== undefined && 'lastLine' in state ? (traffic?.masker.maskValue(state) ?? state) : state;
 }
 
 function inputOf(event: InputEvent, traffic: Traffic | undefined): Said {

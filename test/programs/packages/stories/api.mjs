@@ -1,8 +1,8 @@
-// Its pool has one connection, so a query is often sent when another request ends.
+// It stores a payment each time that it is asked to.
 import Fastify from 'fastify';
 import { Pool } from 'pg';
 
-const pool = new Pool({ connectionString: process.env.DATABASE_URL, max: 1 });
+const pool = new Pool({ connectionString: process.env.DATABASE_URL });
 pool.on('error', () => {});
 const app = Fastify();
 
@@ -17,4 +17,3 @@ app.get('/payments', async () => {
 });
 
 await app.listen({ port: 80, host: '0.0.0.0' });
-setInterval(() => pool.query('SELECT 1').catch(() => {}), Number(process.env.CHECK_MS));

@@ -1,7 +1,7 @@
 name: charge
 draws: 4
 roles:
-  api: { program: ./api.mjs, env: { DATABASE_URL: 'postgres://shop:hidden-url@db/shop', CHECK_MS: 60000 } }
+  api: { program: ./api.mjs, env: { DATABASE_URL: 'postgres://shop:hidden-url@db/shop' } }
   buyer: { program: ./buyer.mjs }
   db: { program: ./schema.sql }
 nodes: { api: 1, buyer: 1, db: 1 }
