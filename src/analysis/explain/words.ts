@@ -181,14 +181,14 @@ function folded(line: string, indent: string, isKeptWhole: boolean): string[] {
       ' from ',
       ' to ',
       ' until ',
-      ...(isKeptWhole ? [' at '] : []),
+      ...(isKeptWhole ? [' at ', ' ['] : []),
     ].map((start) => line.lastIndexOf(start, reportColumnsMax)),
   );
   const end = phrase > 0.7 * reportColumnsMax ? phrase : line.lastIndexOf(' ', reportColumnsMax);
   if (!isKeptWhole) return end <= indent.length ? [line] : [line.slice(0, end), indent + line.slice(end + 1)];
 
   // JSON may have no space to part it at.
-  const first = end > indent.length + 10 ? line.slice(0, end) : truncated(line, reportColumnsMax);
+  const first = end > reportColumnsMax / 2 ? line.slice(0, end) : truncated(line, reportColumnsMax);
   return [first, ...folded(indent + line.slice(first.length).trimStart(), indent, true)];
 }
 

@@ -67,6 +67,10 @@ export function selectChanges(changes: readonly DataChange[], texts: readonly st
   return found.find(({ length }) => length > 0 && length <= carriersMax)?.map(({ change }) => change) ?? [];
 }
 
+/** Whether a change goes to a database or a broker, so that its data do not rest in the variables of the program. */
+export const goesToStore = ({ deed }: DataChange, { traffic }: Writes): boolean =>
+  deed.type === 'statement' || traffic.protocolOf(deed.span) !== 'http';
+
 /** Where a write was made and arrived, and the same for its answer. */
 const listRoundTrip = ({ activity, receiver, answer }: Write): Activity[] =>
   [activity, receiver, answer?.activity, answer?.receiver].filter((one) => one !== undefined);
@@ -117,9 +121,6 @@ export function traceChanges(changes: readonly DataChange[], { activities, writt
   // The end of a connection is often the reason for a repeat.
   const connections = new Set(changes.flatMap(({ deed }) => (isWrite(deed) ? deed.span.connection : [])));
   const lastStep = changes.at(-1)?.deed.activity.sequence ?? 0;
-  for (const one of activities) {
-    if (one.lostConnection !== undefined && connections.has(one.lostConnection) && one.sequence <= lastStep)
-      traced.add(one);
-  }
-  return traced;
+  const ends = activities.filter((one) => one.sequence <= lastStep && connections.has(one.lostConnection ?? ''));
+  return new Set([...traced, ...ends]);
 }

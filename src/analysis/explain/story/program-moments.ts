@@ -12,7 +12,7 @@ import type { StepLog } from '../step-log.ts';
  * requests which only ran at the same time are left out. What passes through a plain variable is not seen.
  */
 import { rankOf, type Moment, type Reason } from './moments.ts';
-import { listChanges, selectChanges, traceChanges } from './program-changes.ts';
+import { goesToStore, listChanges, selectChanges, traceChanges } from './program-changes.ts';
 import { counterpartsOf } from './program-counterparts.ts';
 import type { FollowedPrograms } from './program-watch.ts';
 import { ProgramWords, type DeliverySources } from './program-words.ts';
@@ -99,10 +99,10 @@ function interruptedOf(activities: readonly Activity[]): Activity[] {
   return activities.filter(({ deeds }) => deeds.some(isInterruption)).slice(-cutShortMax);
 }
 
-/** Causes up to `mainDistanceMax` are main ones. */
-function addCauses(chosen: Chosen, words: ProgramWords, mainDistanceMax: number): void {
+/** Adds the causes of `effects`. Those up to `mainDistanceMax` are main ones. */
+function addCauses(chosen: Chosen, effects: Iterable<Activity>, words: ProgramWords, mainDistanceMax: number): void {
   const met = new Map<string, number>();
-  let nearest = [...chosen.keys()];
+  let nearest = [...effects];
   for (let distance = 1; distance <= distanceMax; distance += 1) {
     const next: Activity[] = [];
     // The list grows: what is not told, or lies in the same step, adds no distance.
@@ -193,7 +193,10 @@ function describeStep(own: readonly Activity[], chosen: Chosen, isRival: boolean
   const [reason = 'related'] = own.map((one) => chosen.get(one)!).sort((a, b) => rankOf(a) - rankOf(b));
   const isSenderShown = ({ trigger }: Activity): boolean =>
     trigger !== undefined && trigger.node !== node && rankOf(chosen.get(trigger) ?? 'related') <= rankOf('value');
-  const inputs = [...new Set(own.flatMap((one) => words.describeInput(one, isSenderShown(one)) || []))];
+  const reacting = own.some(({ isNotable }) => isNotable)
+    ? own.filter((one) => one.isNotable || one.received === undefined)
+    : own;
+  const inputs = [...new Set(reacting.flatMap((one) => words.describeInput(one, isSenderShown(one)) || []))];
   const resumes = words.describeResumption(own);
 
   const input = (isRival ? 'meanwhile: ' : '') + ([...inputs.slice(-2), ...resumes].join(', ') || 'goes on');
@@ -220,12 +223,14 @@ export function withProgramMoments(moments: readonly Moment[], sources: ProgramS
   const changes = selectChanges(listChanges(activities, programs.written), listFailureTexts(finding, facts, watches));
   const traced = traceChanges(changes, programs);
 
-  // Where the changes are known, the farther causes of the facts are mostly earlier requests of the same client.
+  // The changes of a store explain its data. Farther causes and overlapping requests then only distract.
   const words = new ProgramWords(sources, changes);
-  addCauses(chosen, words, changes.length > 0 ? 1 : mainDistance);
+  const isOfStore = changes.some((change) => goesToStore(change, programs.written));
+  if (isOfStore) addCauses(chosen, facts, words, finding.timeline === undefined ? 1 : 0);
+  else addCauses(chosen, chosen.keys(), words, mainDistance);
   for (const one of traced) if ((chosen.get(one) ?? 'related') === 'related') chosen.set(one, 'value');
   addInputs(chosen, traced);
-  const rivals = addRequests(chosen, activities);
+  const rivals = isOfStore ? new Set() : addRequests(chosen, activities);
 
   const restarts = new Set(moments.filter(({ reason }) => reason === 'effect').map(({ event }) => event));
   const isRestart = (one: Activity): boolean => one.words === 'starts' && restarts.has(one.sequence);

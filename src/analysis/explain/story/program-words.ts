@@ -1,4 +1,5 @@
 import { parseNodeId } from '../../../kernel/ids.ts';
+import { loggedFieldsIn, logKind } from '../../../kernel/program-lines.ts';
 import { interruptedKind } from '../../../kernel/saves.ts';
 import type { Activity, Deed, Statement, Wait, Write } from '../../../programs/causes/activity.ts';
 import { findOwnWait, type Writes } from '../../../programs/causes/writes.ts';
@@ -31,6 +32,12 @@ const connectionVerbs = {
 };
 
 const describePlace = (wait: Wait | undefined): string => (wait === undefined ? '' : ` at ${wait.origin.ownPlace}`);
+
+/** Whether a line only says that a request came or was answered, as those of Fastify do. The story shows that itself. */
+function isAccessLog(line: string): boolean {
+  const fields = loggedFieldsIn(line) ?? {};
+  return ('req' in fields || 'res' in fields) && !('err' in fields);
+}
 
 /** Whether two spans share a byte. */
 const overlaps = (a: Span, b: Span): boolean =>
@@ -90,6 +97,7 @@ export class ProgramWords {
       }
       case 'record':
         if (deed.kind === interruptedKind) return [`is stopped ${String(deed.data['where'])}`];
+        if (this.#changes.length > 0 && deed.kind === logKind && isAccessLog(String(deed.data['line']))) return [];
         return [observationWords(deed.kind, this.#written.traffic.masker.maskValue(deed.data))];
       default:
         return [`${connectionVerbs[deed.type]} ${deed.peer}${describePlace(findOwnWait(deed.wait))}`];
