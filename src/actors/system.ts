@@ -63,6 +63,8 @@ export interface ProjectDefaults {
   ) => Promise<{
     readonly name: string | undefined;
     readonly nodes: Readonly<Record<string, number>>;
+    /** The role whose number the project does not state. */
+    readonly assumedRole?: string;
   }>;
 }
 

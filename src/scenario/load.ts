@@ -105,14 +105,15 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   const changed = withChanges(openScenario(text.text, file, overrides), changes);
   const given = new Set(givenRoles.map(({ name }) => name));
   const stocked = withChanges(changed, changed.kind === 'opened' ? stockRoleChanges(changed.root, given) : []);
-  const written = withExpectation(await withProjectWords(stocked, request), request.orExpects);
+  const completed = await withProjectWords(stocked, request);
+  const written = withExpectation(completed, request.orExpects);
   if (written.kind === 'refused') return written;
   const own = await loadRoles(written.root, request, given);
   if (own.kind === 'refused') return own;
   const versions = await loadVersions(written.root, request);
   if (versions.kind === 'refused') return versions;
   const roles = [...givenRoles, ...own.roles, ...versions.roles];
-  const parts = { written, roles, isStored: isResolvedText(text.text) };
+  const parts = { written, roles, isStored: isResolvedText(text.text), notes: completed.notes ?? [] };
   const needed = await loadSystems(request.systems, roleNamesIn(written.root).concat(request.strangerRole ?? []));
   let loaded = await loadAmong(needed, parts, request);
   // The file may name an adversary of another system, and a message should offer the names of all.
@@ -129,13 +130,16 @@ export async function readScenarioText(file: string): ReturnType<typeof readText
   return text === undefined ? readText(file) : { kind: 'read', text };
 }
 
-async function withProjectWords(opened: Opened, { file, systems, givenRoles = [] }: LoadRequest): Promise<Opened> {
+async function withProjectWords(
+  opened: Opened,
+  { file, systems, givenRoles = [] }: LoadRequest,
+): Promise<Opened & { readonly notes?: readonly string[] }> {
   if (opened.kind === 'refused' || givenRoles.length > 0) return opened;
   const system = findProjectSystem(opened.root, systems);
   if (system === undefined) return opened;
 
   const { addProjectWords } = await import('./projects.ts');
-  return { kind: 'opened', root: await addProjectWords(opened.root, file, system) };
+  return { kind: 'opened', ...(await addProjectWords(opened.root, file, system)) };
 }
 
 interface ScenarioParts {
@@ -143,11 +147,12 @@ interface ScenarioParts {
   readonly roles: readonly RoleDefinition[];
   /** Whether the file is that of a stored run. */
   readonly isStored: boolean;
+  readonly notes: readonly string[];
 }
 
 async function loadAmong(
   systems: readonly SystemDefinition[],
-  { written, roles, isStored }: ScenarioParts,
+  { written, roles, isStored, notes }: ScenarioParts,
   request: LoadRequest,
 ): Promise<Loaded> {
   const { file } = request;
@@ -202,6 +207,7 @@ async function loadAmong(
     place: (path) => placeOf(opened.root, path),
     idleKeys,
     notes: [
+      ...notes,
       ...seedNotes(request.seed, scenario.seed),
       ...notesOnStoredRoles(scenario.roles, file),
       ...notesOnStoredPrograms(scenario.roles, file),

@@ -40,10 +40,14 @@ export function namesProject(text: string, file: string): boolean {
   return parsed.kind === 'parsed' && kinds.some(({ section }) => nodeAt(parsed.root, [section, 'project']));
 }
 
-/** Adds to a scenario what its project states, such as the number of nodes. */
-export async function addProjectWords(root: SourceNode, file: string, system: SystemDefinition): Promise<SourceNode> {
+/** Adds to a scenario what its project states, such as the number of nodes. The notes say what is assumed. */
+export async function addProjectWords(
+  root: SourceNode,
+  file: string,
+  system: SystemDefinition,
+): Promise<{ root: SourceNode; notes: string[] }> {
   // A stored run is complete, and replays where its project is missing.
-  if (isStoredScenario(file)) return root;
+  if (isStoredScenario(file)) return { root, notes: [] };
 
   const kind = present(system.projectKind, `the kind of project of ${system.name}`);
   const folders = [textAt(root, ['programFolder']), textAt(root, [kind.section, 'project'])];
@@ -62,7 +66,12 @@ export async function addProjectWords(root: SourceNode, file: string, system: Sy
   // Several scenarios may name one project, and each needs its own folders of results.
   const isProjectFile = basename(file) === kind.file;
   const name = toScenarioName(isProjectFile ? (stated.name ?? '') : parse(file).name) || system.name;
-  return withDefaults(isProjectFile ? withoutLines(root) : root, { ...stated, name });
+  const { nodes, assumedRole: role } = stated;
+  const completed = withDefaults(isProjectFile ? withoutLines(root) : root, { name, nodes });
+  if (role === undefined || nodeAt(root, ['nodes', role]) !== undefined) return { root: completed, notes: [] };
+
+  const remedy = `If the app needs another number, add --set nodes.${role}=N.`;
+  return { root: completed, notes: [`${nodes[role]} ${role}s are assumed. ${remedy}`] };
 }
 
 function toScenarioName(text: string): string {

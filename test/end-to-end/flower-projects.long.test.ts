@@ -88,7 +88,7 @@ test('a project without a number of nodes gets those that its strategy waits for
   mendFlowerProject(folder);
   insertBefore(folder, 'pyproject.toml', 'options.num-supernodes', '# ');
   insertBefore(folder, 'wards/server_app.py', 'fraction_evaluate', 'min_available_nodes=6, ');
-  await run('hunt . --seeds 1..10 --jobs 1', 0);
+  expect(await run('hunt . --seeds 1..10 --jobs 1', 0)).toContain('6 supernodes are assumed');
 
   const [trace] = /trace=\w+/u.exec(await run('run . --no-report', 0))!;
   expect(await run('run runs/latest/scenario.resolved.yaml --no-report', 0)).toContain(trace);

@@ -13,6 +13,16 @@ export interface StatedProject {
   readonly serverFile: string | undefined;
 }
 
+/** The contents of pyproject.toml, README.md and the ServerApp's file; empty for a missing one. */
+interface ProjectTexts {
+  readonly project: string;
+  readonly readme: string;
+  readonly server: string;
+}
+
+/** Flower's strategies wait for so many nodes by default. */
+const stockMinimum = 2;
+
 /** Strings of several lines, other strings, comments, bare words, and punctuation. */
 const tokenPattern = /"""[^]*?"""|'''[^]*?'''|"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|#.*|[\w+-]+|[[\]{}=,\n]/gu;
 const federations = 'tool.flwr.federations.';
@@ -41,19 +51,24 @@ export function readProjectFile(text: string): StatedProject {
 }
 
 /**
- * The most nodes that a ServerApp waits for, as far as its source and its config show; otherwise 0.
- * Asking the app itself would run its `main` twice.
+ * The number of nodes for a project that states none: that of its README, else the minimum in its config, else `usual`.
+ * It is raised to what the ServerApp's source waits for. Asking the app itself would run its `main` twice.
  */
-export function countAwaitedNodes(projectText: string, serverSource: string): number {
-  const values = readScalars(projectText);
-  const inConfig = [...values].filter(([key]) => key.startsWith(runConfig) && minimumKey.test(key));
-  const inSource = [...serverSource.replaceAll(/#.*/gu, '').matchAll(minimumArgument)];
+export function assumeNodeCount({ project, readme, server }: ProjectTexts, usual: number): number {
+  const values = readScalars(project);
+  const configured = [...values].filter(([key]) => key.startsWith(runConfig) && minimumKey.test(key));
+  const passed = [...server.replaceAll(/#.*/gu, '').matchAll(minimumArgument)];
 
-  const counts = [
-    ...inConfig.map(([, count]) => Number(count)),
-    ...inSource.map(([, count, key]) => Number(count ?? values.get(runConfig + key))),
-  ];
-  return counts.filter(Number.isInteger).reduce((most, count) => Math.max(most, count), 0);
+  const inReadme = Number(/num-supernodes[ =]{1,3}(\d+)/u.exec(readme)?.[1]);
+  const inConfig = largestOf(configured.map(([, count]) => count));
+  const inServer = largestOf(passed.map(([, count, key]) => count ?? values.get(runConfig + key)));
+  return Math.max(inReadme || inConfig || usual, inConfig, inServer, stockMinimum);
+}
+
+/** The largest of the texts that are integers, or 0. */
+function largestOf(texts: readonly (string | undefined)[]): number {
+  const counts = texts.map(Number).filter(Number.isInteger);
+  return counts.reduce((most, count) => Math.max(most, count), 0);
 }
 
 /** The strings and integers of a TOML text by their dotted keys, but for those in arrays. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { countAwaitedNodes, readProjectFile } from '../../../src/protocols/flower/project-file.ts';
+import { assumeNodeCount, readProjectFile } from '../../../src/protocols/flower/project-file.ts';
 
 const table = '[tool.flwr.federations';
 
@@ -36,9 +36,20 @@ test.each([
   ['MIN_NODES = 6  # all wards\r\n', '', 6],
   ['FedAvg(min_train_nodes=int(context.run_config["sampled"]))', 'sampled = 9', 9],
   ['', 'strategy.min-available-clients = 8', 8],
-  ['FedAvg(min_train_nodes=config["absent"])', 'min-samples = 50', 0],
-  ['# min_fit_clients=5', '', 0],
-  ['FedAvg(min_fit_clients=100 // 20, admin_nodes=9)', '', 0],
-])('%j with the config %j waits for %i nodes', (source, config, count) => {
-  expect(countAwaitedNodes(`[tool.flwr.app.config]\n${config}`, source)).toBe(count);
+  ['FedAvg(min_train_nodes=config["absent"])', 'min-samples = 50', 4],
+  ['# min_fit_clients=5', '', 4],
+  ['FedAvg(min_fit_clients=100 // 20, admin_nodes=9)', '', 4],
+  ['FedAvg(min_fit_clients=2)', '', 4],
+  ['', 'min-num-clients = 3', 3],
+  ['', 'min-nodes = 1', 2],
+])('%j with the config %j gets %i nodes', (server, config, count) => {
+  expect(assumeNodeCount({ project: `[tool.flwr.app.config]\n${config}`, server, readme: '' }, 4)).toBe(count);
+});
+
+test.each([
+  ['flwr federation simulation-config --num-supernodes 3', '', 3],
+  ['options.num-supernodes = 10, or num-supernodes=200', '', 10],
+  ['num-supernodes=3', 'FedAvg(min_fit_clients=5)', 5],
+])('the README %j with %j gives %i nodes', (readme, server, count) => {
+  expect(assumeNodeCount({ project: '', server, readme }, 4)).toBe(count);
 });
