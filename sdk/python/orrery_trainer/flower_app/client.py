@@ -7,7 +7,7 @@ from flwr.common.constant import ErrorCode
 from .grid import make_metadata
 from .problems import describe, portable
 from .process import VirtualProcess
-from .project import LINK_NODE_ID, RUN_ID, Project, act_as, refuse_missing_package
+from .project import LINK_NODE_ID, RUN_ID, Project, act_as, refuse_bad_setup
 from .records import Blob, decode, encode
 
 TTL_TOLERANCE_S = 0.001
@@ -44,7 +44,7 @@ def handle_message(project: Project, request: dict, body: bytes, limit_s: float)
     finally:
         files = process.end()
 
-    refuse_missing_package(process.error)
+    refuse_bad_setup(process.error)
     head, content = process.result or (_describe_failure(process.error), Blob(b""))
     if process.thread_error is not None:
         head["exception"] = describe(process.thread_error)

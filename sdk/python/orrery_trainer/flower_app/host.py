@@ -16,6 +16,8 @@ import flwr
 from flwr.server.client_proxy import ClientProxy
 
 from .client import handle_message
+from .hub import load_hub_data_once
+from .libraries import number_keras_objects
 from .patches import seed_hashes
 from .problems import Problem
 from .project import Project
@@ -49,6 +51,8 @@ class Host:
         self._reusable: OrderedDict[str, Answer] = OrderedDict()
         self._reusable_bytes = 0
         install_shortcuts()
+        load_hub_data_once(self.project.workspace)
+        number_keras_objects()
         watch_results()
         seed_hashes(ClientProxy)
 

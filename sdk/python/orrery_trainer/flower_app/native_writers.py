@@ -1,46 +1,35 @@
 """Reports the files that libraries save from compiled code, which raises no audit event."""
 import functools
 import os
-from importlib import machinery
 from typing import Callable
+
+from .libraries import wrap_on_import
 
 # By module: a function, and the name of its second parameter, which is the path.
 _WRITERS = {
+    "safetensors.numpy": ("save_file", "filename"),
+    "safetensors.torch": ("save_file", "filename"),
     "torch.serialization": ("save", "f"),
     "torch.jit._serialization": ("save", "f"),
     "xgboost.core": ("Booster.save_model", "fname"),
 }
 
 
-class NativeWriters:
-    """A finder for `sys.meta_path` that wraps each of these functions when its module is imported."""
+def watch_native_writers(before_write: Callable) -> None:
+    """Calls `before_write` with the path of each such file."""
+    def report(path: object) -> None:
+        if isinstance(path, (str, bytes, os.PathLike)):
+            before_write(path)
 
-    def __init__(self, before_write: Callable):
-        self._before_write = before_write
+    def save(parameter: str, original: Callable, *arguments, **named) -> object:
+        report(arguments[1] if len(arguments) > 1 else named.get(parameter))
+        return original(*arguments, **named)
 
-    def find_spec(self, name: str, path=None, _target=None) -> "machinery.ModuleSpec | None":
-        spec = machinery.PathFinder.find_spec(name, path) if name in _WRITERS else None
-        if spec is None:
-            return None
-        execute = spec.loader.exec_module
+    def open_hdf5(original: Callable, file: object, name: object, mode: str = "r", *rest, **named) -> None:
+        if mode != "r":
+            report(name)
+        original(file, name, mode, *rest, **named)
 
-        def execute_and_wrap(module) -> None:
-            execute(module)
-            self._wrap(module, *_WRITERS[name])
-
-        spec.loader.exec_module = execute_and_wrap
-        return spec
-
-    def _wrap(self, module, function: str, parameter: str) -> None:
-        *classes, name = function.split(".")
-        owner = functools.reduce(getattr, classes, module)
-        original = getattr(owner, name)
-
-        @functools.wraps(original)
-        def save(*arguments, **named):
-            path = arguments[1] if len(arguments) > 1 else named.get(parameter)
-            if isinstance(path, (str, os.PathLike)):
-                self._before_write(path)
-            return original(*arguments, **named)
-
-        setattr(owner, name, save)
+    for module, (function, parameter) in _WRITERS.items():
+        wrap_on_import(module, function, functools.partial(save, parameter))
+    wrap_on_import("h5py._hl.files", "File.__init__", open_hdf5)

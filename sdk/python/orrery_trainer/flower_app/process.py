@@ -10,6 +10,7 @@ from typing import Callable
 import numpy as np
 
 from ..seeding import seed_all, seed_torch_on_import
+from .libraries import after_import
 from .scheduler import Scheduler
 from .workspace import Workspace
 
@@ -60,6 +61,14 @@ def import_from(root: str) -> None:
     sys.path_hooks.insert(0, make_finder)
     sys.path[:] = [root, *(path for path in sys.path if path != os.getcwd()), f"{root}/src"]
     seed_torch_on_import(lambda: VirtualProcess.active.number if VirtualProcess.active else 0)
+    after_import("tensorflow", lambda _: _seed_tensorflow())
+
+
+def _seed_tensorflow() -> None:
+    """The state of TensorFlow's generators cannot be saved, so a process gets another seed whenever it is resumed."""
+    tensorflow, process = sys.modules.get("tensorflow"), VirtualProcess.active
+    if hasattr(tensorflow, "random") and process is not None:
+        tensorflow.random.set_seed(process.number + process.resumptions)
 
 
 def _swap_environment(wanted: "dict[bytes, bytes]") -> "dict[bytes, bytes]":
@@ -80,6 +89,7 @@ class VirtualProcess(Scheduler):
     def __init__(self, workspace: Workspace, name: str, seed: str, now_us: int, main: Callable[[], object]):
         super().__init__(name, seed, now_us, main)
         self.number = int.from_bytes(hashlib.sha256(seed.encode()).digest()[:4], "little")
+        self.resumptions = 0
         self.modules: dict = {}
         self.result_holders: list = []  # Filled by results.py.
         self._workspace, self._folder = workspace, workspace.root
@@ -103,6 +113,11 @@ class VirtualProcess(Scheduler):
         seed_all(self.number)
         for restore, state in self._generators:
             restore(state)
+
+    def run(self, horizon_us: float, limit_s: float) -> None:
+        self.resumptions += 1
+        _seed_tensorflow()
+        super().run(horizon_us, limit_s)
 
     def _suspend(self) -> None:
         self._generators = [(random.setstate, random.getstate()), (np.random.set_state, np.random.get_state())]

@@ -7,6 +7,7 @@ import os
 import sys
 import traceback
 from pathlib import Path
+from urllib.error import URLError
 
 from flwr.clientapp import ClientApp
 from flwr.serverapp import ServerApp
@@ -57,8 +58,13 @@ def _flatten(table: dict, prefix: str = "") -> dict:
     return flat
 
 
-def refuse_missing_package(error: "BaseException | None") -> None:
-    """A package that is not installed is no finding about the app, wherever it is imported."""
+def refuse_bad_setup(error: "BaseException | None") -> None:
+    """A missing package or a failed download is no finding about the app, wherever it happens."""
+    if isinstance(error, URLError) or hasattr(error, "is_from_hub"):
+        found = describe(error)
+        cause = f"a request to the real network failed at {found['place']}, through no simulated fault"
+        remedy = "Check the name and the connection, or give the app local data"
+        raise Problem("setup", f"{cause}: {found['message'].rstrip('.')}. {remedy}", found["traceback"])
     if isinstance(error, ModuleNotFoundError):
         found = describe(error)
         remedy = "Check the name, install the project's dependencies (pip install -e .), or set ORRERY_PYTHON"
@@ -124,7 +130,7 @@ class Project:
             place = describe(process.error)["place"]
             self.warnings.append(f"{place} cannot run twice in one Python, so all nodes and runs share its module's globals")
 
-        refuse_missing_package(process.error)
+        refuse_bad_setup(process.error)
         if process.error is not None:
             found = describe(process.error)
             cause = f"importing the app raised {found['type']} at {found['place']}: {found['message']}"

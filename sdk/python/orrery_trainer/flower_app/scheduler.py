@@ -14,7 +14,7 @@ import traceback
 from collections import Counter
 from typing import Callable, Iterator
 
-from .problems import Problem, lines_of, place_of
+from .problems import OWN_FOLDER, Problem, lines_of, place_of
 
 EPOCH_S = 1_767_225_600  # Virtual time 0 is the start of 2026, UTC.
 THREADS_MAX = 2000
@@ -67,6 +67,7 @@ class VirtualThread:
         self.polls = 0  # Questions to the Grid since the last wait or message.
         self.has_stale_nodes = True
         self.watches_nodes = False
+        self.object_numbers: dict[int, tuple] = {}  # Filled by libraries.py.
         self._kills = 0
 
     def wait(self, is_ready: Callable[[], bool] = never_ready, seconds: float = math.inf) -> bool:
@@ -174,6 +175,8 @@ class Scheduler:
     def endless(self, thread: VirtualThread, what: str) -> Problem:
         frames = thread.frames()
         remedy = "End the loop or wait there; if the work needs that long, raise flower.timeout"
+        if any(frame.f_code.co_filename == f"{OWN_FOLDER}flower_app/hub.py" for frame, _ in frames):
+            remedy = "It was loading a data set. Fill the cache once with `orrery run`, or raise flower.timeout"
         return Problem("endless", f"the {self.name} {what}, at {place_of(frames)}. {remedy}", lines_of(frames))
 
     def close(self) -> None:

@@ -8,7 +8,7 @@ from flwr.app import Context, RecordDict
 from .grid import VirtualGrid
 from .problems import describe, place_of
 from .process import VirtualProcess
-from .project import LINK_NODE_ID, RUN_ID, Project, act_as, refuse_missing_package
+from .project import LINK_NODE_ID, RUN_ID, Project, act_as, refuse_bad_setup
 from .records import Blob
 from .results import as_npz, average_metrics, is_finite, model_of, take_metrics
 
@@ -100,7 +100,7 @@ class ServerRun:
 
     def _end(self, blobs: "dict[Blob, int]") -> dict:
         error, end = self.process.thread_error or self.process.error, {}
-        refuse_missing_package(error)
+        refuse_bad_setup(error)
         if error is not None and not (isinstance(error, SystemExit) and not error.code):
             end["exception"] = describe(error)
 

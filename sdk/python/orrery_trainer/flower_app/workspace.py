@@ -1,10 +1,12 @@
 """A temporary copy of the project, in which apps run, so that their files reach neither the user's nor another run.
 
-Links or a patched `open` would not do: `torch.save` and XGBoost write from C. Only folders outside the project,
-which may be of any size, are linked. Their files are copied before a write that Python or native_writers.py reports.
+Links or a patched `open` would not do: `torch.save` and XGBoost write from C. What lies outside the project is
+copied too if it is small, and the project names it or links to it. The rest is linked, and its files are copied before
+a write that Python or native_writers.py reports.
 """
 import contextlib
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -12,11 +14,13 @@ import tempfile
 import traceback
 from pathlib import Path
 
-from .native_writers import NativeWriters
+from .native_writers import watch_native_writers
 from .problems import Problem, is_app
 
 BYTES_MAX = 4 * 2**30
 FILES_MAX = 200_000
+SMALL_BYTES_MAX = 64 * 2**20
+SMALL_FILES_MAX = 1000
 # So many files are compared after every call. Further folders are watched once Python code has written to them.
 WATCHED_FILES_MAX = 200
 _SKIPPED_NAMES = {".git", "__pycache__", "node_modules", ".mypy_cache", ".pytest_cache", ".ruff_cache", ".orrery"}
@@ -36,6 +40,24 @@ def _stamp(entry: os.DirEntry) -> tuple:
 def _list(folder: str) -> dict:
     with os.scandir(folder) as entries:
         return {entry.name: _stamp(entry) for entry in entries}
+
+
+def _is_small(top: Path) -> bool:
+    """Whether a file or folder is cheap to copy. One that holds a link to a folder may have no end."""
+    paths, size = [top], 0
+    try:
+        for path in paths:
+            if path.is_file():
+                size += path.stat().st_size
+            elif path is top or not path.is_symlink():
+                paths.extend(path.iterdir())
+            else:
+                return False
+            if size > SMALL_BYTES_MAX or len(paths) > SMALL_FILES_MAX:
+                return False
+    except OSError:
+        return False
+    return True
 
 
 def _stack() -> list:
@@ -77,7 +99,7 @@ class Workspace:
                 left -= 1 + len(self._listings[folder])
                 self._watched.add(folder)
         sys.addaudithook(self._observe)
-        sys.meta_path.insert(0, NativeWriters(self._prepare_write))
+        watch_native_writers(self._prepare_write)
 
     def _copy(self, path: str) -> None:
         source, target = self._source / path, os.path.join(self.root, path)
@@ -89,7 +111,7 @@ class Workspace:
                 limit = f"the project, which runs in a copy, exceeds {BYTES_MAX >> 30} GiB or {FILES_MAX} files at {path}"
                 raise Problem("limit", f"{limit}. Move the data folder elsewhere, and leave a symbolic link to it")
             shutil.copy2(source, target)
-        elif source.is_symlink():
+        elif source.is_symlink() and (source.resolve().is_relative_to(self._source) or not _is_small(source)):
             real = source.resolve()
             is_inside = real.is_relative_to(self._source)
             os.symlink(Path(self.root, real.relative_to(self._source)) if is_inside else real, target)
@@ -97,7 +119,7 @@ class Workspace:
         elif source.is_dir() and str(source) != self._top:
             names = set(os.listdir(source)) - _SKIPPED_NAMES
             marks = _HUNTS_MARKS if source.name == "hunts" else _SKIPPED_MARKS
-            if path == "" or names.isdisjoint(marks):
+            if path == "" or source.is_symlink() or names.isdisjoint(marks):
                 os.makedirs(target)
                 for name in sorted(names):
                     with contextlib.suppress(FileNotFoundError):  # A hunt writes into the project meanwhile.
@@ -107,11 +129,33 @@ class Workspace:
     def _link_neighbours(self) -> None:
         """Lets paths such as ../data and ../../data lead where they do from the project."""
         source, copy = self._source, Path(self.root)
+        named = self._names_in_sources()
         for _ in range(2):
             names = os.listdir(source.parent) if os.access(source.parent, os.R_OK) else []
             for name in set(names) - {copy.name}:
-                (copy.parent / name).symlink_to(copy if name == source.name else source.parent / name)
+                link = copy.parent / name
+                link.symlink_to(copy if name == source.name else source.parent / name)
+                if name in named and name != source.name and _is_small(link):
+                    for path in [link, *link.rglob("*")]:
+                        if os.access(path, os.R_OK):
+                            self._resolve(path)
             source, copy = source.parent, copy.parent
+
+    def _names_in_sources(self) -> "set[str]":
+        """The texts between quotes and slashes in the project's code and configuration: the parts of its paths."""
+        paths = [Path(self.root, folder, name) for folder, names in self._listings.items() for name in names]
+        sources = [path for path in paths if path.suffix in (".py", ".toml") and path.is_file()]
+        return {name for path in sources for name in re.split(r"""["'/]""", path.read_text(errors="replace"))}
+
+    def share(self, folder: str) -> str:
+        """The place of a library's cache folder. All nodes and runs use it, and none has it among its files."""
+        real = Path(folder).resolve()
+        if not real.is_relative_to(self.root):
+            return str(real)
+        shared = Path(self._top, "caches", real.relative_to(self.root))
+        if real.is_dir() and not shared.exists():
+            shutil.copytree(real, shared, symlinks=True)
+        return str(shared)
 
     def _observe(self, event: str, arguments: tuple) -> None:
         if event == "urllib.Request" and arguments[3] == "GET":

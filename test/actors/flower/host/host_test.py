@@ -19,17 +19,22 @@ def place_of(text):
 
 
 class InProject(unittest.TestCase):
+    libraries = ""
+
     @classmethod
     def setUpClass(cls):
         top = Path(tempfile.mkdtemp())
         cls.addClassCleanup(shutil.rmtree, top)
         cls.folder = shutil.copytree(CASES, top / "my app")
-        cls.outside = ("../neighbour.txt", "../models/best.pt", "../models/earlier/first.pt")
+        cls.outside = ("../neighbour.txt", "../models/best.pt", "../models/earlier/first.pt", "../small/last.pt")
+        (cls.folder / "linked-small").symlink_to("../small")
         (cls.folder / "linked").symlink_to("../models")
         for path in ("notes.txt", "model.pt", "hunts/ledger.sqlite", *cls.outside):
             (cls.folder / path).parent.mkdir(exist_ok=True)
             (cls.folder / path).write_text("old")
-        cls.host = cls.start()
+        with open(top / "models/large.bin", "wb") as file:
+            file.truncate(2**27)  # The folder is too large to be copied.
+        cls.host = cls.start(path=cls.libraries)
 
     @classmethod
     def start(cls, **options):
@@ -57,6 +62,8 @@ class InProject(unittest.TestCase):
 
 
 class Apps(InProject):
+    libraries = str(CASES.with_name("stub-packages"))
+
     def test_overrides_keep_floats_and_must_be_known(self):
         head, _ = self.host.call("open", config={"optimizer": {"rate": 1}})
         self.assertEqual(repr(head["config"]["optimizer.rate"]), "1.0")
@@ -93,6 +100,37 @@ class Apps(InProject):
         self.assertEqual(self.result("ask_again", "write_through_links"), ["old+", "old++", "old+"])
         self.assertEqual(self.run_case("write_through_links").files["linked/best.pt"], b"old+")
         self.check_outside_is_unchanged()
+
+    def test_compiled_writers_and_subprocesses_stay_in_the_copy(self):
+        files = self.run_case("write_natively").files
+        for path in ("linked-small/last.pt", "linked/best.pt", "linked/earlier/first.pt"):
+            self.assertEqual(files[path], b"new\n")
+        self.check_outside_is_unchanged()
+
+    def test_hub_data_is_loaded_once_and_leaves_no_trace_in_the_node_that_loads_it(self):
+        first = self.result("ask_again", "load_from_hub")
+        self.assertEqual([one[:2] for one in first], [[["load 1", "own"], False]] * 3)
+        self.assertEqual(self.result("ask_again", "load_from_hub"), first)
+
+    def test_local_data_is_loaded_each_time(self):
+        self.assertEqual(self.result("load_local_data"), [True, True])
+
+    def test_a_failed_download_is_no_finding_and_can_be_caught(self):
+        for name, text in (("load_absent", "return load_dataset"), ("fetch_absent", "absent:rows")):
+            for case in ((name,), ("ask", name)):
+                with self.assertRaisesRegex(Refused, f"setup.*real network failed at {place_of(text)}"):
+                    self.run_case(*case)
+        self.assertEqual(self.result("fall_back"), "load 1 failed")
+
+    def test_a_slow_download_is_not_called_a_loop(self):
+        with self.assertRaisesRegex(Refused, "It was loading a data set"):
+            self.run_case("load_slowly", limitMs=1000)
+
+    def test_tensorflow_is_seeded(self):
+        self.check_draws("draw_tensorflow_around", "draw_tensorflow")
+
+    def test_a_saved_keras_model_has_no_addresses(self):
+        self.assertEqual(self.result("ask", "serialize_layers"), [[1, 2, 1]] * 2)
 
     def test_each_process_has_its_own_environment(self):
         self.assertEqual(self.result("set_variable_around", "set_variable"), ["+", "+", "+", "++"])

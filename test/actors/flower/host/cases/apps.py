@@ -248,3 +248,68 @@ def use_torch_tools(source):
     writer.add_scalar("last", 1)
     torch.save(torch.rand(1), "model.pt")
     return [batches, replies]
+
+
+def write_natively(_):
+    from h5py._hl.files import File
+    from safetensors.numpy import save_file
+
+    for path in ("../small/last.pt", "linked-small/last.pt"):
+        os.system(f"echo new > {path}")
+    save_file({}, filename="linked/best.pt")
+    File("linked/earlier/first.pt", mode="w")
+    File("linked/large.bin")
+    assert os.path.islink("linked/large.bin")
+
+
+def load(*arguments, **named):
+    from datasets.load import load_dataset
+
+    return load_dataset(*arguments, **named)
+
+
+def load_from_hub(_):
+    time.time()  # Keeps the host from reusing the reply.
+    rows = load("hub/rows", cache_dir="cache")
+    rows.append("own")
+    return [rows, os.path.exists("cache"), random.random()]
+
+
+def load_local_data(_):
+    return [load(**named) != load(**named) for named in ({"path": "linked"}, {"path": "csv", "data_files": "a.csv"})]
+
+
+def load_absent(_):
+    load("hub/absent")
+
+
+def load_slowly(_):
+    load("hub/slow")
+
+
+def fetch_absent(_):
+    urllib.request.urlopen("absent:rows")
+
+
+def fall_back(source):
+    try:
+        load_absent(source)
+    except ConnectionError as error:
+        return str(error)
+
+
+def draw_tensorflow(_):
+    import tensorflow
+
+    return [tensorflow.random.random()]
+
+
+def draw_tensorflow_around(grid):
+    return [draw_tensorflow(grid), *ask(grid), draw_tensorflow(grid)]
+
+
+def serialize_layers(_):
+    from keras.src.saving.serialization_lib import serialize
+
+    shared = object()
+    return serialize([shared, object(), shared])
