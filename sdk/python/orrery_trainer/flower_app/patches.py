@@ -27,7 +27,7 @@ import uuid
 import weakref
 from typing import Callable
 
-from .problems import is_app, is_library
+from .problems import is_app, is_flower, is_library
 from .scheduler import EPOCH_S, VirtualThread, local, never_ready
 
 # The user's code sees time pass between two readings of a clock, since it may divide by their difference.
@@ -77,7 +77,7 @@ class _Unbound(staticmethod):
 
 def _wait(thread: VirtualThread, is_ready: Callable[[], bool], seconds: float) -> bool:
     code = _caller().f_code
-    if code.co_name in _NODE_POLLS and "/flwr/" in code.co_filename and seconds < math.inf:
+    if code.co_name in _NODE_POLLS and is_flower(code.co_filename) and seconds < math.inf:
         since_us, thread.watches_nodes = thread.scheduler.now_us, True
         thread.wait(lambda: thread.has_stale_nodes or is_ready())
         thread.watches_nodes = False
@@ -97,7 +97,7 @@ def _sleep(original: Callable, seconds: float) -> None:
 def _stamps_message(frame) -> bool:
     """Whether Flower reads the clock only to date a new message that has no TTL of its own."""
     outer = frame.f_back
-    is_flowers = frame.f_code.co_name == "now" and "/flwr/" in outer.f_code.co_filename
+    is_flowers = frame.f_code.co_name == "now" and is_flower(outer.f_code.co_filename)
     return is_flowers and outer.f_code.co_filename.endswith("/message.py") and outer.f_locals.get("ttl") is None
 
 
@@ -105,7 +105,7 @@ def _read_clock_us() -> int:
     frame = _caller()
     path = frame.f_code.co_filename
     local.thread.scheduler.has_seen_time |= not _stamps_message(frame)
-    if not is_library(path) and "/flwr/" not in path:
+    if not is_library(path) and not is_flower(path):
         local.thread.scheduler.now_us += READING_US
     return EPOCH_S * 1_000_000 + local.thread.scheduler.now_us
 
@@ -144,7 +144,7 @@ class _Lock:
         thread = local.thread
         if thread is None or not blocking or not self.locked():
             return self._real.acquire(blocking, timeout)
-        if timeout < 0 and len(thread.scheduler.threads) == 1 and not thread.scheduler.is_closed:
+        if timeout < 0 and thread.scheduler.threads == [thread.scheduler.main] and not thread.scheduler.is_closed:
             return self._real.acquire()  # Only a library's thread can release it, such as that of a process pool.
         return _wait(thread, lambda: not self.locked(), math.inf if timeout < 0 else timeout) and self._real.acquire()
 

@@ -1,11 +1,17 @@
 """Describes what went wrong, in words that are the same on every machine."""
+import functools
+import glob
+import importlib.util
 import os
 import re
+import sys
 import sysconfig
 import traceback
 
 OWN_FOLDER = os.path.dirname(os.path.dirname(__file__)) + os.sep
 STANDARD_FOLDER = sysconfig.get_path("stdlib") + os.sep
+# The folders of installed packages. With `pip install --target` they have any name. The first path is the current folder.
+_PACKAGE_FOLDERS = tuple(path + os.sep for path in sys.path[1:] if glob.glob(f"{glob.escape(path)}/*.dist-info"))
 LINES_MAX = 80
 TEXT_MAX = 1000
 
@@ -30,20 +36,33 @@ def without_copy(text: str) -> str:
 def portable(text: str) -> str:
     """The text without this machine's folders and memory addresses."""
     text = _PREFIXES.sub("", text[: 4 * TEXT_MAX]).replace(STANDARD_FOLDER, "")
+    for folder in _PACKAGE_FOLDERS:
+        text = text.replace(folder, "")
     return re.sub(r" at 0x[0-9a-f]+", "", text)[:TEXT_MAX].encode(errors="replace").decode()
 
 
+@functools.cache
+def _flower_folder() -> str:
+    return os.path.dirname(importlib.util.find_spec("flwr").origin) + os.sep
+
+
+def is_flower(path: str) -> bool:
+    """Whether a source file is Flower's. A folder named flwr does not tell: many an environment has that name."""
+    return path.startswith(_flower_folder())
+
+
 def is_library(path: str) -> bool:
-    return "-packages/" in path or path.startswith((STANDARD_FOLDER, OWN_FOLDER, "<")) or path.endswith((".pyx", ".pxi"))
+    starts = (STANDARD_FOLDER, OWN_FOLDER, "<", *_PACKAGE_FOLDERS)
+    return "-packages/" in path or path.startswith(starts) or path.endswith((".pyx", ".pxi"))
 
 
 def is_app(path: str) -> bool:
     """Whether a source file is the user's or Flower's."""
-    return "/flwr/" in path or not is_library(path)
+    return is_flower(path) or not is_library(path)
 
 
 def _short(path: str) -> str:
-    return portable(re.sub(r"^.*/(?=flwr/)", "", path))
+    return portable(path.replace(_flower_folder(), "flwr/"))
 
 
 def place_of(frames: list) -> str:

@@ -1,6 +1,7 @@
 """The Flower host, through its calls."""
 import io
 import json
+import os
 import shutil
 import tempfile
 import time
@@ -149,6 +150,9 @@ class Apps(InProject):
     def test_libraries_keep_real_threads_and_processes(self):
         self.assertEqual(self.result("ask", "use_real_workers"), [[1, 2], [1, 2]])
 
+    def test_an_idle_pool_does_not_keep_an_app_from_ending(self):
+        self.assertEqual([self.result("leave_pool_open"), *self.result("ask", "leave_pool_open")], ["left"] * 3)
+
     def test_draws_depend_on_seed_and_node_alone(self):
         self.check_draws("draw_around", "draw")
 
@@ -230,6 +234,14 @@ class Starts(InProject):
         metadata.write_text("Name: flwr\nVersion: 1.9.0\n")
         with self.assertRaisesRegex(Refused, "flwr 1.9.0 is too old.*flwr>=1.23"):
             self.start(path=str(metadata.parents[1])).call("open")
+
+    def test_a_library_keeps_its_threads_wherever_it_is_installed(self):
+        folders = [self.folder.parent / path for path in ("envs/flwr/lib/site-packages", "target")]
+        for index, folder in enumerate(folders):
+            (folder / f"pooled{index}-1.0.dist-info").mkdir(parents=True)
+            shutil.copy(CASES.with_name("stub-packages") / "pooled.py", folder / f"pooled{index}.py")
+        self.host = self.start(path=os.pathsep.join(map(str, folders)))
+        self.assertEqual(self.result("ask", "use_pools_of_libraries"), [[1, 1]] * 2)
 
     def test_a_module_that_runs_only_once_is_shared_with_a_warning(self):
         once = "import multiprocessing; multiprocessing.set_start_method('spawn')\n"

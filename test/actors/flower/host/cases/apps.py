@@ -313,3 +313,16 @@ def serialize_layers(_):
 
     shared = object()
     return serialize([shared, object(), shared])
+
+
+def leave_pool_open(_):
+    calls.append(concurrent.futures.ThreadPoolExecutor(1))
+    calls[-1].submit(abs, -1)
+    return "left"
+
+
+def use_pools_of_libraries(_):
+    import pooled0
+    import pooled1
+
+    return [pooled0.compute(), pooled1.compute()]
