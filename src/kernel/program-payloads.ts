@@ -3,7 +3,7 @@ import type { ValueMap } from './codec.ts';
 import { abridged, counted } from './plain-words.ts';
 import { shapeOf } from './program-lines.ts';
 
-export const headBytes = 512;
+const headBytes = 512;
 const gistLettersMax = 60;
 const requestPattern = /^([A-Z]{3,9} \S+) HTTP\/1\.[01]\r\n/u;
 const statusPattern = /^HTTP\/1\.[01] (\d{3}[^\r]*)\r\n/u;
@@ -41,10 +41,10 @@ function gistOf(head: string): string | undefined {
   return `${first} ${isReadable(content) ? oneLine(content) : ''}`.trimEnd();
 }
 
-/** Bytes in a few quoted words, or else their number. `bytes` need only be the first `headBytes` of them. */
-export function payloadWords(bytes: Uint8Array, length: number = bytes.length): string {
+/** One segment in a few quoted words, or else its size, for exports. Nothing is masked: programs/wire does that. */
+export function payloadWords(bytes: Uint8Array): string {
   const gist = gistOf(decoder.decode(bytes.subarray(0, headBytes)));
-  return gist ? `\`${abridged(gist, gistLettersMax)}\`` : counted(length, 'byte');
+  return gist ? `\`${abridged(gist, gistLettersMax)}\`` : counted(bytes.length, 'byte');
 }
 
 const oneLine = (text: string): string => text.replaceAll(/[\s\p{Cc}\uFFFD]+/gu, ' ').trim();

@@ -97,12 +97,13 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   const predicted =
     stored === undefined || typeof expected === 'string' ? null : predictedFocus(stored.folder, expected);
   const keyFields = keyFieldsOf(registry);
-  const traffic = programNodesOf(scenario).size > 0 ? new Traffic(maskerOfScenario(scenario)) : undefined;
+  const programs = programNodesOf(scenario);
+  const traffic = programs.size > 0 ? new Traffic(maskerOfScenario(scenario)) : undefined;
   const seen = {
     traffic,
     log: new StepLog(),
     details: new StepDetails(predicted, keyFields),
-    watch: new StandstillWatch(keyFields, programNodesOf(scenario), traffic),
+    watch: new StandstillWatch(keyFields, programs, traffic),
     calls: new CallWatch(),
     hits: new FaultWatch(),
     narration: Narration.of(scenario, registry),
@@ -112,7 +113,7 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
     registry,
     files,
     signal,
-    witness: maskWitness(bothWitnesses(witnessOf(seen), witnessOfSteps(seen.steps)), traffic),
+    witness: maskWitness(bothWitnesses(witnessOf(seen), witnessOfSteps(seen.steps)), programs, traffic),
     ...progressOf(request, 'first'),
   });
   if (signal.aborted) return { kind: 'interrupted' };
@@ -168,6 +169,7 @@ function suspectsOf({ strikes, messages }: FaultWatch, endAt: Micros): string[] 
 async function watchAgain(request: WhyRequest, seen: Seen, focus: Focus, first: number): Promise<void> {
   const { scenario, registry, files, trials, signal } = request;
   const keyFields = keyFieldsOf(registry);
+  const nodes = programNodesOf(scenario);
   const { traffic } = seen;
   const hasSteps = first === seen.steps.first && traffic === undefined;
   const execute = (other?: Witness): Promise<unknown> => {
@@ -178,12 +180,11 @@ async function watchAgain(request: WhyRequest, seen: Seen, focus: Focus, first: 
     return trials.execute(scenario, {
       registry,
       files,
-      witness: maskWitness(other === undefined ? own : bothWitnesses(own, other), traffic),
+      witness: maskWitness(other === undefined ? own : bothWitnesses(own, other), nodes, traffic),
       signal: AbortSignal.any([signal, over.signal]),
       ...progressOf(request, 'second'),
     });
   };
-  const nodes = programNodesOf(request.scenario);
   const window = { log: seen.log, first, last: focus?.facts.at(-1) ?? first };
   if (traffic !== undefined) seen.programs = await followPrograms(nodes, window, traffic.masker, execute);
   if (seen.programs === undefined) await execute();

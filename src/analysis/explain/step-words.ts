@@ -153,9 +153,11 @@ export function observationWords(kind: string, data: Readonly<Record<string, Val
   return short(withFields(kind, partedFields(data).own));
 }
 
+const colourCodes = /\p{Cc}\[[\d;]*m/gu;
+
 function printWords(line: string): string {
   const logged = loggedFieldsIn(line);
-  if (logged === undefined) return `prints "${line}"`;
+  if (logged === undefined) return `prints "${line.replaceAll(colourCodes, '')}"`;
   const { [Object.hasOwn(logged, 'msg') ? 'msg' : 'message']: text, ...rest } = logged;
   return typeof text === 'string' ? withFields(`prints "${text}"`, rest) : withFields('prints', logged);
 }

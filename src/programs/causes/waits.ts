@@ -7,6 +7,7 @@ const depthMax = 1_000;
 /** So many of the promises that an answer settles are kept. */
 const settledMax = 32;
 
+/** Makes the waits of one run. */
 export class Waits {
   /** What led to the running code, the most direct first. */
   #earlier: readonly Wait[] = [];

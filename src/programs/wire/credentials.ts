@@ -1,4 +1,4 @@
-/** Finds credentials in a text by the names and forms around them. Every pattern does bounded work at each position. */
+/** Finds credentials in a text by the names and forms around them. */
 
 /** The characters from `start` up to `end`. */
 export type Range = readonly [start: number, end: number];
@@ -44,7 +44,7 @@ const forms = [
 
 /** `name=`, `name: `, `"name":` and `user[name]=`, also within a JSON string. `//auth:80` is a host. */
 const fieldStart = /(?<![\w@-]|\/\/)([\w-]{2,80})(?:\\{0,3}["']|\]|%5D|%22)?[ \t]{0,8}(?:=>|[:=]|%3[AD])[ \t]{0,64}/giu;
-const multipartField = /\bname="([^"\r\n]{1,80})"(?:[^\r]{0,256}\r\n){1,4}?\r\n([^]{0,4096}?)(?=\r\n--|$)/dgu;
+const multipartField = /\bname="([^"\r\n]{1,80})"(?:[^\r]{0,256}\r\n){1,4}?\r\n([^]*?)(?=\r\n--|$)/dgu;
 /** The first group of each is a value without its quotes. A text that was cut may lack the closing one. */
 const quotedValues = [/\s*"((?:[^"\\]|\\[^])*)/duy, /'((?:[^'\\]|\\[^]|'')*)/duy, /\\+"([^]*?)(?:(?<!\\)\\"|$)/duy];
 

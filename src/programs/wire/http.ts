@@ -9,6 +9,7 @@ interface Head {
   readonly start: number;
   /** The request line or status line, without the version. */
   readonly line: string;
+  readonly wholeLine: string;
   readonly fields: readonly string[];
 }
 
@@ -32,8 +33,9 @@ function takeFields(cursor: Cursor): string[] {
 
 function takeHead(cursor: Cursor): Head {
   const start = cursor.position;
-  const line = takeLine(cursor).replace(/^HTTP\/1\.\d | HTTP\/1\.\d$/u, '');
-  return { start, line, fields: takeFields(cursor) };
+  const wholeLine = takeLine(cursor);
+  const line = wholeLine.replace(/^HTTP\/1\.\d | HTTP\/1\.\d$/u, '');
+  return { start, line, wholeLine, fields: takeFields(cursor) };
 }
 
 /** The value of a header; empty if it is absent. */
@@ -76,7 +78,9 @@ function describeMessage(head: Head, chunks: readonly Chunk[], end: number, mask
     start: head.start,
     end,
     summary: [line, content, key && `(Idempotency-Key: ${key})`].filter(Boolean).join(' '),
-    detail: [line, ...head.fields.map((field) => masker.maskText(field)), '', content].join('\n').trimEnd(),
+    detail: [masker.maskText(head.wholeLine), ...head.fields.map((field) => masker.maskText(field)), '', content]
+      .join('\n')
+      .trimEnd(),
     purpose: /^(?:POST|PUT|PATCH|DELETE) /u.test(line) ? 'change' : undefined,
   };
 }

@@ -101,6 +101,7 @@ function makeServerReader(masker: Masker): PacketReader {
         const tag = body.takeText() || 'some rows';
         const result = `${tag} ${describeRows(rows, masker)}`.trimEnd();
         [columns, rows] = [[], []];
+        if (tag === 'COMMIT') return { summary: 'committed' };
         return { summary: isChange(tag) && next.peek(6) === readyAndIdle ? `${result}, committed` : result };
       }
       case 'E':

@@ -147,6 +147,7 @@ test.each([
   ['sent', { level: 'info', seq: 2, timestamp: '2030-01-01T00:00:01.122Z' }, 'sent seq=2'],
   ['sent', { level: 30, time: 5, pid: 1 }, 'sent level=30 time=5 pid=1'],
   ['program-log', { line: '{"level":30,"time":1893456001122,"id":7,"msg":"done"}' }, 'prints "done" id=7'],
+  ['program-log', { line: '\u001B[32mready\u001B[39m' }, 'prints "ready"'],
   ['program-log', { line: '{"level":30,"id":7}' }, 'prints "{"level":30,"id":7}"'],
 ])('only the fields of a logger are left out of %s %j', (kind, data, words) => {
   expect(observationWords(kind, data)).toBe(words);

@@ -84,6 +84,7 @@ export const conversations: Record<string, { client: Turn[]; server: Turn[] }> =
       [packet('R', number(0, 4)) + packet('K', secret) + packet('Z', 'I'), 'authenticated'],
       [packet('1') + packet('2') + complete('INSERT 0 1'), 'INSERT 0 1, committed'],
       [complete('INSERT 0 1', 'T'), 'INSERT 0 1'],
+      [complete('COMMIT'), 'committed'],
       [
         columns('id', 'api_key') + packet('D', values('7', secret)) + complete('SELECT 1'),
         'SELECT 1 (id=7, api_key=***)',

@@ -1,5 +1,6 @@
-/** Collects what each fault did before a failure, and selects the faults that the story tells in full. */
 import type { Fault } from '../../../faults/faults.ts';
+/** Collects what each fault did before a failure, and selects the faults that the story tells in full. */
+import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Needs } from '../needed-faults.ts';
 import type { Disputed } from './disputed.ts';
@@ -13,6 +14,7 @@ import type { FullStep } from './step-watch.ts';
 export interface FaultSources {
   readonly faults: readonly Fault[];
   readonly needs: Needs;
+  readonly programNodes: ReadonlySet<NodeId>;
   readonly hits: FaultWatch;
   readonly steps: ReadonlyMap<number, FullStep>;
   /** When the failure was complete. */
@@ -25,7 +27,7 @@ const mainFaultsMax = 50;
 
 /** The nodes and messages that each fault hit. `moves` are those of the disputed values. */
 export function collectFaultImpacts(
-  { needs, faults, hits, steps, endAt }: FaultSources,
+  { needs, faults, hits, steps, endAt, programNodes }: FaultSources,
   messages: readonly MetMessage[],
   moves: readonly Move[],
   routine: Routine,
@@ -34,6 +36,7 @@ export function collectFaultImpacts(
   const movingSteps = new Set(moves.map(({ step }) => step));
   const isNotable = (step: FullStep): boolean => {
     if (step.input.kind === 'restored') return step.isRestart;
+    if (programNodes.has(step.node) && step.sent.length > 0) return true;
     const hasSaved = step.saves.some(({ after }) => after !== undefined);
     return hasSaved || step.observed.length > 0 || movingSteps.has(step) || routine.hasRareChange(step);
   };

@@ -48,7 +48,8 @@ export function listChanges(activities: readonly Activity[], { traffic }: Writes
 
 /**
  * The changes that carry a value of the failure. `texts` tell of the failure, the most direct first. A quoted text is
- * the surest sign of a value, then a word with letters and digits, and then a number.
+ * the surest sign of a value, then a word with letters and digits. A number may agree by chance, so it counts only if
+ * the same change was sent twice.
  */
 export function selectChanges(changes: readonly DataChange[], texts: readonly string[]): DataChange[] {
   const carried = changes.flatMap((change) =>
@@ -56,15 +57,15 @@ export function selectChanges(changes: readonly DataChange[], texts: readonly st
   );
   const carriers = Map.groupBy(carried, ({ word }) => word);
 
-  const candidates = [
-    ...texts.flatMap((text) => [
-      splitWords(text.match(/"[^"]*"/gu)?.join(' ') ?? ''),
-      splitWords(text).filter((word) => /\d/u.test(word) && /\p{L}/u.test(word)),
-    ]),
-    ...texts.map((text) => splitWords(text).filter((word) => /^\d+$/u.test(word))),
-  ];
-  const found = candidates.flat().map((word) => carriers.get(word) ?? []);
-  return found.find(({ length }) => length > 0 && length <= carriersMax)?.map(({ change }) => change) ?? [];
+  const findCarriers = (word: string): DataChange[] => carriers.get(word)?.map(({ change }) => change) ?? [];
+
+  const names = texts.flatMap((text) => [
+    ...splitWords(text.match(/"[^"]*"/gu)?.join(' ') ?? ''),
+    ...splitWords(text).filter((word) => /\d/u.test(word) && /\p{L}/u.test(word)),
+  ]);
+  const numbers = texts.flatMap(splitWords).filter((word) => /^\d+$/u.test(word));
+  const repeated = numbers.map(findCarriers).filter((some) => new Set(some.map(contentOf)).size < some.length);
+  return [...names.map(findCarriers), ...repeated].find(({ length }) => length > 0 && length <= carriersMax) ?? [];
 }
 
 /** Whether a change goes to a database or a broker, so that its data do not rest in the variables of the program. */
@@ -110,7 +111,8 @@ export function traceChanges(changes: readonly DataChange[], { activities, writt
       .flatMap(({ deeds }) => deeds.filter(isWrite))
       .filter((write) => findOwner(write).request === request);
 
-    const acting = serving.filter(({ deeds }) => deeds.length > 0).slice(0, servingMax);
+    // A pool closes an idle connection long after its last request.
+    const acting = serving.filter(({ deeds }) => deeds.some(({ type }) => type !== 'close')).slice(0, servingMax);
     // What follows the answer to a request is the next request.
     const trips = writes
       .slice(0, servingMax)

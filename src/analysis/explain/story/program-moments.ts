@@ -1,7 +1,7 @@
 import { callOfAttempt } from '../../../faults/calls/plan.ts';
 import type { Finding } from '../../../judge/verdict.ts';
 import { isUnblockEvent } from '../../../kernel/program-chart.ts';
-import { partedFields, shapeOf } from '../../../kernel/program-lines.ts';
+import { logKind, partedFields, shapeOf } from '../../../kernel/program-lines.ts';
 import type { Property } from '../../../kernel/properties.ts';
 import { interruptedKind } from '../../../kernel/saves.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -187,7 +187,7 @@ function chooseNamed(moments: readonly Moment[], sources: ProgramSources): Chose
   return chosen;
 }
 
-/** `own` are the chosen activities of one step. */
+/** `own` are the chosen activities of one step. Of the lines that they log, the first and the last are told. */
 function describeStep(own: readonly Activity[], chosen: Chosen, isRival: boolean, words: ProgramWords): Moment {
   const { at, sequence, node } = own[0]!;
   const [reason = 'related'] = own.map((one) => chosen.get(one)!).sort((a, b) => rankOf(a) - rankOf(b));
@@ -200,7 +200,10 @@ function describeStep(own: readonly Activity[], chosen: Chosen, isRival: boolean
   const resumes = words.describeResumption(own);
 
   const input = (isRival ? 'meanwhile: ' : '') + ([...inputs.slice(-2), ...resumes].join(', ') || 'goes on');
-  const effects = [...new Set(own.flatMap(({ deeds }) => deeds.flatMap((deed) => words.describeDeed(deed))))];
+  const deeds = own.flatMap((one) => one.deeds);
+  const logged = deeds.filter((deed) => deed.type === 'record' && deed.kind === logKind);
+  const skipped = new Set(logged.slice(1, -1));
+  const effects = [...new Set(deeds.flatMap((deed) => (skipped.has(deed) ? '…' : words.describeDeed(deed))))];
   return { at, event: sequence, mark: reason === 'fact' ? '*' : ' ', node, reason, words: input, effects };
 }
 
@@ -224,6 +227,7 @@ export function withProgramMoments(moments: readonly Moment[], sources: ProgramS
   const traced = traceChanges(changes, programs);
 
   // The changes of a store explain its data. Farther causes and overlapping requests then only distract.
+  // A history names its calls, and needs not even the direct causes of its facts.
   const words = new ProgramWords(sources, changes);
   const isOfStore = changes.some((change) => goesToStore(change, programs.written));
   if (isOfStore) addCauses(chosen, facts, words, finding.timeline === undefined ? 1 : 0);

@@ -49,7 +49,6 @@ export interface Sources extends Evidence, FaultSources {
   readonly isNarrated?: boolean;
   /** Nodes whose steps only carry the messages of others. They are told if a fact is at one of them. */
   readonly carriers: ReadonlySet<NodeId>;
-  readonly programNodes: ReadonlySet<NodeId>;
   readonly programs?: FollowedPrograms | undefined;
   /** What the programs sent, if the run has any. */
   readonly traffic?: Traffic | undefined;
