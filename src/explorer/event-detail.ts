@@ -1,3 +1,4 @@
+/** One event in full: its input, the commands of its step, and the node's state before and after. */
 import { keyFieldsOf, inputWords } from '../analysis/explain/step-words.ts';
 import { sentBy, type SentMessage } from '../analysis/time-travel/frame-of-event.ts';
 import { activeStates, shownState } from '../analysis/time-travel/node-states.ts';
@@ -14,7 +15,6 @@ import { payloadOf } from '../kernel/program-payloads.ts';
 import { isRecord, withoutTrees } from '../kernel/rich-values.ts';
 import { jsonOf } from '../platform/json-value.ts';
 import { FolderRefused } from '../platform/refused.ts';
-/** One event in full: its input, the commands of its step, and the node's state before and after. */
 import type { Traffic } from '../programs/wire/traffic.ts';
 import type { EventReader, StoredEvent } from '../run/folder/event-reader.ts';
 import type { EventDetail, NodeState } from './api.ts';

@@ -1,7 +1,7 @@
+/** The lines that the programs of a run have logged. They are read from its observations once. */
 import { logKind } from '../kernel/program-lines.ts';
 import { isMap } from '../report/run-tables/reading.ts';
 import type { ProgramLog } from './api.ts';
-/** The lines that the programs of a run have logged. They are read from its observations once. */
 import { maskForRun } from './program-masking.ts';
 import type { Query } from './query.ts';
 import { eventUpTo, type ShownRun } from './shown-run.ts';

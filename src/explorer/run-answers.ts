@@ -1,3 +1,4 @@
+/** Answers requests about one run: each is a function of the run, the rest of the path, and the parameters. */
 import { futureOf, pastOf } from '../analysis/time-travel/causality.ts';
 import { nextEvent } from '../analysis/time-travel/next-event.ts';
 import { searchRun } from '../analysis/time-travel/search.ts';
@@ -8,7 +9,6 @@ import type { Causality, Chart, Found, NextEvent } from './api.ts';
 import { densityCountsMax } from './event-columns.ts';
 import { detailOf } from './event-detail.ts';
 import { answerLog } from './program-log.ts';
-/** Answers requests about one run: each is a function of the run, the rest of the path, and the parameters. */
 import { trafficOfRun } from './program-masking.ts';
 import { wholeNumber, type Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';

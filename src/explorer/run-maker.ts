@@ -1,3 +1,7 @@
+/**
+ * Makes runs for the page: scenarios from their files, and branches of existing runs. Each gets a normal run
+ * folder.
+ */
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { TaskCache } from '../compute/task-cache.ts';
@@ -11,10 +15,6 @@ import { readDataFiles } from '../scenario/data/data-files.ts';
 import { foreignCommand } from '../scenario/foreign-command.ts';
 import { loadScenario, type Loaded } from '../scenario/load.ts';
 import { problemText } from '../scenario/problems.ts';
-/**
- * Makes runs for the page: scenarios from their files, and branches of existing runs. Each gets a normal run
- * folder.
- */
 import { programNodesOf } from '../scenario/program-roles.ts';
 import { maskerOfScenario } from '../scenario/program-secrets.ts';
 import type { Registry } from '../scenario/registry.ts';

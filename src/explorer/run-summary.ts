@@ -1,3 +1,7 @@
+/**
+ * The summary of a run: its nodes and their lives, its faults as time spans, its findings. It reads only the
+ * heads and tails of files.
+ */
 import type { Selection } from '../faults/faults.ts';
 import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { Ways } from '../kernel/machines.ts';
@@ -11,10 +15,6 @@ import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { FaultBand, RunEntry, RunFinding, RunNode, RunSummary } from './api.ts';
 import { bandOf, networkSelectionsOf } from './fault-bands.ts';
 import { labelSpansOf } from './label-spans.ts';
-/**
- * The summary of a run: its nodes and their lives, its faults as time spans, its findings. It reads only the
- * heads and tails of files.
- */
 import { maskForRun } from './program-masking.ts';
 import { selectedByLabel, selectedByState } from './selected-nodes.ts';
 import { eventUpTo, type RunStatus, type ShownRun } from './shown-run.ts';

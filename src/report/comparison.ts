@@ -1,3 +1,10 @@
+/**
+ * Compares two runs: their verdicts, the differences of their scenarios, and their charts with one colour for
+ * each run.
+ *
+ * For runs of the same scenario and seed it also reports the first difference of the traces; those of other
+ * pairs differ from the start.
+ */
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { numericsWords } from '../judge/acceleration.ts';
@@ -8,13 +15,6 @@ import { grouped } from '../kernel/plain-words.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import { withTimerNames } from '../kernel/timer-names.ts';
 import { sha256Node } from '../platform/sha256.ts';
-/**
- * Compares two runs: their verdicts, the differences of their scenarios, and their charts with one colour for
- * each run.
- *
- * For runs of the same scenario and seed it also reports the first difference of the traces; those of other
- * pairs differ from the start.
- */
 import type { Masker } from '../programs/wire/masker.ts';
 import { openRunFolder } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';

@@ -1,10 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
-import type { FailureShape } from '../../judge/failure-shape.ts';
-import type { Finding, VerdictClass } from '../../judge/verdict.ts';
-import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import type { Property } from '../../kernel/properties.ts';
-import type { Micros } from '../../kernel/time.ts';
-import { isWorldKind } from '../../kernel/world-kinds.ts';
 /**
  * Explains why a scenario's run failed: executes it again and computes the causal slice and the story of the failure.
  *
@@ -13,6 +6,13 @@ import { isWorldKind } from '../../kernel/world-kinds.ts';
  * details; it ends right after the failure. Programs are always followed in such a second one. Memory is bounded:
  * 4,194,304 steps in the step log, 100,000 details and 50,000 disrupted frames, the newest of each.
  */
+import { isDeepStrictEqual } from 'node:util';
+import type { FailureShape } from '../../judge/failure-shape.ts';
+import type { Finding, VerdictClass } from '../../judge/verdict.ts';
+import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import type { Property } from '../../kernel/properties.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { isWorldKind } from '../../kernel/world-kinds.ts';
 import { Traffic } from '../../programs/wire/traffic.ts';
 import { bothWitnesses } from '../../run/both-witnesses.ts';
 import type { RunProgress } from '../../run/result.ts';

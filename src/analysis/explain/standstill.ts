@@ -1,9 +1,3 @@
-import type { StepCommand } from '../../host/stepper/stepper.ts';
-import type { Input } from '../../kernel/contract.ts';
-import { compareNodeIds, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import type { Observation } from '../../kernel/properties.ts';
-import type { Micros } from '../../kernel/time.ts';
-import { computedTimerOf, isComputedTimer } from '../../kernel/timer-names.ts';
 /**
  * Finds the nodes that were waiting when progress stopped, for failures in which something did not happen.
  *
@@ -12,6 +6,12 @@ import { computedTimerOf, isComputedTimer } from '../../kernel/timer-names.ts';
  * observation that the property watches or, if there is none, the last one that introduced a new key, such as
  * `round=5`. What a node repeats forever is not progress.
  */
+import type { StepCommand } from '../../host/stepper/stepper.ts';
+import type { Input } from '../../kernel/contract.ts';
+import { compareNodeIds, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import type { Observation } from '../../kernel/properties.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { computedTimerOf, isComputedTimer } from '../../kernel/timer-names.ts';
 import type { Traffic } from '../../programs/wire/traffic.ts';
 import type { Witness } from '../../simulator/recorder.ts';
 import { keptBack, type FrameTrouble } from './step-details.ts';

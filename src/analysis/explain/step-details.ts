@@ -1,3 +1,11 @@
+/**
+ * Details of selected steps of a run, and of frames that were lost, held or altered.
+ *
+ * Given the causal past of a failure, it keeps the details of the steps in it that had a lasting effect: an
+ * observation, a save, the response to a save, or a restart. Other steps are kept only on request (`wanted`); otherwise
+ * they appear only in the step log. Memory is bounded: it keeps the newest `detailsMax` details and `troublesMax` frame
+ * disruptions, and the requested steps.
+ */
 import { calledKind, endedKind } from '../../faults/calls/plan.ts';
 import { frameIdentityText, type Frame } from '../../host/frames.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
@@ -7,14 +15,6 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import { changesOf } from '../../kernel/saves.ts';
 import type { Micros } from '../../kernel/time.ts';
-/**
- * Details of selected steps of a run, and of frames that were lost, held or altered.
- *
- * Given the causal past of a failure, it keeps the details of the steps in it that had a lasting effect: an
- * observation, a save, the response to a save, or a restart. Other steps are kept only on request (`wanted`); otherwise
- * they appear only in the step log. Memory is bounded: it keeps the newest `detailsMax` details and `troublesMax` frame
- * disruptions, and the requested steps.
- */
 import type { Traffic } from '../../programs/wire/traffic.ts';
 import type { Witness } from '../../simulator/recorder.ts';
 import type { Focus } from './focus.ts';

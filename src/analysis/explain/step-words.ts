@@ -1,3 +1,9 @@
+/**
+ * Formats inputs, observations and frames as short text, and extracts their key fields.
+ *
+ * A key field is one that some message of the scenario's protocols declares as its key: round, term, attempt. `round=5`
+ * in an observation, a message and a save shows that they belong together. Nothing here decides what matters.
+ */
 import { calledKind, endedKind, retriedKind } from '../../faults/calls/plan.ts';
 import { valueText } from '../../judge/first-difference.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -7,12 +13,6 @@ import { happeningOf } from '../../kernel/program-chart.ts';
 import { loggedFieldsIn, logKind, partedFields } from '../../kernel/program-lines.ts';
 import { payloadOf, payloadWords } from '../../kernel/program-payloads.ts';
 import { computedTimerOf } from '../../kernel/timer-names.ts';
-/**
- * Formats inputs, observations and frames as short text, and extracts their key fields.
- *
- * A key field is one that some message of the scenario's protocols declares as its key: round, term, attempt. `round=5`
- * in an observation, a message and a save shows that they belong together. Nothing here decides what matters.
- */
 import type { Traffic } from '../../programs/wire/traffic.ts';
 import type { Registry } from '../../scenario/registry.ts';
 

@@ -1,7 +1,7 @@
+/** What `why` learns of programs. One step may serve several requests, so it is divided into activities. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-/** What `why` learns of programs. One step may serve several requests, so it is divided into activities. */
 import type { Span } from '../wire/traffic.ts';
 import type { Origin } from './origin.ts';
 

@@ -1,3 +1,7 @@
+/**
+ * Divides the steps of programs into activities, and links each to those that it depends on. taps.ts tells it what
+ * happens.
+ */
 import { hash } from 'node:crypto';
 import { callOfAttempt } from '../../faults/calls/plan.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
@@ -5,10 +9,6 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { payloadOf, requestIn } from '../../kernel/program-payloads.ts';
 import type { StepCommand } from '../../kernel/step.ts';
 import type { CompiledBundle } from '../bundle/compiled.ts';
-/**
- * Divides the steps of programs into activities, and links each to those that it depends on. taps.ts tells it what
- * happens.
- */
 import type { Route } from '../machine/connection.ts';
 import type { MachineInput } from '../machine/machine.ts';
 import type { Masker } from '../wire/masker.ts';

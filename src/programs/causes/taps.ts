@@ -1,3 +1,7 @@
+/**
+ * Connects a follower to machines, event loops and promises. The methods are wrapped only while `why` replays a run, so
+ * other runs pay nothing. No tap changes what a program can observe.
+ */
 import { promiseHooks } from 'node:v8';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { payloadOf } from '../../kernel/program-payloads.ts';
@@ -12,10 +16,6 @@ import { asyncFrames, promiseEvents } from '../runtime/isolate.ts';
 import { Loop } from '../runtime/loop.ts';
 import { NodeProcess } from '../runtime/node-process.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-/**
- * Connects a follower to machines, event loops and promises. The methods are wrapped only while `why` replays a run, so
- * other runs pay nothing. No tap changes what a program can observe.
- */
 import { sqliteTap } from '../sqlite/tap.ts';
 import { spanOf } from '../wire/traffic.ts';
 import type { Activity, Wait } from './activity.ts';

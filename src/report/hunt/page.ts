@@ -1,6 +1,6 @@
+/** report.html of a hunt: all that its lines on the terminal say, uncut, with the curve and the tables. */
 import { html } from 'htm/preact';
 import type { ComponentChildren } from 'preact';
-/** report.html of a hunt: all that its lines on the terminal say, uncut, with the curve and the tables. */
 import { openWords } from '../../judge/failure-shape.ts';
 import { capitalized, grouped } from '../../kernel/plain-words.ts';
 import { withTimerNames } from '../../kernel/timer-names.ts';

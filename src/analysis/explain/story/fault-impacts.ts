@@ -1,5 +1,5 @@
-import type { Fault } from '../../../faults/faults.ts';
 /** Collects what each fault did before a failure, and selects the faults that the story tells in full. */
+import type { Fault } from '../../../faults/faults.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Needs } from '../needed-faults.ts';

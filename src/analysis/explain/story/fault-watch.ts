@@ -1,3 +1,4 @@
+/** Notes what each fault did: the nodes that it struck, and what became of the messages that it met. */
 import { isDeepStrictEqual } from 'node:util';
 import { frameIdentityText, type Frame } from '../../../host/frames.ts';
 import type { Input } from '../../../kernel/contract.ts';
@@ -5,7 +6,6 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { isRecord } from '../../../kernel/rich-values.ts';
 import type { Micros } from '../../../kernel/time.ts';
-/** Notes what each fault did: the nodes that it struck, and what became of the messages that it met. */
 import { spanOf, type Span } from '../../../programs/wire/traffic.ts';
 import { keptBack, type Strike } from '../step-details.ts';
 import { messageOf, type Said } from './step-watch.ts';

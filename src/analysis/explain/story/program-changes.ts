@@ -1,9 +1,9 @@
-import type { Activity, Statement, Write } from '../../../programs/causes/activity.ts';
-import type { Writes } from '../../../programs/causes/writes.ts';
 /**
  * The requests, statements and publications that a failure of programs is about. No promise leads from a wrong read to
  * the write behind it, since the data rest in a database or a broker. So they are found by the values that they carry.
  */
+import type { Activity, Statement, Write } from '../../../programs/causes/activity.ts';
+import type { Writes } from '../../../programs/causes/writes.ts';
 import type { WireMessage } from '../../../programs/wire/reading.ts';
 import { isChange } from '../../../programs/wire/sql.ts';
 import type { Span } from '../../../programs/wire/traffic.ts';
@@ -105,6 +105,8 @@ export function traceChanges(changes: readonly DataChange[], { activities, writt
     if (request === undefined) continue;
 
     const serving = activities.filter((one) => one.request === request);
+    if (serving.length === 0) continue; // It arrived after the failure.
+
     const [first, last] = [serving[0]!, serving.at(-1)!];
     const writes = activities
       .filter(({ node, sequence }) => node === first.node && sequence >= first.sequence && sequence <= last.sequence)

@@ -1,16 +1,15 @@
+/**
+ * The steps of programs in a story. From the facts it goes back along messages, timers, callbacks and promises, so that
+ * requests which only ran at the same time are left out. What passes through a plain variable is not seen.
+ */
 import { callOfAttempt } from '../../../faults/calls/plan.ts';
 import type { Finding } from '../../../judge/verdict.ts';
 import { isUnblockEvent } from '../../../kernel/program-chart.ts';
 import { logKind, partedFields, shapeOf } from '../../../kernel/program-lines.ts';
 import type { Property } from '../../../kernel/properties.ts';
 import { interruptedKind } from '../../../kernel/saves.ts';
-import type { Micros } from '../../../kernel/time.ts';
 import type { Activity, Deed, Request } from '../../../programs/causes/activity.ts';
 import type { StepLog } from '../step-log.ts';
-/**
- * The steps of programs in a story. From the facts it goes back along messages, timers, callbacks and promises, so that
- * requests which only ran at the same time are left out. What passes through a plain variable is not seen.
- */
 import { rankOf, type Moment, type Reason } from './moments.ts';
 import { goesToStore, listChanges, selectChanges, traceChanges } from './program-changes.ts';
 import { counterpartsOf } from './program-counterparts.ts';
@@ -24,7 +23,6 @@ export interface ProgramSources extends DeliverySources {
   readonly watches: ReadonlySet<string>;
   readonly property?: Property | undefined;
   readonly log: StepLog;
-  readonly endAt: Micros;
 }
 
 type Calls = ReadonlySet<string | undefined>;

@@ -1,8 +1,8 @@
+/** Follows the programs of a run through their promises and callbacks, in a window of its steps. */
 import { calledKind } from '../../../faults/calls/plan.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Activity } from '../../../programs/causes/activity.ts';
-/** Follows the programs of a run through their promises and callbacks, in a window of its steps. */
 import type { Writes } from '../../../programs/causes/writes.ts';
 import type { Masker } from '../../../programs/wire/masker.ts';
 import type { Witness } from '../../../simulator/recorder.ts';

@@ -1,15 +1,16 @@
+/** Puts what programs received and did into the words of their protocols, with the lines of their source. */
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { loggedFieldsIn, logKind } from '../../../kernel/program-lines.ts';
 import { interruptedKind } from '../../../kernel/saves.ts';
+import type { Micros } from '../../../kernel/time.ts';
 import type { Activity, Deed, Statement, Wait, Write } from '../../../programs/causes/activity.ts';
 import { findOwnWait, type Writes } from '../../../programs/causes/writes.ts';
 import { quote, type Span, type Traffic } from '../../../programs/wire/traffic.ts';
 import { observationWords } from '../step-words.ts';
-import type { FollowedPrograms } from './program-watch.ts';
-/** Puts what programs received and did into the words of their protocols, with the lines of their source. */
 import { fateOf } from './fault-moments.ts';
 import type { FaultWatch, MetMessage } from './fault-watch.ts';
 import { belongsTo, contentOf, type DataChange } from './program-changes.ts';
+import type { FollowedPrograms } from './program-watch.ts';
 import { fewOf } from './step-moments.ts';
 
 /** What is known of the ways that writes took. */
@@ -18,6 +19,8 @@ export interface DeliverySources {
   /** The messages that a fault or the network disrupted. */
   readonly messages: readonly MetMessage[];
   readonly hits: FaultWatch;
+  /** When the failure was complete. */
+  readonly endAt: Micros;
   /** The bytes that left their nodes. */
   readonly traffic?: Traffic | undefined;
 }
@@ -69,7 +72,8 @@ export class ProgramWords {
 
     const { span, from } = received;
     const content = this.#describeSpan(span, isSenderShown ? reminderLettersMax : undefined);
-    return `receives ${content}${from === undefined || (isSenderShown && this.#changes.length > 0) ? '' : ` from ${from}`}`;
+    const isSenderClear = from === undefined || (isSenderShown && this.#changes.length > 0);
+    return isSenderClear ? `receives ${content}` : `receives ${content} from ${from}`;
   }
 
   /** Where the activities of a step go on after an `await`, unless the step names a line as good. */
@@ -134,12 +138,14 @@ export class ProgramWords {
 
   #describeFate(write: Write): string {
     const { span, receiver, activity } = write;
-    const { hits, messages } = this.#sources;
+    const { hits, messages, endAt } = this.#sources;
     if (!this.#hasLeft(write)) {
       const death = hits.strikes.find(
         ({ isDeath, node, after }) => isDeath && node === activity.node && after >= activity.sequence,
       );
-      if (death !== undefined) return `, which NEVER LEAVES (fault ${death.fault} stops the node first)`;
+      if (death !== undefined && death.at <= endAt) {
+        return `, which NEVER LEAVES (fault ${death.fault} stops the node first)`;
+      }
     }
 
     const met = messages.filter((message) => message.span !== undefined && overlaps(message.span, span));

@@ -1,11 +1,11 @@
-import type { NodeId } from '../../../kernel/ids.ts';
-import type { Property } from '../../../kernel/properties.ts';
 /**
  * The story of a failure: its faults, and the steps that made the disputed values, in the order of time.
  *
  * It needs no knowledge of a protocol. Which faults matter is tested (needed-faults.ts); which steps matter is inferred
  * from equal values and from rarity.
  */
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Property } from '../../../kernel/properties.ts';
 import type { Traffic } from '../../../programs/wire/traffic.ts';
 import type { CallMoment } from '../call-watch.ts';
 import type { CausalSlice } from '../causal-slice.ts';
