@@ -7,7 +7,7 @@ import { dimensions, readQuantity } from '../kernel/units.ts';
 import { httpWords, mistakesOfHttp } from '../protocols/http-calls.ts';
 import { described } from '../protocols/quantities.ts';
 import { nearestWord } from './nearest-word.ts';
-import type { Change } from './overrides.ts';
+import { withChange } from './overrides.ts';
 import type { KeyPath, Problem } from './problems.ts';
 import { decodeStrictly, type SchemaProblem } from './schema-problems.ts';
 import { nodeAt, placeOf, plainValue, type SourceNode } from './source.ts';
@@ -145,11 +145,14 @@ function wrongWithPostgres(words: ProgramWords): SchemaProblem[] {
 }
 
 /** Gives nodes named `postgres` their role, if they stand beside a program and have none. */
-export function stockRoleChanges(root: SourceNode, given: ReadonlySet<string>): Change[] {
+export function withStockRoles(root: SourceNode, given: ReadonlySet<string>): SourceNode {
   const nodes = nodeAt(root, ['nodes', 'postgres']);
   const hasRole = given.has('postgres') || nodeAt(root, ['roles', 'postgres']) !== undefined;
-  if (nodes === undefined || hasRole || programsIn(root).length === 0) return [];
-  return [{ path: ['roles', 'postgres', 'program'], value: { kind: 'scalar', at: nodes.at, value: emptyPostgres } }];
+  if (nodes === undefined || hasRole || programsIn(root).length === 0) return root;
+
+  const value: SourceNode = { kind: 'scalar', at: nodes.at, value: emptyPostgres };
+  const changed = withChange(root, { path: ['roles', 'postgres', 'program'], value });
+  return changed.kind === 'refused' ? root : changed.root;
 }
 
 function wrongWithProgram(program: SourceNode, roles: readonly string[]): readonly SchemaProblem[] {

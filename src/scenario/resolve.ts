@@ -30,7 +30,7 @@ import { castStandIns, withPlacedSections } from './placed-sections.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
 import { checkPrograms } from './program-refusals.ts';
 import { fileOfRole } from './program-roles.ts';
-import { withProgramTexts } from './program-words.ts';
+import { withProgramTexts, withStockRoles } from './program-words.ts';
 import { checkRadioUse, resolveRadio, type RadioWords } from './radio.ts';
 import { dataFolderKey, vocabularyOf, youngerKey, type Registry } from './registry.ts';
 import type { ResolveContext } from './resolve-context.ts';
@@ -85,7 +85,12 @@ export const eventsDefault = 100_000_000;
 export const stalledAfterDefaultUs = 300_000_000;
 
 /** Parses a file's text and applies the values of its `--set` flags, in their order. */
-export function openScenario(text: string, file: string, overrides: readonly string[] = []): Opened {
+export function openScenario(
+  text: string,
+  file: string,
+  overrides: readonly string[] = [],
+  givenRoles: ReadonlySet<string> = new Set(),
+): Opened {
   const parsed = parseSource(text, file);
   if (parsed.kind === 'broken') return { kind: 'refused', problems: [parsed.problem] };
   let root = parsed.root;
@@ -99,7 +104,9 @@ export function openScenario(text: string, file: string, overrides: readonly str
     if (result.kind === 'refused') problems.push(result.problem);
     else root = result.root;
   }
-  return problems.length > 0 ? { kind: 'refused', problems } : { kind: 'opened', root: withProgramTexts(root) };
+  return problems.length > 0
+    ? { kind: 'refused', problems }
+    : { kind: 'opened', root: withStockRoles(withProgramTexts(root), givenRoles) };
 }
 
 function decodeScenario(root: SourceNode, registry: Registry): DecodedSource {

@@ -41,7 +41,7 @@ const settings = [
   'max_worker_processes=0',
   'max_parallel_workers_per_gather=0',
   'max_parallel_maintenance_workers=0',
-  'shared_buffers=8MB',
+  'shared_buffers=4MB',
   // PostgreSQL must notice deep recursion before V8 does.
   'max_stack_depth=200kB',
   'wal_sync_method=fdatasync',

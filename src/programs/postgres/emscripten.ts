@@ -47,6 +47,9 @@ export const pgliteVersion: string = JSON.parse(readFileSync(join(pgliteFolder, 
 /** PostgreSQL's data directory among the files of an instance. */
 export const dataFolder = '/pglite/data';
 
+const otherVersion = 'the installed PGlite is not the version that Orrery depends on';
+const firstMemoryBytes = 32 * 1024 * 1024;
+
 const environment = {
   HOME: '/home/postgres',
   USER: 'postgres',
@@ -68,6 +71,19 @@ class FileDate extends Date {
 const compiled = new Map<ProgramName, { load: Loader; module: WebAssembly.Module }>();
 let sharedFiles: ArrayBuffer | undefined;
 
+/**
+ * `postgres` asks for 128 MiB at its start, and uses a fifth. V8 answers each such memory with a full collection, so the
+ * minimum of its import is lowered from 2,048 pages to 512. The memory still grows on demand.
+ */
+function readBinary(name: ProgramName): Uint8Array<ArrayBuffer> {
+  const bytes = readFileSync(join(pgliteFolder, `${name}.wasm`));
+  if (name === 'initdb') return bytes;
+  const offset = bytes.indexOf('memory\x02\x01\x80\x10', 0, 'latin1');
+  assert(offset > 0, otherVersion);
+  bytes.write('memory\x02\x01\x80\x04', offset, 'latin1');
+  return bytes;
+}
+
 /** Compiles a program, once in each thread. */
 export function compileProgram(name: ProgramName): { load: Loader; module: WebAssembly.Module } {
   const known = compiled.get(name);
@@ -75,17 +91,18 @@ export function compileProgram(name: ProgramName): { load: Loader; module: WebAs
 
   const source = readFileSync(join(pgliteFolder, `${name}.js`), 'utf8');
   const promised = /new Promise\(resolve=>\{instantiateWasm\(info,.*?\)\}\)/u;
-  assert(promised.test(source), 'the installed PGlite is not the version that Orrery depends on');
+  assert(promised.test(source), otherVersion);
   const body = source
     .replace(promised, 'instantiateWasm(info,receiveInstance)')
     .replaceAll(';await async function', ';void function')
     .replaceAll(/\b(?:async|await)\b/gu, ' ')
     .replaceAll('import.meta.url', '""')
+    // A step may not call Math.pow.
     .replace('Math.pow(2,', '(1<<')
     .replace('export default', 'return');
 
   const load = compileFunction(body, ['globalThis', 'Date', 'crypto']) as Loader;
-  const module = new WebAssembly.Module(readFileSync(join(pgliteFolder, `${name}.wasm`)));
+  const module = new WebAssembly.Module(readBinary(name));
   sharedFiles ??= new Uint8Array(readFileSync(join(pgliteFolder, 'pglite.data'))).buffer;
   compiled.set(name, { load, module });
   return { load, module };
@@ -113,6 +130,7 @@ export function instantiate(name: ProgramName, world: Surroundings, calls: Recor
   const { load, module } = compileProgram(name);
   const options = {
     thisProgram: `/pglite/bin/${name === 'pglite' ? 'postgres' : name}`,
+    ...(name === 'pglite' && { INITIAL_MEMORY: firstMemoryBytes }),
     noExitRuntime: true,
     stdin: () => null,
     print: () => {},

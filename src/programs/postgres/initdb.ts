@@ -17,7 +17,7 @@ function connectPrograms(initdb: Instance, postgres: Instance): void {
   const freshMemory = postgres.HEAPU8.slice();
   const run = (command: string): number => {
     const words = command.split(/[<>]/u)[0]!.replaceAll('"', '').trim().split(/\s+/u);
-    postgres.HEAPU8.set(freshMemory);
+    postgres.HEAPU8.fill(0, freshMemory.length).set(freshMemory);
     return postgres.callMain(words.slice(1));
   };
 
