@@ -47,7 +47,6 @@ describe('the counter, by example', () => {
 });
 
 describe('the client, by property', () => {
-  // docs: property
   it('goes on at the one answer that it waits for, and at no other message', () => {
     const others = fc.array(messagesOf(counterProtocol, { kinds: ['IncrementAnswered'] }), { maxLength: 5 });
     fc.assert(
@@ -62,10 +61,8 @@ describe('the client, by property', () => {
       }),
     );
   });
-  // docs: end
 });
 
-// docs: model
 /** What a counter is, without crashes, disks and messages: a number, and what each client was last told. */
 interface CounterModel {
   total: number;
@@ -108,9 +105,7 @@ describe('the counter, against a model', () => {
     expect(() => modelTest({ model, actor: () => actorHarness(counter), steps })).not.toThrow();
   });
 });
-// docs: end
 
-// docs: scenario
 /** What the run's records mean: a client invokes an increment, and is given the total after it. */
 const counts = (observations: Parameters<typeof historyOf>[0]) =>
   historyOf(observations, ({ node, kind, data }): HistoryEvent<'increment', number> | undefined => {
@@ -142,7 +137,6 @@ describe('counter and clients, in whole runs', () => {
     );
   });
 });
-// docs: end
 
 describe('the hasty counter and clients, in whole runs', () => {
   const keepIn = mkdtempSync(join(tmpdir(), 'counter-'));

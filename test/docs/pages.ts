@@ -8,6 +8,12 @@ export function readPages(root: string): Map<string, string> {
   return new Map(paths.map((path) => [path, readFileSync(join(root, path), 'utf8')]));
 }
 
+/** A guide, followed by the cases in further-cases/ that test what it describes without an example. */
+export function readGuideWithCases(name: string): string {
+  const paths = [`../../docs/guides/${name}.md`, `further-cases/${name}.md`];
+  return paths.map((path) => readFileSync(join(import.meta.dirname, path), 'utf8')).join('');
+}
+
 export const proseOf = (text: string): string => text.replaceAll(/^ *```.*?^ *```/gmsu, '');
 
 export function blocksOf(text: string, language: string): string[] {

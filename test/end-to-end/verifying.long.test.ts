@@ -2,13 +2,14 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { readGuideWithCases } from '../docs/pages.ts';
 import { installForFile } from './journeys/user.ts';
 
 const createUser = installForFile();
 
 test('the commands of the guide print what it says', async () => {
   const user = createUser();
-  const page = readFileSync('docs/guides/verifying.md', 'utf8');
+  const page = readGuideWithCases('verifying');
   for (const [, name, text] of page.matchAll(/^```\w+\n(?:\/\/|#) (\S+)\n(.*?)^```/gmsu)) user.write(name!, text!);
 
   const commands = [...page.matchAll(/^npx orrery (.+?) {2}# (.+)$/gmu)];

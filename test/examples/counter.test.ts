@@ -26,7 +26,7 @@ function shownIn(text: string): ReadonlyMap<string, string> {
 describe('docs/guides/testing.md', () => {
   it('shows the parts of examples/counter/counter.test.ts as they stand there', () => {
     const parts = partsOf(read('examples/counter/counter.test.ts'));
-    expect([...parts.keys()]).toEqual(['example', 'property', 'model', 'scenario', 'hasty', 'search']);
+    expect([...parts.keys()]).toEqual(['example', 'hasty', 'search']);
     expect(Object.fromEntries(shownIn(read('docs/guides/testing.md')))).toEqual(Object.fromEntries(parts));
   });
 });

@@ -4,11 +4,10 @@ import { cpSync, mkdtempSync, readFileSync, realpathSync, renameSync, rmSync, wr
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readGuideWithCases } from '../docs/pages.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
-const page = ['start/first-role', 'guides/roles', 'guides/state']
-  .map((name) => readFileSync(`docs/${name}.md`, 'utf8'))
-  .join('');
+const page = readFileSync('docs/start/first-role.md', 'utf8') + ['roles', 'state'].map(readGuideWithCases).join('');
 const files = Array.from(
   page.matchAll(/^```(?:ts|yaml)\n(?:\/\/|#) (\S+)\n(.*?)^```/gmsu),
   ([, name, text]) => [name!, text!] as const,

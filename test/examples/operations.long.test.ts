@@ -4,8 +4,9 @@ import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readGuideWithCases } from '../docs/pages.ts';
 
-const page = readFileSync('docs/guides/operations.md', 'utf8');
+const page = readGuideWithCases('operations');
 const commands = Array.from(
   page.matchAll(/^npx orrery (.+?) {2}# (.+)$/gmu),
   ([, command, says]) => [command!, says!] as const,

@@ -3,13 +3,14 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { readGuideWithCases } from '../../docs/pages.ts';
 import { NodeProcess } from '../../end-to-end/node-process.ts';
 import { configure, writeNodes } from '../../support/live-network-folder.ts';
 import { freePorts } from '../../support/ports.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
-const page = readFileSync(join(repositoryRoot, 'docs/guides/membership.md'), 'utf8');
+const page = readGuideWithCases('membership');
 
 function project(): string {
   const folder = temporaryFolder();

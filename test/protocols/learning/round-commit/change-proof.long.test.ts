@@ -1,4 +1,4 @@
-/** Exhaustive checks of changing members, with the states that docs/guides/checking.md lists. */
+/** Exhaustive checks of changing members, with their bounds and their numbers of distinct states. */
 import { expect, it } from 'vitest';
 import { symmetryMistake } from '../../../../src/checker/symmetry-check.ts';
 import { changeModel, checkChange, lacksFixOf2015 } from '../../../support/change-proof.ts';
