@@ -56,16 +56,18 @@ export interface ProjectDefaults {
   readonly words: ValueMap;
   /** What `chaos: true` means, which a hunt assumes. */
   readonly chaos: ValueMap;
-  /** Reads the text of the project's file. `readFile` gives that of another one of its files, or an empty text. */
+  /** Given the text of the project's file, the paths of the other files that `read` needs. */
+  readonly listFiles: (text: string) => readonly string[];
+  /** Reads the project's file, and the texts of those others in their order. A missing one is empty. */
   readonly read: (
     text: string,
-    readFile: (path: string) => Promise<string>,
-  ) => Promise<{
+    others: readonly string[],
+  ) => {
     readonly name: string | undefined;
     readonly nodes: Readonly<Record<string, number>>;
     /** The role whose number the project does not state. */
     readonly assumedRole?: string;
-  }>;
+  };
 }
 
 /** A metric of live nodes that only grows: the largest value of a field in some kinds of observation. */

@@ -112,14 +112,17 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   const versions = await loadVersions(written.root, request);
   if (versions.kind === 'refused') return versions;
   const roles = [...givenRoles, ...own.roles, ...versions.roles];
-  const parts = { written, roles, isStored: isResolvedText(text.text), notes: completed.notes ?? [] };
+  const parts = { written, roles, isStored: isResolvedText(text.text) };
   const needed = await loadSystems(request.systems, roleNamesIn(written.root).concat(request.strangerRole ?? []));
   let loaded = await loadAmong(needed, parts, request);
   // The file may name an adversary of another system, and a message should offer the names of all.
   if (loaded.kind === 'refused' && needed.some(isUnloaded)) {
     loaded = await loadAmong(await loadSystems(needed), parts, request);
   }
-  if (loaded.kind === 'refused' || loaded.scenario.carry === undefined) return loaded;
+  if (loaded.kind === 'refused') return loaded;
+
+  loaded = { ...loaded, notes: [...(completed.notes ?? []), ...loaded.notes] };
+  if (loaded.scenario.carry === undefined) return loaded;
   return (await import('./carrier-warnings.ts')).withCarrierWarnings(loaded, request.isDeployed === true);
 }
 
@@ -146,12 +149,11 @@ interface ScenarioParts {
   readonly roles: readonly RoleDefinition[];
   /** Whether the file is that of a stored run. */
   readonly isStored: boolean;
-  readonly notes: readonly string[];
 }
 
 async function loadAmong(
   systems: readonly SystemDefinition[],
-  { written, roles, isStored, notes }: ScenarioParts,
+  { written, roles, isStored }: ScenarioParts,
   request: LoadRequest,
 ): Promise<Loaded> {
   const { file } = request;
@@ -206,7 +208,6 @@ async function loadAmong(
     place: (path) => placeOf(opened.root, path),
     idleKeys,
     notes: [
-      ...notes,
       ...seedNotes(request.seed, scenario.seed),
       ...notesOnStoredRoles(scenario.roles, file),
       ...notesOnStoredPrograms(scenario.roles, file),

@@ -58,10 +58,9 @@ export async function addProjectWords(
   };
 
   const { projectDefaults } = isUnloaded(system) ? await system.load() : system;
-  const stated = await present(projectDefaults, `the defaults of ${system.name}`).read(
-    await readFile(kind.file),
-    readFile,
-  );
+  const defaults = present(projectDefaults, `the defaults of ${system.name}`);
+  const text = await readFile(kind.file);
+  const stated = defaults.read(text, await Promise.all(defaults.listFiles(text).map(readFile)));
 
   // Several scenarios may name one project, and each needs its own folders of results.
   const isProjectFile = basename(file) === kind.file;

@@ -66,7 +66,7 @@ A [rule](../learning/robust-learning.md) is also refused where it gets too few u
 
 ## Data at sites
 
-Only \`training\` takes [\`dataset: sites\`](../learning/data.md#data-that-stay-at-their-sites).
+Rounds, FedBuff, the swarm and gossip averaging take [\`dataset: sites\`](../learning/data.md#data-that-stay-at-their-sites).
 
 | option | with sites |
 |---|---|

@@ -7,21 +7,27 @@ import { flowerOutline } from './outline.ts';
 import { superlink } from './superlink.ts';
 import { supernode } from './supernode.ts';
 
-const readProject: ProjectDefaults['read'] = async (project, readFile) => {
+function listFiles(project: string): string[] {
+  const { serverFile } = readProjectFile(project);
+  return serverFile === undefined ? [] : ['README.md', serverFile];
+}
+
+function readProject(
+  project: string,
+  [readme = '', server = '']: readonly string[],
+): ReturnType<ProjectDefaults['read']> {
   const { nodes } = projectDefaults;
-  const { name, supernodes, serverFile } = readProjectFile(project);
+  const { name, supernodes } = readProjectFile(project);
   if (supernodes !== undefined) return { name, nodes: { ...nodes, supernode: supernodes } };
 
-  // Current projects leave the number to the configuration of whoever runs them.
-  const readme = await readFile('README.md');
-  const server = serverFile === undefined ? '' : await readFile(serverFile);
+  // Current releases of Flower keep the number in the user's own configuration.
   const count = assumeNodeCount({ project, readme, server }, nodes.supernode);
   return { name, nodes: { ...nodes, supernode: count }, assumedRole: supernode.name };
-};
+}
 
 export const flower: SystemDefinition = {
   ...flowerOutline,
   roles: [superlink, supernode],
-  projectDefaults: { words: projectDefaults, chaos: projectChaos, read: readProject },
+  projectDefaults: { words: projectDefaults, chaos: projectChaos, listFiles, read: readProject },
   narrate,
 };

@@ -12,7 +12,7 @@ NODES = 4
 
 project = Path(sys.argv[1]).resolve()
 components = get_project_config(project)["tool"]["flwr"]["app"]["components"]
-config = get_fused_config_from_dir(project, {"min-nodes": NODES})  # The app starts before the nodes do.
+config = get_fused_config_from_dir(project, {"quorum": NODES})  # The app starts before the nodes do.
 ray_options = {"include_dashboard": False, "num_gpus": 0, "_node_ip_address": "127.0.0.1", "_temp_dir": os.getcwd()}
 _run_simulation(
     NODES,

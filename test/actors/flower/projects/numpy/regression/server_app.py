@@ -17,7 +17,7 @@ def evaluate(_round: int, arrays: ArrayRecord) -> MetricRecord:
 @app.main()
 def main(grid: Grid, context: Context) -> None:
     config = context.run_config
-    strategy = FedAvg(min_train_nodes=config["min-nodes"], min_available_nodes=config["min-nodes"])
+    strategy = FedAvg(min_train_nodes=config["quorum"], min_available_nodes=config["quorum"])
     result = strategy.start(
         grid=grid,
         initial_arrays=ArrayRecord(first_model()),

@@ -9,7 +9,7 @@ app = ServerApp()
 
 @app.main()
 def main(grid: Grid, context: Context) -> None:
-    while len(nodes := list(grid.get_node_ids())) < context.run_config["min-nodes"]:
+    while len(nodes := list(grid.get_node_ids())) < context.run_config["quorum"]:
         time.sleep(2)
 
     query = RecordDict({"query": ConfigRecord({"by": "ward"})})
