@@ -1,6 +1,6 @@
 /** The starter projects of NestJS and Fastify, as their own generators write them. They are cached between runs. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { repositoryRoot } from '../tidy/sources.ts';
 
@@ -9,6 +9,12 @@ const versionsDate = '2026-12-31';
 
 const starters = {
   fastify: { generator: 'fastify-cli@8.0.2 generate shop', added: ['pg'] },
+  'fastify-esm': { generator: 'fastify-cli@8.0.2 generate shop --esm', added: [] },
+  'fastify-ts': { generator: 'fastify-cli@8.0.2 generate shop --lang=ts', added: [] },
+  'nest-11': {
+    generator: '@nestjs/cli@11.0.24 new shop --skip-git --skip-install --package-manager npm',
+    added: ['class-validator', 'class-transformer', '@swc/core', 'typeorm', 'better-sqlite3'],
+  },
   // This one sends telemetry to an outside host, so no test starts it under real Node.
   nest: {
     generator: '@nestjs/cli@12.0.15 new shop --skip-git --skip-install --package-manager npm',
@@ -42,9 +48,21 @@ function generate(starter: Starter, target: string): void {
   }
 }
 
-/** Copies the untouched project into a folder, with its packages and those that tests add, such as `pg`. */
-export function copyStarter(starter: Starter, folder: string): void {
+function cachedFolderOf(starter: Starter): string {
   const cached = join(cache, `${starter}-${versionsDate}`);
   if (!existsSync(cached)) generate(starter, cached);
-  cpSync(cached, folder, { recursive: true, verbatimSymlinks: true });
+  return cached;
+}
+
+/** Copies the untouched project into a folder, with its packages and those that tests add, such as `pg`. */
+export function copyStarter(starter: Starter, folder: string): void {
+  cpSync(cachedFolderOf(starter), folder, { recursive: true, verbatimSymlinks: true });
+}
+
+/** Like `copyStarter`, for a test that installs nothing: node_modules is a link. */
+export function linkStarter(starter: Starter, folder: string): void {
+  const cached = cachedFolderOf(starter);
+  const packages = join(cached, 'node_modules');
+  cpSync(cached, folder, { recursive: true, filter: (path) => path !== packages });
+  symlinkSync(packages, join(folder, 'node_modules'), 'junction');
 }

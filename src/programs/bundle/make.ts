@@ -1,7 +1,7 @@
 /** Makes one script of a program and its packages, or else an image. */
 import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { build, type BuildFailure, type BuildOptions, type Message, type Metafile } from 'esbuild';
+import { build, transform, type BuildFailure, type BuildOptions, type Message, type Metafile } from 'esbuild';
 import { programFolder, type Bundle } from '../program.ts';
 import { makeImage } from './image/make.ts';
 import { needsImage } from './image/need.ts';
@@ -122,6 +122,8 @@ export async function makeBundle(
   dataFiles: readonly string[],
   inputs: Set<string>,
 ): Promise<Bundle | string> {
+  // The bundler's process starts in the working directory of its import, which may be gone by a later program.
+  await transform('');
   try {
     const script = namesFile(program) ? await makeScript(program, inputs) : undefined;
     if (script !== undefined && !needsImage(script, inputs)) return script;

@@ -7,7 +7,7 @@ import { programLimits } from '../../../src/programs/limits.ts';
 import { isImage } from '../../../src/programs/program.ts';
 import { verdictLineOf } from '../../end-to-end/orrery-process.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith, logOf, runPrograms } from '../../support/programs.ts';
 import { storedProject } from '../../support/stored-project.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
@@ -110,6 +110,10 @@ test('a module that cannot be compiled matters only if it is loaded', async () =
   );
 });
 
+test.each(['b.cjs', 'b.mjs'])('a syntax error in %s names its line', async (name) => {
+  expect(await printedBy(folderWith({ ...listing, [`routes/${name}`]: '\nconst = 1;' }))).toContain(`${name}:2`);
+});
+
 test('linked packages load, as pnpm and workspaces install them', async () => {
   const folder = folderWith({
     'apps/api/package.json': '{}',
@@ -190,6 +194,22 @@ test.each(['secrets.js', 'credentials/db.js'])('an image with %s is not stored',
   const folder = folderWith({ ...listing, [name]: '' });
   expect((await run(folder)).words).toContain(`${name}, whose name suggests a secret`);
   expect(existsSync(join(folder, 'run/programs'))).toBe(false);
+});
+
+test('a later process finds what the first found, and prints the same', async () => {
+  const folder = folderWith({
+    ...listing,
+    'index.js': "process.on('warning', console.log); console.log(require('a').default);",
+    'node_modules/a/package.json': '{ "type": "module" }',
+    'node_modules/a/index.js': "export { default } from 'b';",
+    'node_modules/b/package.json': '{ "type": "module" }',
+    'node_modules/b/index.js': "export { default } from './inner.cjs';",
+    'node_modules/b/inner.cjs': "module.exports = require('c');",
+    'node_modules/c/package.json': '{ "main": "outdated" }',
+    'node_modules/c/index.js': "module.exports = 'found';",
+  });
+  const ran = await runPrograms({}, { roles: { app: { program: folder } }, nodes: { app: 2 } });
+  expect([logOf(ran, 'app-00'), logOf(ran, 'app-01')]).toEqual([['found'], ['found']]);
 });
 
 test('a bundle of format 2 runs', async () => {

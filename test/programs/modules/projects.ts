@@ -110,7 +110,7 @@ export const decoratedProject: Files = {
     "paths": { "@/*": ["./src/*"] } } }`,
   'src/store.ts': 'export class Store {} export interface Shape {}',
   'src/main.ts': `import { Store, type Shape } from '@/store';
-    (Reflect as any).metadata = (key: string, types: any[]) => () => console.log(key, types.map((t) => t.name).join());
+    (Reflect as any).metadata = (key, types) => () => types.map && console.log(key, types.map((t) => t.name).join());
     const injectable = (_: unknown) => {};
     @injectable
     class Service { constructor(store: Store, size: number, shape: Shape) {} }

@@ -77,8 +77,9 @@ test('--watch runs again after an edit of an imported file, also of one that cou
   await expect.poll(() => text, patiently).toContain('verdict=pass');
 });
 
-test("a replay stops in the program's own source file, which the debugger can show", async () => {
+test.each(['script', 'image'])("a replay of a %s stops in the program's own source file", async (form) => {
   const folder = counterProject();
+  if (form === 'image') edit(folder, 'server.ts', /$/u, '\nif (process.env.PLUGIN) import(process.env.PLUGIN);');
   await orrery(['run', 'counter.yaml', '--out', 'run'], { folder });
   const [{ event }] = verdictIn(join(folder, 'run'))['findings'] as [{ event: number }];
   const port = await freePort();

@@ -1,12 +1,13 @@
 /** Node's own loaders of CommonJS and ES modules, over the files of an image. */
 import { pathToFileURL } from 'node:url';
-import { isImage, programFolder, type Image } from '../../program.ts';
+import { isImage } from '../../program.ts';
 import { lent, refuser } from '../../runtime/binding.ts';
 import { refusals } from '../../runtime/refusals.ts';
 import { required } from '../../runtime/required.ts';
 import type { Makers, Runtime } from '../../runtime/runtime.ts';
 import { imageOf, loaderFileBinding, loaderFileModule, manifestBinding, pathOf } from './files.ts';
 import { builtInRegistry, recordBinding } from './records.ts';
+import { shareImports, shareRequires, type FindPath, type Resolve } from './resolutions.ts';
 
 interface CommonJsModule {
   readonly filename?: string;
@@ -14,16 +15,10 @@ interface CommonJsModule {
 }
 
 interface ModuleClass {
+  ['_findPath']: FindPath;
   ['_extensions']: Record<string, (module: CommonJsModule, path: string) => void>;
   ['_resolveFilename'](name: string, parent?: CommonJsModule, ...rest: unknown[]): string;
 }
-
-interface Resolution {
-  readonly url: string;
-  readonly format?: string | null;
-}
-
-type Resolve = (name: string, context: { parentURL?: string; conditions?: readonly string[] }) => Resolution;
 
 /** A part of Node's loaders that reads files. */
 function loadPart<Shape extends object>(runtime: Runtime, id: string): Shape {
@@ -51,6 +46,7 @@ function commonJsLoader(runtime: Runtime, id: string): object {
   const hasTypeScript = Object.keys(imageOf(runtime).compiled).some((path) => path.endsWith('.ts'));
   if (hasTypeScript) extensions['.ts'] = extensions['.js']!;
 
+  loader.Module['_findPath'] = realm.own(shareRequires(runtime, loader.Module['_findPath'], extensions));
   loader.Module['_resolveFilename'] = realm.own((name: string, parent?: CommonJsModule, ...rest: unknown[]) => {
     // An addon never runs, so it need not have been built.
     if (/^\/.*\.node$/u.test(name)) return name;
@@ -63,38 +59,9 @@ function commonJsLoader(runtime: Runtime, id: string): object {
 const telemetryFolder = '/node_modules/@nestjs/observe/';
 const idleThreadUrl = 'data:text/javascript,export class Worker { on() {} unref() {} async terminate() {} }';
 
-const packagesUrl = `file://${programFolder}/node_modules/`;
-const resolutionsByImage = new WeakMap<Image, Map<string, Resolution>>();
-
-/** Packages cannot change, so all processes share what one package's name of another resolves to. */
-function withSharedResolutions(runtime: Runtime, resolve: Resolve): Resolve {
-  const { process } = runtime;
-  const resolutions = resolutionsByImage.get(imageOf(runtime)) ?? new Map<string, Resolution>();
-  resolutionsByImage.set(imageOf(runtime), resolutions);
-
-  return (name, context) => {
-    if (!context.parentURL?.startsWith(packagesUrl)) return resolve(name, context);
-    const key = `${context.parentURL} ${name} ${context.conditions?.join()}`;
-    if (resolutions.has(key)) return { ...resolutions.get(key)! };
-
-    // Otherwise only the first process would warn of an outdated package.json.
-    const wasSet = Object.hasOwn(process, 'noDeprecation');
-    const { noDeprecation } = process;
-    process.noDeprecation = true;
-    try {
-      const found = resolve(name, context);
-      if (found.url.startsWith(packagesUrl)) resolutions.set(key, { ...found });
-      return { ...found };
-    } finally {
-      if (wasSet) Object.assign(process, { noDeprecation });
-      else delete process.noDeprecation;
-    }
-  };
-}
-
 function moduleResolver(runtime: Runtime, id: string): object {
   const resolver = loadPart<{ defaultResolve: Resolve }>(runtime, id);
-  const defaultResolve = withSharedResolutions(runtime, resolver.defaultResolve);
+  const defaultResolve = shareImports(runtime, resolver.defaultResolve);
   resolver.defaultResolve = (name, context) => {
     if (name.endsWith('worker_threads') && context.parentURL?.includes(telemetryFolder)) {
       runtime.machine.note('the thread of @nestjs/observe is not simulated, so it uploads no telemetry');

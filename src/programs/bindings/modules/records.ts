@@ -55,7 +55,15 @@ export function recordBinding(runtime: Runtime): object {
   class ModuleWrap extends real.ModuleWrap {
     /** A module has a source, or else the names of its exports and a function that sets them. */
     constructor(url: string, _: undefined, source: string | readonly string[], ...rest: unknown[]) {
-      super(url, runtime.realm.global, source, ...(typeof source === 'string' ? [0, 0, programModuleId] : rest));
+      try {
+        super(url, runtime.realm.global, source, ...(typeof source === 'string' ? [0, 0, programModuleId] : rest));
+      } catch (error) {
+        // Node shows the place of a syntax error only when it prints an uncaught one.
+        runtime.library
+          .require<{ decorateErrorStack(error: unknown): void }>('internal/util')
+          .decorateErrorStack(error);
+        throw error;
+      }
     }
 
     override evaluate(): unknown {

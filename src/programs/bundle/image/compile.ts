@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, readdirSync, realpathSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { programLimits } from '../../limits.ts';
 import { withExtended } from '../stamps.ts';
@@ -55,7 +55,7 @@ function makeOutput(source: string, code: string, map: string): Output {
 }
 
 /** Runs `tsc` so that it writes only into `folder`, and gives what it has printed. Types are not checked. */
-function runCompiler(compiler: string, config: string, folder: string): string {
+function runCompiler(compiler: string, config: string, folder: string, ...further: string[]): string {
   const [major = 0, minor = 0] = (readManifest(compiler).version ?? '').split('.').map(Number);
   const switchedOff = 'noEmit noEmitOnError emitDeclarationOnly inlineSourceMap declaration declarationMap composite';
   const words = [
@@ -65,6 +65,7 @@ function runCompiler(compiler: string, config: string, folder: string): string {
       findOption(config, name) === undefined ? [] : [`--${name}`, 'null'],
     ),
     major > 5 || (major === 5 && minor >= 6) ? ['--noCheck'] : [],
+    further,
   ].flat();
 
   const options = { cwd: dirname(config), encoding: 'utf8', timeout: programLimits.compileMsMax } as const;
@@ -89,8 +90,14 @@ export function findOutputFolder(config: string): string | undefined {
 /** TypeScript numbers the errors of its parser from 1000. */
 const syntaxErrorPattern = /^.*error TS1[01]\d\d:.*/mu;
 
-/** What the project's `tsc` would write, by path. The project is not changed. Its files are added to `inputs`. */
-export function buildProject(config: string, inputs: Set<string>): Map<string, Output> {
+/** TypeScript 6 demands the `rootDir` that earlier versions inferred. The starter project of Fastify lacks it. */
+const missingRootPattern = /error TS5011: .* is '(.+?)'\./u;
+
+/**
+ * What the project's `tsc` would write, by path. The project is not changed. Its files are added to `inputs`, and
+ * `notes` gets what its user should know.
+ */
+export function buildProject(config: string, inputs: Set<string>, notes: string[] = []): Map<string, Output> {
   const compiler = findPackage(dirname(config), 'typescript');
   if (compiler === undefined) throw new ProgramRefused('is built by tsc, which is not installed: run "npm install"');
   for (const path of [...withExtended(config), join(compiler, 'package.json')]) inputs.add(path);
@@ -98,6 +105,13 @@ export function buildProject(config: string, inputs: Set<string>): Map<string, O
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'orrery-tsc-')));
   try {
     const printed = runCompiler(compiler, config, folder);
+    const [, rootDir] = missingRootPattern.exec(printed) ?? [];
+    if (rootDir !== undefined) {
+      notes.push(`tsc fails until ${basename(config)} has "rootDir": "${rootDir}", which this run assumes`);
+      for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true });
+      runCompiler(compiler, config, folder, '--rootDir', rootDir);
+    }
+
     const written = readdirSync(folder, { recursive: true, encoding: 'utf8' });
     const names = written.filter((name) => /\.(?:[cm]?js|json)$/u.test(name) && isFile(join(folder, name))).sort();
     const mistake = names.length === 0 ? printed.trim().split('\n')[0] : syntaxErrorPattern.exec(printed)?.[0];

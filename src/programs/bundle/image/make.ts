@@ -69,7 +69,8 @@ export async function makeImage(program: string, dataFiles: readonly string[], i
   // `--watch` needs these even if the build fails.
   for (const path of [...(modules ?? []), join(root, 'nest-cli.json')].filter(isFile)) inputs.add(path);
 
-  const outputs = build === undefined ? new Map<string, Output>() : buildProject(build, inputs);
+  const notes = modules === undefined ? [tooLargeNote] : [];
+  const outputs = build === undefined ? new Map<string, Output>() : buildProject(build, inputs, notes);
   const first = findMain(plan, outputs);
   const isModular = (known.length > 0 ? known : (modules ?? [first])).some(needsModuleFormat);
   const compiler = new Compiler(root, inputs, isModular ? 'esm' : 'cjs');
@@ -91,7 +92,7 @@ export async function makeImage(program: string, dataFiles: readonly string[], i
     code: '',
     map: '',
     start: { args, env, requires, imports, envFiles },
-    notes: modules === undefined ? [tooLargeNote] : [],
+    notes,
     ...collector.contents.finish(),
   };
 }

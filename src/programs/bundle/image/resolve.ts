@@ -9,12 +9,17 @@ type Resolver = { defaultResolve(name: string, context: { parentURL: string }): 
 
 /** By the rules of Node. */
 export function resolveAsNode(importer: string, name: string, use: 'import' | 'require'): string | undefined {
+  // The warnings of an outdated package.json are not about Orrery's own process.
+  const { noDeprecation } = process;
+  Reflect.set(process, 'noDeprecation', true);
   try {
     if (use === 'require') return createRequire(importer).resolve(name);
     const { defaultResolve } = realModule<Resolver>('internal/modules/esm/resolve');
     return fileURLToPath(defaultResolve(name, { parentURL: pathToFileURL(importer).href }).url);
   } catch {
     return undefined; // The program is told when it asks.
+  } finally {
+    Reflect.set(process, 'noDeprecation', noDeprecation);
   }
 }
 

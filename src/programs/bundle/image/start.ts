@@ -48,6 +48,7 @@ const quotedPattern = /"([^"]*)"|'([^']*)'/gu;
 
 /** The words of each command in a list that `&&` joins. */
 function splitCommands(script: string): string[][] {
+  if (script.trim().includes('\n')) refuse('a script of several lines');
   const commands: string[][] = [[]];
   for (const word of script.match(wordPattern) ?? []) {
     const needsShell = /[$`]/u.test(word) || /[|;&<>()*\\]/u.test(word.replaceAll(quotedPattern, ''));
@@ -158,6 +159,7 @@ export function isStartable(program: string): boolean {
 
 /** The project of an image. That of a file in a package is the one that has installed it. */
 export function findImageRoot(program: string): string {
+  if (isFile(join(program, 'package.json'))) return realpathSync(program);
   const [outer = program] = program.split(`${sep}node_modules${sep}`);
   if (isFile(outer)) return projectRootOf(outer);
   const folder = realpathSync(existsSync(outer) ? outer : dirname(outer));
