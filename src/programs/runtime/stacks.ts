@@ -104,10 +104,12 @@ export const framesNow = (runtime: Runtime): Frame[] => framesOf(runtime, sitesN
 /** The innermost place on the stack that is a file of the program or of a package. */
 export function findCaller(runtime: Runtime): string | undefined {
   const bundle = compiled(runtime.program.bundle);
-  const [first] = framesOf(
+  const frames = framesOf(
     runtime,
     sitesNow().filter((site) => bundle.has(site.getFileName())),
   );
+  // better-sqlite3 only passes calls on to its addon, so its own lines say nothing.
+  const first = frames.find(({ place }) => !place!.file.includes('node_modules/better-sqlite3')) ?? frames[0];
   return first && wordsOf(first.place!);
 }
 

@@ -1,12 +1,16 @@
 // A key-value service on SQLite. PRAGMAS decides how durable it is.
+import fs from 'node:fs';
 import { createServer } from 'node:http';
 import { DatabaseSync } from 'node:sqlite';
 import { text } from 'node:stream/consumers';
 
-const db = new DatabaseSync('store.db');
+let db;
 let isReady = false;
 
 function setUp() {
+  // A commit that a kill interrupted can be read although it is not yet durable.
+  for (const path of ['.', 'store.db-wal'].filter(fs.existsSync)) fs.fsyncSync(fs.openSync(path));
+  db ??= new DatabaseSync('store.db');
   db.exec(process.env.PRAGMAS);
   if (db.prepare('pragma integrity_check').get().integrity_check !== 'ok') throw new Error('the database is malformed');
   db.exec('create table if not exists writes (key, value, padding); create index if not exists keys on writes (key)');
