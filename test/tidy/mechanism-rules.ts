@@ -22,6 +22,7 @@ const mechanisms: readonly Mechanism[] = [
     home: 'src/kernel/web-assembly.ts',
     exceptions: [
       'src/platform/wide-vectors.ts', // It compiles altered bytes under other flags of V8.
+      'src/programs/sqlite/wasm.ts', // A package's binary, which imports functions.
     ],
   },
   {

@@ -14,7 +14,8 @@ interface Rule {
 const tripwireTests = ['host/tripwires', 'platform/tripwires'];
 
 /** Programs under test, whose timers, ports and chance are simulated. Runs of them over real sockets are repeated. */
-const programUnderTest = /^test\/programs\/(?:(?:packages|conformance|process)\/.*\.mjs|own-transport\/peer\.ts)$/u;
+const programUnderTest =
+  /^test\/programs\/(?:(?:packages|conformance|process|sqlite)\/.*\.mjs|own-transport\/peer\.ts)$/u;
 
 const testTimeoutMs = 600_000;
 const signalTimeoutMsMin = 60_000;

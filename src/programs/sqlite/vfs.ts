@@ -9,6 +9,8 @@ import { callDisk, fileMode, SqliteFile, syncFolderOf, type SharedState } from '
 import { FileLocks } from './locks.ts';
 import { pointerBytes, type Pointer, type Signature, type Wasm } from './wasm.ts';
 
+/** On the simulated disk. */
+const temporaryFolder = '/tmp';
 const pathBytesMax = 512;
 const sectorBytes = 4_096;
 /** SQLITE_IOCAP_POWERSAFE_OVERWRITE and SQLITE_IOCAP_SUBPAGE_READ, as on Linux. */
@@ -113,7 +115,7 @@ export class Vfs {
 
   /** A file without a name is temporary. */
   #open(name: string | null, file: Pointer, flags: number, flagsOutput: Pointer): number {
-    const path = name ?? `/tmp/etilqs_${this.#runtime.machine.random('SQLite').bytes(8).toString('hex')}`;
+    const path = name ?? `${temporaryFolder}/etilqs_${this.#runtime.machine.random('SQLite').bytes(8).toString('hex')}`;
     const has = (flag: number): boolean => (flags & flag) !== 0;
     const access = has(openModes.readWrite) ? openFlags.O_RDWR : openFlags.O_RDONLY;
     const creation =

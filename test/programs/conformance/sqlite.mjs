@@ -1,8 +1,8 @@
 import sqlite, { backup, constants, DatabaseSync, StatementSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
-import { describe, fail, print, show, showCommon } from '../sqlite/common.mjs';
+import { describe, fail, print, show, showSqlCases } from '../sqlite/sql-cases.mjs';
 
-showCommon((path) => new DatabaseSync(path));
+showSqlCases((path) => new DatabaseSync(path));
 
 const schema = 'create table t (id integer primary key, name text)';
 const db = new DatabaseSync(pathToFileURL('a b.db'));

@@ -1,8 +1,8 @@
 import fs from 'node:fs';
 import Database from 'better-sqlite3';
-import { describe, fail, print, show, showCommon } from '../../sqlite/common.mjs';
+import { describe, fail, print, show, showSqlCases } from '../../sqlite/sql-cases.mjs';
 
-showCommon((path) => new Database(path, { timeout: 0 }));
+showSqlCases((path) => new Database(path, { timeout: 0 }));
 
 const db = new Database('a.db', { verbose: print });
 db.exec('create table t (id integer primary key, name text); ; select 1');

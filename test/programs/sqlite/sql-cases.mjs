@@ -186,7 +186,7 @@ function showFunctions(open) {
 }
 
 /** `open` makes a connection that does not wait for locks. */
-export function showCommon(open) {
+export function showSqlCases(open) {
   showSql(open);
   for (const mode of ['delete', 'truncate', 'wal']) showLocks(open, mode);
   showFiles(open);
