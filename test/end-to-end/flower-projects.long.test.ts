@@ -171,3 +171,16 @@ describe.each([
     await expect.poll(listRunning, patiently).toEqual([]);
   });
 });
+
+test('a hunt is clean once a failed download works, and with --again after the data has changed', async () => {
+  const data = join(temporaryFolder(), 'seconds');
+  plantInClient(`import time, urllib.request; time.sleep(int(urllib.request.urlopen("file://${data}").read()))`);
+  const hunt = 'hunt --seeds 1..1 --jobs 1';
+  const { stdout, stderr } = await orrery(hunt.split(' '), { folder });
+  expect(stderr + stdout).toContain('through no simulated fault');
+
+  writeFileSync(data, '1');
+  await run(hunt, 0);
+  writeFileSync(data, '2');
+  await run(`${hunt} --again`, 0);
+});

@@ -158,11 +158,12 @@ class SeedRuns {
     return stop !== undefined;
   }
 
-  /** Earlier results are reused; lost runs are retried. */
+  /** Earlier results are reused; lost runs are retried, as are crashes of a project, such as a failed download. */
   #isKnown(scenario: number, seed: number): boolean {
     if (this.#options.again) return false;
     const entry = this.#options.ledger.find(huntKey(this.#plan, scenario, seed));
     if (entry === undefined || entry.verdict === 'lost') return false;
+    if (entry.verdict === 'crash' && this.#plan.scenarios[scenario]!.isProject) return false;
     this.#known += 1;
     this.#count(entry);
     this.#options.onEntry?.(entry);
@@ -171,7 +172,9 @@ class SeedRuns {
   }
 
   #ended(scenario: number, entry: LedgerEntry): void {
-    const standing = this.#options.ledger.record(entry);
+    // The key of a project covers neither its data nor its packages, so an earlier hunt may rightly differ.
+    const replaces = this.#plan.scenarios[scenario]!.isProject === true && entry.verdict !== 'lost';
+    const standing = this.#options.ledger.record(entry, { replaces });
     if (entry.verdict === 'lost') this.#lost.set(keyText(entry), entry);
     this.#made[scenario]!.add(entry.seed);
     this.#virtualUs += entry.virtualUs;

@@ -67,12 +67,12 @@ export class Ledger {
    * Records a run and returns the merged entry. Attempts are added to those of an earlier entry, whose measures are
    * kept alongside the new ones. A lost run never replaces a completed one. A trace that differs from the earlier one
    * marks the entry `nondeterministic` permanently: code, scenario and seed did not determine the run, and it is
-   * unknown which of the two is right. Throws `LedgerRefused`.
+   * unknown which of the two is right. With `replaces`, the earlier entry is dropped. Throws `LedgerRefused`.
    */
-  record(entry: LedgerEntry): LedgerEntry {
+  record(entry: LedgerEntry, { replaces = false } = {}): LedgerEntry {
     this.#orRefuse(() => this.#database.exec('BEGIN IMMEDIATE'));
     try {
-      const earlier = this.find(entry);
+      const earlier = replaces ? undefined : this.find(entry);
       const merged = earlier === undefined ? entry : mergedWith(earlier, entry);
       const row = rowOfEntry(merged);
       this.#orRefuse(() => {
