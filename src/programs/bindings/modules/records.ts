@@ -55,15 +55,7 @@ export function recordBinding(runtime: Runtime): object {
   class ModuleWrap extends real.ModuleWrap {
     /** A module has a source, or else the names of its exports and a function that sets them. */
     constructor(url: string, _: undefined, source: string | readonly string[], ...rest: unknown[]) {
-      try {
-        super(url, runtime.realm.global, source, ...(typeof source === 'string' ? [0, 0, programModuleId] : rest));
-      } catch (error) {
-        // Node shows the place of a syntax error only when it prints an uncaught one.
-        runtime.library
-          .require<{ decorateErrorStack(error: unknown): void }>('internal/util')
-          .decorateErrorStack(error);
-        throw error;
-      }
+      super(url, runtime.realm.global, source, ...(typeof source === 'string' ? [0, 0, programModuleId] : rest));
     }
 
     override evaluate(): unknown {
@@ -72,8 +64,18 @@ export function recordBinding(runtime: Runtime): object {
     }
   }
 
+  const construct = (_: unknown, given: ConstructorParameters<typeof ModuleWrap>): ModuleRecord => {
+    try {
+      return new ModuleWrap(...given);
+    } catch (error) {
+      // Node shows the place of a syntax error only when it prints an uncaught one.
+      runtime.library.require<{ decorateErrorStack(error: unknown): void }>('internal/util').decorateErrorStack(error);
+      throw error;
+    }
+  };
+
   return {
-    ModuleWrap,
+    ModuleWrap: new Proxy(ModuleWrap, { construct }),
     throwIfPromiseRejected: real.throwIfPromiseRejected,
     // These are settings of the whole isolate, which runtime/isolate.ts routes.
     setImportModuleDynamicallyCallback: ignore,
