@@ -83,7 +83,7 @@ const ofPandacea = {
     },
   },
 
-  // The catalogue is written by hand.
+  // The catalogue is written out, not derived.
   P14: {
     catalogue: [
       ...soundParts.catalogue.filter(

@@ -5,7 +5,7 @@
 # parts. The newcomers train and their updates are taken, but a member that had offered a complete part made no other.
 # Fixed: a part is made again when an update is in that it does not hold. With a time-out of rounds it had cost only that
 # time: the leader then asks for what there is.
-# Found when the property of scenarios/found/admitted-while-round-open.yaml was looked into, and written by hand: a stall is
+# Found when the property of scenarios/found/admitted-while-round-open.yaml was looked into, and written out: a stall is
 # a coarse shape of failure, and `orrery shrink` came to another one, a single worker that dies.
 name: newcomers-uncounted
 about: Workers that are admitted while a round is open count in it, where it cannot close without them.

@@ -106,7 +106,7 @@ export interface Fault {
   readonly id: string;
   readonly trigger: Trigger;
   readonly effect: FaultEffect;
-  /** Drawn by chaos rather than written by hand: its hits are judged over a whole hunt. */
+  /** Drawn by chaos rather than written in the scenario: its hits are judged over a whole hunt. */
   readonly drawn: boolean;
 }
 

@@ -326,7 +326,7 @@ function wordlessFact(observation: Observation, node: NodeId): Fact {
 // - A violated `always` is `fail`, whenever it happened.
 // - An `eventually` whose bound passed with the wrong value is `fail`; one that was still undecided when the
 //   run ended is `stalled`, because the run stopped making progress towards it.
-// - A `sometimes` that never held, a stated `always` whose antecedent never fired, and a hand-written fault
+// - A `sometimes` that never held, a stated `always` whose antecedent never fired, and a written fault
 //   that hit nothing are `vacuous`: the run passed without exercising what it was written to test. Where
 //   faults were drawn at random, no single run has to show every `sometimes`: a hunt judges them over all its
 //   runs.

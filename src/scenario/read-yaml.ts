@@ -73,7 +73,7 @@ function readOnce(source: string): Read {
   return { document, source, lines, fault: { code: found.code, message: found.message, ...place } };
 }
 
-/** A longer text was not typed by hand; what is wrong with it is told in the parser's words. */
+/** A longer text is probably generated; what is wrong with it is told in the parser's words. */
 const typedCharactersMax = 262_144;
 /** Characters that are parsed at most while it is tried out what was meant: enough for a few hundred typos. */
 const triedCharactersMax = 500_000;

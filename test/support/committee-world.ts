@@ -1,5 +1,5 @@
 /**
- * A committee in a world that a test plays by hand: frames in order between any two members, disks
+ * A committee in a world that a test controls: frames in order between any two members, disks
  * that answer when told, crashes, lies of disks, cuts. The promises of the protocol are judged at every
  * observation, every frame must be one of its words, and every record must fit a disk.
  */

@@ -1,5 +1,5 @@
 /**
- * Adversaries that a test plants, and adversaries stepped by hand: events in, commands out, no world.
+ * Adversaries that a test plants or steps: events in, commands out, no world.
  *
  * The clerk is the role that they host here: it notes whatever it learns, does what it is told, and has
  * one timer. What each copy of it noted shows what an adversary let through.

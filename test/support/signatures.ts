@@ -1,7 +1,7 @@
 /**
  * Keys and signed frames for tests: the derived, insecure keys of the simulator, and real signatures.
  *
- * Where a test gives messages by hand, `heard` makes the event that a host would make, so that a role
+ * Where a test gives messages directly, `heard` makes the event that a host would make, so that a role
  * gets real proof for the kinds that are signed, and nothing more for all others.
  */
 import type { RoleDefinition } from '../../src/actors/define.ts';

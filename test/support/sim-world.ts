@@ -294,7 +294,7 @@ export function simulated(setting: Setting): SimulatedRun {
   return run;
 }
 
-/** A fault written by hand; at once unless a trigger is given. */
+/** A written fault, as opposed to a drawn one; at once unless a trigger is given. */
 export function fault(id: string, effect: FaultEffect, trigger: Trigger | number = 0): Fault {
   return { id, effect, drawn: false, trigger: typeof trigger === 'number' ? { kind: 'time', atUs: trigger } : trigger };
 }

@@ -1,4 +1,4 @@
-/** One actor stepped by hand: events in, commands out, no world around it. */
+/** One actor stepped by a test: events in, commands out, no world around it. */
 import type { RoleDefinition } from '../../src/actors/define.ts';
 import { step, startStep } from '../../src/host/step.ts';
 import type { Snapshot, StepCommand } from '../../src/host/stepper/stepper.ts';

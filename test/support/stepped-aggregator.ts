@@ -1,4 +1,4 @@
-/** An aggregator stepped by hand, with a disk that answers when it is told to, and tasks that end then. */
+/** An aggregator stepped by a test, with a disk that answers when it is told to, and tasks that end then. */
 import { aggregator } from '../../src/actors/learning/aggregator.ts';
 import type { StepCommand } from '../../src/host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../src/kernel/codec.ts';

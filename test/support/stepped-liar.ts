@@ -1,4 +1,4 @@
-/** An adversary of learning, driven by hand: what its worker asks, what that learns, what its tap brings. */
+/** An adversary of learning, driven by a test: what its worker asks, what that learns, what its tap brings. */
 import type {
   AdversaryCommand,
   AdversaryDefinition,

@@ -1,5 +1,5 @@
 /**
- * aggregator-00 as one of three, stepped by hand: as a follower of aggregator-01, or as the leader.
+ * aggregator-00 as one of three, stepped by a test: as a follower of aggregator-01, or as the leader.
  *
  * Of six workers it serves the first four while all three serve; it is the witness of the other two.
  */

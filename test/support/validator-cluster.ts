@@ -1,4 +1,4 @@
-/** Validators in harnesses, with real cryptography, whose messages, disks and time a test moves by hand. */
+/** Validators in harnesses, with real cryptography, whose messages, disks and time a test moves. */
 import { validator } from '../../src/actors/chain/validator.ts';
 import type { ValidatorContext } from '../../src/actors/chain/validator/context.ts';
 import { scenarioKey } from '../../src/crypto/scenario-keys.ts';

@@ -36,7 +36,7 @@ export const bannedNames: ReadonlyMap<string, string> = new Map([
   ['require', 'import it, where its folder allows that'],
   ['fetch', portInstead],
   ['navigator', portInstead],
-  ['Intl', 'write numbers and order text by hand; src/kernel/ids.ts orders ids'],
+  ['Intl', 'write numbers and order text without a locale; src/kernel/ids.ts orders ids'],
   ['WeakRef', 'hold or drop it explicitly; the garbage collector has no fixed times'],
   ['FinalizationRegistry', 'hold or drop it explicitly; the garbage collector has no fixed times'],
   ['setTimeout', armInstead],

@@ -1,7 +1,7 @@
 /**
  * Makes a list of randomly drawn faults readable: in the order of time, and named for what happens to which nodes.
  *
- * `chaos-kill-03` becomes `kill-worker-03`, `kill-leader` or `kill-workers`. Names that were written by hand stay.
+ * `chaos-kill-03` becomes `kill-worker-03`, `kill-leader` or `kill-workers`. Names that the user wrote stay.
  */
 import type { Fault } from '../../faults/faults.ts';
 import { freeId, plainName } from '../../faults/naming.ts';

@@ -1,7 +1,7 @@
 /**
  * study.resolved.yaml: everything that determined a study, as a file that can be read.
  *
- * It states what every run set and what each value of an axis sets, in paths, so that a cell can be reproduced by hand:
+ * It states what every run set and what each value of an axis sets, in paths, so that a cell can be reproduced alone:
  * `orrery run` on the scenario with those as --set. It holds no results and nothing machine-specific.
  */
 import type { Change } from '../../scenario/overrides.ts';

@@ -278,7 +278,7 @@ export function countsOf({ system }: ActorSystem): ValueMap {
 
 const quantity = (us: Micros): string => writeQuantity(us, dimensions.duration);
 
-/** YAML with one key or item per line; deeper levels use flow style, as handwritten scenarios do. */
+/** YAML with one key or item per line; deeper levels use flow style, as the shipped scenarios do. */
 export function textOf(words: ValueMap): string {
   const lines = Object.entries(words).flatMap(([key, value]) => {
     if (!Array.isArray(value)) return [`${key}: ${inline(value)}`];

@@ -1,4 +1,4 @@
-/** A server and a client stepped by hand, against peers and owners that ask for too much. */
+/** A server and a client stepped by a test, against peers and owners that ask for too much. */
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';

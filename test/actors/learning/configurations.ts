@@ -1,4 +1,4 @@
-/** Configurations for actors that are stepped by hand: the bowl, a small committee, and few nodes. */
+/** Configurations for actors that are stepped by a test: the bowl, a small committee, and few nodes. */
 import { BlobStore } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';

@@ -1,4 +1,4 @@
-/** The market's tables, from observations written by hand. */
+/** The market's tables, from written-out observations. */
 import { expect, test } from 'vitest';
 import { marketReport } from '../../../src/actors/market/report.ts';
 

@@ -1,4 +1,4 @@
-/** Each measure of the house on a run that is written down by hand. */
+/** Each built-in measure on a run that is written out. */
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
 import { figureName } from '../../../src/analysis/study/measures/define.ts';

@@ -12,7 +12,7 @@ describe("Student's t", () => {
     expect(studentQuantile(5_000)).toBe(1.984);
   });
 
-  it('gives an interval that was worked out by hand', () => {
+  it('gives an interval that was computed independently', () => {
     // Mean 3, sum of squares 10, deviation sqrt(10 / 4), of the mean sqrt(10 / 4 / 5) = 0.70711.
     const { low, high, ...rest } = estimateOf([1, 2, 3, 4, 5]);
     expect(rest).toEqual({ n: 5, mean: 3, min: 1, max: 5 });

@@ -1,4 +1,4 @@
-/** Which axes are told as unread, on traces that are written down by hand. */
+/** Which axes are told as unread, on traces that are written out. */
 import { expect, it } from 'vitest';
 import type { LedgerEntry } from '../../../src/analysis/results/entry.ts';
 import { cellsOf, type Axis } from '../../../src/analysis/study/grid.ts';

@@ -1,5 +1,5 @@
 /**
- * What a checked world carries out, each by a role of a few lines whose states can be counted by hand.
+ * What a checked world carries out, each by a role of a few lines whose states can be counted independently.
  * `describe` gives a state in words; the tests look at the charts' notes in it.
  */
 import { describe, expect, it } from 'vitest';

@@ -1,5 +1,5 @@
 /**
- * Layers: a forward pass, and a backward pass ordered by hand over the same kernels.
+ * Layers: a forward pass, and a backward pass written out over the same kernels.
  *
  * A batch stands in columns ([features, batch]), because then a weight in PyTorch's [out, in] layout
  * is the left operand of the forward product and never needs turning. The kernel repacks its right

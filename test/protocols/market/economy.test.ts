@@ -1,5 +1,5 @@
 /**
- * The workload, the strategies, the profit accounts and their properties, from values and observations written by hand.
+ * The workload, the strategies, the profit accounts and their properties, from written-out values and observations.
  */
 import { fc } from '@fast-check/vitest';
 import * as Schema from 'effect/Schema';

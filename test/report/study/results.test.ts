@@ -1,4 +1,4 @@
-/** The results of a study as files, from runs that are written down by hand. */
+/** The results of a study as files, from runs that are written out. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-/** The figures of the committee are read from observations as they say; runs by hand, with known answers. */
+/** The figures of the committee are read from observations as they say; written-out runs, with known answers. */
 import { describe, expect, test } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';

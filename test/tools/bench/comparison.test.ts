@@ -1,4 +1,4 @@
-/** Figures and comparisons follow from repetitions as they say; repetitions by hand, with known answers. */
+/** Figures and comparisons follow from repetitions as they say; written-out repetitions, with known answers. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

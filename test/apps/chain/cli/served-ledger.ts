@@ -1,5 +1,5 @@
 /**
- * A real ledger behind a real control server, whose blocks a test finalizes by hand, and whose answers it may forge.
+ * A real ledger behind a real control server, whose blocks a test finalizes, and whose answers it may forge.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** `orrery chain market` shows the proved state of a market whose participants a test moves by hand. */
+/** `orrery chain market` shows the proved state of a market whose participants a test moves. */
 import { expect, it } from 'vitest';
 import { digest } from '../../../protocols/chain/ledger/test-chain.ts';
 import { TestMarket } from '../../../protocols/market/test-market.ts';

@@ -1,4 +1,4 @@
-/** A ledger whose participants a test moves by hand, behind the control server of a validator. */
+/** A ledger whose participants a test moves, behind the control server of a validator. */
 import { writeFileSync } from 'node:fs';
 import { digest, type TestChain } from '../../../protocols/chain/ledger/test-chain.ts';
 import { command, readJson, ServedLedger, type Said } from '../../chain/cli/served-ledger.ts';

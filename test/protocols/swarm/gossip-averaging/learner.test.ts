@@ -1,4 +1,4 @@
-/** Learners with the real tasks, stepped by hand: consensus under compression and loss, and bad input. */
+/** Learners with the real tasks, stepped by a test: consensus under compression and loss, and bad input. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { gossipLearner } from '../../../../src/actors/swarm/gossip-learner.ts';
