@@ -1,4 +1,10 @@
-/** Answers the requests of the page (api.ts), independently of their transport. */
+/**
+ * Answers the requests of the page (api.ts), independently of their transport.
+ *
+ * Answers come from a run's event list, because the trace lacks causes and is over ten times as long. States are
+ * recomputed from recorded inputs, without a world or training. A new request needs a line and a schema in api.ts, and
+ * a case in run-answers.ts.
+ */
 import * as Schema from 'effect/Schema';
 import { BranchRequest, HuntRequest, StartRequest, type RunEntry, type Session } from './api.ts';
 import { Hunts } from './hunts.ts';

@@ -1,6 +1,9 @@
 /**
  * Makes runs for the page: scenarios from their files, and branches of existing runs. Each gets a normal run
  * folder.
+ *
+ * A branch is a scenario with added faults, run from the start with cached tasks. Unlike a continued checkpoint, it can
+ * be replayed, explained and shrunk.
  */
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';

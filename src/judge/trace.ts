@@ -5,6 +5,9 @@
  * run, and the observations, so that what nodes `record` does not change that hash. h(0) = SHA-256(header),
  * h(i+1) = SHA-256(h(i) ‖ SHA-256(segment i)). The writer holds one unfinished segment of each chain and
  * the hashes of the others; finished ones go to `onSegment`. It writes no file.
+ *
+ * The chain of segments lets bisection find the first difference of two traces. Each command has its own record, so
+ * that a message is encoded once for both its sending and its arrival.
  */
 import { assert, InvariantViolation } from '../kernel/assert.ts';
 import type { Sha256 } from '../kernel/blobs.ts';

@@ -9,6 +9,11 @@
  * A sampler spends exactly one uniform and inverts the distribution function, and an event of
  * probability p happens when u < p. A weaker fault therefore hits a subset of what a stronger one
  * hits.
+ *
+ * No counter spans different identities. A frame's identity is its sender, incarnation, receiver, kind and declared
+ * key, and the occurrence of this combination. A save's or task's is its node, incarnation and names, and their
+ * occurrence. A fault's is its id. A timer's is its node, incarnation and id, and how often the node has armed it in
+ * all incarnations. So one extra arming shifts the draws of later armings of that timer, and no others.
  */
 import { exp, log, inverseNormal } from './arithmetic.ts';
 import { assert } from './assert.ts';

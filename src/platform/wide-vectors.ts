@@ -3,6 +3,8 @@
  *
  * Each lane computes what it did before, so results keep their bits. V8 calls the pass experimental. It is therefore
  * used only in the version whose results test/platform/wide-vectors.test.ts has compared.
+ *
+ * `node --no-experimental-wasm-revectorize bin/orrery.mjs …` turns the pass off.
  */
 import { setFlagsFromString } from 'node:v8';
 

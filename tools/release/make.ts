@@ -3,6 +3,10 @@
  * nothing.
  *
  * It builds in a fresh clone with a fresh node_modules, so that no untracked, ignored or edited file gets in.
+ *
+ * The tarball is reproducible: the lock file pins the tools and their Node, the build fixes file modes and ignores the
+ * environment's settings, .gitattributes turns off the conversion of line endings, and npm writes fixed times and
+ * owners.
  */
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';

@@ -6,6 +6,9 @@
  * may change, withhold, repeat or invent either. What it knows beyond its own node is its declared `tap`. The host
  * steps the copies (host/adversary.ts); the world hands it what its tap overhears. Twins (S. Bano et al., "Twins: BFT
  * Systems Made Robust", OPODIS 2021) are two copies under one identity.
+ *
+ * Each `wrap` entry counts as a fault, so an adversary that never acts makes the run vacuous. Properties do not trust
+ * the observations of adversaries.
  */
 import type { AnyAct } from '../../crypto/acts.ts';
 import { assert } from '../../kernel/assert.ts';

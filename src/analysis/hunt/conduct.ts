@@ -2,6 +2,9 @@
  * What hunts of both kinds share: their settings, their clock, and the decision to end.
  *
  * seed-runs.ts makes the runs of given seeds under a `HuntControl`, and guided/scenario-search.ts those of a search.
+ *
+ * Seeds are independent, so any process can run one, and a lost process is replaced. A lane of a search chooses its
+ * runs from what its process remembers, so a lost lane stays lost.
  */
 
 /** What hunts of both kinds are given. */

@@ -5,6 +5,10 @@
  * remembers, what is left of each budget, and the partition of the network. Its words hold the
  * whole state. What a node may do is looked up (moves.ts); an action is one of those moves, or a
  * change of the partition.
+ *
+ * Frames may never arrive, so loss needs no action. There is no partial-order reduction: a stubborn set with one node
+ * contains every node that may send to it, and an error in any step is a property of every node. Either makes the
+ * smallest set the whole system.
  */
 import { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
 import { usesVault } from '../../crypto/vault.ts';

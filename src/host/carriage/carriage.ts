@@ -7,6 +7,9 @@
  *
  * Each end of a link has a fresh token. A dial sends its token alone, and the answer has both. A piece with the token
  * that an end has not used yet opens the link there, and replaces the one before. So no recorded piece can open a link.
+ *
+ * Loss is repaired from end to end. So a carrier only has to move pieces, and a server that forwards them may drop
+ * some.
  */
 import type { CarrierFigures } from '../../actors/carrier.ts';
 import { blobBytesIn } from '../../kernel/blobs.ts';

@@ -4,6 +4,10 @@
  * A cache is kept under the digest of its token prefix, together with the digests of the weights and of all its inputs.
  * The prefix alone would not do: an upstream node could name an honest prefix with forged activations, and later
  * requests would get their keys and values.
+ *
+ * Virtual time is charged for the new tokens only, regardless of the caches. A bad request is refused without its
+ * batch. Lack of memory fails the task on a live node, but crashes a simulation, whose trace must not depend on the
+ * machine.
  */
 import { present } from '../../kernel/assert.ts';
 import { toHex } from '../../kernel/bytes.ts';

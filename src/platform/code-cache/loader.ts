@@ -3,6 +3,10 @@
  *
  * Node loads all other modules, a user's included. Where one of those imports a module of this loader, it gets a
  * facade with the same exports, so that each module is evaluated once. Import this file before any other of Orrery.
+ *
+ * Unlike a bundle, this needs no build. Node also loads modules with a cycle of imports, a top-level `await`, `export
+ * default`, `export *` or `export let`. A program that imports `orrery` keeps its own loader: only the threads and
+ * processes that Orrery starts use this one.
  */
 import { storeMissingBytecode } from './scripts.ts';
 import { hasStore } from './store.ts';

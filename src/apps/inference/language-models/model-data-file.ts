@@ -1,4 +1,8 @@
-/** A language model as a data file of a scenario: its manifest file, with the packed weights attached. */
+/**
+ * A language model as a data file of a scenario: its manifest file, with the packed weights attached.
+ *
+ * A relative folder is looked for in `dataFolder`, beside the scenario, and in the working directory.
+ */
 import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { present } from '../../../kernel/assert.ts';

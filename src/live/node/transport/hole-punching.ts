@@ -6,6 +6,8 @@
  * js-libp2p's own service does not succeed on Node (js-libp2p issue 2620): it announces addresses that no
  * router has mapped, dials from another port, and loses the information which end begins the handshake. So
  * this file gives it the address at which the relay sees this node, and a way to dial from that port.
+ *
+ * DCUtR ignores private addresses, so nodes first try to dial back.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dcutr, type DCUtRServiceComponents } from '@libp2p/dcutr';

@@ -7,6 +7,9 @@
  * (https://github.com/libp2p/specs/blob/master/autonat/autonat-v2.md). Only admitted peers may ask, and
  * only for themselves: the node at an address has to prove the asker's key, so that the answer reveals
  * nothing about other services there.
+ *
+ * AutoNAT itself cannot tell that an `announce` address is wrong. It excludes private addresses, needs peers in eight
+ * different networks for a negative result, and never tests announced addresses (libp2p 3.5.2, autonat-v2 2.0.15).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface';

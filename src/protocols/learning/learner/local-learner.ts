@@ -6,7 +6,8 @@
  * again, while one update can be sent any number of times.
  *
  * The worker of federated rounds puts masks between these steps, and so calls their parts itself: row-access.ts,
- * releases.ts and site-limit.ts.
+ * releases.ts and site-limit.ts. A data lease puts the ledger between them, and calls persons.ts. Both must keep their
+ * order of steps, because stored traces contain their commands.
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
