@@ -28,6 +28,6 @@ test('WAL with synchronous = NORMAL loses an acknowledged write, and with FULL i
   expect(await type(`run normal.yaml --seed ${seed} --out lost`)).toContain('verdict=fail');
   rmSync(join(folder, 'store.mjs'));
   const story = (await type('why lost')).replaceAll(/\s+/gu, ' ');
-  expect(story).toContain('write to /app/store.db-wal');
-  expect(story).toContain('select value from writes');
+  expect(story).toMatch(/lost: .*writes? to \/app\/store\.db-wal/u);
+  expect(story).toMatch(/runs `insert into writes [^`]*` at store\.mjs:23/u);
 });
