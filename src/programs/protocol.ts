@@ -57,6 +57,12 @@ const noCrash: Property<null> = {
 export const linesIn = (commands: readonly StepCommand[]): string[] =>
   commands.flatMap((one) => (one.type === 'record' && one.kind === logKind ? String(one.data['line']) : []));
 
+/** A line for each crash that a restart policy has tolerated among the commands of a step. */
+export const crashLinesIn = (commands: readonly StepCommand[]): string[] =>
+  commands.flatMap((one) =>
+    one.type === 'record' && one.kind === crashKind ? String(one.data['error']).split('\n', 1) : [],
+  );
+
 /** Whether only Orrery may observe a kind. */
 export const isReservedKind = (kind: string): boolean => kind.startsWith('world-') || kind.startsWith('program-');
 

@@ -17,7 +17,7 @@ import { fileDamage } from './machine/files/damage.ts';
 import type { KnownNodes } from './machine/hosts.ts';
 import { Processes } from './processes.ts';
 import type { Program } from './program.ts';
-import { crashKind, exitKind, linesIn, tcpProtocol, udpProtocol } from './protocol.ts';
+import { crashKind, crashLinesIn, exitKind, linesIn, tcpProtocol, udpProtocol } from './protocol.ts';
 import { restartPartsOf } from './restarts/restarter.ts';
 import { firstSummary, summaryAfter, type Summary } from './summary.ts';
 
@@ -72,7 +72,7 @@ export function programRole(
     const { journal, commands, node } =
       stop === undefined ? processes.step(context, event) : stop.around(() => processes.step(context, event));
     const processSummary = summaryAfter(context.processSummary, event, commands, node.openHandles);
-    showProgramLog(() => [...linesIn(commands), ...node.takeAdvice()]);
+    showProgramLog(() => [...linesIn(commands), ...node.takeAdvice(), ...crashLinesIn(commands)]);
     const exits = commands.some((command) => command.type === 'record' && endKinds.has(command.kind));
     // Hosts also accept timers here, which `Effects` does not promise to the authors of charts.
     return {

@@ -45,12 +45,14 @@ function describeExit({ error, lastLines }: Exit): string {
   return lastLines.length === 0 ? error : [`${error}\nit printed last:`, ...lastLines].join('\n    ');
 }
 
-/** Loops are one failure if their errors have the same type and place. The rest of an error often holds data. */
+/** Loops are one failure if their errors have the same type, code and place. The rest of an error often holds data. */
 function reportLoop(exit: Exit): Finding {
   const { at, node, role, sequence } = exit.seen;
   const type = /^uncaught (\w*Error)\b/u.exec(exit.error)?.[1];
   const place = / at \S+:\d+:\d+$/u.exec(firstLine(exit.error))?.[0] ?? '';
-  const signature = `${role} keeps ${type === undefined ? 'exiting' : `crashing with ${type}`}${place}`;
+  const code = /\bE(?!RROR\b)[A-Z_]{4,}\b/u.exec(describeExit(exit))?.[0];
+  const way = type === undefined ? 'exiting' : `crashing with ${type}`;
+  const signature = `${role} keeps ${way}${code === undefined ? '' : ` (${code})`}${place}`;
   const count = `${exit.failures} times in ${seconds(exit.failingUs)} while no fault was in force`;
   const message = `${signature}: ${count}, last by: ${describeExit(exit)}`;
   return { class: 'crash', property, at, node, event: sequence, message, facts: [], signature };
