@@ -40,6 +40,8 @@ const harmlessSignals = new Set(['SIGCHLD', 'SIGCONT', 'SIGPIPE', 'SIGURG', 'SIG
 const restartAdvice = 'If a supervisor restarts this program in production, give its role `restart: on-failure`.';
 /** A shell reports a fatal signal as this number plus the signal's. */
 const signalCodeBase = 128;
+/** An exit within this time after an uncaught error is taken for its result. */
+const shutdownUsMax = 30_000_000;
 
 /** Why a process has ended, if not with the exit code 0. */
 interface Crash {
@@ -63,6 +65,8 @@ export class NodeProcess implements Runtime {
   #state: 'new' | 'loading' | 'loaded' | 'ended' = 'new';
   #isLeaving = false;
   #crash: Crash | undefined;
+  /** The latest uncaught error, which a listener may answer with a graceful exit. */
+  #uncaught: { readonly error: unknown; readonly atUs: Micros } | undefined;
   /** Why the run ends with this step. */
   #fatal: string | undefined;
 
@@ -188,6 +192,7 @@ export class NodeProcess implements Runtime {
 
   uncaught(error: unknown, isRejection: boolean): void {
     if (this.#state === 'ended') return;
+    this.#uncaught = { error, atUs: this.machine.clock.monoUs };
     const origin = isRejection ? 'unhandledRejection' : 'uncaughtException';
     const process: NodeJS.EventEmitter = this.process;
     try {
@@ -198,9 +203,13 @@ export class NodeProcess implements Runtime {
       // Node gives the loop another turn.
       this.library.require<{ setImmediate(call: () => void): void }>('timers').setImmediate(this.realm.own(ignore));
     } catch (fatal) {
-      const words = wordsOfUncaught(this, fatal);
-      this.#die({ error: words, code: 1, isRefusal: /\bOrrery /u.test(words) });
+      this.#die(this.#crashOf(fatal));
     }
+  }
+
+  #crashOf(thrown: unknown): Crash {
+    const error = wordsOfUncaught(this, thrown);
+    return { error, code: 1, isRefusal: /\bOrrery /u.test(error) };
   }
 
   /** Loggers write their last lines at `exit`. What its listeners do cannot undo the crash. */
@@ -234,6 +243,12 @@ export class NodeProcess implements Runtime {
     const reason = isStuck ? ': its top-level `await` waits for something that cannot happen any more' : '';
     const isClean = code % exitCodes === 0 || (code === terminated && this.#isLeaving);
     if (isClean) return this.#end(undefined);
+
+    const { error, atUs = -Infinity } = this.#uncaught ?? {};
+    if (this.#isRestarted && this.machine.clock.monoUs - atUs <= shutdownUsMax) {
+      const cause = this.#crashOf(error);
+      return this.#end({ ...cause, error: `${cause.error}\nthe program then exited with code ${code}`, code });
+    }
 
     // Without a policy the message has no place, because stored runs are compared with it.
     const caller = this.#isRestarted ? findCaller(this) : undefined;

@@ -105,6 +105,12 @@ describe('a crash loop', () => {
       long,
       /exiting at app.ts:2.*code 2.*last:\s+up/su,
     ],
+    [
+      'behind a graceful exit',
+      `process.on('uncaughtException', () => setTimeout(process.exit, 9, 1)); JSON.parse('');`,
+      {},
+      /SyntaxError at app.ts:2.*then exited/su,
+    ],
     ['of exits with 0', '', {}, /code 0 within a second/u],
     ['of two nodes', `throw 1;`, { ...long, nodes: { app: 2 } }, /uncaught 1/u],
   ])('is found %s', async (_, program, words, message) => {
