@@ -13,7 +13,7 @@ import type { Proxying } from './proxying.ts';
 import type { Recorder } from './recorder.ts';
 import { withFault, type SimNode } from './sim-node.ts';
 import type { Timeline } from './timeline.ts';
-import type { RestartedRole } from './world-options.ts';
+import type { RestartedRole, RestartParts, Restarts } from './world-options.ts';
 
 interface EarlierParts {
   readonly timeline: Timeline;
@@ -58,9 +58,9 @@ export function faultWorldOf(
   };
 }
 
-/** The code that restarts programs, if one of these nodes has a policy. */
-export function findRestarting(nodes: readonly { readonly role: RestartedRole }[]): RestartedRole['restarting'] {
-  return nodes.find(({ role }) => role.restarting !== undefined)?.role.restarting;
+/** Makes the supervisor of programs, if one of these nodes has a restart policy. */
+export function makeRestarts(nodes: readonly { role: RestartedRole }[], parts: RestartParts): Restarts | undefined {
+  return nodes.find(({ role }) => role.makeRestarts !== undefined)?.role.makeRestarts?.(parts);
 }
 
 /** The faults of a program's look-ups, as a field of its input. Where two differ, the later one counts. */

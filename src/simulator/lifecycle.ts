@@ -148,19 +148,9 @@ export class Lifecycle {
     node.start(key, timeline.now, serviceUs, playback?.begin(id, incarnation, timeline.now)?.stamp);
     if (!node.up) return; // a fault struck while it started
     const unused = incarnation > 0 && node.hosted.asksIfDiskIsUnused && node.disk.isUnused && { isDiskUnused: true };
-    (told ?? intake).inform(
-      node,
-      {
-        type: 'restored',
-        records,
-        damaged,
-        ...boot,
-        ...unused,
-        ...diskStateOf(node, timeline.now),
-        ...dnsStateOf(node),
-      },
-      chance.ofNode(id, incarnation, 'restored', 0),
-    );
+    const ofProgram = { ...boot, ...diskStateOf(node, timeline.now), ...dnsStateOf(node) };
+    const restored = { type: 'restored', records, damaged, ...unused, ...ofProgram };
+    (told ?? intake).inform(node, restored, chance.ofNode(id, incarnation, 'restored', 0));
     if (devices !== undefined) devices.tell(node);
     else if (playback?.follows(node) !== true) tellDevice(this.#parts, node);
     if (followsFaults(node.hosted.role)) this.tellRoster(node, chance.ofNode(id, incarnation, 'roster', 0));

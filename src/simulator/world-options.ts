@@ -7,7 +7,6 @@ import type { Fault, Reseed } from '../faults/faults.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
-import type { ExitJudge } from '../judge/tally.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
@@ -108,8 +107,5 @@ export interface Restarts {
 
 /** A role with a `restartPolicy` brings the code for it, so that other runs do not load that. */
 export interface RestartedRole extends RoleDefinition {
-  readonly restarting?: {
-    supervise(parts: RestartParts): Restarts;
-    judge(nodes: readonly NodeSpecification[]): ExitJudge;
-  };
+  readonly makeRestarts?: (parts: RestartParts) => Restarts;
 }

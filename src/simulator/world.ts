@@ -29,7 +29,7 @@ import { statesOfRoles, waitOf, type WaitingNode } from './chart-states.ts';
 import { checkpointOf, restoreCheckpoint, type WorldParts } from './checkpoint.ts';
 import { SimCompute } from './compute.ts';
 import { Devices } from './devices.ts';
-import { faultWorldOf, findRestarting } from './fault-world.ts';
+import { faultWorldOf, makeRestarts } from './fault-world.ts';
 import { Floods } from './floods.ts';
 import { Intake } from './intake.ts';
 import { Lifecycle, type LifecycleParts } from './lifecycle.ts';
@@ -153,7 +153,7 @@ export class SimWorld {
     this.#addNodes(specifications, forActs);
     this.#attackers?.add(options.faults);
     this.#calls = options.calls?.({ ...shared, chance, lifecycle, world: this });
-    this.#restarts = findRestarting(specifications)?.supervise({ ...shared, chance, lifecycle });
+    this.#restarts = makeRestarts(specifications, { ...shared, chance, lifecycle });
     this.#concluding = [...this.#nodes.values()].filter(({ hosted }) => isAwaited(hosted, options.calls !== undefined));
     options.steer?.({ timeline, chance, faults, nodes: byIndex });
   }

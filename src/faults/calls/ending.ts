@@ -122,7 +122,21 @@ export class Ending {
     this.#verify();
   }
 
+  /**
+   * A program may notice a dead connection only at a final call, and exit then. After its restart the system gets its
+   * time to settle again. Returns whether the next call was put off.
+   */
+  #awaitRestarts(): boolean {
+    const world = this.#world;
+    if (this.#nodes.every((node) => world.roleOf(node).restartPolicy === undefined)) return false;
+
+    const settledAt = world.lastChangeAt() + this.#plan.settleUs;
+    if (world.now < settledAt) world.schedule(settledAt, endingMoment);
+    return world.now < settledAt;
+  }
+
   #verify(): void {
+    if (this.#awaitRestarts()) return;
     const call = this.#finalCalls.next();
     if (call !== undefined) return this.#driver.call(call);
 
@@ -134,6 +148,7 @@ export class Ending {
   }
 
   #probe(): void {
+    if (this.#awaitRestarts()) return;
     const call = this.#probes.next();
     if (call !== undefined) return this.#driver.call(call);
 

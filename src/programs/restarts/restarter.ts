@@ -6,6 +6,8 @@
  */
 import type { FaultEffect } from '../../faults/faults.ts';
 import { waitsForWrite } from '../../faults/kinds/kill.ts';
+import type { NodeSpecification } from '../../host/node.ts';
+import type { ExitJudge } from '../../judge/tally.ts';
 import { present } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -159,12 +161,20 @@ class Restarter implements Restarts {
   }
 }
 
+/** A role with a restart policy also brings the judge of its exits. */
+export interface SupervisedRole extends RestartedRole {
+  readonly makeExitJudge?: (nodes: readonly NodeSpecification[]) => ExitJudge;
+}
+
 /** What the key `restart` adds to the role of a program. */
-export function restartPartsOf({ options }: Program): Pick<RestartedRole, 'restartPolicy' | 'restarting'> {
+export function restartPartsOf({
+  options,
+}: Program): Pick<SupervisedRole, 'restartPolicy' | 'makeRestarts' | 'makeExitJudge'> {
   const restartPolicy = readRestartPolicy(options);
   if (restartPolicy === undefined) return {};
   return {
     restartPolicy,
-    restarting: { supervise: (parts) => new Restarter(parts), judge: (nodes) => new ExitTally(nodes) },
+    makeRestarts: (parts) => new Restarter(parts),
+    makeExitJudge: (nodes) => new ExitTally(nodes),
   };
 }

@@ -57,6 +57,21 @@ describe('a restarted program', () => {
     expect(logOf(ran, 'app-00')).toHaveLength(2);
   });
 
+  test('recovers if only a final call shows it a dead connection, but not if each call ends it', async () => {
+    const db = `net.createServer((socket) => socket.pipe(socket)).listen(1);`;
+    const app = (check: string): string => `const db = net.connect(1, 'db');
+      const api = http.createServer((_, r) => { ${check}; db.once('data', () => r.end('ok')).write('?'); });
+      setTimeout(() => api.listen(80), 300);`;
+    const operate = [{ at: '2s', node: 'app-00', name: 'get' }];
+    const words = { ...recovering, operate, faults: [{ id: 'off', at: '3s', powerOff: { db: 1 }, restart: '1s' }] };
+    const sound = await run(app(''), words, 'on-failure', db);
+    expect(sound.findings).toEqual([]);
+    expect(sound.calls.map(({ outcome }) => outcome)).toContain('unknown');
+
+    const broken = await run(app(`fs.mkdirSync('once')`), words, 'on-failure', db);
+    expect(broken.findings[0]!.message).toContain('keeps crashing with Error (EEXIST)');
+  });
+
   test('asks for more time if the time limit cuts its back-off short', async () => {
     const words = { ...recovering, faults: [{ ...fullDisk, for: '1s' }], limits: { virtualTime: '30s' } };
     const ran = await run(writer + server, words, { policy: 'always', backOff: '90s' });
