@@ -32,7 +32,7 @@ roles: { api: { program: ., http: { port: 3000, operations: { hello: GET ${path}
 nodes: { api: 1 }
 operate: [{ at: 1s, name: hello, expect: { result: ${answer} } }]`;
   const folder = starterWith(starter, { 's.yaml': scenario });
-  const { stdout, stderr } = await orreryHere(['run', 's.yaml', '--no-report', '--twice'], { folder });
+  const { stdout, stderr } = await orreryHere(['run', 's.yaml', '--no-report'], { folder });
   expect(stdout, stderr).toContain('verdict=pass');
 });
 

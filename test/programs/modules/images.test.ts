@@ -56,7 +56,7 @@ function projectWithScripts(scripts: object): string {
     'size.ts': 'export enum Size { Big = 9 }',
     'node_modules/tool/package.json': '{ "bin": { "serve": "cli.js" } }',
     'node_modules/tool/cli.js': "require(process.cwd() + '/server.js');",
-    'node_modules/.bin/serve': '#!/bin/sh',
+    'node_modules/.bin/serve': 'a wrapper, as pnpm writes it',
   });
   link(folder, 'node_modules/.bin/linked', '../tool/cli.js');
   return folder;

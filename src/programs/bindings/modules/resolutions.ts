@@ -24,7 +24,8 @@ const packagesUrl = `file://${packagesPath}`;
 const resultsByBundle = new WeakMap<Bundle, Map<string, unknown>>();
 
 /** Only the first process searches, so it must not warn of an outdated package.json either. */
-function searchQuietly<Found>({ process }: Runtime, search: () => Found): Found {
+function searchQuietly<Found>(runtime: Runtime, search: () => Found): Found {
+  const process = runtime.process as { noDeprecation?: boolean };
   const wasSet = Object.hasOwn(process, 'noDeprecation');
   const { noDeprecation } = process;
   process.noDeprecation = true;

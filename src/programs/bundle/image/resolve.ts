@@ -10,7 +10,7 @@ type Resolver = { defaultResolve(name: string, context: { parentURL: string }): 
 /** By the rules of Node. */
 export function resolveAsNode(importer: string, name: string, use: 'import' | 'require'): string | undefined {
   // The warnings of an outdated package.json are not about Orrery's own process.
-  const { noDeprecation } = process;
+  const noDeprecation: unknown = Reflect.get(process, 'noDeprecation');
   Reflect.set(process, 'noDeprecation', true);
   try {
     if (use === 'require') return createRequire(importer).resolve(name);
