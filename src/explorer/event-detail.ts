@@ -18,7 +18,7 @@ import { FolderRefused } from '../platform/refused.ts';
 import type { Traffic } from '../programs/wire/traffic.ts';
 import type { EventReader, StoredEvent } from '../run/folder/event-reader.ts';
 import type { EventDetail, NodeState } from './api.ts';
-import { maskForRun, trafficOfRun } from './program-masking.ts';
+import { maskForRun, maskStepValue, trafficOfRun } from './program-masking.ts';
 import type { ShownRun } from './shown-run.ts';
 
 type Json = NodeState['snapshot'];
@@ -26,7 +26,7 @@ type Json = NodeState['snapshot'];
 /** `traffic` is present for a run with programs. */
 function toJson(value: Value, traffic: Traffic | undefined): Json {
   const flat = withoutTrees(value);
-  return jsonOf(abridgedValue(traffic?.masker.maskValue(flat) ?? flat)) as Json;
+  return jsonOf(abridgedValue(traffic === undefined ? flat : maskStepValue(flat, traffic))) as Json;
 }
 
 function describeInput(event: InputEvent, keyFields: ReadonlySet<string>, traffic: Traffic | undefined): string {

@@ -1,6 +1,10 @@
 /** What the explorer needs to show programs without their credentials. */
 import { sentBy } from '../analysis/time-travel/frame-of-event.ts';
-import type { Masker } from '../programs/wire/masker.ts';
+import { toHex } from '../kernel/bytes.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
+import { payloadOf, payloadText } from '../kernel/program-payloads.ts';
+import { isRecord } from '../kernel/rich-values.ts';
+import { mask, type Masker } from '../programs/wire/masker.ts';
 import { Traffic } from '../programs/wire/traffic.ts';
 import { maskerOfText } from '../scenario/program-secrets.ts';
 import type { ShownRun } from './shown-run.ts';
@@ -19,6 +23,24 @@ export function maskerOfRun(run: ShownRun): Masker | undefined {
 
 /** A copy of plain data without credentials, if the run has programs. */
 export const maskForRun = <Data>(run: ShownRun, data: Data): Data => maskerOfRun(run)?.maskValue(data) ?? data;
+
+/** Whether the decoded text of a message has all its bytes as they are, so that they reveal nothing more. */
+function isShownVerbatim(message: ValueMap, traffic: Traffic): boolean {
+  const bytes = payloadOf(message);
+  if (bytes === undefined) return false;
+
+  const shown = traffic.describeInFull(message) ?? '';
+  return !shown.includes(mask) && shown.includes(payloadText(bytes)?.trim() ?? toHex(bytes));
+}
+
+/** Masks an input, a command or a state. Bytes become their number, unless they are known to hold no credential. */
+export function maskStepValue(value: Value, traffic: Traffic): Value {
+  if (!isRecord(value)) return traffic.masker.maskValue(value);
+  if (isShownVerbatim(value, traffic)) return value;
+
+  const masked = traffic.masker.maskValue(value);
+  return isRecord(value['message']) ? { ...masked, message: maskStepValue(value['message'], traffic) } : masked;
+}
 
 async function readTraffic({ events, records }: ShownRun, masker: Masker): Promise<Traffic> {
   const traffic = new Traffic(masker);

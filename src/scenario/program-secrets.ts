@@ -44,14 +44,18 @@ function listSecrets(value: unknown, name = ''): string[] {
   return [...(isSecret ? [text, ...text.split('\n')] : []), ...listSecretsIn(text)];
 }
 
-/** A password such as `postgres` that is also in the name of a role would mask the ids of nodes. */
-function makeMasker(settings: unknown, roleNames: readonly string[]): Masker {
-  return new Masker(listSecrets(settings).filter((secret) => !roleNames.some((name) => name.includes(secret))));
+/**
+ * `names` are those of the scenario and its roles. A password that is part of one, such as `postgres`, is not sought in
+ * other text, where it would mask the ids of nodes and the command to replay. Nor is the word `password`.
+ */
+function makeMasker(settings: unknown, names: readonly string[]): Masker {
+  const isName = (secret: string): boolean => secret === 'password' || names.some((name) => name.includes(secret));
+  return new Masker(listSecrets(settings).filter((secret) => !isName(secret)));
 }
 
 /** The masker for the programs of a scenario. */
-export function maskerOfScenario({ roles, nodes, calls }: ResolvedScenario): Masker {
-  return makeMasker([roleWordsOf(roles), calls], Object.keys(nodes));
+export function maskerOfScenario({ name, roles, nodes, calls }: ResolvedScenario): Masker {
+  return makeMasker([roleWordsOf(roles), calls], [name, ...Object.keys(nodes)]);
 }
 
 /** The same for a scenario as it is written; undefined if it names no program. */
@@ -59,9 +63,9 @@ export function maskerOfSource(root: SourceNode): Masker | undefined {
   const scenario = plainValue(root) as Value;
   if (!isRecord(scenario)) return undefined;
 
-  const { roles, nodes, operate } = scenario;
+  const { name, roles, nodes, operate } = scenario;
   if (!isRecord(roles) || !Object.values(roles).some(isRecord)) return undefined;
-  return makeMasker([roles, operate], Object.keys(nodes ?? {}));
+  return makeMasker([roles, operate], [String(name), ...Object.keys(nodes ?? {})]);
 }
 
 /** The same for the text of a scenario. */

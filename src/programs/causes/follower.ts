@@ -63,6 +63,7 @@ function receiving(message: ValueMap, from: NodeId | undefined, { sequence }: St
   return { received: { span, from }, isNotable: true, ...(target !== undefined && { request: { target, sequence } }) };
 }
 
+/** Collects the activities of one run. Most methods are named after the event that they are told of. */
 export class Follower {
   /** In the order of time. */
   readonly activities: Activity[] = [];
@@ -269,6 +270,7 @@ export class Follower {
     if (place >= 0 && deed.words.startsWith('write') && deeds[place + 1]?.type === 'record') deeds.splice(place, 1);
   }
 
+  /** Captures where the program is now; undefined in a step that is not followed. */
   waits(): Wait | undefined {
     if (this.current === undefined || this.#bundle === undefined) return undefined;
     return this.#waits.make(this.current, new Origin(this.#bundle));

@@ -18,10 +18,11 @@ function describeEnding(sql: string, { error, rows, changes, inTransaction }: St
     first.map((row) => Object.entries(row)),
     masker,
   );
+  const hasChanged = isChange(sql) && !/;\s*rollback\b/iu.test(sql);
   const parts = [
     rows !== undefined && `${counted(rows.length, 'row')} ${shown}`.trimEnd(),
-    isChange(sql) && rows === undefined && changes !== undefined && counted(changes, 'change'),
-    isChange(sql) && inTransaction === false && 'committed',
+    hasChanged && rows === undefined && changes !== undefined && counted(changes, 'change'),
+    hasChanged && inTransaction === false && 'committed',
   ];
   return parts.filter(Boolean).join(', ');
 }

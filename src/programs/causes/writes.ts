@@ -5,7 +5,7 @@ import type { Activity, Wait, Write } from './activity.ts';
 /** One direction of a connection. */
 export type Way = Pick<Span, 'connection' | 'toClient'>;
 
-/** Names a way. */
+/** Identifies a direction of a connection in a map. */
 export const keyOfWay = ({ connection, toClient }: Way): string => `${connection} ${toClient}`;
 /** The other direction. */
 export const reverse = ({ connection, toClient }: Way): Way => ({ connection, toClient: !toClient });

@@ -17,7 +17,7 @@ const shortSecretEnding = /(?:^|[_-])(?:pass|pw|auth|sig|otp|cvv|cvc)$/iu;
 export function isSecretName(name: string): boolean {
   const letters = name.toLowerCase().replaceAll(/[^a-z\d]/gu, '');
   if (/idempoten|fencing/u.test(letters)) return false;
-  return secretEnding.test(letters) || shortSecretEnding.test(name);
+  return secretEnding.test(letters) || shortSecretEnding.test(name.replaceAll(/(?<=[a-z])(?=[A-Z])/gu, '_'));
 }
 
 /** Whether a value under a secret name reveals nothing: a flag, a placeholder of SQL, or a count, as a lock's token is. */
@@ -45,8 +45,13 @@ const forms = [
 /** `name=`, `name: `, `"name":` and `user[name]=`, also within a JSON string. `//auth:80` is a host. */
 const fieldStart = /(?<![\w@-]|\/\/)([\w-]{2,80})(?:\\{0,3}["']|\]|%5D|%22)?[ \t]{0,8}(?:=>|[:=]|%3[AD])[ \t]{0,64}/giu;
 const multipartField = /\bname="([^"\r\n]{1,80})"(?:[^\r]{0,256}\r\n){1,4}?\r\n([^]*?)(?=\r\n--|$)/dgu;
-/** The first group of each is a value without its quotes. A text that was cut may lack the closing one. */
-const quotedValues = [/\s*"((?:[^"\\]|\\[^])*)/duy, /'((?:[^'\\]|\\[^]|'')*)/duy, /\\+"([^]*?)(?:(?<!\\)\\"|$)/duy];
+const xmlElement = /<([\w:-]{2,80})(?: [^<>]{0,256})?>([^<]+)(?=<\/|$)/dgu;
+/** The first group of each is a value without its quotes. A colour code may precede it, and a cut text may end in it. */
+const quotedValues = [
+  /\s*"((?:[^"\\]|\\[^])*)/duy,
+  /(?:\p{Cc}\[\d+m)?'((?:[^'\\]|\\[^]|'')*)/duy,
+  /\\+"([^]*?)(?:(?<!\\)\\"|$)/duy,
+];
 
 function matchAt(pattern: RegExp, text: string, start: number): Range | undefined {
   pattern.lastIndex = start;
@@ -69,7 +74,7 @@ function chooseBarePattern(before: string, field: string): RegExp {
   if (/["']/u.test(field) || before === '{' || before === ',') return /([^,}\r\n`]*)/duy;
 
   const isHeader = field.includes(':') && (before === '\n' || /authorization|cookie/iu.test(field));
-  return isHeader ? /([^\r\n`]*)/duy : /(\*\*\*|(?:\$\d{1,3}|\?)(?=[,);])|[^\s&"`]*)/duy;
+  return isHeader ? /([^\r\n`]*)/duy : /(\*\*\*|(?:\$\d{1,3}|\?)(?=[,);])|[^ \t\r\n&"`]*)/duy;
 }
 
 function findValue(text: string, { 0: field, index }: RegExpExecArray): Range {
@@ -93,7 +98,9 @@ function findSecretFields(text: string): Range[] {
     if (!isSql && !isHarmless(name, value)) found.push(range);
   }
 
-  for (const match of text.matchAll(multipartField)) if (isSecretName(match[1]!)) found.push(match.indices![2]!);
+  for (const match of [...text.matchAll(multipartField), ...text.matchAll(xmlElement)]) {
+    if (isSecretName(match[1]!)) found.push(match.indices![2]!);
+  }
   return found;
 }
 

@@ -76,7 +76,8 @@ export class Masker {
     const fields = Object.entries(value as object).map(([name, part]: [string, unknown]) => {
       const isNested = typeof part === 'object' && part !== null;
       const isSecret = isSecretName(name) && (isNested || !isHarmless(name, String(part)));
-      return [name, isSecret ? mask : this.maskValue(part)];
+      const isNameSecret = name.length >= distinctLengthMin && this.#secrets.includes(name);
+      return [isNameSecret ? mask : name, isSecret ? mask : this.maskValue(part)];
     });
     return Object.fromEntries(fields) as Data;
   }

@@ -6,7 +6,7 @@ import { abridged } from '../../kernel/plain-words.ts';
 import { isSecretName } from './credentials.ts';
 import { mask, type Masker } from './masker.ts';
 import { previewBytes } from './preview.ts';
-import { contentBytesMax } from './reading.ts';
+import { contentBytesMax, textOf } from './reading.ts';
 
 /** The parameters of a statement, by position or by name. */
 export type SqlParameters = readonly unknown[] | Readonly<Record<string, unknown>>;
@@ -35,8 +35,27 @@ const isName = (token: string): boolean => /^["`a-z_]/iu.test(token) && !isStrin
 const isSecret = (token: string): boolean =>
   isSecretName(token.replaceAll(/["'`]/gu, '')) || /^(?:crypt|pgp_\w+|identified|rekey)$/iu.test(token);
 
+/** In a table of settings, one column names a setting, and the column `value` holds it. */
+const isValueColumn = (column: string): boolean => /^\W?value\W?$/iu.test(column);
+
+/** Whether a value is the name of a secret setting, such as `api_token`. */
+function namesSecret(value: unknown): boolean {
+  const text = value instanceof Uint8Array ? textOf(value) : value;
+  return typeof text === 'string' && /^[\w.-]{1,80}$/u.test(text) && isSecretName(text);
+}
+
+/** An INSERT that lists no columns, into a table that usually has credentials. */
+const unlistedLogins = /(?:user|session|login|admin)s?["`\]]?\s+values\b/iu;
+
+/** The tokens of a statement, without its comments. */
+const tokenize = (sql: string): RegExpExecArray[] =>
+  [...sql.matchAll(tokenPattern)].filter(([token]) => !/^(?:--|\/\*)/u.test(token));
+
 /** Whether a statement changes rows. */
-export const isChange = (sql: string): boolean => /(?:^|[;()])\s*(?:insert|update|delete|merge|replace)\s/iu.test(sql);
+export function isChange(sql: string): boolean {
+  const tokens = tokenize(abridged(sql, contentBytesMax)).map(([token]) => (isString(token) ? "''" : token));
+  return /(?:^|[;()] )(?:insert|update|delete|merge|replace into) /iu.test(tokens.join(' '));
+}
 
 /** For each token, the column that it is compared with, assigned to or inserted into, where that is plain. */
 function findColumns(tokens: readonly string[]): (string | undefined)[] {
@@ -45,10 +64,8 @@ function findColumns(tokens: readonly string[]): (string | undefined)[] {
   let [depth, position] = [0, 0];
 
   return tokens.map((token, index) => {
-    if (token === '(') depth += 1;
-    if (token === ')') depth -= 1;
-    if (token === '[') depth += 1;
-    if (token === ']') depth -= 1;
+    if (token === '(' || token === '[') depth += 1;
+    if (token === ')' || token === ']') depth -= 1;
 
     if (depth === 0 && token !== ',' && token !== ')') {
       isInValues = /^values$/iu.test(token);
@@ -68,13 +85,17 @@ function findColumns(tokens: readonly string[]): (string | undefined)[] {
 function maskLiterals(sql: string, matches: readonly RegExpExecArray[]): { text: string; shown: Set<string> } {
   const columns = findColumns(matches.map(([token]) => token));
   const [shown, hidden] = [new Set<string>(), new Set<string>()];
-  let [text, copied, anonymous] = ['', 0, 0];
+  let [text, copied, highestNumber] = ['', 0, 0];
 
   for (const [place, { 0: token, index }] of matches.entries()) {
     const column = columns[place];
-    // In a table of settings, another column says what `value` is.
-    const isPublic = column !== undefined && !isSecret(column) && !/^\W?value\W?$/iu.test(column);
-    if (isParameter(token)) (isPublic ? shown : hidden).add(token.slice(1) || String((anonymous += 1)));
+    const isPublic = column !== undefined && !isSecret(column) && !isValueColumn(column);
+    if (isParameter(token)) {
+      // SQLite gives a bare `?` the number after the highest so far.
+      const name = token.slice(1) || String(highestNumber + 1);
+      highestNumber = Math.max(highestNumber, Number(name) || 0);
+      (isPublic ? shown : hidden).add(name);
+    }
 
     const isLiteral = isString(token) || (column !== undefined && /^\d/u.test(token));
     if (isPublic || !isLiteral) continue;
@@ -97,11 +118,15 @@ function describeValue(value: unknown, masker: Masker): string {
 /** Such as `INSERT INTO users (name, password) VALUES ($1, $2) ['ada', ***]`. */
 export function describeStatement(given: string, parameters: SqlParameters, masker: Masker): string {
   const sql = abridged(given, contentBytesMax);
-  const matches = [...sql.matchAll(tokenPattern)].filter(([token]) => !/^(?:--|\/\*)/u.test(token));
-  const hasSecrets = sql.endsWith('…') || matches.some(([token]) => isSecret(token));
+  const matches = tokenize(sql);
+  const entries = Object.entries(parameters);
+  const hasSecrets =
+    sql.endsWith('…') ||
+    unlistedLogins.test(sql) ||
+    matches.some(([token]) => isSecret(token)) ||
+    entries.some(([, value]) => namesSecret(value));
   const { text, shown } = hasSecrets ? maskLiterals(sql, matches) : { text: sql, shown: undefined };
 
-  const entries = Object.entries(parameters);
   const values = entries.slice(0, valuesMax).map(([key, value]) => {
     const isNamed = !Array.isArray(parameters);
     const name = isNamed ? key.replace(/^[$:@]/u, '') : String(Number(key) + 1);
@@ -113,10 +138,17 @@ export function describeStatement(given: string, parameters: SqlParameters, mask
   return masker.maskText(text.trim()) + (values.length === 0 ? '' : ` [${values.join(', ')}]`);
 }
 
+function describeRow(row: Row, masker: Masker): string {
+  const isSecretSetting = row.some(([, value]) => namesSecret(value));
+  const columns = row.slice(0, valuesMax).map(([column, value]) => {
+    const isHidden = isSecretName(column) || (isSecretSetting && isValueColumn(column));
+    return `${column}=${isHidden ? mask : describeValue(value, masker)}`;
+  });
+  return `(${columns.join(', ')})`;
+}
+
 /** The first rows of an answer, such as `(id=1, name='ada') (id=2, name='bo')`. */
 export function describeRows(rows: readonly Row[], masker: Masker): string {
-  const describeColumn = ([column, value]: Row[number]): string =>
-    `${column}=${isSecretName(column) ? mask : describeValue(value, masker)}`;
-  const shown = rows.slice(0, rowsMax).map((row) => `(${row.slice(0, valuesMax).map(describeColumn).join(', ')})`);
+  const shown = rows.slice(0, rowsMax).map((row) => describeRow(row, masker));
   return shown.join(' ') + (rows.length > rowsMax ? ' …' : '');
 }

@@ -82,7 +82,7 @@ function selectOverlapping(messages: readonly WireMessage[], { start, end }: Spa
   return messages.slice(low, high);
 }
 
-/** Add all bytes before asking: a connection that has grown is decoded again. */
+/** The streams of a run. Add all bytes before asking: a connection that has grown is decoded again. */
 export class Traffic {
   readonly masker: Masker;
   readonly #conversations = new Map<string, Conversation>();

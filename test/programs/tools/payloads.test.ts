@@ -1,6 +1,7 @@
 /** Stories and pages show what programs sent and ran, and none of their credentials. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { answerAboutRuns } from '../../../src/explorer/named-runs.ts';
 import { openStoredRun } from '../../../src/explorer/opened-run.ts';
@@ -84,6 +85,19 @@ test('no story and no page has a credential or a control character', async () =>
   expect(read('run/scenario.resolved.yaml')).toContain('HUSH');
 });
 
+test('the explorer gives the bytes of a message without credentials as they are', async () => {
+  const folder = folderWith({
+    'server.mjs': `import { createServer } from 'node:net';\ncreateServer((socket) => socket.end('hello')).listen(80);`,
+    'client.mjs': `import { connect } from 'node:net';\nconnect(80, 'server-00').end('token=HUSH').resume();`,
+    's.yaml': login['s.yaml'].replace('asked', 'program-exited'),
+  });
+  await outputOf(folder, 'run', 's.yaml', '--no-report', '--out', 'run');
+  const explorer = await explore(join(folder, 'run'));
+
+  expect(explorer).toContain('"bytes":{"$bytes":"68656c6c6f"}');
+  expect(explorer).toContain('"bytes":"10 bytes"');
+});
+
 test('a retried call shows both statements of SQLite, and the answer that never left', async () => {
   const folder = folderWith({
     'shop.mjs': `import { createServer } from 'node:http';
@@ -113,4 +127,27 @@ expect: [{ always: set }]`,
   expect(story).toContain('call-1 is retried');
   expect(story).toContain(`runs AGAIN ${insert}`);
   expect(story).toContain("at shop.mjs:6: 2 rows (item='v1', token=***) (item='v1', token=***)");
+});
+
+test('the frames of real WebSockets are decoded, and a rollback is not called a commit', async () => {
+  const folder = folderWith({
+    'server.mjs': `import { DatabaseSync } from 'node:sqlite';
+import { WebSocketServer } from 'ws';
+new WebSocketServer({ port: 80 }).on('connection', (socket) => socket.on('message', () => {
+  new DatabaseSync(':memory:').exec('BEGIN; CREATE TABLE t (a); INSERT INTO t VALUES (1); ROLLBACK');
+  socket.send('refused');
+}));`,
+    'client.mjs': `const socket = new WebSocket('ws://server-00');
+socket.onopen = () => socket.send('{"password":"HUSH"}');
+socket.onmessage = ({ data }) => { throw new Error(data); };`,
+    's.yaml': login['s.yaml'].replace('asked', 'program-exited'),
+  });
+  const ws = dirname(createRequire(import.meta.url).resolve('ws'));
+  cpSync(ws, join(folder, 'node_modules/ws'), { recursive: true });
+  const story = await outputOf(folder, 'why', 's.yaml', '--seconds', '0');
+
+  expect(story).toContain('sends `ws {"password":"***"}` to server-00 at client.mjs:2');
+  expect(story).toContain('sends `ws refused` to client-00 at server.mjs:5');
+  expect(story).toContain('ROLLBACK` at server.mjs:4');
+  expect(story).not.toContain('committed');
 });

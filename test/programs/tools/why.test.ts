@@ -129,3 +129,22 @@ limits: { virtualTime: 3s }
   );
   expect(text).toContain('does not follow what one step leaves in a variable or a file for another');
 });
+
+test('a call that waited for a blocked program is in the story', async () => {
+  const folder = folderWith({
+    'store.ts': `import { createServer } from 'node:http';
+createServer(({ method }, response) => response.writeHead(method === 'GET' ? 404 : 200).end()).listen(80);
+setTimeout(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 400), 800);`,
+    's.yaml': `name: s
+draws: 4
+roles:
+  store: { program: ./store.ts, http: { port: 80, operations: { put: 'PUT /{key}/{value}', get: 'GET /{key}' } } }
+nodes: { store: 1 }
+operate:
+  - { at: 1s, node: store-00, name: put, input: { key: a, value: v1 } }
+  - { at: 2s, node: store-00, name: get, input: { key: a } }
+expect: [{ always: linearizable }]`,
+  });
+  const { stdout, stderr } = await orreryHere(['why', 's.yaml'], { folder });
+  expect(stdout, stderr).toMatch(/ 1\.2\d+ .*receives `PUT \/a\/v1`/u);
+});

@@ -1,7 +1,7 @@
 /** What counts as a credential in texts, in SQL and in the settings of a program, and what does not. */
 import { expect, test } from 'vitest';
 import { Masker } from '../../../src/programs/wire/masker.ts';
-import { describeStatement, type SqlParameters } from '../../../src/programs/wire/sql.ts';
+import { describeRows, describeStatement, isChange, type SqlParameters } from '../../../src/programs/wire/sql.ts';
 import { maskerOfText } from '../../../src/scenario/program-secrets.ts';
 
 const masker = new Masker();
@@ -10,6 +10,10 @@ const masker = new Masker();
 test.each([
   'Proxy-Authorization: «Digest user="a", response="b"»\r\nHost: a',
   'X-Auth-Token: «abc»',
+  '{"dbPass":"«abc»","cardCvv":«123»,"bypass":"no"}',
+  '<user>ada</user><wsse:Password Type="text">«a b»</wsse:Password>',
+  "{ password: \u001B[32m'«a b»'\u001B[39m }",
+  'password=«voil\u00C3\u00A0tout»&x=1',
   'cannot reach postgres://«app:p@ss»@db:5432/app',
   'cannot reach postgres://«app:cut-sho»…',
   'GET /a?access_token=«abc»&page=2&key=«AIzaSyA1234567890abcdefgh»',
@@ -34,7 +38,7 @@ test.each([
 });
 
 test.each<[string, SqlParameters, string]>([
-  ['INSERT INTO t VALUES (?, ?, ?)', ['k', 5n, null], "['k', 5, NULL]"],
+  ['INSERT INTO idempotency_keys VALUES (?, ?, ?)', ['k', 5n, null], "['k', 5, NULL]"],
   [
     'INSERT INTO t ("password_hash", name) VALUES (crypt($1, $2), $3), ($4, $5)',
     [1, 2, 3, 4, 5],
@@ -43,6 +47,11 @@ test.each<[string, SqlParameters, string]>([
   ["INSERT INTO t (name, token) VALUES ('a,b', '«it''s»')", [], ''],
   ['UPDATE t SET password = lower(?), name = ? WHERE ? = api_key', [1, 2, 3], '[***, 2, ***]'],
   ['UPDATE t SET secret = :a WHERE id = @b', { ':a': 1, b: 2 }, '[a=***, b=2]'],
+  ['INSERT INTO public."users" VALUES ($1, $2)', [1, 2], '[***, ***]'],
+  ["insert into user_sessions values (7, '«abc»')", [], ''],
+  ['INSERT INTO users (name) VALUES (?)', [1], '[1]'],
+  ['INSERT INTO settings (name, value) VALUES (?, ?)', ['api_token', 'a'], "['api_token', ***]"],
+  ['UPDATE t SET name = ?2, password = ?, age = ?', [1, 2, 3, 4], '[***, 2, ***, 4]'],
   ['INSERT INTO t VALUES (:password)', { password: 1 }, '[password=***]'],
   ['INSERT INTO t (a, token) SELECT $1, $2', [1, 2], '[***, ***]'],
   ['INSERT INTO t (idempotency_key, body) VALUES ($1, $2)', ['k1', '{"token":"a"}'], `['k1', '{"token":"***"}']`],
@@ -64,5 +73,26 @@ test('the secrets of a scenario are masked under any name, also where a text is 
 nodes: { api: 1, postgres: 1 }`)!;
   expect(own.maskText('first-one sk_live_123 p@ssw0rd test sk_liv…')).toBe('*** *** *** *** ***…');
   expect(own.maskText('fast shop postgres-00 3600 latest')).toBe('fast shop postgres-00 3600 latest');
+  expect(own.maskValue({ uses: { sk_live_123: 1 } })).toEqual({ uses: { '***': 1 } });
   expect(maskerOfText('roles: { program: ./role.ts }')).toBeUndefined();
+});
+
+test.each(['shop', 'password'])('the password %s, which is a name too, is masked only as a password', (word) => {
+  const own = maskerOfText(`name: shop\nroles: { api: { program: ./api.ts, env: { PGPASSWORD: ${word} } } }`)!;
+  const text = 'orrery run shop.yaml: wrong password, PGPASSWORD=';
+  expect(own.maskText(text + word)).toBe(`${text}***`);
+});
+
+test('a row of settings hides the value of a secret name', () => {
+  const rows = ['api_token', 'theme'].map((name) => Object.entries({ name: Buffer.from(name), value: 'a' }));
+  expect(describeRows(rows, masker)).toBe("(name='api_token', value=***) (name='theme', value='a')");
+});
+
+test.each([
+  ['-- name: Pay :exec\nINSERT INTO t VALUES (1)', true],
+  ['/* api */ UPDATE t SET a = 1', true],
+  ['WITH a AS (DELETE FROM t RETURNING *) SELECT 1', true],
+  ["SELECT * FROM t WHERE a = '(update me)' FOR UPDATE", false],
+])('whether %j changes rows: %s', (sql, expected) => {
+  expect(isChange(sql)).toBe(expected);
 });

@@ -84,7 +84,10 @@ function listExchange(change: DataChange, { all, traffic }: Writes): Activity[] 
   if (deed.type === 'statement') return [deed.activity];
   if (traffic.protocolOf(deed.span) !== 'mqtt') return listRoundTrip(deed);
 
+  // An earlier publication may have had the same packet id.
   return all
+    .slice(all.indexOf(deed))
+    .filter(({ span }) => span.connection === deed.span.connection)
     .filter(({ span }) => traffic.messagesIn(span).some((message) => belongsTo(change, span, message)))
     .slice(0, servingMax)
     .flatMap(({ activity, receiver }) => [activity, receiver ?? activity]);

@@ -39,6 +39,7 @@ export interface Story {
 
 /** What was recorded of the failing run. */
 export interface Sources extends Evidence, FaultSources {
+  /** The steps in the causal past of the failure that bear on it. */
   readonly cut: CausalSlice;
   readonly calls: readonly CallMoment[];
   /** Where the phases of `finally` ended. */
@@ -70,7 +71,7 @@ const segmentNames: Readonly<Record<string, string>> = {
 
 /** Selects the calls, steps, faults and lost messages that explain a failure. */
 export function buildStory(sources: Sources): Story {
-  const { steps, hits, isAbsence, programs, carriers } = sources;
+  const { steps, isAbsence, programs, carriers } = sources;
 
   // Follow the values of the failure through the run, and keep those that it is most about.
   const hasValues = !isAbsence && !isOfRecovery(sources.finding);
@@ -81,11 +82,11 @@ export function buildStory(sources: Sources): Story {
 
   // Rank each fault by whether it is needed, and by how directly it touched a disputed value.
   const messages = listDisruptedMessages(sources);
-  const firstHitsUs = [hits.strikes[0], messages.find(({ faults }) => faults.size > 0)].flatMap((hit) => hit?.at ?? []);
-  const routine = new Routine([...steps.values()], firstHitsUs.length === 0 ? 0 : Math.min(...firstHitsUs));
+  const routine = new Routine([...steps.values()], findFirstHitUs(sources, messages));
   const impacts = collectFaultImpacts(sources, messages, mainMoves, routine);
   const faults = rankFaults(impacts, disputed, sources.isNarrated);
 
+  // Choose the steps to tell, and merge them with the calls and faults.
   const remarks = collectRemarks(sources, disputed, mainMoves, faults.main);
   const material = { ...sources, disputed, moves, routine, counterpart, remarks, mainFaults: faults.main };
   const stepMoments = describeSteps(material, mainMoves, messages);
@@ -107,6 +108,13 @@ export function buildStory(sources: Sources): Story {
   };
   if (programs === undefined) return story;
   return { ...story, moments: withProgramMoments(moments, { ...sources, programs, messages }), programs: 'followed' };
+}
+
+/** When a fault first hit a node or a message; 0 if none did. */
+function findFirstHitUs({ hits }: Sources, messages: readonly MetMessage[]): number {
+  const firstHits = [hits.strikes[0], messages.find(({ faults }) => faults.size > 0)];
+  const timesUs = firstHits.flatMap((hit) => hit?.at ?? []);
+  return timesUs.length === 0 ? 0 : Math.min(...timesUs);
 }
 
 /** The messages that a fault or the network disrupted before the failure. Those of programs are named by content. */
@@ -139,7 +147,7 @@ function selectMainValues(moves: readonly Move[]): Disputed {
   return new Disputed(values.filter(({ remoteness }) => remoteness === leastRemoteness));
 }
 
-/** The ignored arrivals and the sends before a save, at the nodes that are no programs. */
+/** The ignored arrivals and the sends before a save, at the nodes that are not programs. */
 function collectRemarks(
   sources: Sources,
   disputed: Disputed,
