@@ -27,7 +27,7 @@ async function shrunkOf({ scenario, registry, files }: ScenarioRun) {
 }
 
 test.each([1, 2, 3])('a workload and its written calls give the same trace, with seed %i', async (seed) => {
-  const workload = { calls: 80, every: seed === 1 ? '0s' : '200ms' };
+  const workload = { calls: 80, every: seed === 1 ? '0s' : '200ms', retries: seed - 1 };
   const { scenario, registry, files } = await run({
     seed,
     workload,
@@ -51,6 +51,15 @@ test('a stale read among 300 calls under chaos becomes a file that passes withou
   expect(text).toContain('limits: { virtualTime: 1s }');
   expect((await runScenario(text, { roles: [store] })).verdict).toBe('fail');
   expect((await runScenario(text, { roles: [store], set: { 'store.cached': false } })).verdict).toBe('pass');
+});
+
+test('a shrunk file keeps the retries of its calls', async () => {
+  const workload = { calls: 60, retries: 2 };
+  const { text } = await shrunkOf(
+    await run({ store: { cached: true }, workload, expect: [{ always: 'linearizable' }] }),
+  );
+  const { verdict, scenario } = await runScenario(text, { roles: [store] });
+  expect([verdict, scenario.calls!.written[0]!.retry]).toEqual(['fail', { retries: 2, failover: true }]);
 });
 
 test('an input shrinks to the smallest size that fails', async () => {
