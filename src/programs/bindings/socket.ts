@@ -75,7 +75,8 @@ export abstract class SocketHandle extends StreamHandle implements Socket {
     this.#connecting = undefined;
     this.settle();
     const isOpen = error === undefined;
-    this.runtime.loop.post(() => request.oncomplete(errorNumber(error), this, request, isOpen, isOpen), frame);
+    // Node takes the callback away when it gives up on one of several addresses.
+    this.runtime.loop.post(() => request.oncomplete?.(errorNumber(error), this, request, isOpen, isOpen), frame);
   }
 
   changed(): void {

@@ -64,3 +64,9 @@ describe('the fault dns', () => {
   test('is refused if it does nothing', () =>
     expect(runNetwork({ app, db }, faultsOf({}))).rejects.toThrow('does nothing'));
 });
+
+test('a name with several addresses leads to the next one if the first is silent', async () => {
+  const app = `await sleep(500); report(await once(net.connect(5432, 'db'), 'data'));`;
+  const faults = [{ id: 'off', at: '100ms', powerOff: { db: '0..0' } }];
+  expect(wordsOf(await runNetwork({ app, db }, { nodes: { app: 1, db: 2 }, faults }), 'app-00')).toEqual(['db']);
+});
