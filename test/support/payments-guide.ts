@@ -1,5 +1,5 @@
-import assert from 'node:assert';
 /** The files and commands of docs/guides/services.md. */
+import assert from 'node:assert';
 import { readFileSync, rmSync, symlinkSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { blocksOf } from '../docs/pages.ts';

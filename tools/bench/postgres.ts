@@ -7,7 +7,7 @@ import type { Figure } from './figure.ts';
 import { measureTree, type MeasuredCommand } from './process-tree.ts';
 import { spreadOf } from './spread.ts';
 
-const [fewSeeds, manySeeds] = [15, 60];
+const [fewSeeds, manySeeds] = [10, 40];
 const scenario = join(packagesFolder, 'postgres', 'shop.yaml');
 
 type Sample = readonly [what: string, unit: string, value: number];

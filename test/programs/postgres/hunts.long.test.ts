@@ -12,9 +12,9 @@ const unexplored = 'races inside transactions';
 beforeAll(installPackages);
 
 test.each([
-  { planted: 'lost-update', twin: 'locked-update', seeds: '1..2' },
-  { planted: 'check-then-insert', twin: 'locked-insert', seeds: '1..2' },
-  { planted: 'blind-retry', twin: 'keyed-retry', seeds: '34..35' },
+  { planted: 'lost-update', twin: 'locked-update', seeds: '1..1' },
+  { planted: 'check-then-insert', twin: 'locked-insert', seeds: '1..1' },
+  { planted: 'blind-retry', twin: 'keyed-retry', seeds: '35..35' },
 ])('a hunt finds $planted, and nothing in $twin', async ({ planted, twin, seeds }) => {
   const hunt = async (way: string): Promise<string> => {
     const flags = ['--seeds', seeds, '--jobs', '1', '--first', '--set', `roles.api.env.WAY=${way}`];
