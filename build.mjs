@@ -54,7 +54,7 @@ async function build() {
 
 /**
  * Copies the examples. Node reads no TypeScript inside node_modules, so an example that is run in place is loaded from
- * `compiled` (src/scenario/moved-modules.ts).
+ * `compiled` (src/scenario/roles/moved-modules.ts).
  */
 async function buildExamples(folder, compiled) {
   const { transform } = await import('esbuild');

@@ -8,7 +8,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
-import { entrySources } from './test/support/entry-sources.ts';
+import { entrySources } from './test/support/releases/entry-sources.ts';
 import { testSeed } from './test/support/seed.ts';
 import { testFiles } from './test/tiers/files.ts';
 import { CountingReporter } from './test/tiers/reporter.ts';

@@ -4,7 +4,7 @@ import { readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { expect, test } from 'vitest';
-import { publicNames, writeExamples } from './support/public-names.ts';
+import { publicNames, writeExamples } from './support/releases/public-names.ts';
 import { testSeed } from './support/seed.ts';
 import { temporaryFolder } from './support/temporary-folder.ts';
 import { repositoryRoot } from './tidy/sources.ts';

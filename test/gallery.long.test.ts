@@ -1,7 +1,7 @@
 /** Every shipped study, made anew on its small grid and compared with the gallery, byte for byte. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { smallTable } from './support/small-study.ts';
+import { smallTable } from './support/bugs/small-study.ts';
 
 const root = new URL('..', import.meta.url);
 const studies = readdirSync(new URL('sims', root)).flatMap((name) => /^(.*)\.yaml$/u.exec(name)?.[1] ?? []);

@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { smallTable } from './support/small-study.ts';
+import { smallTable } from './support/bugs/small-study.ts';
 
 const root = new URL('..', import.meta.url);
 const studies = readdirSync(new URL('sims', root)).flatMap((name) => /^(.*)\.yaml$/u.exec(name)?.[1] ?? []);

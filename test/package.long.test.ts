@@ -19,9 +19,9 @@ import { expectExampleToCarryMessages } from './api/c/example.ts';
 import { readPromises } from './compatibility/promises.ts';
 import { brokenLinks, readPages } from './docs/pages.ts';
 import { installPackage } from './end-to-end/deployed/packed-package.ts';
-import { writeEmbeddingProject } from './support/embedding-project.ts';
-import { writeLiveNetwork } from './support/live-network-folder.ts';
-import { writeExamples } from './support/public-names.ts';
+import { writeEmbeddingProject } from './support/live/embedding-project.ts';
+import { writeLiveNetwork } from './support/live/live-network-folder.ts';
+import { writeExamples } from './support/releases/public-names.ts';
 import { testSeed } from './support/seed.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));

@@ -3,7 +3,7 @@ import { protocol, role } from 'orrery';
 import * as entry from 'orrery/protocols';
 import { runScenario } from 'orrery/testing';
 import { expect, expectTypeOf, test } from 'vitest';
-import { systemCases } from './support/system-cases.ts';
+import { systemCases } from './support/actors/system-cases.ts';
 
 const { typedProtocol: _, ...builtIn } = entry;
 const visits = protocol('visits', { transport: 'datagram', messages: {}, observations: { arrived: {} } });

@@ -13,7 +13,7 @@ const scripts = [
   'test/run.ts',
   'test/support/seed.ts',
   'test/support/own-package.ts',
-  'test/support/entry-sources.ts',
+  'test/support/releases/entry-sources.ts',
   'tools/reference/threat-table.ts',
   ...globSync(['test/tiers/!(*.test).ts', 'src/platform/code-cache/*'], { cwd: repositoryRoot }),
 ];

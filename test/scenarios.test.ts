@@ -5,9 +5,9 @@
  * if it breaks those that it names.
  */
 import { describe, expect, test } from 'vitest';
-import { breaksItsSchema, declaredKinds, kindsByRole } from './support/observation-shapes.ts';
-import { lineOf, pinnedLines, pinnedScenarios } from './support/pinned-traces.ts';
-import { verdictOf } from './support/shipped-scenarios.ts';
+import { breaksItsSchema, declaredKinds, kindsByRole } from './support/actors/observation-shapes.ts';
+import { lineOf, pinnedLines, pinnedScenarios } from './support/simulations/pinned-traces.ts';
+import { verdictOf } from './support/simulations/shipped-scenarios.ts';
 
 const pins = pinnedLines();
 

@@ -3,7 +3,13 @@
  * the reason for it above each. The reason belongs into the message of the commit as well.
  */
 import { existsSync, writeFileSync } from 'node:fs';
-import { pinnedFile, pinnedLines, pinnedScenarios, pinnedText, traceLine } from '../test/support/pinned-traces.ts';
+import {
+  pinnedFile,
+  pinnedLines,
+  pinnedScenarios,
+  pinnedText,
+  traceLine,
+} from '../test/support/simulations/pinned-traces.ts';
 
 const reason = process.argv.slice(2).join(' ').trim();
 if (!/^\S.{9,}$/u.test(reason)) {

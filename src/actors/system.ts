@@ -40,7 +40,7 @@ export interface Narrated {
   readonly isUnusual?: boolean;
 }
 
-/** The projects of another framework that a system runs (scenario/projects.ts). */
+/** The projects of another framework that a system runs (scenario/subprocesses/projects.ts). */
 export interface ProjectKind {
   /** The TOML file at the top of a project, and a text that it contains. */
   readonly file: string;

@@ -20,15 +20,15 @@ import { SectionRefused } from '../protocols/define.ts';
 import { execute } from '../run/execute.ts';
 import type { RunRecorder } from '../run/recorder.ts';
 import { reportOf, verdictFileOf } from '../run/verdict-of.ts';
-import { modelFilesOf } from '../scenario/linearizable.ts';
 import { prepareSections } from '../scenario/prepare.ts';
 import { problemText } from '../scenario/problems.ts';
-import { findMisfit } from '../scenario/ready-properties.ts';
+import { modelFilesOf } from '../scenario/properties/linearizable.ts';
+import { findMisfit } from '../scenario/properties/ready-properties.ts';
 import { createRegistry } from '../scenario/registry.ts';
 import { openScenario, resolveScenario } from '../scenario/resolve.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Accelerator } from '../scenario/services.ts';
-import { nodeAt, type SourceNode } from '../scenario/source.ts';
+import { nodeAt, type SourceNode } from '../scenario/text/source.ts';
 import type { FromSimulator, SimulationEnd, ToSimulator } from './messages.ts';
 import { systemServices } from './system-services.ts';
 

@@ -15,7 +15,7 @@ import { availableMemoryBytes, collectGarbage } from '../platform/memory.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { loadSystems } from '../scenario/needed-systems.ts';
 import { createRegistry, type Registry } from '../scenario/registry.ts';
-import { importKnownFiles } from '../scenario/role-files.ts';
+import { importKnownFiles } from '../scenario/roles/role-files.ts';
 import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
 import { startBackends } from './backends.ts';
 import { BlobGarbage, collectSoonAfter, computeThreadIntervals } from './blob-garbage.ts';

@@ -7,7 +7,7 @@ import type { BlobStore } from '../kernel/blobs.ts';
 import { availableMemoryBytes } from '../platform/memory.ts';
 import { ownModule } from '../platform/own-processes.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import type { OwnRole } from '../scenario/role-files.ts';
+import type { OwnRole } from '../scenario/roles/role-files.ts';
 import { InlineRunner } from './inline-runner.ts';
 import { TaskCache } from './task-cache.ts';
 import { ThreadPool } from './threads.ts';

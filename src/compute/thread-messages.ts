@@ -2,7 +2,7 @@
 import type { TaskAnswer } from '../host/task-runner.ts';
 import type { BlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
-import type { OwnRole } from '../scenario/role-files.ts';
+import type { OwnRole } from '../scenario/roles/role-files.ts';
 import type { BlobLine } from './blobs-on-demand.ts';
 
 /** The initial data of a thread. */

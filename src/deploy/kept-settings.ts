@@ -4,7 +4,7 @@
  */
 import { isMap, parseDocument, stringify } from 'yaml';
 import { counted, printable } from '../kernel/plain-words.ts';
-import { yamlText } from '../scenario/yaml-text.ts';
+import { yamlText } from '../scenario/text/yaml-text.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
 
 function settingsIn(text: string): Record<string, unknown> | undefined {

@@ -15,7 +15,7 @@ import type { SystemDeployment } from '../live/service/live-services.ts';
 import type { WrittenNodeWords } from '../live/service/node-words.ts';
 import { nodeIdsOf, rosterText } from '../live/service/roster.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { yamlText } from '../scenario/yaml-text.ts';
+import { yamlText } from '../scenario/text/yaml-text.ts';
 import { dataFolder, entryOf, imageFiles, type ImageUse } from './image.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
 

@@ -1,6 +1,6 @@
 /** YAML for programs that do not read YAML 1.2. */
 import { Document, visit } from 'yaml';
-import { yamlText } from '../scenario/yaml-text.ts';
+import { yamlText } from '../scenario/text/yaml-text.ts';
 
 const ambiguous = /^(?:[-+]?\.?[\d_]|(?:y|n|yes|no|on|off)$)/iu;
 

@@ -1,6 +1,6 @@
+/** The ports of containers that others dial from outside: those of nodes that sites join, and those of real routes. */
 import type { NodeId } from '../kernel/ids.ts';
 import { isLoopback } from '../live/node/control/loopback.ts';
-/** The ports of containers that others dial from outside: those of nodes that sites join, and those of real routes. */
 import { isOnion } from '../live/node/proxy/proxy.ts';
 import { containerPortOf, publicPlacesOf, type NetworkPlan } from './network-plan.ts';
 

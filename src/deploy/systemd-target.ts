@@ -13,7 +13,7 @@ import { addressAt, type NodePlace } from '../live/node/node-address.ts';
 import { tokenFile } from '../live/service/key-files.ts';
 import { nodeEnvironment } from '../live/service/node-environment.ts';
 import type { NodeWords } from '../live/service/node-words.ts';
-import { yamlText } from '../scenario/yaml-text.ts';
+import { yamlText } from '../scenario/text/yaml-text.ts';
 import { objectName, type DeploymentFiles } from './kubernetes-target.ts';
 import {
   commonWords,

@@ -14,7 +14,7 @@ import { runFiles } from '../run/folder/place.ts';
 import { FollowedRun } from '../run/live/followed-run.ts';
 import type { StoredScenario } from '../run/stored-scenario.ts';
 import { openScenario } from '../scenario/resolve.ts';
-import { plainValue } from '../scenario/source.ts';
+import { plainValue } from '../scenario/text/source.ts';
 import type { RunEntry } from './api.ts';
 import { GrowingFiles, unended, type GrowingRun } from './growing-files.ts';
 import { castIn, type OpenedRun, type RunDependencies } from './opened-run.ts';

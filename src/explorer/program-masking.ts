@@ -6,7 +6,7 @@ import { payloadOf, payloadText } from '../kernel/program-payloads.ts';
 import { isRecord } from '../kernel/rich-values.ts';
 import { mask, type Masker } from '../programs/wire/masker.ts';
 import { Traffic } from '../programs/wire/traffic.ts';
-import { maskerOfText } from '../scenario/program-secrets.ts';
+import { maskerOfText } from '../scenario/programs/program-secrets.ts';
 import type { ShownRun } from './shown-run.ts';
 
 /** Other requests are answered between so many events. */

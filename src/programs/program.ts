@@ -5,7 +5,7 @@ import type { Machine } from './machine/machine.ts';
 type Text = string | number | boolean;
 type Policy = 'no' | 'on-failure' | 'always' | 'unless-stopped';
 
-/** What a scenario says about a program. scenario/program-words.ts describes the keys. */
+/** What a scenario says about a program. scenario/programs/program-words.ts describes the keys. */
 export interface ProgramOptions {
   readonly args?: readonly Text[];
   readonly env?: Readonly<Record<string, Text>>;

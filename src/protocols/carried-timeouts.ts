@@ -1,4 +1,4 @@
-/** How a section declares the time-outs that depend on a carrier. scenario/carrier-timeouts.ts applies them. */
+/** How a section declares the time-outs that depend on a carrier. scenario/machines/carrier-timeouts.ts applies them. */
 import type { ValueMap } from '../kernel/codec.ts';
 import type { Micros } from '../kernel/time.ts';
 

@@ -30,7 +30,7 @@ export interface ProgramDefinition {
   readonly processes: number;
   /**
    * Whether it is the code under test, and must give the same answers in every process. `--twice` and hunts then ask it
-   * again, and so may the variants of a run that this user has made (scenario/own-runs.ts).
+   * again, and so may the variants of a run that this user has made (scenario/subprocesses/own-runs.ts).
    */
   readonly isRepeatable?: boolean;
   /** The folder of the Python project that it runs. The command then finds that project's Python in ORRERY_PYTHON. */

@@ -91,7 +91,7 @@ export async function maskMaterial(material: RunMaterial): Promise<RunMaterial> 
   const { verdict, scenarioText, tables } = material;
   if (verdict.node === undefined) return material;
 
-  const { maskerOfText } = await import('../scenario/program-secrets.ts');
+  const { maskerOfText } = await import('../scenario/programs/program-secrets.ts');
   const masker = maskerOfText(scenarioText);
   if (masker === undefined) return material;
 

@@ -4,15 +4,15 @@ import { basename, dirname, join } from 'node:path';
 import { toHex } from '../kernel/bytes.ts';
 import { abridged, counted, printable, shellWord } from '../kernel/plain-words.ts';
 import { addVersion } from '../platform/model-version.ts';
-import { answersFolder } from '../platform/programs/kept-answers.ts';
 import { sha256Node } from '../platform/sha256.ts';
+import { answersFolder } from '../platform/subprocesses/kept-answers.ts';
 import { version } from '../platform/version.ts';
 import type { RunArtifact } from '../protocols/define.ts';
 import { runId } from '../scenario/identity.ts';
-import { programOf, repeatablePoolOf } from '../scenario/programs.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { roleFilesOf } from '../scenario/role-files.ts';
+import { roleFilesOf } from '../scenario/roles/role-files.ts';
+import { programOf, repeatablePoolOf } from '../scenario/subprocesses/programs.ts';
 import { expectationResults } from './expectation-results.ts';
 import { RunFolder } from './folder.ts';
 import { modelsFolder, outputFolder, runFiles, type Settled } from './folder/place.ts';
@@ -113,7 +113,7 @@ async function rememberIfOwn(folder: string, { files }: RunOptions): Promise<voi
   const pool = repeatablePoolOf(files);
   if (pool === undefined || programOf(files)?.isForeign === true) return;
 
-  const { rememberOwnRun } = await import('../scenario/own-runs.ts');
+  const { rememberOwnRun } = await import('../scenario/subprocesses/own-runs.ts');
   rememberOwnRun(join(folder, runFiles.scenario), pool.folder);
 }
 

@@ -1,5 +1,5 @@
 /** The result of each line under `expect` and of each `always` of programs, for the summary at the end of a run. */
-import { evaluationOptions, programInvariantsOf } from '../scenario/evaluation-options.ts';
+import { evaluationOptions, programInvariantsOf } from '../scenario/properties/evaluation-options.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { FinishedRun } from './judged-run.ts';

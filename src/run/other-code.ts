@@ -10,7 +10,7 @@ import { unnamedVersion } from '../kernel/unnamed-version.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { version } from '../platform/version.ts';
 import { runId } from '../scenario/identity.ts';
-import { roleFilesOf } from '../scenario/role-files.ts';
+import { roleFilesOf } from '../scenario/roles/role-files.ts';
 import { againLine, type OpenRun } from './folder/open.ts';
 import type { RunResult } from './result.ts';
 import type { StoredScenario } from './stored-scenario.ts';

@@ -13,7 +13,7 @@ import type { Finding } from '../judge/verdict.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { guardProcess, temporaryPlace } from '../platform/guard.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import { programOf, repeatablePoolOf, trustVariable } from '../scenario/programs.ts';
+import { programOf, repeatablePoolOf, trustVariable } from '../scenario/subprocesses/programs.ts';
 import { findingOfDifference } from './difference.ts';
 import { openRunFolder, type OpenRun } from './folder/open.ts';
 import { runFiles } from './folder/place.ts';

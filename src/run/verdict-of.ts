@@ -5,7 +5,7 @@ import { failureReport } from '../judge/failure-report.ts';
 import { inOrderOfWeight, isCausedByItsEvent, verdictOf, type Finding, type VerdictClass } from '../judge/verdict.ts';
 import { shellWord } from '../kernel/plain-words.ts';
 import { microsPerSecond } from '../kernel/time.ts';
-import { programsAmong } from '../scenario/program-roles.ts';
+import { programsAmong } from '../scenario/programs/program-roles.ts';
 import type { ResolvedScenario, Wrap } from '../scenario/resolved.ts';
 import { verdictFormat, type VerdictFile } from './folder/verdict-file.ts';
 import type { FinishedRun } from './judged-run.ts';

@@ -12,7 +12,7 @@ import { toHex } from '../kernel/bytes.ts';
 import { encode, type Value } from '../kernel/codec.ts';
 import { murmur128 } from '../kernel/murmur.ts';
 import type { Prepared } from '../scenario/prepare.ts';
-import { programsAmong } from '../scenario/program-roles.ts';
+import { programsAmong } from '../scenario/programs/program-roles.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { hasAttacker } from '../simulator/attackers.ts';
 import type { JudgedStart } from './judged-run.ts';

@@ -5,7 +5,7 @@ import { limits } from '../kernel/limits.ts';
 import { encodingOf } from '../kernel/text-encoding.ts';
 import { problemText } from './problems.ts';
 import { openScenario } from './resolve.ts';
-import { nodeAt } from './source.ts';
+import { nodeAt } from './text/source.ts';
 
 export interface FoundScenario {
   /** Relative to the searched folder, with `/` between its parts. */
@@ -74,7 +74,8 @@ async function scenarioIn(root: string, file: string): Promise<FoundScenario | u
   // A broken file counts as a scenario if its folder or its text suggests one.
   const isExpected = file.startsWith('scenarios/');
   if (text instanceof Error) return isExpected ? { ...unread, problem: text.message } : undefined;
-  const namesProject = /\bproject:/u.test(text) && (await import('./projects.ts')).namesProject(text, file);
+  const namesProject =
+    /\bproject:/u.test(text) && (await import('./subprocesses/projects.ts')).namesProject(text, file);
   if (!isExpected && !namesProject && !text.includes('nodes')) return undefined;
   const opened = openScenario(text, file);
   if (opened.kind === 'refused') {

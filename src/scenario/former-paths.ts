@@ -48,6 +48,7 @@ const privateMoves: ReadonlyMap<string, string> = new Map([
   ['live/client/node-client', 'apps/launch/node-client'],
   ['node', 'live/node'],
   ['peer', 'apps/peers'],
+  ['platform/programs', 'platform/subprocesses'],
   ['platform/webgpu', 'apps/learning/webgpu/node-gpu'],
   // The import path of this name leads to former-names.ts instead.
   ['protocols/round-commit/messages', 'protocols/learning/round-commit/messages'],
@@ -64,6 +65,15 @@ const privateMoves: ReadonlyMap<string, string> = new Map([
   ['service', 'live/service'],
   ['tunnel', 'apps/tunnels'],
 ]);
+
+/** The folders of src/scenario whose modules once stood directly in it, under the same file names. */
+const scenarioFolders = ['calls', 'faults', 'machines', 'programs', 'properties', 'roles', 'subprocesses', 'text'];
+
+/** Where a module that stood directly in src/scenario may be today. Empty for any other name. */
+export function scenarioPlacesOf(formerName: string): readonly string[] {
+  const file = /^scenario\/([^/]+)$/u.exec(formerName)?.[1];
+  return file === undefined ? [] : scenarioFolders.map((folder) => `scenario/${folder}/${file}`);
+}
 
 /** Today's name of a module that has moved, by itself or with a folder. */
 export function movedModule(formerName: string): string | undefined {

@@ -14,7 +14,7 @@ import { remembered, stampOf } from '../platform/code-cache/store.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { version } from '../platform/version.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import { roleFileDigest } from './role-files.ts';
+import { roleFileDigest } from './roles/role-files.ts';
 
 const sourceRoot = fileURLToPath(new URL('..', import.meta.url));
 const packageRoot = fileURLToPath(new URL('../..', import.meta.url));

@@ -9,7 +9,7 @@ import * as Schema from 'effect/Schema';
 import * as AST from 'effect/SchemaAST';
 import { present } from '../kernel/assert.ts';
 import { builtInKeys, type Registry } from './registry.ts';
-import { shortFormOf } from './short-forms.ts';
+import { shortFormOf } from './text/short-forms.ts';
 import { scenarioSchema } from './words.ts';
 
 /** A part of a JSON Schema. */

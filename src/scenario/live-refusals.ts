@@ -6,10 +6,10 @@ import { radioUseOf, type RoleDefinition } from '../actors/define.ts';
 import { faultWords } from '../faults/naming.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { listObjectionsToInviting } from './joining-refusals.ts';
 import type { Loaded } from './load.ts';
+import { listObjectionsToInviting } from './machines/joining-refusals.ts';
+import { hasFixedLinks } from './machines/radio.ts';
 import type { Problem } from './problems.ts';
-import { hasFixedLinks } from './radio.ts';
 import type { ResolvedScenario } from './resolved.ts';
 
 /** The reasons why a scenario cannot run in its live world, one sentence each; none where it can. */

@@ -15,27 +15,27 @@ import { isModulePath, type OwnModule } from '../kernel/modules.ts';
 import { programFileName } from '../kernel/programs.ts';
 import { decodeText } from '../kernel/text-encoding.ts';
 import { recordingName } from '../simulator/recording.ts';
-import { builtInName } from './beside-own.ts';
 import { isPublishedFile, isShipped } from './data/data-sources.ts';
-import { folderWords, otherKind } from './file-kinds.ts';
 import { nearestWord } from './nearest-word.ts';
 import { isUnloaded, loadStewards, loadSystems, roleNamesIn } from './needed-systems.ts';
-import { unknownKindsOf, type KindsKnown } from './observation-kinds.ts';
-import { findProjectSystem, withChange, type Change } from './overrides.ts';
 import type { KeyPath, Problem } from './problems.ts';
-import { fileOfRole, pathOfRole, programAt, isProgramPath } from './program-roles.ts';
-import { problemsOfPrograms, replacedPrograms, type ProgramWords } from './program-words.ts';
-import { findMisfit } from './ready-properties.ts';
+import { fileOfRole, pathOfRole, programAt, isProgramPath } from './programs/program-roles.ts';
+import { problemsOfPrograms, replacedPrograms, type ProgramWords } from './programs/program-words.ts';
+import { currentProgram, notesOnStoredPrograms } from './programs/stored-programs.ts';
+import { unknownKindsOf, type KindsKnown } from './properties/observation-kinds.ts';
+import { findMisfit } from './properties/ready-properties.ts';
 import { RegistryClash, createRegistry, printedKindsIn, vocabularyOf, youngerKey, type Registry } from './registry.ts';
 import { openScenario, resolveScenario, type Opened, type ResolveOptions } from './resolve.ts';
 import { isResolvedText, wrongWithMark } from './resolved-mark.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import { importModules, importRole, ownRolesOf, textsOfRoles } from './role-files.ts';
-import { notesOnVersions, versionFilesIn } from './role-versions.ts';
-import { nodeAt, parseSource, placeOf, plainValue, positionOf, type SourceNode } from './source.ts';
-import { currentProgram, notesOnStoredPrograms } from './stored-programs.ts';
-import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './stored-roles.ts';
+import { builtInName } from './roles/beside-own.ts';
+import { importModules, importRole, ownRolesOf, textsOfRoles } from './roles/role-files.ts';
+import { notesOnVersions, versionFilesIn } from './roles/role-versions.ts';
+import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './roles/stored-roles.ts';
 import { switchedIn, type Variables } from './switches.ts';
+import { folderWords, otherKind } from './text/file-kinds.ts';
+import { findProjectSystem, withChange, type Change } from './text/overrides.ts';
+import { nodeAt, parseSource, placeOf, plainValue, positionOf, type SourceNode } from './text/source.ts';
 import { adviceOf, idleKeysOf, warningText } from './warnings.ts';
 
 export interface LoadRequest extends ResolveOptions {
@@ -88,7 +88,7 @@ type Refused = Extract<Loaded, { kind: 'refused' }>;
 type RolesLoaded = { readonly kind: 'loaded'; readonly roles: readonly RoleDefinition[] } | Refused;
 
 /** Loaded only for a scenario with a file of properties, or with a property over states. */
-const propertyCode = () => import('./property-files.ts');
+const propertyCode = () => import('./properties/property-files.ts');
 
 const needsPropertyCode = (registry: Registry, root: SourceNode): boolean =>
   nodeAt(root, [youngerKey('properties', registry)]) !== undefined ||
@@ -123,12 +123,12 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
 
   loaded = { ...loaded, notes: [...(completed.notes ?? []), ...loaded.notes] };
   if (loaded.scenario.carry === undefined) return loaded;
-  return (await import('./carrier-warnings.ts')).withCarrierWarnings(loaded, request.isDeployed === true);
+  return (await import('./machines/carrier-warnings.ts')).withCarrierWarnings(loaded, request.isDeployed === true);
 }
 
 /** The text of a scenario file, or of the scenario that the file of a project stands for. */
 export async function readScenarioText(file: string): ReturnType<typeof readText> {
-  const text = file.endsWith('.toml') ? (await import('./projects.ts')).scenarioTextOf(file) : undefined;
+  const text = file.endsWith('.toml') ? (await import('./subprocesses/projects.ts')).scenarioTextOf(file) : undefined;
   return text === undefined ? readText(file) : { kind: 'read', text };
 }
 
@@ -140,7 +140,7 @@ async function withProjectWords(
   const system = findProjectSystem(opened.root, systems);
   if (system === undefined) return opened;
 
-  const { addProjectWords } = await import('./projects.ts');
+  const { addProjectWords } = await import('./subprocesses/projects.ts');
   return { kind: 'opened', ...(await addProjectWords(opened.root, file, system)) };
 }
 

@@ -2,7 +2,7 @@
 import type { SystemDefinition } from '../actors/system.ts';
 import type { openInvited } from './invitations/stewards.ts';
 import { youngerKey } from './registry.ts';
-import { nodeAt, plainValue, type SourceNode } from './source.ts';
+import { nodeAt, plainValue, type SourceNode } from './text/source.ts';
 
 /** An outline in the place of its system. It has no roles, adversaries or view. */
 export interface UnloadedSystem extends SystemDefinition {

@@ -19,11 +19,11 @@ import { addLate } from '../kernel/late-fields.ts';
 import type { OwnModule } from '../kernel/modules.ts';
 import { SectionRefused, withoutModules } from '../protocols/define.ts';
 import type { SimWorldOptions } from '../simulator/world-options.ts';
-import { fitTimeouts, type CarrierNote } from './carrier-timeouts.ts';
 import type { JobWatch } from './invitations/stewardship.ts';
+import { fitTimeouts, type CarrierNote } from './machines/carrier-timeouts.ts';
 import { amongRoles, findAdversary, type Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import { versionsOf } from './role-versions.ts';
+import { versionsOf } from './roles/role-versions.ts';
 
 /** What a scenario needs from outside before it can start. */
 export interface Supplies {

@@ -19,10 +19,10 @@ import type { OwnModule } from '../kernel/modules.ts';
 import type { Property } from '../kernel/properties.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Measure, MessageDefinition, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
-import { besideOwn, builtInName } from './beside-own.ts';
 import type { Stewardship } from './invitations/stewardship.ts';
-import { ownAdversary, ownMeasure, ownSection, ownTask } from './own-parts.ts';
-import { withVersions } from './role-versions.ts';
+import { besideOwn, builtInName } from './roles/beside-own.ts';
+import { ownAdversary, ownMeasure, ownSection, ownTask } from './roles/own-parts.ts';
+import { withVersions } from './roles/role-versions.ts';
 
 export interface RegisteredProperty {
   readonly property: Property;

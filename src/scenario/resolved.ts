@@ -12,7 +12,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { CarryRule, Machine } from '../kernel/machines.ts';
 import type { PropertyKind } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { LinearizableWords } from './linearizable.ts';
+import type { LinearizableWords } from './properties/linearizable.ts';
 
 export type Comparison = '>=' | '>' | '<=' | '<' | '==' | '!=';
 

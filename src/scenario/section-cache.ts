@@ -8,7 +8,7 @@ import { allNewcomersOf } from '../faults/members.ts';
 import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
 import { equalBytes } from '../kernel/bytes.ts';
 import { encode, type ValueMap } from '../kernel/codec.ts';
-import { figuresOf } from './carry.ts';
+import { figuresOf } from './machines/carry.ts';
 import { prepareSections, type Supplies } from './prepare.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';

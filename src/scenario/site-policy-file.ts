@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { ValueMap } from '../kernel/codec.ts';
-import { decodeSource } from './decode-source.ts';
 import { readText } from './load.ts';
 import type { Problem } from './problems.ts';
-import { parseSource } from './source.ts';
+import { decodeSource } from './text/decode-source.ts';
+import { parseSource } from './text/source.ts';
 import type { LooseSchema } from './words.ts';
 
 const fileNames = ['policy.yaml', 'policy.yml'];

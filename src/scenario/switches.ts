@@ -2,7 +2,7 @@
 import { printableJson } from '../kernel/plain-words.ts';
 import type { Problem } from './problems.ts';
 import type { Registry } from './registry.ts';
-import { nodeAt, type SourceNode } from './source.ts';
+import { nodeAt, type SourceNode } from './text/source.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 

@@ -3,12 +3,12 @@ import { allNewcomersOf } from '../faults/members.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { printable } from '../kernel/plain-words.ts';
 import { stepsOf, valueAt, type IdleKeys, type Settings } from '../protocols/idle-keys.ts';
-import type { CarrierNote } from './carrier-timeouts.ts';
 import { idleFrameworkKeys } from './idle-framework-keys.ts';
+import type { CarrierNote } from './machines/carrier-timeouts.ts';
 import { inOrderOfPlace, problemText, type KeyPath, type Problem } from './problems.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import { nodeAt, placeOf, plainValue, positionOf, type SourceNode } from './source.ts';
+import { nodeAt, placeOf, plainValue, positionOf, type SourceNode } from './text/source.ts';
 
 /** `warning: a.yaml:7:3: training.alpha: has no effect, because …` */
 export const warningText = (problem: Problem): string => `warning: ${problemText(problem)}`;

@@ -1,4 +1,3 @@
-import { isAwaited as isAwaitedNode } from '../faults/calls/plan.ts';
 /**
  * Detects a stalled run: nothing new has happened for a configured time.
  *
@@ -13,6 +12,7 @@ import { isAwaited as isAwaitedNode } from '../faults/calls/plan.ts';
  * User-defined roles may work for longer than that in short, similar steps without observations, so each new state of
  * their nodes also counts as progress.
  */
+import { isAwaited as isAwaitedNode } from '../faults/calls/plan.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { InputEvent } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';

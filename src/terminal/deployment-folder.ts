@@ -10,7 +10,7 @@ import { orRefuse } from '../platform/refused.ts';
 import { createFile, isDraft } from '../platform/whole-file.ts';
 import { loadScenario, type Loaded } from '../scenario/load.ts';
 import { problemText } from '../scenario/problems.ts';
-import { programsAmong } from '../scenario/program-roles.ts';
+import { programsAmong } from '../scenario/programs/program-roles.ts';
 import { CommandRefused } from './command-refused.ts';
 import { recordNames } from './deployment-record.ts';
 import { exitCodes } from './exit-codes.ts';

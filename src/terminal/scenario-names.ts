@@ -80,12 +80,12 @@ function withoutShrunk(scenarios: readonly KnownScenario[]): readonly KnownScena
   return written.length > 0 ? written : scenarios;
 }
 
-/** The file that stands for the project in a folder (scenario/projects.ts); undefined for any other path. */
+/** The file that stands for the project in a folder (scenario/subprocesses/projects.ts); undefined for any other path. */
 export async function projectFileIn(path: string): Promise<string | undefined> {
   if (!existsSync(path) || !statSync(path).isDirectory()) return undefined;
   // A run folder must start no command, even if its sender has put a project into it.
   if (['scenario.resolved.yaml', 'verdict.json'].some((name) => existsSync(join(path, name)))) return undefined;
-  return (await import('../scenario/projects.ts')).findProjectFile(path);
+  return (await import('../scenario/subprocesses/projects.ts')).findProjectFile(path);
 }
 
 /** The only scenario of the working folder, or its project. Throws `CommandRefused`, with a list if there are several. */

@@ -18,7 +18,7 @@ import { toHex } from '../kernel/bytes.ts';
 import { counted, shellWord } from '../kernel/plain-words.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { withRolesSeenFrom } from '../scenario/load.ts';
-import { fileOfRole } from '../scenario/program-roles.ts';
+import { fileOfRole } from '../scenario/programs/program-roles.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { ScenarioRun } from './run-scenario.ts';
 import type { ScenarioFailed } from './scenario-property.ts';

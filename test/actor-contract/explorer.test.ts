@@ -8,7 +8,7 @@ import type { AnyStateMachine } from 'xstate';
 import { ringMember } from '../../examples/ring/ring.ts';
 import { defineRole } from '../../src/actors/define.ts';
 import type { Snapshot } from '../../src/host/stepper/stepper.ts';
-import { explore } from '../support/explorer.ts';
+import { explore } from '../support/checker/explorer.ts';
 import { ringNodes } from './ring.ts';
 
 const oneToken = { tokens: 1, laps: 1, repeatAfterUs: 1_000 };

@@ -20,10 +20,10 @@ import type { Value } from '../../src/kernel/codec.ts';
 import type { Input } from '../../src/kernel/contract.ts';
 import type { TaskDefinition } from '../../src/kernel/tasks.ts';
 import { jsonToValue, valueToJson } from '../../src/platform/json-value.ts';
+import { witnesses } from '../support/actors/witness.ts';
+import { RealTimeWorld } from '../support/live/real-time-world.ts';
 import { patiently } from '../support/patience.ts';
-import { RealTimeWorld } from '../support/real-time-world.ts';
-import { identitiesOf } from '../support/signatures.ts';
-import { witnesses } from '../support/witness.ts';
+import { identitiesOf } from '../support/values/signatures.ts';
 import { ringNodes } from './ring.ts';
 
 const hex = ({ commands, snapshot }: FoldedStep): string[] => [toHex(encodeCommands(commands)), toHex(snapshot)];

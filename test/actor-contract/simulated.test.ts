@@ -15,9 +15,9 @@ import { jsonToValue, valueToJson } from '../../src/platform/json-value.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { firstUnfoldedRecord } from '../../src/run/fold-trace.ts';
 import { SimWorld } from '../../src/simulator/world.ts';
-import { readerOf } from '../support/memory-trace.ts';
-import { signerOf } from '../support/signatures.ts';
-import { wideArea } from '../support/simulate.ts';
+import { readerOf } from '../support/simulations/memory-trace.ts';
+import { wideArea } from '../support/simulations/simulate.ts';
+import { signerOf } from '../support/values/signatures.ts';
 import { ringNodes } from './ring.ts';
 
 const nodes = ringNodes({ nodes: 4, tokens: 2, laps: 3, repeatAfterUs: 200_000 });

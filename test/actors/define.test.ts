@@ -17,7 +17,7 @@ import {
 import { persistSnapshot, step } from '../../src/host/step.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import { defineMessage, defineProtocol } from '../../src/protocols/define.ts';
-import { inputOf, roleOf, stamp, startedSnapshot } from '../support/planted-role.ts';
+import { inputOf, roleOf, stamp, startedSnapshot } from '../support/actors/planted-role.ts';
 
 type Sum = { readonly sum: number; readonly last: number };
 type Numbered = RoleEvent & { readonly number: number };

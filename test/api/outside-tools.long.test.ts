@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { jsonOf } from '../../src/platform/json-value.ts';
 import { nodeApiFile, peerApiFile, type OpenApi } from '../../tools/contracts/descriptions.ts';
 import { frozenVersions } from '../../tools/contracts/event-catalogue.ts';
-import { verdictOf } from '../support/shipped-scenarios.ts';
+import { verdictOf } from '../support/simulations/shipped-scenarios.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { additions, breaks, planted } from './planted-changes.ts';

@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { SimulationEnd } from '../../src/browser/messages.ts';
 import type { BrowserSimulator } from '../../src/browser/simulator.ts';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
-import { hasSwiftShader, swiftShaderFlags } from '../support/swiftshader.ts';
+import { hasSwiftShader, swiftShaderFlags } from '../support/learning/swiftshader.ts';
 import { serveSimulatorPage } from './simulator-page.ts';
 
 const trained = `name: trained

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { orrery } from '../end-to-end/orrery-process.ts';
-import { canaries, canaryPath } from '../support/canaries.ts';
+import { canaries, canaryPath } from '../support/bugs/canaries.ts';
 import { sampled } from '../support/sampled.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 

@@ -9,8 +9,8 @@ import { systems } from '../../src/actors/systems.ts';
 import { TrialRunner, trialEnd } from '../../src/run/trial.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import { resolverOfSeeds } from '../../src/scenario/resolve.ts';
-import { canaries, canaryPath } from '../support/canaries.ts';
-import { seedsFrom } from '../support/shipped-scenarios.ts';
+import { canaries, canaryPath } from '../support/bugs/canaries.ts';
+import { seedsFrom } from '../support/simulations/shipped-scenarios.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const runner = new TrialRunner();

@@ -4,10 +4,10 @@ import { blockUs } from '../../canaries/known-faults/parts.ts';
 import { sizesOf } from '../../src/analysis/shrink/passes.ts';
 import { shrinkScenario } from '../../src/analysis/shrink/shrink.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
-import { checkMarket, endOf, knownFaults, runWith } from '../support/known-faults.ts';
+import { checkMarket, endOf, knownFaults, runWith } from '../support/bugs/known-faults.ts';
 import { randomInt } from '../support/random.ts';
 import { sampled } from '../support/sampled.ts';
-import { seedsFrom } from '../support/shipped-scenarios.ts';
+import { seedsFrom } from '../support/simulations/shipped-scenarios.ts';
 
 const seeds = seedsFrom(1, 40);
 const never = new AbortController().signal;

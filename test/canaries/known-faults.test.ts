@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { plantNames } from '../../canaries/known-faults/plants.ts';
-import { checkMarket, knownFaults, runWith } from '../support/known-faults.ts';
+import { checkMarket, knownFaults, runWith } from '../support/bugs/known-faults.ts';
 
 test('thirty faults can be planted, and each has a property of its own', () => {
   expect(plantNames).toEqual(['none', ...Object.keys(knownFaults)]);

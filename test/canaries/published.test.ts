@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import { systems } from '../../src/actors/systems.ts';
 import { TrialRunner, trialEnd, type TrialEnd } from '../../src/run/trial.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
-import { publishedBugs, smallBugs } from '../support/published-bugs.ts';
+import { publishedBugs, smallBugs } from '../support/bugs/published-bugs.ts';
 
 const runner = new TrialRunner();
 

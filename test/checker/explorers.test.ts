@@ -7,7 +7,7 @@ import { DepthFirst } from '../../src/checker/depth-first.ts';
 import { wholeExploration, type Exploration, type ExplorationOptions } from '../../src/checker/exploration.ts';
 import type { Model } from '../../src/checker/model.ts';
 import { lastStateOf, pathTo } from '../../src/checker/path.ts';
-import { distancesIn, graphModel, graphs } from '../support/small-models.ts';
+import { distancesIn, graphModel, graphs } from '../support/checker/small-models.ts';
 
 const explorers = { BreadthFirst, DepthFirst } as const;
 type Order = keyof typeof explorers;

@@ -20,7 +20,7 @@ import {
   type Access,
   type QueueAccess,
   type TimedOperation,
-} from '../support/timed-history.ts';
+} from '../support/simulations/timed-history.ts';
 
 const stepsMax = 100_000;
 const ofRegister = (timed: readonly TimedOperation<Access, number>[]) =>

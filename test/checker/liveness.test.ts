@@ -5,7 +5,7 @@ import { wholeExploration } from '../../src/checker/exploration.ts';
 import { LivenessSearch, type BrokenPromise } from '../../src/checker/liveness.ts';
 import type { Model } from '../../src/checker/model.ts';
 import { followPath } from '../../src/checker/path.ts';
-import { graphModel, graphs, type Graph } from '../support/small-models.ts';
+import { graphModel, graphs, type Graph } from '../support/checker/small-models.ts';
 
 function judge<State>(model: Model<State, number>, heldStatesMax = 1_000): LivenessSearch<State, number> {
   const circles = new LivenessSearch(model, { ...wholeExploration, heldStatesMax });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { BreadthFirst } from '../../src/checker/breadth-first.ts';
 import { DepthFirst } from '../../src/checker/depth-first.ts';
-import { holdBoth, holdReduction } from '../support/reduced-programs.ts';
+import { holdBoth, holdReduction } from '../support/checker/reduced-programs.ts';
 
 describe('stubborn sets of ten thousand programs', () => {
   it.each([

@@ -5,8 +5,8 @@ import twoPhaseCommit from '../../examples/two-phase-commit.ts';
 import { BreadthFirst } from '../../src/checker/breadth-first.ts';
 import { DepthFirst } from '../../src/checker/depth-first.ts';
 import { reductionMistake } from '../../src/checker/reduction-check.ts';
-import { exploreAll, findingsOf, holdBoth, holdReduction } from '../support/reduced-programs.ts';
-import { programModel, programs, type Program } from '../support/small-models.ts';
+import { exploreAll, findingsOf, holdBoth, holdReduction } from '../support/checker/reduced-programs.ts';
+import { programModel, programs, type Program } from '../support/checker/small-models.ts';
 
 describe('stubborn sets', () => {
   it.each([

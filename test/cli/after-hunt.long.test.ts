@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Hunt } from '../../src/explorer/api.ts';
 import { writeCountingRole } from '../end-to-end/scenario-files.ts';
-import { ExplorerClient } from '../support/explorer-client.ts';
+import { ExplorerClient } from '../support/explorer/explorer-client.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { patiently } from '../support/patience.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';

@@ -6,7 +6,7 @@ import type { RunOptions, RunResult } from '../../src/run/result.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import type { Engine } from '../../src/terminal/engine.ts';
 import { roles } from '../scenario/roles.ts';
-import { systemsOf } from '../support/systems-of.ts';
+import { systemsOf } from '../support/actors/systems-of.ts';
 
 export interface Ended {
   readonly exitCode: number;

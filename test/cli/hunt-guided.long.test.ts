@@ -5,8 +5,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { dirname, join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { mischief, writeScenario } from '../analysis/hunt/hunts.ts';
+import { seatFind, seatScenario, writeSeatProject } from '../support/bugs/seat-project.ts';
 import { patiently } from '../support/patience.ts';
-import { seatFind, seatScenario, writeSeatProject } from '../support/seat-project.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { guidedHunt } from './guided-hunts.ts';
 

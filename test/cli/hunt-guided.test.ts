@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runScenario } from '../../src/testing/testing.ts';
-import { seatFind, writeSeatProject } from '../support/seat-project.ts';
+import { seatFind, writeSeatProject } from '../support/bugs/seat-project.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { guidedHunt } from './guided-hunts.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { mixnet } from '../../src/actors/mixnet/system.ts';
-import { writeCountingNode, writeLiveNetwork } from '../support/live-network-folder.ts';
+import { writeCountingNode, writeLiveNetwork } from '../support/live/live-network-folder.ts';
 import { checkWith } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery } from './console.ts';

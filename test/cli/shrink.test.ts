@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { engine as builtInEngine } from '../../src/cli/built-in-engine.ts';
 import { shrinkProgressLine, ShrinkProgressWriter } from '../../src/cli/shrink-progress.ts';
-import { keeper, ticker } from '../support/keeper-and-tickers.ts';
-import { systemsOf } from '../support/systems-of.ts';
+import { systemsOf } from '../support/actors/systems-of.ts';
+import { keeper, ticker } from '../support/bugs/keeper-and-tickers.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery } from './console.ts';
 

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../src/cli/verbs/ui.ts';
-import { storeRun } from '../support/stored-run.ts';
+import { storeRun } from '../support/simulations/stored-run.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery, RecordingEngine } from './console.ts';
 

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { ended, startOrrery } from '../end-to-end/orrery-process.ts';
 import { smallText, writeCountingRole, writeScenario } from '../end-to-end/scenario-files.ts';
+import { planted, TrainerProject } from '../support/learning/trainer-project.ts';
 import { patiently } from '../support/patience.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { planted, TrainerProject } from '../support/trainer-project.ts';
 
 function startWatching(folder: string) {
   const child = startOrrery(['run', '--watch', '--json', '--threads', '1'], { folder });

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { engine } from '../../src/cli/built-in-engine.ts';
-import { leaseFile, lentTwice } from '../support/lease-run.ts';
+import { leaseFile, lentTwice } from '../support/bugs/lease-run.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery, type Ended } from './console.ts';
 

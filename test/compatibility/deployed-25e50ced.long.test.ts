@@ -9,7 +9,7 @@ import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { NodeProcess } from '../end-to-end/node-process.ts';
 import { patiently } from '../support/patience.ts';
 import { freeRange } from '../support/ports.ts';
-import { SocksServer } from '../support/socks-server.ts';
+import { SocksServer } from '../support/tunnels/socks-server.ts';
 import { askSums, callTally, inMarket, nodeFolders, portCount, postLine, projectMark } from './deployments.ts';
 import { ReleaseProject } from './release-project.ts';
 

@@ -14,8 +14,8 @@ import * as placement from '../../src/protocols/inference/placement/former-names
 import { convict } from '../../src/protocols/inference/receipts/former-names.ts';
 import { ActorHarness } from '../../src/testing/actor-harness.ts';
 import { Pair, server } from '../protocols/inference/receipts/pair.ts';
-import { withActions } from '../support/altered-actions.ts';
-import { asynchronousRun } from '../support/asynchronous-runs.ts';
+import { withActions } from '../support/actors/altered-actions.ts';
+import { asynchronousRun } from '../support/learning/asynchronous-runs.ts';
 
 it('a parameter server runs an action that changes `context` and `commands`', async () => {
   const begin = asynchronous.stepOf<asynchronous.Server, asynchronous.EventOf<'computed'>>((step, event) => {

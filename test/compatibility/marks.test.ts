@@ -6,7 +6,7 @@ import { readRoster } from '../../src/live/service/roster.ts';
 import { modelFileOf, parametersOfFile } from '../../src/ml/models/model-file.ts';
 import { parameterCount, type Model } from '../../src/ml/models/models.ts';
 import { orreryHere } from '../support/orrery-here.ts';
-import { storedProject } from '../support/stored-project.ts';
+import { storedProject } from '../support/releases/stored-project.ts';
 
 /** Changes a text file of the stored project. */
 function change(folder: string, path: string, from: string | RegExp, to: string): void {

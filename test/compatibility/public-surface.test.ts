@@ -6,7 +6,7 @@
  */
 import { expect, test } from 'vitest';
 import { orreryHere } from '../support/orrery-here.ts';
-import { storedProject } from '../support/stored-project.ts';
+import { storedProject } from '../support/releases/stored-project.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { explorerAnswers } from './answers.ts';
 import { jsonAnswers } from './json-answers.ts';

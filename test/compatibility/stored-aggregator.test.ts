@@ -10,8 +10,8 @@ import { limits } from '../../src/kernel/limits.ts';
 import { readJournal } from '../../src/live/node/storage/journal-reader.ts';
 import { SqliteRecords } from '../../src/live/node/storage/records.ts';
 import { configurationWith } from '../actors/learning/configurations.ts';
-import { SteppedAggregator } from '../support/stepped-aggregator.ts';
-import { storedProject } from '../support/stored-project.ts';
+import { SteppedAggregator } from '../support/committee/stepped-aggregator.ts';
+import { storedProject } from '../support/releases/stored-project.ts';
 
 test.each([
   [2, 'cut-shard'],

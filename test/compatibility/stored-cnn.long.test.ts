@@ -10,7 +10,7 @@ import { parametersOfFile } from '../../src/ml/models/model-file.ts';
 import { networkOf } from '../../src/ml/models/network.ts';
 import { evaluateNetwork } from '../../src/ml/training/evaluation.ts';
 import { orreryHere } from '../support/orrery-here.ts';
-import { storedProject } from '../support/stored-project.ts';
+import { storedProject } from '../support/releases/stored-project.ts';
 
 const run = 'runs/cnn/1';
 

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { firstMember, restoreMember } from '../../src/protocols/learning/round-commit/committee.ts';
 import { lifeIn } from '../../src/protocols/raft/crash-vectors.ts';
-import { committeeOf } from '../support/committee-world.ts';
+import { committeeOf } from '../support/committee/committee-world.ts';
 
 test('a member finds the changes of its committee in these records', () => {
   const records = JSON.parse(readFileSync(new URL('stored/changed-committee.json', import.meta.url), 'utf8'));

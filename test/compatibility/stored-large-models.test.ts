@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, it, onTestFinished } from 'vitest';
 import { joinChunks } from '../../src/live/node/storage/blob-chunks.ts';
-import { AnswersInFolder } from '../../src/platform/programs/kept-answers.ts';
+import { AnswersInFolder } from '../../src/platform/subprocesses/kept-answers.ts';
 
 it('a stored checksum tells its answer from another', () => {
   const answers = new AnswersInFolder(join(import.meta.dirname, 'stored/checksums'));

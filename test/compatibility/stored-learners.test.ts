@@ -9,8 +9,8 @@ import { sha256Node } from '../../src/platform/sha256.ts';
 import { resultIn, serverStateIn } from '../../src/protocols/asynchronous/records.ts';
 import { firstLearner, restore } from '../../src/protocols/swarm/gossip-averaging/learner.ts';
 import { gossipAveragingSection, gossipOptionsOf } from '../../src/protocols/swarm/gossip-averaging/options.ts';
-import { decodeSection } from '../support/simulate.ts';
-import { storedProject } from '../support/stored-project.ts';
+import { storedProject } from '../support/releases/stored-project.ts';
+import { decodeSection } from '../support/simulations/simulate.ts';
 
 const blobs = new BlobStore(sha256Node);
 

@@ -5,8 +5,8 @@ import { BlobStore } from '../../src/kernel/blobs.ts';
 import { readManifestFile } from '../../src/ml/transformer/manifest-file.ts';
 import { spanWeights } from '../../src/ml/transformer/manifest.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { smallShape } from '../support/layer-steps.ts';
-import { randomLayer } from '../support/random-transformer.ts';
+import { smallShape } from '../support/inference/layer-steps.ts';
+import { randomLayer } from '../support/inference/random-transformer.ts';
 
 it('a stored manifest names the blobs that its model is packed into', () => {
   const blobs = new BlobStore(sha256Node);

@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { peek, StoppedWorker } from '../../src/apps/learning/cli/privacy/worker-folder.ts';
 import { decodeDataset } from '../../src/ml/data/dataset.ts';
 import { openRows } from '../../src/protocols/personal-data/store.ts';
-import { PrivateProject } from '../support/private-project.ts';
+import { PrivateProject } from '../support/learning/private-project.ts';
 
 test('a stored worker keeps its budgets, consents and rows, and stored documents stay valid', async () => {
   const project = new PrivateProject();

@@ -9,7 +9,7 @@ import { limits } from '../../src/kernel/limits.ts';
 import { SqliteRecords } from '../../src/live/node/storage/records.ts';
 import { stateTasks } from '../../src/protocols/swarm/state.ts';
 import { Peers } from '../protocols/swarm/shared-checkpoints/peers.ts';
-import { storedProject } from '../support/stored-project.ts';
+import { storedProject } from '../support/releases/stored-project.ts';
 
 test('a newcomer takes the final model from these records', () => {
   const [peers, folder] = [new Peers(4), join(storedProject(), 'shares')];

@@ -3,7 +3,7 @@ import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { pooledStatistics } from '../../src/protocols/learning/training/statistics-results.ts';
-import { patients, SiteProject, tableSites } from '../support/site-project.ts';
+import { patients, SiteProject, tableSites } from '../support/learning/site-project.ts';
 
 const stored = (name: string) => join(import.meta.dirname, 'stored', name);
 

@@ -11,7 +11,7 @@ import { ResultTable } from '../../src/analysis/queue/results.ts';
 import { prepareTables } from '../../src/analysis/queue/tables.ts';
 import { startOrrery } from '../end-to-end/orrery-process.ts';
 import { orreryHere } from '../support/orrery-here.ts';
-import { storedProject } from '../support/stored-project.ts';
+import { storedProject } from '../support/releases/stored-project.ts';
 
 test('the tables of a queue serve as they are', async () => {
   const pglite = await PGlite.create();

@@ -17,7 +17,7 @@ import { readRoster } from '../../src/live/service/roster.ts';
 import { parametersOfFile } from '../../src/ml/models/model-file.ts';
 import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
 import { orreryHere } from '../support/orrery-here.ts';
-import { storedProject } from '../support/stored-project.ts';
+import { storedProject } from '../support/releases/stored-project.ts';
 
 /** `format-3` is a run with `draws: 2`, written by commit 9fa601f. */
 const runs = ['runs/counting/1', 'runs/forgetting/1', 'runs/training/1', 'runs/live/1', 'runs/recreated', 'format-3'];

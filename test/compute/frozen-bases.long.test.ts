@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
+import { patients, SiteProject, tableSites } from '../support/learning/site-project.ts';
 import { needs, python } from '../support/python.ts';
-import { patients, SiteProject, tableSites } from '../support/site-project.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const modelOf = ({ folder }: SiteProject) => readSafetensors(readFileSync(join(folder, 'run/model.safetensors')));

@@ -1,7 +1,7 @@
 /** `localSteps` at a trainer that reads its own data, and so must choose its batches itself. */
 import { expect, test } from 'vitest';
+import { readingSites, SiteProject } from '../support/learning/site-project.ts';
 import { needs, python } from '../support/python.ts';
-import { readingSites, SiteProject } from '../support/site-project.ts';
 
 function swarmOf(trainer: string, sites: readonly object[]): SiteProject {
   const steps = { rounds: 1, localSteps: 3, batch: 8, outerRate: 1, outerMomentum: 0 };

@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { epsilonOf } from '../../src/protocols/personal-data/budget.ts';
+import { patients, SiteProject, tableSites } from '../support/learning/site-project.ts';
 import { needs, python } from '../support/python.ts';
-import { patients, SiteProject, tableSites } from '../support/site-project.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 test('clipping, noise, sampling and ε are those of Opacus, and unsound loops are refused', (context) => {

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, type TestContext } from 'vitest';
 import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
-import { TrainerProject } from '../support/trainer-project.ts';
+import { TrainerProject } from '../support/learning/trainer-project.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const python = process.env['ORRERY_PYTHON'] ?? 'python3';

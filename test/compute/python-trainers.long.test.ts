@@ -3,8 +3,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, type TestContext } from 'vitest';
+import { TrainerProject } from '../support/learning/trainer-project.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { TrainerProject } from '../support/trainer-project.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const python = process.env['ORRERY_PYTHON'] ?? 'python3';

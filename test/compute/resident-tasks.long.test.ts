@@ -13,10 +13,10 @@ import { startRosterNode } from '../../src/live/service/roster-node.ts';
 import type { SpanWeights } from '../../src/ml/transformer/manifest.ts';
 import type { ForwardResult, Past, StepResult } from '../../src/ml/transformer/task-inputs.ts';
 import { inferenceTasks } from '../../src/ml/transformer/tasks.ts';
-import { forwardInput, smallShape, stepAfter, Stepper, StoredModel } from '../support/layer-steps.ts';
-import { secretOf } from '../support/live-nodes.ts';
-import { memoryNetwork } from '../support/memory-network.ts';
-import { roleOf } from '../support/planted-role.ts';
+import { roleOf } from '../support/actors/planted-role.ts';
+import { forwardInput, smallShape, stepAfter, Stepper, StoredModel } from '../support/inference/layer-steps.ts';
+import { secretOf } from '../support/live/live-nodes.ts';
+import { memoryNetwork } from '../support/live/memory-network.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const model = new StoredModel({ ...smallShape, width: 128, hiddenWidth: 1_024, vocabulary: 128 });

@@ -3,10 +3,10 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { ThreadPool } from '../../src/compute/threads.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { doubling, upTo } from '../support/puppet.ts';
-import { simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
+import { doubling, upTo } from '../support/actors/puppet.ts';
+import { simulated, SimulatedRun, type Setting } from '../support/simulations/sim-world.ts';
 
-const entry = new URL('../support/compute-thread.ts', import.meta.url);
+const entry = new URL('../support/simulations/compute-thread.ts', import.meta.url);
 const pools: ThreadPool[] = [];
 
 function pool(size: number): ThreadPool {

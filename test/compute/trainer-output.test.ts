@@ -1,7 +1,7 @@
 /** How the output of a trainer that cannot start is shown. */
 import { expect, test } from 'vitest';
-import { adviceOnModule } from '../../src/platform/programs/program-output.ts';
-import { TrainerProject } from '../support/trainer-project.ts';
+import { adviceOnModule } from '../../src/platform/subprocesses/program-output.ts';
+import { TrainerProject } from '../support/learning/trainer-project.ts';
 
 test('the lines of a traceback stay lines, and the message says what to install', async () => {
   const project = new TrainerProject({ trainer: 'cat traceback.txt >&2; exit 1' });

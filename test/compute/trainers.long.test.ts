@@ -5,12 +5,12 @@ import { hash } from 'node:crypto';
 import { appendFileSync, cpSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { stopIdlePrograms } from '../../src/platform/programs/program-pool.ts';
+import { stopIdlePrograms } from '../../src/platform/subprocesses/program-pool.ts';
 import { ended, startOrrery } from '../end-to-end/orrery-process.ts';
-import { ExplorerClient } from '../support/explorer-client.ts';
-import { writeLiveNetwork } from '../support/live-network-folder.ts';
+import { ExplorerClient } from '../support/explorer/explorer-client.ts';
+import { planted, TrainerProject } from '../support/learning/trainer-project.ts';
+import { writeLiveNetwork } from '../support/live/live-network-folder.ts';
 import { patiently } from '../support/patience.ts';
-import { planted, TrainerProject } from '../support/trainer-project.ts';
 
 const failing = { expect: [{ sometimes: { attendance: '>= 1' } }, { eventually: { accuracy: '>= 0.9' } }] };
 

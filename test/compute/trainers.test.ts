@@ -4,8 +4,8 @@ import { assert, expect, onTestFinished, test } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { planScenario } from '../../src/analysis/hunt/plan.ts';
 import { queuedWork, serveWork } from '../../src/analysis/queue/served-work.ts';
-import { stopIdlePrograms } from '../../src/platform/programs/program-pool.ts';
-import { TrainerProject } from '../support/trainer-project.ts';
+import { stopIdlePrograms } from '../../src/platform/subprocesses/program-pool.ts';
+import { TrainerProject } from '../support/learning/trainer-project.ts';
 
 test.each([
   [{ trainer: 'no-such-python train.py' }, /training\.trainer.*ended with code 127.*not found/u],

@@ -10,7 +10,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { endOf, runInWorld } from '../support/run-in-world.ts';
+import { endOf, runInWorld } from '../support/simulations/run-in-world.ts';
 import { contractCases } from './contract-cases.ts';
 
 /** Each story promises order, saves before sends and silent alarms; these break connections and nodes besides. */

@@ -1,7 +1,7 @@
 /** The contract once more, where each node has a process of its own: to kill it is SIGKILL, to pause it SIGSTOP. */
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { endOf, runInWorld } from '../support/run-in-world.ts';
+import { endOf, runInWorld } from '../support/simulations/run-in-world.ts';
 import { contractCases } from './contract-cases.ts';
 
 it.each(contractCases)('%s', async (_name, file) => {

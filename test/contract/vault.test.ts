@@ -22,9 +22,9 @@ import { sessionHandle } from '../../src/kernel/vault.ts';
 import { openLiveVault } from '../../src/live/node/host/node-vault.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { lowOrderKeys } from '../support/low-order-keys.ts';
+import { counting, lease } from '../support/actors/whispers.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { counting, lease } from '../support/whispers.ts';
+import { lowOrderKeys } from '../support/values/low-order-keys.ts';
 
 const put = defineAct('test/put', ({ handle, value, keep }: { handle: string; value: Value; keep: Keep }, vault) => {
   vault.put(handle, value, keep);

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { signaturesOf } from '../../src/live/node/host/node-vault.ts';
 import { bytesToSign } from '../../src/protocols/signed-frames.ts';
-import { signerOf } from '../support/signatures.ts';
+import { signerOf } from '../support/values/signatures.ts';
 
 const signer = signerOf(1);
 const [own, other] = [signaturesOf('worker-00', signer), signaturesOf('worker-01', signer)];

@@ -15,7 +15,7 @@ import { primitivesPure } from '../../src/crypto/primitives-pure.ts';
 import type { Primitives } from '../../src/crypto/primitives.ts';
 import { concatBytes, equalBytes, fromHex, toHex } from '../../src/kernel/bytes.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
-import { readVectors } from '../support/vectors.ts';
+import { readVectors } from '../support/values/vectors.ts';
 
 type Vector = Record<string, string> & { protocol_name: string; messages: { payload: string; ciphertext: string }[] };
 const published = readVectors('noise-cacophony.json') as { vectors: Vector[] } | undefined;

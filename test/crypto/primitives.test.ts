@@ -7,7 +7,7 @@ import { nonceBytes, type Primitives } from '../../src/crypto/primitives.ts';
 import { standInPrimitives } from '../../src/crypto/stand-in-primitives.ts';
 import { primitivesNode as node } from '../../src/platform/primitives.ts';
 import { primitivesSodium } from '../../src/platform/sodium.ts';
-import { lowOrderKeys } from '../support/low-order-keys.ts';
+import { lowOrderKeys } from '../support/values/low-order-keys.ts';
 
 /** Not aligned in its buffer, like a field of a frame. */
 const bytes = (length: number, salt = 0) =>

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { obfuscate } from '../../src/crypto/sigil.ts';
 import { primitivesNode as p } from '../../src/platform/primitives.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { readVectors } from '../support/vectors.ts';
+import { readVectors } from '../support/values/vectors.ts';
 
 const vectors = readVectors('stmf.json') as
   | { private_key: string; encrypted_b64: string; expected_fields: object }[]

@@ -4,7 +4,7 @@ import { ed25519Pure } from '../../src/crypto/ed25519.ts';
 import { SimulatedIdentities } from '../../src/crypto/simulated-identities.ts';
 import { toHex } from '../../src/kernel/bytes.ts';
 import { encode } from '../../src/kernel/codec.ts';
-import { identitiesOf } from '../support/signatures.ts';
+import { identitiesOf } from '../support/values/signatures.ts';
 
 const pure = (seed: number) => new SimulatedIdentities({ seed, sha256: sha256Pure, scheme: ed25519Pure });
 const keyOf = (seed: number, node: string): string => toHex(identitiesOf(seed).publicKeyOf(node));

@@ -5,10 +5,10 @@ import { StatefulSet } from 'kubernetes-models/apps/v1';
 import { NetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { modelProject } from '../support/model-project.ts';
+import { modelProject } from '../support/inference/model-project.ts';
+import { TrainerProject } from '../support/learning/trainer-project.ts';
 import { outputOf } from '../support/outside-programs.ts';
 import { skipWithout } from '../support/platform.ts';
-import { TrainerProject } from '../support/trainer-project.ts';
 import { copyImage, filesUnder, Project, scenarioOf } from './project.ts';
 
 const imageOf = (project: Project, out: string = 'net'): string => copyImage(project.folder, project.path(out));

@@ -2,10 +2,10 @@
 import { cpSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { nodeEnvironment } from '../../src/live/service/node-environment.ts';
-import { ProgramProcess } from '../../src/platform/programs/program-process.ts';
-import { modelProject } from '../support/model-project.ts';
+import { ProgramProcess } from '../../src/platform/subprocesses/program-process.ts';
+import { modelProject } from '../support/inference/model-project.ts';
+import { TrainerProject } from '../support/learning/trainer-project.ts';
 import { freeRange } from '../support/ports.ts';
-import { TrainerProject } from '../support/trainer-project.ts';
 import { Project, scenarioOf } from './project.ts';
 
 const data = { dataset: 'csv:table.csv', model: 'softmax' };

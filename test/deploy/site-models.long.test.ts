@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { HospitalProject } from '../support/hospital-project.ts';
+import { HospitalProject } from '../support/learning/hospital-project.ts';
 import { patiently } from '../support/patience.ts';
 import { freeRange } from '../support/ports.ts';
 import { Project } from './project.ts';

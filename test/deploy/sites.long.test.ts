@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { patients, readingSites, SiteProject, tableSites } from '../support/learning/site-project.ts';
 import { freeRange } from '../support/ports.ts';
-import { patients, readingSites, SiteProject, tableSites } from '../support/site-project.ts';
 import { Project } from './project.ts';
 
 const host = 'net/127.0.0.1';

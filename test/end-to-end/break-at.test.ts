@@ -1,9 +1,9 @@
 /** `replay --break-at EVENT` stops in a debugger, in the step of the actor that is given the event. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Debugger } from '../support/debugger.ts';
 import { skipWithout } from '../support/platform.ts';
 import { freePort } from '../support/ports.ts';
+import { Debugger } from '../support/simulations/debugger.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { ended, orrery, startOrrery } from './orrery-process.ts';

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { pinnedLines } from '../support/pinned-traces.ts';
+import { pinnedLines } from '../support/simulations/pinned-traces.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { launcher, orrery, verdictLineOf } from './orrery-process.ts';
 

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { insertBefore, mendFlowerProject, writeFlowerProject } from '../support/flower-project.ts';
+import { insertBefore, mendFlowerProject, writeFlowerProject } from '../support/learning/flower-project.ts';
 import { patiently } from '../support/patience.ts';
 import { needs } from '../support/python.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';

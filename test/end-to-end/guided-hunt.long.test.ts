@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { seatFind, writeSeatProject } from '../support/seat-project.ts';
+import { seatFind, writeSeatProject } from '../support/bugs/seat-project.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { installPackage } from './deployed/packed-package.ts';
 

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import { entriesOf } from '../../src/live/node/storage/merged-journals.ts';
 import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
-import { writeCountingNode, writeLiveNetwork } from '../support/live-network-folder.ts';
+import { writeCountingNode, writeLiveNetwork } from '../support/live/live-network-folder.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { NodeProcess } from './node-process.ts';
 import { launcher } from './orrery-process.ts';

@@ -12,9 +12,9 @@ import { readJournal } from '../../src/live/node/storage/journal-reader.ts';
 import { decodeDataset, type NumberDataset } from '../../src/ml/data/dataset.ts';
 import { bytesOfFloats } from '../../src/ml/floats.ts';
 import { openRows, personalHandles } from '../../src/protocols/personal-data/store.ts';
-import { writeLiveNetwork } from '../support/live-network-folder.ts';
-import { clinic, privacy, PrivateProject } from '../support/private-project.ts';
-import { filesWith } from '../support/secret-search.ts';
+import { clinic, privacy, PrivateProject } from '../support/learning/private-project.ts';
+import { writeLiveNetwork } from '../support/live/live-network-folder.ts';
+import { filesWith } from '../support/values/secret-search.ts';
 import { NodeProcess } from './node-process.ts';
 
 const worker = 'nodes/worker-00';

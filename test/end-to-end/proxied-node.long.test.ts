@@ -2,9 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { writeParcelNetwork } from '../support/live-network-folder.ts';
-import { SocksServer } from '../support/socks-server.ts';
+import { writeParcelNetwork } from '../support/live/live-network-folder.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { SocksServer } from '../support/tunnels/socks-server.ts';
 import { NodeProcess } from './node-process.ts';
 
 it('couriers say why their proxies fail, then reach the depot through them, and log no password', async () => {

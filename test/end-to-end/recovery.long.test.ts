@@ -10,7 +10,7 @@ import { entriesOf } from '../../src/live/node/storage/merged-journals.ts';
 import { areConflicting, type Ballot } from '../../src/protocols/chain/simplex/votes.ts';
 import { DeployedChain } from '../apps/chain/cli/deployed-chain.ts';
 import { command } from '../apps/chain/cli/served-ledger.ts';
-import { writeLiveNetwork } from '../support/live-network-folder.ts';
+import { writeLiveNetwork } from '../support/live/live-network-folder.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { NodeProcess } from './node-process.ts';
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { addVersion } from '../../src/platform/model-version.ts';
 import { version } from '../../src/platform/version.ts';
 import { marksIn } from '../../src/protocols/learning/training/provenance.ts';
-import { clinic, PrivateProject } from '../support/private-project.ts';
+import { clinic, PrivateProject } from '../support/learning/private-project.ts';
 
 test.each(['sim', 'memory'])('verdict, report, models and artifact of a run in the world %s', async (world) => {
   const project = new PrivateProject();

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { writeLiveNetwork } from '../support/live-network-folder.ts';
+import { writeLiveNetwork } from '../support/live/live-network-folder.ts';
 import { outputOf, programOrSkip } from '../support/outside-programs.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { NodeProcess } from './node-process.ts';

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { exportOfOrrery } from '../../src/scenario/moved-modules.ts';
+import { exportOfOrrery } from '../../src/scenario/roles/moved-modules.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 it.each(['systems/mixnet/sphinx', 'systems/tunnels/htx'])('docs/%s.md', (page) => {

@@ -3,8 +3,8 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { builtInModel, type BuiltInModelName } from 'orrery/checker';
 import { expect, test } from 'vitest';
-import { entryPoints, exportOfOrrery } from '../../src/scenario/moved-modules.ts';
-import { entrySources } from '../support/entry-sources.ts';
+import { entryPoints, exportOfOrrery } from '../../src/scenario/roles/moved-modules.ts';
+import { entrySources } from '../support/releases/entry-sources.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const entries = entryPoints();

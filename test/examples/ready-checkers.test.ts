@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { timelineLines } from '../../src/kernel/call-timeline.ts';
 import { runScenario } from '../../src/testing/testing.ts';
-import { folderWith } from '../support/programs.ts';
+import { folderWith } from '../support/programs/programs.ts';
 
 test('the set loses a tag unless its nodes gossip', async () => {
   const page = readFileSync('docs/guides/ready-checkers.md', 'utf8');

@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import type { HuntList, Job, RunList, ScenarioList } from '../../src/explorer/api.ts';
-import { ExplorerClient, ringScenario } from '../support/explorer-client.ts';
+import { ExplorerClient, ringScenario } from '../support/explorer/explorer-client.ts';
 
 const client = new ExplorerClient();
 const file = 'scenarios/ring.yaml';

@@ -5,7 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { EventDetail, Job, RunList, RunSummary } from '../../src/explorer/api.ts';
 import { decodeEvents, type EventColumns } from '../../src/explorer/event-columns.ts';
-import { ExplorerClient, ringScenario } from '../support/explorer-client.ts';
+import { ExplorerClient, ringScenario } from '../support/explorer/explorer-client.ts';
 
 const client = new ExplorerClient();
 

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { EventDetail, Job, RunSummary } from '../../src/explorer/api.ts';
 import { decodeEvents, eventSources } from '../../src/explorer/event-columns.ts';
-import { ExplorerClient, ringScenario } from '../support/explorer-client.ts';
+import { ExplorerClient, ringScenario } from '../support/explorer/explorer-client.ts';
 
 const client = new ExplorerClient();
 

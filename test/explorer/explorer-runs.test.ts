@@ -13,9 +13,9 @@ import type {
   ScenarioText,
 } from '../../src/explorer/api.ts';
 import { decodeEvents } from '../../src/explorer/event-columns.ts';
-import { ExplorerClient, ringScenario } from '../support/explorer-client.ts';
-import { forgetful } from '../support/explorer-scenarios.ts';
-import { storeRun } from '../support/stored-run.ts';
+import { ExplorerClient, ringScenario } from '../support/explorer/explorer-client.ts';
+import { forgetful } from '../support/explorer/explorer-scenarios.ts';
+import { storeRun } from '../support/simulations/stored-run.ts';
 
 const client = new ExplorerClient();
 

@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { EventDetail, RunSummary } from '../../src/explorer/api.ts';
 import { serveExplorer } from '../../src/explorer/explorer-server.ts';
 import { Explorer } from '../../src/explorer/explorer.ts';
-import { ExplorerClient, ringScenario, type Asking } from '../support/explorer-client.ts';
-import { storeRun } from '../support/stored-run.ts';
+import { ExplorerClient, ringScenario, type Asking } from '../support/explorer/explorer-client.ts';
+import { storeRun } from '../support/simulations/stored-run.ts';
 
 const client = new ExplorerClient();
 let whole: string;

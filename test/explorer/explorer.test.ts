@@ -16,8 +16,8 @@ import type { TraceRecord } from '../../src/judge/trace-reader.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { eventOrigins } from '../../src/run/folder/event-format.ts';
 import { openRunFolder } from '../../src/run/folder/open.ts';
-import { ExplorerClient, ringScenario } from '../support/explorer-client.ts';
-import { storeRun } from '../support/stored-run.ts';
+import { ExplorerClient, ringScenario } from '../support/explorer/explorer-client.ts';
+import { storeRun } from '../support/simulations/stored-run.ts';
 
 const client = new ExplorerClient();
 const run = 'runs/lossy%2F1';

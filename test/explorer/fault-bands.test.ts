@@ -4,8 +4,8 @@ import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { FaultBand, RunSummary } from '../../src/explorer/api.ts';
 import { byState, crowded } from '../page/many-faults.ts';
-import { ExplorerClient } from '../support/explorer-client.ts';
-import { storeRun } from '../support/stored-run.ts';
+import { ExplorerClient } from '../support/explorer/explorer-client.ts';
+import { storeRun } from '../support/simulations/stored-run.ts';
 
 const client = new ExplorerClient();
 beforeAll(() => client.serve());

@@ -8,9 +8,9 @@ import { ShownPage, type ShownCell } from '../../src/explorer/view-api.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { observationsIn } from '../../src/report/run-tables/reading.ts';
 import { openRunFolder } from '../../src/run/folder/open.ts';
-import { ExplorerClient, ringScenario } from '../support/explorer-client.ts';
-import { forksAndProofs } from '../support/explorer-scenarios.ts';
-import { storeRun } from '../support/stored-run.ts';
+import { ExplorerClient, ringScenario } from '../support/explorer/explorer-client.ts';
+import { forksAndProofs } from '../support/explorer/explorer-scenarios.ts';
+import { storeRun } from '../support/simulations/stored-run.ts';
 
 const client = new ExplorerClient();
 const run = 'runs/forks%2F1';

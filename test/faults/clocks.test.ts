@@ -1,8 +1,8 @@
 /** Two clocks a node: skew, drift and jumps on the wall; timers by the steady one. */
 import { describe, expect, test } from 'vitest';
 import { NodeClock } from '../../src/faults/clocks.ts';
-import { speech, upTo, words } from '../support/puppet.ts';
-import { fault, nodes, simulated, type SimulatedRun } from '../support/sim-world.ts';
+import { speech, upTo, words } from '../support/actors/puppet.ts';
+import { fault, nodes, simulated, type SimulatedRun } from '../support/simulations/sim-world.ts';
 
 const [first, second] = ['puppet-00', 'puppet-01'] as const;
 const ticking = { [first]: { lives: [speech(second, upTo(10), 1_000)] }, [second]: {} };

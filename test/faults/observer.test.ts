@@ -3,7 +3,7 @@ import { runScenario, scenarioOf } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { canBeSaid } from '../../src/analysis/shrink/trials.ts';
 import { tagged } from '../scenario/ready/copies.ts';
-import { resumeAt } from '../support/branch-stage.ts';
+import { resumeAt } from '../support/bugs/branch-stage.ts';
 import { capturePrinted } from '../support/printed.ts';
 
 const base = { ...tagged, limits: { virtualTime: '1s' } };

@@ -16,9 +16,9 @@ import { createRegistry } from '../../src/scenario/registry.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { toYaml } from '../../src/scenario/write.ts';
 import { problemsOf, resolved } from '../scenario/reading.ts';
-import { puppet } from '../support/puppet.ts';
-import { simulated } from '../support/sim-world.ts';
-import { systemsOf } from '../support/systems-of.ts';
+import { puppet } from '../support/actors/puppet.ts';
+import { systemsOf } from '../support/actors/systems-of.ts';
+import { simulated } from '../support/simulations/sim-world.ts';
 
 interface OverheatEffect {
   readonly kind: 'overheat';

@@ -9,8 +9,8 @@ import { actorOf } from '../../src/host/actor.ts';
 import { encodeCommands, Fold } from '../../src/host/fold.ts';
 import type { StepCommand } from '../../src/host/stepper/stepper.ts';
 import type { InputEvent } from '../../src/kernel/contract.ts';
-import { clerk, planted, SteppedAdversary, telling, wrappingOf } from '../support/planted-adversary.ts';
-import { inputOf, stamp } from '../support/planted-role.ts';
+import { clerk, planted, SteppedAdversary, telling, wrappingOf } from '../support/actors/planted-adversary.ts';
+import { inputOf, stamp } from '../support/actors/planted-role.ts';
 
 const start = () => null;
 const page = (number: number): IssuedCommand => send('clerk-01', { kind: 'PageSent', number });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { record } from '../../src/actors/define.ts';
 import { encodeCommands, Fold, foldIncarnation } from '../../src/host/fold.ts';
 import { decode, encode } from '../../src/kernel/codec.ts';
-import { inputOf, reactingRole } from '../support/planted-role.ts';
+import { inputOf, reactingRole } from '../support/actors/planted-role.ts';
 
 const counter = reactingRole(
   ({ context }) => {

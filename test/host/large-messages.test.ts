@@ -2,7 +2,7 @@
 import { Count, protocol, replica, role, Schema } from 'orrery';
 import { actorHarness, runScenario, type ScenarioRun } from 'orrery/testing';
 import { expect, it } from 'vitest';
-import { giver, payloads, taker } from '../support/large-roles.ts';
+import { giver, payloads, taker } from '../support/actors/large-roles.ts';
 import { lowerLimit } from '../support/lower-limit.ts';
 
 const scenario = {

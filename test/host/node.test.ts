@@ -21,8 +21,8 @@ import { seedKey } from '../../src/kernel/draws.ts';
 import { limits } from '../../src/kernel/limits.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { BlobRefSchema, CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
-import { inputOf, roleOf, stamp } from '../support/planted-role.ts';
-import { signerOf } from '../support/signatures.ts';
+import { inputOf, roleOf, stamp } from '../support/actors/planted-role.ts';
+import { signerOf } from '../support/values/signatures.ts';
 
 const protocol = defineProtocol({
   name: 'pages',

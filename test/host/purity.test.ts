@@ -4,7 +4,7 @@ import { actorOf, type ActorStep } from '../../src/host/actor.ts';
 import { stepTwice } from '../../src/host/purity.ts';
 import { InvariantViolation } from '../../src/kernel/assert.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
-import { inputOf, reactingRole, stamp, startedSnapshot, type Reaction } from '../support/planted-role.ts';
+import { inputOf, reactingRole, stamp, startedSnapshot, type Reaction } from '../support/actors/planted-role.ts';
 
 /** Steps a planted role twice over one input. */
 function tryTwice(react: Reaction, context: ValueMap = {}) {

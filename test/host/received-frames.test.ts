@@ -9,8 +9,8 @@ import { seedKey } from '../../src/kernel/draws.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { isSignedBy, type SignedFrame } from '../../src/protocols/signed-frames.ts';
-import { inputOf, reactingRole, stamp } from '../support/planted-role.ts';
-import { publicKeysOf, signedFrame, signerOf, testSeed } from '../support/signatures.ts';
+import { inputOf, reactingRole, stamp } from '../support/actors/planted-role.ts';
+import { publicKeysOf, signedFrame, signerOf, testSeed } from '../support/values/signatures.ts';
 
 const protocol = defineProtocol({
   name: 'oaths',

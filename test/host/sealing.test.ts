@@ -5,8 +5,8 @@ import { defineRole } from '../../src/actors/define.ts';
 import type { Message } from '../../src/kernel/contract.ts';
 import type { SealedMessage } from '../../src/kernel/vault.ts';
 import { actorHarness } from '../../src/testing/actor-harness.ts';
+import { attached, counting, lease, listener, planted, speaker, whispers } from '../support/actors/whispers.ts';
 import { lowerLimit } from '../support/lower-limit.ts';
-import { attached, counting, lease, listener, planted, speaker, whispers } from '../support/whispers.ts';
 
 function whispered(hearing = listener) {
   const [from, to] = [actorHarness(speaker).fire('speak'), actorHarness(hearing)];

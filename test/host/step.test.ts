@@ -5,7 +5,7 @@ import { persistSnapshot, reviveSnapshot, startStep, step } from '../../src/host
 import { InvariantViolation } from '../../src/kernel/assert.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import { limits } from '../../src/kernel/limits.ts';
-import { inputOf, reactingRole, roleOf, stamp, startedSnapshot } from '../support/planted-role.ts';
+import { inputOf, reactingRole, roleOf, stamp, startedSnapshot } from '../support/actors/planted-role.ts';
 
 type Context = { readonly count: number };
 type Event = RoleEvent<{ kind: 'Go' } & Record<string, never>, { readonly type: 'again' }>;

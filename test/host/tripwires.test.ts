@@ -4,7 +4,7 @@ import { chanceAdvice } from '../../src/host/ambient.ts';
 import { step } from '../../src/host/step.ts';
 import { guarded, installTripwires, takeSubject } from '../../src/host/tripwires.ts';
 import { InvariantViolation } from '../../src/kernel/assert.ts';
-import { inputOf, reactingRole, startedSnapshot } from '../support/planted-role.ts';
+import { inputOf, reactingRole, startedSnapshot } from '../support/actors/planted-role.ts';
 
 beforeAll(() => installTripwires());
 

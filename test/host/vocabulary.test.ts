@@ -2,7 +2,7 @@ import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
 import { Vocabulary } from '../../src/host/frames.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
-import { reactingRole } from '../support/planted-role.ts';
+import { reactingRole } from '../support/actors/planted-role.ts';
 
 const shape = {
   about: '',

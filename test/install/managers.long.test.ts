@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { version } from '../../src/platform/version.ts';
 import { packedTarball } from '../end-to-end/deployed/packed-package.ts';
+import { writeFiles } from '../support/releases/signed-release.ts';
 import { sampled } from '../support/sampled.ts';
-import { writeFiles } from '../support/signed-release.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { launcher, managers, nodes, seedTestsOf, shellIn } from './machines.ts';
 

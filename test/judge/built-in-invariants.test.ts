@@ -3,7 +3,7 @@ import { acknowledgedRecordsComeBack, builtInInvariants } from '../../src/judge/
 import { Evaluation } from '../../src/judge/evaluate.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import type { Observation } from '../../src/kernel/properties.ts';
-import { observed } from '../support/observations.ts';
+import { observed } from '../support/simulations/observations.ts';
 
 const node = 'worker-00';
 const acknowledged = (sequence: number, key: string, revision: number, extra: ValueMap = {}) =>

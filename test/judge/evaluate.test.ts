@@ -12,7 +12,7 @@ import {
   type Observation,
   type Property,
 } from '../../src/kernel/properties.ts';
-import { observed } from '../support/observations.ts';
+import { observed } from '../support/simulations/observations.ts';
 
 type Models = { models: { [round: string]: { model: string; node: string; sequence: number; at: number } } };
 

@@ -8,7 +8,13 @@ import {
 } from '../../src/judge/first-difference.ts';
 import { recordKinds, recordsPerSegment } from '../../src/judge/trace-format.ts';
 import { decode, encode } from '../../src/kernel/codec.ts';
-import { manyInputs, readerOf, smallHeader, writeTrace, type PlainRecord } from '../support/memory-trace.ts';
+import {
+  manyInputs,
+  readerOf,
+  smallHeader,
+  writeTrace,
+  type PlainRecord,
+} from '../support/simulations/memory-trace.ts';
 
 const inputs = manyInputs(recordsPerSegment * 3 + 100);
 const { trace } = writeTrace(inputs).files;

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { recordKinds } from '../../src/judge/trace-format.ts';
 import { TraceWriter } from '../../src/judge/trace.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { readerOf, smallHeader } from '../support/memory-trace.ts';
+import { readerOf, smallHeader } from '../support/simulations/memory-trace.ts';
 
 /** Each value comes twice. */
 const valueAt = (index: number): Buffer => Buffer.alloc(20 * 1_048_576, index >> 1);

@@ -9,7 +9,7 @@ import {
   type MeasureComparison,
 } from '../../src/judge/measures.ts';
 import type { Finding } from '../../src/judge/verdict.ts';
-import { observed } from '../support/observations.ts';
+import { observed } from '../support/simulations/observations.ts';
 
 const accuracy = { name: 'accuracy', kind: 'evaluated', field: 'accuracy', roundField: 'round' };
 

@@ -5,9 +5,9 @@ import { recordKinds, recordsPerSegment } from '../../src/judge/trace-format.ts'
 import { TraceWriter, type TraceWriterOptions } from '../../src/judge/trace.ts';
 import { concatBytes, toHex } from '../../src/kernel/bytes.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { manyInputs, readerOf, smallHeader, type PlainRecord } from '../support/memory-trace.ts';
-import { posted, speech, upTo } from '../support/puppet.ts';
-import { simulated } from '../support/sim-world.ts';
+import { posted, speech, upTo } from '../support/actors/puppet.ts';
+import { manyInputs, readerOf, smallHeader, type PlainRecord } from '../support/simulations/memory-trace.ts';
+import { simulated } from '../support/simulations/sim-world.ts';
 
 function written(options: Partial<TraceWriterOptions>, write: (writer: TraceWriter) => unknown) {
   const parts: Uint8Array[] = [];

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { contradiction, parseSegmentTable } from '../../src/judge/segment-table.ts';
 import { recordsPerSegment } from '../../src/judge/trace-format.ts';
-import { manyInputs, readerOf, writeTrace } from '../support/memory-trace.ts';
+import { manyInputs, readerOf, writeTrace } from '../support/simulations/memory-trace.ts';
 
 const { files, tables, hashes } = writeTrace(manyInputs(recordsPerSegment * 2 + 10));
 const table = parseSegmentTable(tables.trace);

@@ -11,7 +11,7 @@ import { TraceReader, type ByteSource } from '../../src/judge/trace-reader.ts';
 import { concatBytes } from '../../src/kernel/bytes.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { manyInputs, readerOf, smallHeader, writeTrace } from '../support/memory-trace.ts';
+import { manyInputs, readerOf, smallHeader, writeTrace } from '../support/simulations/memory-trace.ts';
 
 const { trace } = writeTrace(manyInputs(3)).files;
 const start = readerOf(trace).recordsAt;

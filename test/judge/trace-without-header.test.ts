@@ -4,7 +4,7 @@ import { recordKinds, recordsPerSegment, type TraceHeader } from '../../src/judg
 import { TraceWriter } from '../../src/judge/trace.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { manyInputs, smallHeader, type PlainRecord } from '../support/memory-trace.ts';
+import { manyInputs, smallHeader, type PlainRecord } from '../support/simulations/memory-trace.ts';
 
 const records = manyInputs(recordsPerSegment + 3);
 const otherHeader: TraceHeader = { ...smallHeader, scenario: { name: 'another' } };

@@ -6,7 +6,13 @@ import { TraceWriter } from '../../src/judge/trace.ts';
 import { concatBytes, toHex } from '../../src/kernel/bytes.ts';
 import { decode, encode, type Value } from '../../src/kernel/codec.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { manyInputs, readerOf, smallHeader, writeTrace, type PlainRecord } from '../support/memory-trace.ts';
+import {
+  manyInputs,
+  readerOf,
+  smallHeader,
+  writeTrace,
+  type PlainRecord,
+} from '../support/simulations/memory-trace.ts';
 
 const newWriter = () => new TraceWriter({ header: smallHeader, sha256: sha256Node });
 

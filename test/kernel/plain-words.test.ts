@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { isPrintable, printable, printableJson, printableLines, truncated } from '../../src/kernel/plain-words.ts';
 import { csvOf } from '../../src/report/table.ts';
-import { yamlText } from '../../src/scenario/yaml-text.ts';
+import { yamlText } from '../../src/scenario/text/yaml-text.ts';
 
 /**
  * A terminal's escape, a turn to right-to-left, a line separator, a space without width, half of a pair, C1 controls.

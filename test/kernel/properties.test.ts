@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { factOf, irrelevant, satisfied, unmet, violated } from '../../src/kernel/properties.ts';
-import { observed } from '../support/observations.ts';
+import { observed } from '../support/simulations/observations.ts';
 
 describe('an outcome', () => {
   it('tells whether the antecedent fired, and whether the promise holds', () => {

@@ -54,7 +54,7 @@ export const verbs: Verbs = {
 `,
 
   'test/actors/echo/cases.ts': `/** What the tests of all systems need to know of this one. */
-import type { SystemCases } from '../../support/system-cases.ts';
+import type { SystemCases } from '../../support/actors/system-cases.ts';
 
 export const cases: SystemCases = {
   tour: { text: 'nodes: { echoer: 2 }\\nlimits: { virtualTime: 3s }\\nexpect:', witness: 'echo-heard' },

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, globSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { lineOf, pinnedLines } from '../support/pinned-traces.ts';
+import { lineOf, pinnedLines } from '../support/simulations/pinned-traces.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { echoFiles } from './echo-files.ts';

@@ -6,10 +6,10 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { contrastOf } from '../report/contrast.ts';
-import { carefulRing, forgetful, smallTraining } from '../support/explorer-scenarios.ts';
+import { carefulRing, forgetful, smallTraining } from '../support/explorer/explorer-scenarios.ts';
+import { ExplorerFolder, type ServedExplorer } from '../support/explorer/served-explorer.ts';
+import { hasSwiftShader, swiftShaderFlags } from '../support/learning/swiftshader.ts';
 import { patiently } from '../support/patience.ts';
-import { ExplorerFolder, type ServedExplorer } from '../support/served-explorer.ts';
-import { hasSwiftShader, swiftShaderFlags } from '../support/swiftshader.ts';
 import { drawnTexts } from './drawn-colours.ts';
 
 let folder: ExplorerFolder;

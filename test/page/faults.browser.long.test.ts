@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { axisHeight, laneHeight } from '../../page/diagram/fault-lanes.ts';
 import { chromiumPath, openPage } from '../report/chromium.ts';
-import { ExplorerFolder, openBrowser } from '../support/served-explorer.ts';
+import { ExplorerFolder, openBrowser } from '../support/explorer/served-explorer.ts';
 import { crowded } from './many-faults.ts';
 
 it.skipIf(chromiumPath === undefined)('shows sides and state without scrolling (needs Chromium)', async () => {

@@ -6,8 +6,8 @@ import { join, resolve } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
+import { ExplorerFolder, type ServedExplorer } from '../support/explorer/served-explorer.ts';
 import { patiently } from '../support/patience.ts';
-import { ExplorerFolder, type ServedExplorer } from '../support/served-explorer.ts';
 
 const promise = 'one candidate leads a term';
 const file = 'scenarios/split-brain.yaml';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
+import { ExplorerFolder, type ServedExplorer } from '../support/explorer/served-explorer.ts';
 import { patiently } from '../support/patience.ts';
-import { ExplorerFolder, type ServedExplorer } from '../support/served-explorer.ts';
 
 const phones = readFileSync(new URL('../../scenarios/model-on-phones.yaml', import.meta.url), 'utf8');
 const endless = `name: endless

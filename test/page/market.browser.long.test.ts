@@ -7,8 +7,8 @@ import { serve } from '../apps/market/cli/served-market.ts';
 import { offer } from '../protocols/market/data-leases/test-leases.ts';
 import { TestMarket } from '../protocols/market/test-market.ts';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
+import { ExplorerFolder } from '../support/explorer/served-explorer.ts';
 import { patiently } from '../support/patience.ts';
-import { ExplorerFolder } from '../support/served-explorer.ts';
 
 const small = `name: small
 draws: 3

@@ -5,8 +5,8 @@ import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { counterProject } from '../programs/tools/project.ts';
 import { chromiumPath, openPage } from '../report/chromium.ts';
+import { ExplorerFolder, openBrowser } from '../support/explorer/served-explorer.ts';
 import { patiently } from '../support/patience.ts';
-import { ExplorerFolder, openBrowser } from '../support/served-explorer.ts';
 
 test.skipIf(chromiumPath === undefined)('a log is shown as text, and leads to its steps (needs Chromium)', async () => {
   const folder = new ExplorerFolder({});

@@ -2,9 +2,9 @@
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
-import { forksAndProofs } from '../support/explorer-scenarios.ts';
+import { forksAndProofs } from '../support/explorer/explorer-scenarios.ts';
+import { ExplorerFolder, type ServedExplorer } from '../support/explorer/served-explorer.ts';
 import { patiently } from '../support/patience.ts';
-import { ExplorerFolder, type ServedExplorer } from '../support/served-explorer.ts';
 
 let folder: ExplorerFolder;
 let served: ServedExplorer;

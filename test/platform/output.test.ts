@@ -5,7 +5,7 @@ import type { Value } from '../../src/kernel/codec.ts';
 import { escapedIn } from '../../src/kernel/plain-words.ts';
 import { valueToJson } from '../../src/platform/json-value.ts';
 import { Output } from '../../src/platform/output.ts';
-import { anyValue } from '../support/json-values.ts';
+import { anyValue } from '../support/values/json-values.ts';
 
 const jsonOf = (value: Value): string => Buffer.from(new Output().json(value).take()).toString();
 

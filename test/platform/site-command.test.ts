@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { launchAt } from '../../src/platform/programs/site-command.ts';
+import { launchAt } from '../../src/platform/subprocesses/site-command.ts';
 import { skipWithout } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 

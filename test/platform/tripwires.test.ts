@@ -9,7 +9,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { step } from '../../src/host/step.ts';
 import { InvariantViolation } from '../../src/kernel/assert.ts';
 import { installNodeTripwires } from '../../src/platform/tripwires.ts';
-import { inputOf, reactingRole, startedSnapshot } from '../support/planted-role.ts';
+import { inputOf, reactingRole, startedSnapshot } from '../support/actors/planted-role.ts';
 
 beforeAll(() => {
   installNodeTripwires();

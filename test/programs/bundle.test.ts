@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { findCode } from '../../src/programs/bundle/find.ts';
 import { isModule } from '../../src/programs/bundle/prelude.ts';
 import { programLimits } from '../../src/programs/limits.ts';
-import { folderWith, logOf, runPrograms } from '../support/programs.ts';
+import { folderWith, logOf, runPrograms } from '../support/programs/programs.ts';
 import { printedAlone } from './alone.ts';
 
 type Files = Readonly<Record<string, string>>;

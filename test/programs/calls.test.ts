@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { AnswerReader, type Reading } from '../../src/programs/calls/answer-reader.ts';
 import { runScenario, type ScenarioRun } from '../../src/testing/testing.ts';
-import { folderWith, logOf } from '../support/programs.ts';
+import { folderWith, logOf } from '../support/programs/programs.ts';
 
 const service = `
   import { createServer } from 'node:http';

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { expect, test } from 'vitest';
 import { orrery } from '../end-to-end/orrery-process.ts';
 import { followProgramReadme, type Orrery } from '../support/guided-pages.ts';
-import { folderWith } from '../support/programs.ts';
+import { folderWith } from '../support/programs/programs.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 

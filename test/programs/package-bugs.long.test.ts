@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { runScenario } from '../../src/testing/testing.ts';
 import { orrery } from '../end-to-end/orrery-process.ts';
-import { installPackages, packagesFolder } from '../support/published-packages.ts';
+import { installPackages, packagesFolder } from '../support/programs/published-packages.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { bugs, runForReal, type Bug } from './packages/for-real.ts';

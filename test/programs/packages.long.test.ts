@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { runScenario } from '../../src/testing/testing.ts';
 import { orrery, secondNode, verdictLineOf } from '../end-to-end/orrery-process.ts';
-import { installPackages, packagesFolder } from '../support/published-packages.ts';
+import { installPackages, packagesFolder } from '../support/programs/published-packages.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 beforeAll(installPackages);

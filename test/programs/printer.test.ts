@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { RecordCommand } from '../../src/kernel/contract.ts';
 import { programLimits } from '../../src/programs/limits.ts';
 import { Printer } from '../../src/programs/machine/printer.ts';
-import { runPrograms } from '../support/programs.ts';
+import { runPrograms } from '../support/programs/programs.ts';
 
 function printed(...chunks: (string | Uint8Array)[]): RecordCommand[] {
   const commands: RecordCommand[] = [];

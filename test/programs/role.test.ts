@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { logOf, runPrograms } from '../support/programs.ts';
+import { logOf, runPrograms } from '../support/programs/programs.ts';
 
 const server = `
   import { createServer } from 'node:http';

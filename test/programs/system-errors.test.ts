@@ -1,7 +1,7 @@
 /** What Orrery's own process has met must not show in a program. */
 import { getSystemErrorName } from 'node:util';
 import { expect, test } from 'vitest';
-import { logOf, runPrograms } from '../support/programs.ts';
+import { logOf, runPrograms } from '../support/programs/programs.ts';
 
 test("a program has its system errors after Orrery's own process has named one", async () => {
   expect(getSystemErrorName(-1)).toBeTypeOf('string');

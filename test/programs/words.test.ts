@@ -6,7 +6,7 @@ import { loadScenario } from '../../src/scenario/load.ts';
 import { problemText } from '../../src/scenario/problems.ts';
 import { runScenario, type ScenarioRun } from '../../src/testing/testing.ts';
 import { orreryHere } from '../support/orrery-here.ts';
-import { folderWith, logOf } from '../support/programs.ts';
+import { folderWith, logOf } from '../support/programs/programs.ts';
 
 const orrery = JSON.stringify(join(import.meta.dirname, '../../src/index.ts'));
 const checks = (kind: string): string => `

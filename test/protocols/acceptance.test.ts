@@ -13,8 +13,8 @@ import { acceptanceOf } from '../../src/protocols/acceptance.ts';
 import { CountSchema, NodeIdSchema } from '../../src/protocols/define.ts';
 import { nearMissesOf } from '../../src/testing/hostile-values.ts';
 import { valuesOf } from '../../src/testing/schema-arbitrary.ts';
-import { alteredFrom } from '../support/altered-values.ts';
-import { anySchema, smallSchemas } from '../support/any-schema.ts';
+import { alteredFrom } from '../support/values/altered-values.ts';
+import { anySchema, smallSchemas } from '../support/values/any-schema.ts';
 
 type MessageSchema = Schema.Struct<Schema.Struct.Fields>;
 

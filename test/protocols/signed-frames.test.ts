@@ -8,7 +8,7 @@ import { ed25519Node } from '../../src/platform/ed25519.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { defineMessage } from '../../src/protocols/define.ts';
 import { bytesToSign, isSignedBy, SignedFrameSchema, type SignedFrame } from '../../src/protocols/signed-frames.ts';
-import { publicKeysOf, signedFrame } from '../support/signatures.ts';
+import { publicKeysOf, signedFrame } from '../support/values/signatures.ts';
 
 const statement = {
   from: 'worker-03',

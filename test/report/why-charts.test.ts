@@ -4,7 +4,7 @@ import type { Inevitability } from '../../src/analysis/explain/inevitable.ts';
 import { estimateOfShare } from '../../src/analysis/study/statistics.ts';
 import { recordsOf } from '../../src/report/table.ts';
 import { drawInevitable, drawWhy, inevitableTables, whyTables } from '../../src/report/why-charts.ts';
-import { explained, lentTwice, nothingHeard, subjectOf } from '../support/lease-run.ts';
+import { explained, lentTwice, nothingHeard, subjectOf } from '../support/bugs/lease-run.ts';
 
 describe('the space-time diagram', () => {
   it('has a point a step, an arrow an edge, and the crash until the restart', async () => {

@@ -27,9 +27,9 @@ import { namedRun } from '../../src/run/folder/named-run.ts';
 import { openRunFolder } from '../../src/run/folder/open.ts';
 import { defaultRunPath, latestPath } from '../../src/run/folder/place.ts';
 import { parseVerdictFile, type VerdictFile } from '../../src/run/folder/verdict-file.ts';
-import { manyInputs, smallHeader } from '../support/memory-trace.ts';
-import { observed } from '../support/observations.ts';
 import { skipWithout } from '../support/platform.ts';
+import { manyInputs, smallHeader } from '../support/simulations/memory-trace.ts';
+import { observed } from '../support/simulations/observations.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const measures = [{ name: 'accuracy', kind: 'evaluated', field: 'accuracy', roundField: 'round' }];

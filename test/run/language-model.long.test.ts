@@ -10,7 +10,7 @@ import { trialEnd, TrialRunner } from '../../src/run/trial.ts';
 import { readDataFiles } from '../../src/scenario/data/data-files.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import { file, serve, status } from '../platform/download/file-server.ts';
-import { alterModel, modelProject } from '../support/model-project.ts';
+import { alterModel, modelProject } from '../support/inference/model-project.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 
 /** Less than one block of the tiny model. */

@@ -3,16 +3,16 @@ import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { ValueMap } from '../../src/kernel/codec.ts';
-import { payloads } from '../support/large-roles.ts';
-import { command } from '../support/live-run.ts';
-import { endOf, runInWorld } from '../support/run-in-world.ts';
+import { payloads } from '../support/actors/large-roles.ts';
+import { command } from '../support/live/live-run.ts';
+import { endOf, runInWorld } from '../support/simulations/run-in-world.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 it.each(['sim', 'memory', 'tcp'] as const)(
   'in the world %s they arrive in order, are stored once, and replay',
   async (world) => {
     const place = temporaryFolder();
-    const [file, roles] = [join(place, 'parcels.yaml'), join(import.meta.dirname, '../support/large-roles.ts')];
+    const [file, roles] = [join(place, 'parcels.yaml'), join(import.meta.dirname, '../support/actors/large-roles.ts')];
     const scenario = {
       name: 'parcels',
       draws: 3,

@@ -13,8 +13,8 @@ import { simulateScenario } from '../../src/run/simulate.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import { prepare } from '../../src/scenario/prepare.ts';
 import { writeScenario } from '../end-to-end/scenario-files.ts';
-import { identitiesOf, publicKeysOf } from '../support/signatures.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { identitiesOf, publicKeysOf } from '../support/values/signatures.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const ids = ['witness-00', 'witness-01', 'witness-02'];
@@ -22,7 +22,7 @@ const seed = 5;
 const text = `name: pledges
 about: Witnesses pledge to each other and show the proofs, while some words are changed on their way.
 seed: ${seed}
-roles: { witness: ${JSON.stringify(join(repositoryRoot, 'test/support/witness.ts'))} }
+roles: { witness: ${JSON.stringify(join(repositoryRoot, 'test/support/actors/witness.ts'))} }
 nodes: { witness: 3 }
 network: { profile: lan }
 faults:

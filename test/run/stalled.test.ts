@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { loadAgain } from '../../src/run/stored-scenario.ts';
-import { storeRun } from '../support/stored-run.ts';
+import { storeRun } from '../support/simulations/stored-run.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const noWorkers = `name: no-workers

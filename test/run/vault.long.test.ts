@@ -4,11 +4,11 @@ import { basename, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { EventDetail, Job } from '../../src/explorer/api.ts';
 import { decodeEvents } from '../../src/explorer/event-columns.ts';
-import { ExplorerClient } from '../support/explorer-client.ts';
+import { planted } from '../support/actors/whispers.ts';
+import { ExplorerClient } from '../support/explorer/explorer-client.ts';
 import { orreryHere } from '../support/orrery-here.ts';
-import { filesWith, holdsSecret } from '../support/secret-search.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { planted } from '../support/whispers.ts';
+import { filesWith, holdsSecret } from '../support/values/secret-search.ts';
 
 const scenario = `name: whispers
 draws: 2
@@ -24,7 +24,7 @@ function project(folder = temporaryFolder()): {
   folder: string;
   orrery: (line: string, exitCode?: number) => Promise<string>;
 } {
-  copyFileSync(new URL('../support/whispers.ts', import.meta.url), join(folder, 'whispers.ts'));
+  copyFileSync(new URL('../support/actors/whispers.ts', import.meta.url), join(folder, 'whispers.ts'));
   writeFileSync(join(folder, 'whispers.yaml'), scenario);
   return {
     folder,

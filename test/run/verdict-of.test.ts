@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { reportColumnsMax, reportLinesMax } from '../../src/judge/failure-report.ts';
 import { TrialRunner } from '../../src/run/trial.ts';
 import { reportOf, verdictFileOf } from '../../src/run/verdict-of.ts';
-import { leaseFile, lentTwice, subjectOf, type LeaseRun } from '../support/lease-run.ts';
+import { leaseFile, lentTwice, subjectOf, type LeaseRun } from '../support/bugs/lease-run.ts';
 
 async function screenOf(run: LeaseRun, folder: string | null): Promise<readonly string[]> {
   const { scenario, registry, files } = await subjectOf(run);

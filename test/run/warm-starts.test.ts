@@ -6,7 +6,7 @@ import { IntentWatch } from '../../src/host/intent.ts';
 import { TracedInputs } from '../../src/run/traced-input.ts';
 import { TrialRunner, trialEnd } from '../../src/run/trial.ts';
 import { WarmStarts, type SavedStart } from '../../src/run/warm-starts.ts';
-import { pathOfRole } from '../../src/scenario/program-roles.ts';
+import { pathOfRole } from '../../src/scenario/programs/program-roles.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { toYaml } from '../../src/scenario/write.ts';
@@ -14,7 +14,7 @@ import { Chance } from '../../src/simulator/chance.ts';
 import { SimWorld } from '../../src/simulator/world.ts';
 import { problemsOf, resolved } from '../scenario/reading.ts';
 import { survivors } from '../support/garbage.ts';
-import { seedsFrom } from '../support/shipped-scenarios.ts';
+import { seedsFrom } from '../support/simulations/shipped-scenarios.ts';
 
 const registry = createRegistry(systems);
 const files = new Map<string, Uint8Array>();

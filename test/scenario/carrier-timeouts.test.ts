@@ -7,7 +7,7 @@ import { BlobStore } from '../../src/kernel/blobs.ts';
 import { gunzipData } from '../../src/platform/gunzip.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { valueAt } from '../../src/protocols/idle-keys.ts';
-import { fitTimeouts } from '../../src/scenario/carrier-timeouts.ts';
+import { fitTimeouts } from '../../src/scenario/machines/carrier-timeouts.ts';
 import { prepareSections } from '../../src/scenario/prepare.ts';
 import { toYaml } from '../../src/scenario/write.ts';
 import { prepareRuns, scenarioOf, type ScenarioSource } from '../../src/testing/run-scenario.ts';

@@ -4,8 +4,8 @@
  */
 import { expect, it } from 'vitest';
 import type { Fault } from '../../src/faults/faults.ts';
-import { chaosCounts } from '../support/chaos-draws.ts';
-import { simulate, wideArea } from '../support/simulate.ts';
+import { chaosCounts } from '../support/committee/chaos-draws.ts';
+import { simulate, wideArea } from '../support/simulations/simulate.ts';
 import { resolved } from './reading.ts';
 
 const recoveryUs = 4_000_000;

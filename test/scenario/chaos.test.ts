@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Fault } from '../../src/faults/faults.ts';
 import { chaosKinds, chaosKindsDefault, chaosWords, type ChaosKind } from '../../src/scenario/chaos/words.ts';
-import { faultKind } from '../../src/scenario/fault-kinds.ts';
+import { faultKind } from '../../src/scenario/faults/fault-kinds.ts';
 import { toYaml } from '../../src/scenario/write.ts';
 import { problemsOf, resolved } from './reading.ts';
 import { registry } from './roles.ts';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
 import { formerPaths } from '../../src/scenario/former-paths.ts';
-import { exportOfOrrery, orreryModule } from '../../src/scenario/moved-modules.ts';
-import { sourceRoot } from '../../src/scenario/stored-roles.ts';
+import { exportOfOrrery, orreryModule } from '../../src/scenario/roles/moved-modules.ts';
+import { sourceRoot } from '../../src/scenario/roles/stored-roles.ts';
 import { scenarioFile } from '../../src/terminal/scenario-names.ts';
 
 const addressOf = (path: string): string => pathToFileURL(join(sourceRoot, path)).href;

@@ -97,7 +97,7 @@ it('say what is wrong, where, and what to write', async () => {
   for (const [file, [text]] of Object.entries(cases)) writeFileSync(join(folder, file), text);
   const folderText = JSON.stringify(`${folder}/`);
   const program = `
-    const { importRole } = await import(${JSON.stringify(join(repositoryRoot, 'src/scenario/role-files.ts'))});
+    const { importRole } = await import(${JSON.stringify(join(repositoryRoot, 'src/scenario/roles/role-files.ts'))});
     const said = {};
     for (const file of ${JSON.stringify([...Object.keys(cases), 'Syntax.ts'])}) said[file] = await importRole(${folderText} + file, 'mine');
     console.log(JSON.stringify(said));`;

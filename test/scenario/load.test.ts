@@ -10,7 +10,7 @@ import { loadScenario, withRolesSeenFrom, type LoadRequest } from '../../src/sce
 import { problemText } from '../../src/scenario/problems.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { toYaml } from '../../src/scenario/write.ts';
-import { systemsOf } from '../support/systems-of.ts';
+import { systemsOf } from '../support/actors/systems-of.ts';
 import { baseText, resolved, withFault } from './reading.ts';
 import { registry, roles, training } from './roles.ts';
 

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { orreryModule } from '../../src/scenario/roles/moved-modules.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
@@ -13,10 +14,19 @@ test('a CommonJS file requires a module by its public name and by its former pat
   writeFileSync(
     file,
     `
-    require(${source('scenario/moved-modules.ts')}).findMovedModules();
+    require(${source('scenario/roles/moved-modules.ts')}).findMovedModules();
     const names = ['orrery/checker/frontier', ${source('checker/waiting-states.ts')}];
     process.stdout.write(names.map((name) => require(name) === require(${source('checker/frontier.ts')})).join());
   `,
   );
   expect(execFileSync(process.execPath, [file], { encoding: 'utf8' })).toBe('true,true');
+});
+
+test.each([
+  ['scenario/faults.ts', 'scenario/faults/faults.ts'],
+  ['scenario/programs.ts', 'scenario/subprocesses/programs.ts'],
+  ['scenario/load.ts', 'scenario/load.ts'],
+  ['platform/programs/program-pool.ts', 'platform/subprocesses/program-pool.ts'],
+])('the private module %s is found at %s', (former, present) => {
+  expect(orreryModule(former)).toBe(new URL(`../../src/${present}`, import.meta.url).href);
 });

@@ -5,7 +5,7 @@ import { loadScenario } from '../../src/scenario/load.ts';
 import { isUnloaded, loadSystems } from '../../src/scenario/needed-systems.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { systemsOnDemand as onDemand } from '../../src/scenario/systems-on-demand.ts';
-import { scenarioFiles } from '../support/shipped-scenarios.ts';
+import { scenarioFiles } from '../support/simulations/shipped-scenarios.ts';
 
 const isLoaded = (system: (typeof systems)[number]): boolean => !isUnloaded(system);
 

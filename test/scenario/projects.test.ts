@@ -3,13 +3,13 @@ import { appendFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { assert, expect, onTestFinished, test, vi } from 'vitest';
 import { tell } from '../../src/analysis/shrink/tell.ts';
-import { choosePython } from '../../src/platform/programs/program-environment.ts';
+import { choosePython } from '../../src/platform/subprocesses/program-environment.ts';
 import { findScenarios } from '../../src/scenario/find-scenarios.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
-import { isOwnRun, rememberOwnRun } from '../../src/scenario/own-runs.ts';
+import { isOwnRun, rememberOwnRun } from '../../src/scenario/subprocesses/own-runs.ts';
 import { systemsOnDemand } from '../../src/scenario/systems-on-demand.ts';
 import { scenarioFile } from '../../src/terminal/scenario-names.ts';
-import { writeFlowerProject } from '../support/flower-project.ts';
+import { writeFlowerProject } from '../support/learning/flower-project.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const newProject = (): string => writeFlowerProject(temporaryFolder());

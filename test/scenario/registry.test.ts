@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { defineRole } from '../../src/actors/define.ts';
 import { defineProtocol } from '../../src/protocols/define.ts';
 import { createRegistry, RegistryClash, vocabularyOf } from '../../src/scenario/registry.ts';
-import { systemsOf } from '../support/systems-of.ts';
+import { systemsOf } from '../support/actors/systems-of.ts';
 import { registry, roles, training } from './roles.ts';
 
 const worker = roles.find(({ name }) => name === 'worker')!;

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../src/kernel/bytes.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { importKnownRole, importRole, roleFileDigest } from '../../src/scenario/role-files.ts';
+import { importKnownRole, importRole, roleFileDigest } from '../../src/scenario/roles/role-files.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const registerFile = fileURLToPath(new URL('../../examples/single-copy-register.ts', import.meta.url));

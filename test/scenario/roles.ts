@@ -8,7 +8,7 @@ import { irrelevant, type Property, type PropertyKind } from '../../src/kernel/p
 import { defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { DurationUs, Share, withDefault } from '../../src/protocols/quantities.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
-import { systemsOf } from '../support/systems-of.ts';
+import { systemsOf } from '../support/actors/systems-of.ts';
 
 function property(name: string, kind: PropertyKind): Property {
   return { name, kind, watches: ['round-opened'], start: () => null, observe: () => irrelevant };

@@ -3,7 +3,7 @@ import * as AST from 'effect/SchemaAST';
 import { expect, test } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
-import { keysOf } from '../../src/scenario/schema-problems.ts';
+import { keysOf } from '../../src/scenario/text/schema-problems.ts';
 import { scenarioSchema } from '../../src/scenario/words.ts';
 import { scenarioOf } from '../../src/testing/run-scenario.ts';
 import { idleCases } from './idle-key-cases.ts';

@@ -9,7 +9,7 @@ import {
   storedRolesAt,
   unchangedOriginal,
   type RoleCopies,
-} from '../../src/scenario/stored-roles.ts';
+} from '../../src/scenario/roles/stored-roles.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 function write(folder: string, files: Readonly<Record<string, string>>): void {

@@ -4,7 +4,7 @@
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { portableYaml } from '../../src/deploy/portable-yaml.ts';
-import { yamlText } from '../../src/scenario/yaml-text.ts';
+import { yamlText } from '../../src/scenario/text/yaml-text.ts';
 
 /** The long piece matters: the library changes its style at 40 characters. */
 const pieces = [' ', '\n', '\t', 'x'.repeat(40)];

@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import { builtinAdversaries } from '../../src/actors/adversaries/registry.ts';
 import { sweep } from '../support/sampled.ts';
-import { breakingScenarioFiles, seedsFrom, verdictOf } from '../support/shipped-scenarios.ts';
+import { breakingScenarioFiles, seedsFrom, verdictOf } from '../support/simulations/shipped-scenarios.ts';
 
 const gradients = 'scenarios/byzantine-gradients.yaml';
 const control = 'scenarios/byzantine-gradients-mean.yaml';

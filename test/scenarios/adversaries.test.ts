@@ -12,8 +12,7 @@ import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { execute, type Execution } from '../../src/run/execute.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
-import { breakingScenarioFiles, faithfulScenarioFiles, seedsFrom, verdictOf } from '../support/shipped-scenarios.ts';
-import { simulate, type Simulated, type Simulation } from '../support/simulate.ts';
+import { wrapped } from '../support/actors/wrapped-nodes.ts';
 import {
   attendances,
   committeeOfFive,
@@ -22,8 +21,14 @@ import {
   expectPassing,
   ids,
   namesIn,
-} from '../support/training-stories.ts';
-import { wrapped } from '../support/wrapped-nodes.ts';
+} from '../support/learning/training-stories.ts';
+import {
+  breakingScenarioFiles,
+  faithfulScenarioFiles,
+  seedsFrom,
+  verdictOf,
+} from '../support/simulations/shipped-scenarios.ts';
+import { simulate, type Simulated, type Simulation } from '../support/simulations/simulate.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const gradients = 'scenarios/byzantine-gradients.yaml';

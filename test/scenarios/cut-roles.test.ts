@@ -1,10 +1,10 @@
 /** In every system, a node loses its links to one role while all other links stay. `--all` runs every cut. */
 import { afterAll, describe, expect, test } from 'vitest';
-import { stopIdlePrograms } from '../../src/platform/programs/program-pool.ts';
-import { cutsOf, runCut } from '../support/cut-runs.ts';
+import { stopIdlePrograms } from '../../src/platform/subprocesses/program-pool.ts';
+import { adviceOnRoles, systemCases } from '../support/actors/system-cases.ts';
+import { cutsOf, runCut } from '../support/networks/cut-runs.ts';
 import { needs } from '../support/python.ts';
 import { sampled } from '../support/sampled.ts';
-import { adviceOnRoles, systemCases } from '../support/system-cases.ts';
 
 const cutNetworks = systemCases.flatMap(({ cuts = [], pythonModule }) => cuts.map((cut) => ({ ...cut, pythonModule })));
 

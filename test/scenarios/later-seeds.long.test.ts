@@ -3,9 +3,9 @@
  * test/scenarios.test.ts. Each scenario has the same budget, so one of many events runs fewer of them.
  */
 import { describe, expect, test } from 'vitest';
-import { pinnedLines } from '../support/pinned-traces.ts';
 import { sweep } from '../support/sampled.ts';
-import { faithfulScenarioFiles, seedsFrom, verdictOf } from '../support/shipped-scenarios.ts';
+import { pinnedLines } from '../support/simulations/pinned-traces.ts';
+import { faithfulScenarioFiles, seedsFrom, verdictOf } from '../support/simulations/shipped-scenarios.ts';
 
 const eventsPerSecond = 5_000;
 const pins = pinnedLines();

@@ -1,7 +1,7 @@
 /** Training between simulated peers, with chaos, and with real cryptography under both handshakes. */
 import { expect, test } from 'vitest';
 import { runScenario } from '../../src/testing/run-scenario.ts';
-import { seedsFrom, verdictOf } from '../support/shipped-scenarios.ts';
+import { seedsFrom, verdictOf } from '../support/simulations/shipped-scenarios.ts';
 
 const shipped = 'scenarios/peers-train.yaml';
 const chaos = 'scenarios/peer-work-chaos.yaml';

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { runScenario } from '../../src/testing/run-scenario.ts';
-import { largeScenario, verdictOf } from '../support/shipped-scenarios.ts';
+import { largeScenario, verdictOf } from '../support/simulations/shipped-scenarios.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 it('ten thousand clients keep their promises', async () => {

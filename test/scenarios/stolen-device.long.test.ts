@@ -8,7 +8,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Fault } from '../../src/faults/faults.ts';
 import type * as Ratchets from '../../src/protocols/peers/chat/ratchet.ts';
 import { orreryHere } from '../support/orrery-here.ts';
-import { simulate } from '../support/simulate.ts';
+import { simulate } from '../support/simulations/simulate.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const planted = vi.hoisted(() => ({ keepsOldKeys: false }));

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { sampled } from '../support/sampled.ts';
-import { faithfulScenarioFiles, hasSurrogate, verdictOf } from '../support/shipped-scenarios.ts';
+import { faithfulScenarioFiles, hasSurrogate, verdictOf } from '../support/simulations/shipped-scenarios.ts';
 
 // Those with a trainer process need Python: test/compute/python-trainers.long.test.ts runs them. For those without a
 // surrogate, test/scenarios.test.ts makes this very run.

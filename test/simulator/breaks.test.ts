@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { said, speech, upTo, words, type Part } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
+import { said, speech, upTo, words, type Part } from '../support/actors/puppet.ts';
+import { contentOf, fault, nodes, simulated, SimulatedRun, type Setting } from '../support/simulations/sim-world.ts';
 
 const talker = 'puppet-00';
 const listener = 'puppet-01';

@@ -7,7 +7,7 @@ import { SimCarriage } from '../../src/simulator/carriage.ts';
 import { runScenario, scenarioOf } from '../../src/testing/testing.ts';
 import courier from '../support/carriage/courier.ts';
 import { orreryHere } from '../support/orrery-here.ts';
-import { runInWorld } from '../support/run-in-world.ts';
+import { runInWorld } from '../support/simulations/run-in-world.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const talk = resolve('test/support/carriage/talk.yaml');

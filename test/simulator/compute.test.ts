@@ -5,9 +5,9 @@ import { TaskCache } from '../../src/compute/task-cache.ts';
 import type { TaskRunner } from '../../src/host/task-runner.ts';
 import { BlobStore } from '../../src/kernel/blobs.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
-import { LateRunner } from '../support/late-runner.ts';
-import { doubling, speech, upTo } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
+import { doubling, speech, upTo } from '../support/actors/puppet.ts';
+import { LateRunner } from '../support/simulations/late-runner.ts';
+import { contentOf, fault, nodes, simulated, SimulatedRun, type Setting } from '../support/simulations/sim-world.ts';
 
 const [first, second] = ['puppet-00', 'puppet-01'] as const;
 const compute = (key: string, value: number, work = 500_000) => ({

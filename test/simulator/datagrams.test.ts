@@ -1,7 +1,7 @@
 /** Datagrams: loss, doubling, overtaking, alteration, the MTU; and what faults make of them. */
 import { describe, expect, test } from 'vitest';
-import { posted, speech, upTo, words } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated, type Setting } from '../support/sim-world.ts';
+import { posted, speech, upTo, words } from '../support/actors/puppet.ts';
+import { contentOf, fault, nodes, simulated, type Setting } from '../support/simulations/sim-world.ts';
 
 const sender = 'puppet-00';
 const receiver = 'puppet-01';

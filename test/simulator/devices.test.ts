@@ -5,10 +5,10 @@ import { expect, it } from 'vitest';
 import { compute, send } from '../../src/actors/define.ts';
 import type { DeviceModel } from '../../src/faults/device-model.ts';
 import { plainDevice, type DeviceReading } from '../../src/kernel/device.ts';
-import { radioWords, resolveRadio } from '../../src/scenario/radio.ts';
+import { radioWords, resolveRadio } from '../../src/scenario/machines/radio.ts';
 import type { DeviceUse } from '../../src/simulator/device.ts';
-import { configOf, doubling, puppet, said, upTo, type Part } from '../support/puppet.ts';
-import { fault, nodes, simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
+import { configOf, doubling, puppet, said, upTo, type Part } from '../support/actors/puppet.ts';
+import { fault, nodes, simulated, SimulatedRun, type Setting } from '../support/simulations/sim-world.ts';
 
 const [a, b] = ['puppet-00', 'puppet-01'];
 const bare: DeviceModel = {

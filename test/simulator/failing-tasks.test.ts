@@ -2,8 +2,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Fault } from '../../src/faults/faults.ts';
-import { upTo } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated, type SimulatedRun } from '../support/sim-world.ts';
+import { upTo } from '../support/actors/puppet.ts';
+import { contentOf, fault, nodes, simulated, type SimulatedRun } from '../support/simulations/sim-world.ts';
 
 const [first, second] = ['puppet-00', 'puppet-01'] as const;
 const compute = (key: string, value = 1) => ({

@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import type { IssuedCommand } from '../../src/actors/define.ts';
 import type { Trigger } from '../../src/faults/faults.ts';
-import { said, speech, upTo, words } from '../support/puppet.ts';
-import { fault, nodes, simulated } from '../support/sim-world.ts';
+import { said, speech, upTo, words } from '../support/actors/puppet.ts';
+import { fault, nodes, simulated } from '../support/simulations/sim-world.ts';
 
 const [first, second, third] = ['puppet-00', 'puppet-01', 'puppet-02'] as const;
 const mark = (kind: string, data: Record<string, number> = {}): IssuedCommand => ({ type: 'record', kind, data });

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { floodKinds } from '../../src/faults/kinds/flood.ts';
-import { onlyFlood, serviceOf } from '../support/flooded-runs.ts';
+import { onlyFlood, serviceOf } from '../support/live/flooded-runs.ts';
 
 const seeds = fc.integer({ min: 1, max: 1e6 });
 

@@ -2,8 +2,8 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Fault } from '../../src/faults/faults.ts';
 import { floodKinds } from '../../src/faults/kinds/flood.ts';
-import { serviceOf } from '../support/flooded-runs.ts';
-import { simulate } from '../support/simulate.ts';
+import { serviceOf } from '../support/live/flooded-runs.ts';
+import { simulate } from '../support/simulations/simulate.ts';
 
 describe('all ten floods at once', () => {
   it('leave honest peers 95 % of their service, and less than half without the guard', async () => {

@@ -8,9 +8,9 @@ import { describe, expect, test } from 'vitest';
 import { ringMember, ringProtocol, ringStarter } from '../../examples/ring/ring.ts';
 import type { NodeSpecification } from '../../src/host/node.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
-import { identifiedInputs, type IdentifiedInput } from '../support/identities.ts';
-import { posted, protocols, said, speech, upTo } from '../support/puppet.ts';
-import { fault, nodes, simulated, type Setting, type SimulatedRun } from '../support/sim-world.ts';
+import { posted, protocols, said, speech, upTo } from '../support/actors/puppet.ts';
+import { identifiedInputs, type IdentifiedInput } from '../support/simulations/identities.ts';
+import { fault, nodes, simulated, type Setting, type SimulatedRun } from '../support/simulations/sim-world.ts';
 
 const seed = 5;
 const members = [makeNodeId('ring-starter', 0), ...upTo(4).map((index) => makeNodeId('ring-member', index))];

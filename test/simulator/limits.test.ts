@@ -5,8 +5,8 @@ import { act, defineRole, roleSetup, type RoleDefinition } from '../../src/actor
 import { TimerTable } from '../../src/host/timers.ts';
 import { InvariantViolation } from '../../src/kernel/assert.ts';
 import { limits } from '../../src/kernel/limits.ts';
-import { speech, upTo, type Part } from '../support/puppet.ts';
-import { simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
+import { speech, upTo, type Part } from '../support/actors/puppet.ts';
+import { simulated, SimulatedRun, type Setting } from '../support/simulations/sim-world.ts';
 
 const first = 'puppet-00';
 

@@ -1,8 +1,8 @@
 /** Wires: transmission delay apart from latency, queues at both ends, slow links, regions. */
 import { describe, expect, test } from 'vitest';
 import type { Latency } from '../../src/faults/environment.ts';
-import { said, sang, speech, upTo, words, type Part, type Word } from '../support/puppet.ts';
-import { fault, nodes, simulated } from '../support/sim-world.ts';
+import { said, sang, speech, upTo, words, type Part, type Word } from '../support/actors/puppet.ts';
+import { fault, nodes, simulated } from '../support/simulations/sim-world.ts';
 
 const [first, second, third] = ['puppet-00', 'puppet-01', 'puppet-02'] as const;
 const big = (number: number): Word => said(number, 'x'.repeat(10_000 - 120));

@@ -1,8 +1,8 @@
 /** Lives of nodes: pauses, slow processors, mailboxes, deaths and restarts. */
 import { describe, expect, test } from 'vitest';
 import { limits } from '../../src/kernel/limits.ts';
-import { posted, said, speech, upTo, words } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated, type SimulatedRun } from '../support/sim-world.ts';
+import { posted, said, speech, upTo, words } from '../support/actors/puppet.ts';
+import { contentOf, fault, nodes, simulated, type SimulatedRun } from '../support/simulations/sim-world.ts';
 
 const [first, second] = ['puppet-00', 'puppet-01'] as const;
 const ticks = (run: SimulatedRun, node: string) =>

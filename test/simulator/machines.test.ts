@@ -1,5 +1,5 @@
-import { join } from 'node:path';
 /** The nodes of a machine share its fate, clock, region and device, and no link is between them. */
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { canBeSaid } from '../../src/analysis/shrink/trials.ts';
 import type { Observation } from '../../src/kernel/properties.ts';

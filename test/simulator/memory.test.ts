@@ -8,8 +8,8 @@ import { Destinations } from '../../src/host/destinations.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
 import { collectGarbage } from '../../src/platform/memory.ts';
 import { Chance } from '../../src/simulator/chance.ts';
-import { speech, upTo } from '../support/puppet.ts';
-import { fault, nodes, simulated } from '../support/sim-world.ts';
+import { speech, upTo } from '../support/actors/puppet.ts';
+import { fault, nodes, simulated } from '../support/simulations/sim-world.ts';
 
 function heapBytes(): number {
   collectGarbage();

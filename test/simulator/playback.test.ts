@@ -4,8 +4,8 @@
 import { expect, test } from 'vitest';
 import type { InputEvent } from '../../src/kernel/contract.ts';
 import { sourceOfTimer, type RecordedInput, type RecordedLife, type Recording } from '../../src/simulator/recording.ts';
-import { words } from '../support/puppet.ts';
-import { fault, nodes, simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
+import { words } from '../support/actors/puppet.ts';
+import { fault, nodes, simulated, SimulatedRun, type Setting } from '../support/simulations/sim-world.ts';
 
 const [a, b] = ['puppet-00', 'puppet-01'] as const;
 const nextStep = 'xstate.after.nextStep.puppet.acting';

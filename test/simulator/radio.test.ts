@@ -9,12 +9,12 @@ import { phone } from '../../src/actors/mesh/phone.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
 import { liveRefusals } from '../../src/scenario/live-refusals.ts';
-import { radioWords, resolveRadio } from '../../src/scenario/radio.ts';
+import { radioWords, resolveRadio } from '../../src/scenario/machines/radio.ts';
 import { toYaml } from '../../src/scenario/write.ts';
 import { firstLeg, Grid, nextLeg, positionOn, squaredDistance } from '../../src/simulator/movement.ts';
 import { scenarioOf } from '../../src/testing/run-scenario.ts';
-import { posted, upTo } from '../support/puppet.ts';
-import { fault, nodes, simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
+import { posted, upTo } from '../support/actors/puppet.ts';
+import { fault, nodes, simulated, SimulatedRun, type Setting } from '../support/simulations/sim-world.ts';
 
 const radioOf = (words: typeof radioWords.Encoded) =>
   resolveRadio(Schema.decodeSync(radioWords)(words), (_, message) => expect.unreachable(message));

@@ -1,8 +1,8 @@
 /** The world is a value: checkpoints, restores and slices leave no mark on the trace. */
 import { fc } from '@fast-check/vitest';
 import { describe, expect, test } from 'vitest';
-import { posted, sang, speech, upTo, words, type Part } from '../support/puppet.ts';
-import { fault, nodes, simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
+import { posted, sang, speech, upTo, words, type Part } from '../support/actors/puppet.ts';
+import { fault, nodes, simulated, SimulatedRun, type Setting } from '../support/simulations/sim-world.ts';
 
 const [a, b, c, lead] = ['puppet-00', 'puppet-01', 'puppet-02', 'lead-00'] as const;
 

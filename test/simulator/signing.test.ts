@@ -11,9 +11,9 @@ import { sha256Node } from '../../src/platform/sha256.ts';
 import { isSignedBy, type SignedFrame } from '../../src/protocols/signed-frames.ts';
 import { TracedInputs } from '../../src/run/traced-input.ts';
 import { RememberingSigner } from '../../src/simulator/signing.ts';
-import { identitiesOf, publicKeysOf } from '../support/signatures.ts';
-import { fault, nodes, simulated, SimulatedRun, type Given, type Setting } from '../support/sim-world.ts';
-import { pledgeRounds, witnesses } from '../support/witness.ts';
+import { pledgeRounds, witnesses } from '../support/actors/witness.ts';
+import { fault, nodes, simulated, SimulatedRun, type Given, type Setting } from '../support/simulations/sim-world.ts';
+import { identitiesOf, publicKeysOf } from '../support/values/signatures.ts';
 
 const seed = 1;
 const others = witnesses(3, identitiesOf(seed));

@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import type { IssuedCommand } from '../../src/actors/define.ts';
 import type { Fault } from '../../src/faults/faults.ts';
-import { said, speech, upTo, words, type Step } from '../support/puppet.ts';
-import { simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
+import { said, speech, upTo, words, type Step } from '../support/actors/puppet.ts';
+import { simulated, SimulatedRun, type Setting } from '../support/simulations/sim-world.ts';
 
 const stalledAfterUs = 10_000_000;
 const lead = 'lead-00';

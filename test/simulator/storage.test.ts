@@ -6,9 +6,16 @@ import { acknowledgedRecordsComeBack, deadNodesAcknowledgeNothing } from '../../
 import type { Value } from '../../src/kernel/codec.ts';
 import { limits } from '../../src/kernel/limits.ts';
 import { Disk } from '../../src/simulator/storage.ts';
+import { upTo, type Part, type Step } from '../support/actors/puppet.ts';
 import { lowerLimit } from '../support/lower-limit.ts';
-import { upTo, type Part, type Step } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated, type Setting, type SimulatedRun } from '../support/sim-world.ts';
+import {
+  contentOf,
+  fault,
+  nodes,
+  simulated,
+  type Setting,
+  type SimulatedRun,
+} from '../support/simulations/sim-world.ts';
 
 const keeper = 'puppet-00';
 const save = (key: string, value: Value, ticket = '') => ({ type: 'save' as const, key, value, ticket });

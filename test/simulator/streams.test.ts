@@ -2,8 +2,8 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, test } from 'vitest';
 import { limits } from '../../src/kernel/limits.ts';
-import { sang, said, speech, upTo, words } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated } from '../support/sim-world.ts';
+import { sang, said, speech, upTo, words } from '../support/actors/puppet.ts';
+import { contentOf, fault, nodes, simulated } from '../support/simulations/sim-world.ts';
 
 const talker = 'puppet-00';
 const listener = 'puppet-01';

@@ -10,11 +10,11 @@ import type { Tap } from '../../src/actors/adversaries/define.ts';
 import type { OptionValues } from '../../src/actors/adversaries/options.ts';
 import type { InputEvent } from '../../src/kernel/contract.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
-import { planted, wrappingOf } from '../support/planted-adversary.ts';
-import { configOf, puppet, sang, speech, upTo, words, type Part } from '../support/puppet.ts';
-import { contentOf, fault, nodes, simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
-import { simulate, type Simulation } from '../support/simulate.ts';
-import { wrapped } from '../support/wrapped-nodes.ts';
+import { planted, wrappingOf } from '../support/actors/planted-adversary.ts';
+import { configOf, puppet, sang, speech, upTo, words, type Part } from '../support/actors/puppet.ts';
+import { wrapped } from '../support/actors/wrapped-nodes.ts';
+import { contentOf, fault, nodes, simulated, SimulatedRun, type Setting } from '../support/simulations/sim-world.ts';
+import { simulate, type Simulation } from '../support/simulations/simulate.ts';
 
 const [a, b, c, liar, fellow] = ['puppet-00', 'puppet-01', 'puppet-02', 'puppet-03', 'puppet-04'] as const;
 /** Says three things to another, one to itself, and sings to the other. */

@@ -4,8 +4,8 @@ import { twins } from '../../src/actors/adversaries/twins.ts';
 import { act, defineRole, roleSetup, save, vault, type RoleEvent } from '../../src/actors/define.ts';
 import type { DiskFault, Fault } from '../../src/faults/faults.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
-import { contentOf, fault, nodes, simulated, SimulatedRun, type Setting } from '../support/sim-world.ts';
-import { lease, listener, speaker } from '../support/whispers.ts';
+import { lease, listener, speaker } from '../support/actors/whispers.ts';
+import { contentOf, fault, nodes, simulated, SimulatedRun, type Setting } from '../support/simulations/sim-world.ts';
 
 const [from, to] = ['speaker-00', 'listener-00'];
 const others = [

@@ -3,6 +3,6 @@
  * vitest.config.ts do in the others.
  */
 import { registerHooks } from 'node:module';
-import { entrySources } from './entry-sources.ts';
+import { entrySources } from './releases/entry-sources.ts';
 
 registerHooks({ resolve: (specifier, context, next) => next(entrySources.get(specifier) ?? specifier, context) });

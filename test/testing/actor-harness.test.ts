@@ -14,7 +14,7 @@ import { worker } from '../../src/actors/learning/worker.ts';
 import { choose } from '../../src/kernel/draws.ts';
 import { actorHarness } from '../../src/testing/actor-harness.ts';
 import { literalText } from '../../src/testing/input-script.ts';
-import { roleOf } from '../support/planted-role.ts';
+import { roleOf } from '../support/actors/planted-role.ts';
 
 const client = 'counter-client-00';
 const asked = (request: number, life = 0) => ({ kind: 'IncrementAsked', life, request });

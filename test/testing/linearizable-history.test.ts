@@ -8,7 +8,7 @@ import {
   registersSpecification,
   type Access,
   type TimedOperation,
-} from '../support/timed-history.ts';
+} from '../support/simulations/timed-history.ts';
 
 type Event = HistoryEvent<Access, number>;
 const invoke = (client: string, operation: Access): Event => ({ kind: 'invoke', client, operation });

@@ -8,7 +8,7 @@ import { CountSchema, defineMessage, defineProtocol, DigestSchema, NodeIdSchema 
 import { nearMissesOf } from '../../src/testing/hostile-values.ts';
 import { hostileMessagesOf, messagesOf } from '../../src/testing/message-arbitrary.ts';
 import { valuesOf } from '../../src/testing/schema-arbitrary.ts';
-import { Reading, TreeSchema, type Tree } from '../support/any-schema.ts';
+import { Reading, TreeSchema, type Tree } from '../support/values/any-schema.ts';
 
 const schemas: Readonly<Record<string, Schema.Top>> = {
   text: Schema.String.check(Schema.isMinLength(2), Schema.isMaxLength(4)),

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { always, protocol, role } from 'orrery';
 import { expect, test } from 'vitest';
 import { assertSearch, runScenario, searchScenario } from '../../src/testing/testing.ts';
-import { seatScenario, writeSeatProject } from '../support/seat-project.ts';
+import { seatScenario, writeSeatProject } from '../support/bugs/seat-project.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 test('a failure comes as a scenario with the same trace, which an assertion writes', async () => {

@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import { fingerprintsOf } from '../../src/apps/tunnels/capture/fingerprints.ts';
 import { readFlows } from '../../src/apps/tunnels/capture/flows.ts';
-import { browserBytes, pcapOf, tcpConnection, type Timed } from '../../test/support/made-captures.ts';
+import { browserBytes, pcapOf, tcpConnection, type Timed } from '../../test/support/tunnels/made-captures.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 

@@ -1,5 +1,5 @@
 /** The examples that benchmarks run. They import `orrery` by name, which needs the hook before they are loaded. */
-import { findMovedModules } from '../../src/scenario/moved-modules.ts';
+import { findMovedModules } from '../../src/scenario/roles/moved-modules.ts';
 
 findMovedModules();
 

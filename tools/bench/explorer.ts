@@ -4,8 +4,8 @@
  * In Chromium without a graphics processor, so the processor draws every pixel.
  */
 import type { Page } from 'playwright-core';
-import { carefulRing } from '../../test/support/explorer-scenarios.ts';
-import { ExplorerFolder, openBrowser } from '../../test/support/served-explorer.ts';
+import { carefulRing } from '../../test/support/explorer/explorer-scenarios.ts';
+import { ExplorerFolder, openBrowser } from '../../test/support/explorer/served-explorer.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 

@@ -6,8 +6,8 @@
 import { cpSync, globSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { canaries, canaryPath } from '../../test/support/canaries.ts';
-import { publishedBugs, smallBugs, type PublishedBug } from '../../test/support/published-bugs.ts';
+import { canaries, canaryPath } from '../../test/support/bugs/canaries.ts';
+import { publishedBugs, smallBugs, type PublishedBug } from '../../test/support/bugs/published-bugs.ts';
 import { inTemporaryFolder } from './commands.ts';
 import type { Figure } from './figure.ts';
 import { measureTree } from './process-tree.ts';

@@ -8,8 +8,8 @@
  * listener gets only the load of strangers. It needs Linux, for source addresses in 127.0.0.0/8.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { loadsOfListeners, openFloodedListener, type Client } from '../../test/support/flooded-listener.ts';
-import type { ListenerName } from '../../test/support/flooding-program.ts';
+import { loadsOfListeners, openFloodedListener, type Client } from '../../test/support/live/flooded-listener.ts';
+import type { ListenerName } from '../../test/support/live/flooding-program.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { openModel } from '../../src/apps/inference/language-models/open-model.ts';
 import { precisions } from '../../src/ml/transformer/shape.ts';
-import { agreementOf, realModels, referenceOf } from '../../test/support/reference-logits.ts';
+import { agreementOf, realModels, referenceOf } from '../../test/support/inference/reference-logits.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 

@@ -7,7 +7,7 @@ import { resolve } from 'node:path';
 import type OpenAI from 'openai';
 import { openModel } from '../../src/apps/inference/language-models/open-model.ts';
 import { layerCount, layerFlops, type Precision } from '../../src/ml/transformer/shape.ts';
-import { LayerCluster, outputOf, serverAt, type ClusterPlan } from '../../test/support/layer-cluster.ts';
+import { LayerCluster, outputOf, serverAt, type ClusterPlan } from '../../test/support/inference/layer-cluster.ts';
 import { inTemporaryFolder } from './commands.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';

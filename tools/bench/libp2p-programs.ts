@@ -1,7 +1,7 @@
 /** Sixteen unmodified peers of js-libp2p as simulated programs, under a partition and crashes. */
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { installPackages, packagesFolder } from '../../test/support/published-packages.ts';
+import { installPackages, packagesFolder } from '../../test/support/programs/published-packages.ts';
 import type { Figure } from './figure.ts';
 import { scenarioRun } from './scenario-runs.ts';
 import { spreadOf } from './spread.ts';

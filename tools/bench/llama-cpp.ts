@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { precisions, type Precision, type TransformerShape } from '../../src/ml/transformer/shape.ts';
 import { Transformer } from '../../src/ml/transformer/transformer.ts';
-import { randomLayer, randomTensors } from '../../test/support/random-transformer.ts';
+import { randomLayer, randomTensors } from '../../test/support/inference/random-transformer.ts';
 import type { Figure } from './figure.ts';
 import { writeGguf } from './gguf.ts';
 import { spreadOf } from './spread.ts';

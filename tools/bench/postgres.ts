@@ -1,7 +1,7 @@
 /** What a run with a PostgreSQL node costs: two servers on `pg` take 100 calls, under faults of the usual kinds. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { installPackages, packagesFolder } from '../../test/support/published-packages.ts';
+import { installPackages, packagesFolder } from '../../test/support/programs/published-packages.ts';
 import { inTemporaryFolder, launcher } from './commands.ts';
 import type { Figure } from './figure.ts';
 import { measureTree, type MeasuredCommand } from './process-tree.ts';

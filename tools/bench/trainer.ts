@@ -13,9 +13,9 @@ import type { ProgramAnswer } from '../../src/kernel/programs.ts';
 import { trainTask } from '../../src/ml/tasks/training-tasks.ts';
 import { initializeRequest, trainByProcess } from '../../src/ml/training/trainer-calls.ts';
 import { temporaryPlace } from '../../src/platform/guard.ts';
-import { AnswersInFolder } from '../../src/platform/programs/kept-answers.ts';
-import { ProgramPool } from '../../src/platform/programs/program-pool.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
+import { AnswersInFolder } from '../../src/platform/subprocesses/kept-answers.ts';
+import { ProgramPool } from '../../src/platform/subprocesses/program-pool.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 

@@ -8,7 +8,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientView } from '../../src/apps/tunnels/client.ts';
 import { carrierNames, type CarrierName } from '../../src/protocols/tunnels/tunnel/addresses.ts';
-import { LiveTunnel, hasWarmRoute, type EndProcess, type TunnelPlan } from '../../test/support/live-tunnel.ts';
+import { LiveTunnel, hasWarmRoute, type EndProcess, type TunnelPlan } from '../../test/support/tunnels/live-tunnel.ts';
 import { inTemporaryFolder } from './commands.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';

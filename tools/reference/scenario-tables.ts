@@ -6,7 +6,7 @@ import { builtInInvariants } from '../../src/judge/built-in-invariants.ts';
 import { dimensions, percentageForm } from '../../src/kernel/units.ts';
 import { worldKinds } from '../../src/kernel/world-kinds.ts';
 import { environmentWords, environmentWordsOf, resolveEnvironment } from '../../src/scenario/environment.ts';
-import { readyProperties } from '../../src/scenario/ready-properties.ts';
+import { readyProperties } from '../../src/scenario/properties/ready-properties.ts';
 import type { Registry } from '../../src/scenario/registry.ts';
 import type { LooseSchema } from '../../src/scenario/words.ts';
 import { blocks, code, table } from './markdown.ts';

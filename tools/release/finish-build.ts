@@ -6,7 +6,7 @@ import { chmodSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync }
 import { dirname, join } from 'node:path';
 import { buildPage } from '../../page/build.ts';
 import { formerPaths } from '../../src/scenario/former-paths.ts';
-import { entryPoints } from '../../src/scenario/moved-modules.ts';
+import { entryPoints } from '../../src/scenario/roles/moved-modules.ts';
 import { moduleRecorder, noticesOf, packageOfModule, type Bundled } from './bundled.ts';
 import { pruneDeclarations } from './declarations.ts';
 import { writeForwarders } from './forwarders.ts';

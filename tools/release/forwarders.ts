@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { formerPaths } from '../../src/scenario/former-paths.ts';
-import { entryPoints } from '../../src/scenario/moved-modules.ts';
+import { entryPoints } from '../../src/scenario/roles/moved-modules.ts';
 
 export function writeForwarders(dist: string): void {
   cpSync(new URL('../../src/former-paths.txt', import.meta.url), join(dist, 'former-paths.txt'));

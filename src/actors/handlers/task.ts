@@ -42,6 +42,6 @@ export function task(name: string, parts: TaskParts<unknown, unknown>): Record<s
     if (computed.task !== name) throw new Error(`this is a result of the task "${computed.task}", not of "${name}"`);
     return computed.result;
   };
-  // scenario/own-parts.ts converts the inputs and results of all of a user's tasks.
+  // scenario/roles/own-parts.ts converts the inputs and results of all of a user's tasks.
   return { name, version, work, run, small: (input: unknown) => work(input) < smallWorkMax, resultOf };
 }

@@ -11,8 +11,8 @@ import { defaultsOf, type ModelDefinition, type Parameter, type ParameterValues 
 import type { Model } from '../../checker/model.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { labelUserLogs } from '../../platform/user-logs.ts';
-import { findMovedModules } from '../../scenario/moved-modules.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
+import { findMovedModules } from '../../scenario/roles/moved-modules.ts';
 
 /** A model, and the values that it was built with. */
 export interface LoadedModel {

@@ -11,8 +11,8 @@ import { inIdOrder, makeNodeId } from '../../kernel/ids.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { trialEnd, type TrialEnd, type TrialOptions, type TrialRunner } from '../../run/trial.ts';
 import { wrapWords } from '../../run/verdict-of.ts';
-import { refusalOfVariants } from '../../scenario/programs.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { refusalOfVariants } from '../../scenario/subprocesses/programs.ts';
 
 /** How a run ends without a fault. It `passes` also if it is only vacuous, as when another fault no longer hits. */
 export type Without = 'passes' | 'fails otherwise' | 'fails by other steps' | 'fails alike';

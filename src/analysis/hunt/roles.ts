@@ -4,7 +4,7 @@ import type { SystemDefinition } from '../../actors/system.ts';
 import { titleOf } from '../../kernel/modules.ts';
 import { loadSystems, roleNamesIn } from '../../scenario/needed-systems.ts';
 import { openScenario } from '../../scenario/resolve.ts';
-import { importKnownFiles } from '../../scenario/role-files.ts';
+import { importKnownFiles } from '../../scenario/roles/role-files.ts';
 import type { HuntPlan } from './work.ts';
 
 /** By name. The files were imported when the hunt was planned, so that none of them fails here. */

@@ -38,7 +38,7 @@ export interface HuntScenario {
   readonly faultKinds: readonly string[];
   /** Whether the file or a flag names a seed of its own, which `--seed` would not replace. */
   readonly namesSeed: boolean;
-  /** Whether a user's project is under test (scenario/projects.ts), and not the roles that run it. */
+  /** Whether a user's project is under test (scenario/subprocesses/projects.ts), and not the roles that run it. */
   readonly isProject?: true;
 }
 

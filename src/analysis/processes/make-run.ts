@@ -11,7 +11,7 @@ import { SectionRefused } from '../../protocols/define.ts';
 import type { Execution } from '../../run/execute.ts';
 import type { RunWatch } from '../../run/recorder.ts';
 import { trialEnd, TrialRunner } from '../../run/trial.ts';
-import { faultKindCounts } from '../../scenario/fault-kinds.ts';
+import { faultKindCounts } from '../../scenario/faults/fault-kinds.ts';
 import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { countEvidence } from '../results/evidence.ts';

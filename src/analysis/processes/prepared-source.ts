@@ -14,16 +14,22 @@ import { runIdOf } from '../../scenario/identity.ts';
 import { loadStewards, loadSystems, roleNamesIn } from '../../scenario/needed-systems.ts';
 import { digestOfFile } from '../../scenario/prepare.ts';
 import { problemText } from '../../scenario/problems.ts';
-import { isProgramPath, programAt } from '../../scenario/program-roles.ts';
-import { programKey } from '../../scenario/programs.ts';
-import { loadPropertyFiles, withImportedProperties } from '../../scenario/property-files.ts';
+import { isProgramPath, programAt } from '../../scenario/programs/program-roles.ts';
+import { loadPropertyFiles, withImportedProperties } from '../../scenario/properties/property-files.ts';
 import { createRegistry, withRoles, type Registry } from '../../scenario/registry.ts';
 import { openScenario, resolverOfSeeds, type Resolution } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { importKnownFiles, namesRole, ownRolesOf, roleFileDigest, type OwnRole } from '../../scenario/role-files.ts';
-import { versionFilesIn } from '../../scenario/role-versions.ts';
-import { nodeAt, plainValue, type SourceNode } from '../../scenario/source.ts';
+import {
+  importKnownFiles,
+  namesRole,
+  ownRolesOf,
+  roleFileDigest,
+  type OwnRole,
+} from '../../scenario/roles/role-files.ts';
+import { versionFilesIn } from '../../scenario/roles/role-versions.ts';
+import { programKey } from '../../scenario/subprocesses/programs.ts';
 import { systemsOnDemand } from '../../scenario/systems-on-demand.ts';
+import { nodeAt, plainValue, type SourceNode } from '../../scenario/text/source.ts';
 import { withMutant, type MutantChange } from '../mutation/mutants.ts';
 import { refusedFigures } from './lost.ts';
 import type { RunFigures, ScenarioSource } from './process-messages.ts';

@@ -1,6 +1,6 @@
 /** Supervises the worker processes of a study, or of a hunt of either kind, from their start to their end. */
 import { setMaxListeners } from 'node:events';
-import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
+import { stopIdlePrograms } from '../../platform/subprocesses/program-pool.ts';
 import { WorkerProcess, type ProcessOptions, type WorkerMessage } from './worker-process.ts';
 
 /**

@@ -5,7 +5,7 @@ import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import type { TrialOptions, TrialRunner } from '../../run/trial.ts';
 import { youngerKey } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { nodeAt, type SourceNode, type SourceValue } from '../../scenario/source.ts';
+import { nodeAt, type SourceNode, type SourceValue } from '../../scenario/text/source.ts';
 import type { Witness } from '../../simulator/recorder.ts';
 import { SearchRefused } from './bounds.ts';
 

@@ -12,12 +12,12 @@ import { microsPerMs, type Micros } from '../../kernel/time.ts';
 import { rememberedByText } from '../../protocols/remembered.ts';
 import { chaosFieldOf } from '../../scenario/chaos/draw.ts';
 import type { ChaosPlan } from '../../scenario/chaos/read.ts';
-import { withOverride } from '../../scenario/overrides.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { youngerKey, type Registry } from '../../scenario/registry.ts';
 import { resolverOfSeeds, resolveScenario, type Resolution } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { nodeAt, plainValue, type SourceNode, type SourceValue } from '../../scenario/source.ts';
+import { withOverride } from '../../scenario/text/overrides.ts';
+import { nodeAt, plainValue, type SourceNode, type SourceValue } from '../../scenario/text/source.ts';
 import { Choices } from './choices.ts';
 import { denseTuning } from './tuning.ts';
 

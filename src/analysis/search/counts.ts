@@ -2,8 +2,8 @@
 import type { Fault } from '../../faults/faults.ts';
 import type { EvaluationSummary } from '../../judge/evaluate.ts';
 import type { Finding } from '../../judge/verdict.ts';
-import { evaluationOptions } from '../../scenario/evaluation-options.ts';
-import { faultKind } from '../../scenario/fault-kinds.ts';
+import { faultKind } from '../../scenario/faults/fault-kinds.ts';
+import { evaluationOptions } from '../../scenario/properties/evaluation-options.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { countEvidence, noEvidence, sumEvidence, type Evidence } from '../results/evidence.ts';

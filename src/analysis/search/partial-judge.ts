@@ -3,8 +3,8 @@ import { builtInInvariants } from '../../judge/built-in-invariants.ts';
 import { Evaluation, type EvaluationOptions, type EvaluationSummary } from '../../judge/evaluate.ts';
 import { runEndedKind } from '../../judge/measures.ts';
 import type { Observation, Property } from '../../kernel/properties.ts';
-import { evaluationOptions } from '../../scenario/evaluation-options.ts';
-import { linearizablePhrase } from '../../scenario/linearizable.ts';
+import { evaluationOptions } from '../../scenario/properties/evaluation-options.ts';
+import { linearizablePhrase } from '../../scenario/properties/linearizable.ts';
 import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 

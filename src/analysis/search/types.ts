@@ -2,7 +2,7 @@
 import type { Finding, VerdictClass } from '../../judge/verdict.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import type { SourceNode } from '../../scenario/source.ts';
+import type { SourceNode } from '../../scenario/text/source.ts';
 import type { Evidence } from '../results/evidence.ts';
 import type { StrategyTally } from './strategies.ts';
 

@@ -8,7 +8,7 @@ import type { PropertyKind } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Execution } from '../../run/execute.ts';
 import { trialEnd, type TrialOptions, type TrialRunner } from '../../run/trial.ts';
-import { evaluationOptions } from '../../scenario/evaluation-options.ts';
+import { evaluationOptions } from '../../scenario/properties/evaluation-options.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { CallLog, controlsOf, hasExpectedCalls, withCallPostponed } from './expected-calls.ts';
 import { healedUs, isDisturbed } from './fault-spans.ts';

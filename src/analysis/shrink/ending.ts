@@ -5,7 +5,7 @@
 import type { CallPlan } from '../../faults/calls/plan.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { planProbes } from '../../scenario/ending.ts';
+import { planProbes } from '../../scenario/calls/ending.ts';
 import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import type { Expectation, ResolvedScenario } from '../../scenario/resolved.ts';
 import { roundedUp, smallerNumber } from './plain-numbers.ts';

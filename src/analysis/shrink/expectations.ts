@@ -1,7 +1,7 @@
 /** What a shrunk scenario expects: the property that fails, and nothing that a fix of the bug could make vacuous. */
 import { hasOrdinaryCalls } from '../../faults/calls/plan.ts';
 import { faultKindOf } from '../../faults/registry.ts';
-import { evaluationOptions } from '../../scenario/evaluation-options.ts';
+import { evaluationOptions } from '../../scenario/properties/evaluation-options.ts';
 import { vocabularyOf } from '../../scenario/registry.ts';
 import type { Expectation } from '../../scenario/resolved.ts';
 import { withExpectations } from './ending.ts';

@@ -17,9 +17,9 @@ import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
-import { refusalOfVariants } from '../../scenario/programs.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { refusalOfVariants } from '../../scenario/subprocesses/programs.ts';
 
 export interface FailingRunRequest {
   /** A folder, a scenario file, or `latest`. */

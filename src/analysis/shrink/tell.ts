@@ -17,8 +17,9 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { readTitle } from '../../kernel/modules.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { resolveEnvironment } from '../../scenario/environment.ts';
-import { modelFilesOf } from '../../scenario/linearizable.ts';
-import { roleWordsOf } from '../../scenario/program-roles.ts';
+import { shortFault } from '../../scenario/faults/short-words.ts';
+import { roleWordsOf } from '../../scenario/programs/program-roles.ts';
+import { modelFilesOf } from '../../scenario/properties/linearizable.ts';
 import { youngerKey, findAdversary, type Registry } from '../../scenario/registry.ts';
 import {
   eventsDefault,
@@ -28,11 +29,10 @@ import {
   virtualTimeDefaultUs,
 } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { decodeStrictly } from '../../scenario/schema-problems.ts';
-import { shortFault } from '../../scenario/short-words.ts';
+import { decodeStrictly } from '../../scenario/text/schema-problems.ts';
+import { yamlText } from '../../scenario/text/yaml-text.ts';
 import { idleKeysOf } from '../../scenario/warnings.ts';
 import { scenarioWordsOf, toYaml, type PlainValue, type PlainWords } from '../../scenario/write.ts';
-import { yamlText } from '../../scenario/yaml-text.ts';
 import { nodesOf } from './without-nodes.ts';
 
 /** Maximum width of a comment line, and of a section that is written on one line. */

@@ -18,11 +18,11 @@ import { aroundCarrierPhrase } from '../../judge/around-carrier.ts';
 import { compareNodeIds, makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { readTitle } from '../../kernel/modules.ts';
 import { findMeasure } from '../../protocols/named-measures.ts';
-import { kindOfPhrase } from '../../scenario/expectations.ts';
-import { modelFilesOf } from '../../scenario/linearizable.ts';
+import { kindOfPhrase } from '../../scenario/properties/expectations.ts';
+import { modelFilesOf } from '../../scenario/properties/linearizable.ts';
 import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import type { Expectation, ResolvedScenario, Wrap } from '../../scenario/resolved.ts';
-import { namesRole } from '../../scenario/role-files.ts';
+import { namesRole } from '../../scenario/roles/role-files.ts';
 import { effectWithout, selectionWithout } from './selections.ts';
 
 /** All nodes of a scenario, role by role. */

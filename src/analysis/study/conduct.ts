@@ -5,7 +5,7 @@
  * settings give the same scenario share a run. The outcome does not depend on the order of execution or the number of
  * processes.
  */
-import { roleFilesOf } from '../../scenario/role-files.ts';
+import { roleFilesOf } from '../../scenario/roles/role-files.ts';
 import { lostFigures } from '../processes/lost.ts';
 import { makeRuns, type LostRun, type MadeRun } from '../processes/worker-pool.ts';
 import type { LedgerEntry, RunKey } from '../results/entry.ts';

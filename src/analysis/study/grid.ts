@@ -3,7 +3,7 @@
  *
  * Pure. A cell is named by the labels of its values; its changes are applied to the scenario.
  */
-import type { Change } from '../../scenario/overrides.ts';
+import type { Change } from '../../scenario/text/overrides.ts';
 
 /** The name of a value in tables and charts. */
 export type Label = string | number;

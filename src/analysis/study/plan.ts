@@ -14,13 +14,13 @@ import { dataFileNames, readDataFiles, type DataFiles } from '../../scenario/dat
 import { codeId, runId, scenarioId } from '../../scenario/identity.ts';
 import { loadScenario, type Loaded, type LoadRequest } from '../../scenario/load.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
-import type { Change } from '../../scenario/overrides.ts';
 import { problemText, type KeyPath, type Problem, type ReportProblem } from '../../scenario/problems.ts';
-import { programKey } from '../../scenario/programs.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { decodeStrictly } from '../../scenario/schema-problems.ts';
-import { nodeAt, placeOf } from '../../scenario/source.ts';
+import { programKey } from '../../scenario/subprocesses/programs.ts';
+import type { Change } from '../../scenario/text/overrides.ts';
+import { decodeStrictly } from '../../scenario/text/schema-problems.ts';
+import { nodeAt, placeOf } from '../../scenario/text/source.ts';
 import { warningText } from '../../scenario/warnings.ts';
 import type { RunKey } from '../results/entry.ts';
 import { cellText, cellsOf, type Axis, type Cell } from './grid.ts';

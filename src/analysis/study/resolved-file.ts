@@ -4,9 +4,9 @@
  * It states what every run set and what each value of an axis sets, in paths, so that a cell can be reproduced alone:
  * `orrery run` on the scenario with those as --set. It holds no results and nothing machine-specific.
  */
-import type { Change } from '../../scenario/overrides.ts';
-import { plainValue } from '../../scenario/source.ts';
-import { yamlText } from '../../scenario/yaml-text.ts';
+import type { Change } from '../../scenario/text/overrides.ts';
+import { plainValue } from '../../scenario/text/source.ts';
+import { yamlText } from '../../scenario/text/yaml-text.ts';
 import type { StudyPlan } from './plan.ts';
 import { seedsText } from './seeds.ts';
 

@@ -4,8 +4,8 @@
  * `set: { training.rounds: 10 }` and `set: { training: { rounds: 10 } }` mean the same: keys with dots are split,
  * nested maps extend the path, and every other value is put at its path.
  */
-import type { Change } from '../../scenario/overrides.ts';
-import type { SourceNode, SourceScalar } from '../../scenario/source.ts';
+import type { Change } from '../../scenario/text/overrides.ts';
+import type { SourceNode, SourceScalar } from '../../scenario/text/source.ts';
 
 /** The changes that a `set` asks for, in its order. */
 export function changesOf(node: SourceNode | undefined, path: readonly string[] = []): Change[] {

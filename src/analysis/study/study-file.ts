@@ -5,13 +5,13 @@
  * existing axes and measures, and the total number of runs.
  */
 import { limits } from '../../kernel/limits.ts';
-import { decodeSource } from '../../scenario/decode-source.ts';
-import { otherKind } from '../../scenario/file-kinds.ts';
 import { readText } from '../../scenario/load.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
 import { inOrderOfPlace, type KeyPath, type Problem, type ReportProblem } from '../../scenario/problems.ts';
 import { openScenario } from '../../scenario/resolve.ts';
-import { nodeAt, placeOf, type SourceNode } from '../../scenario/source.ts';
+import { decodeSource } from '../../scenario/text/decode-source.ts';
+import { otherKind } from '../../scenario/text/file-kinds.ts';
+import { nodeAt, placeOf, type SourceNode } from '../../scenario/text/source.ts';
 import { candidatesOf, isRatio } from './contrasts.ts';
 import { cellCount, type Axis, type AxisValue, type Label } from './grid.ts';
 import { seedsOf } from './seeds.ts';

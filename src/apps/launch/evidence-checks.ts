@@ -15,7 +15,7 @@ import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { codeId, ownCodeId } from '../../scenario/identity.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
-import { ownRolesOf } from '../../scenario/role-files.ts';
+import { ownRolesOf } from '../../scenario/roles/role-files.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
 import type { Deployment } from './deployment.ts';
 import { failed, passed, someOf, unchecked, unless, type Outcome } from './outcome.ts';

@@ -9,7 +9,7 @@ import { toleratedMs } from '../../live/service/clock-watch.ts';
 import { readControlAddresses } from '../../live/service/control-addresses.ts';
 import { readToken } from '../../live/service/secret-file.ts';
 import { codeId } from '../../scenario/identity.ts';
-import { roleFilesOf } from '../../scenario/role-files.ts';
+import { roleFilesOf } from '../../scenario/roles/role-files.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { controlPortsOf, type DeployedNode, type Deployment } from './deployment.ts';
 import { passed, someOf, unchecked, unless, type Outcome } from './outcome.ts';

@@ -7,7 +7,7 @@ import { truncated } from '../../kernel/plain-words.ts';
 import type { ProxyStatus } from '../../live/node/proxy/proxy-dialer.ts';
 import { addVersion } from '../../platform/model-version.ts';
 import { version as orreryVersion } from '../../platform/version.ts';
-import { decodeStrictly } from '../../scenario/schema-problems.ts';
+import { decodeStrictly } from '../../scenario/text/schema-problems.ts';
 import type { LooseSchema } from '../../scenario/words.ts';
 import type { ActorCalls } from './actor-calls.ts';
 import type { Changes } from './changes.ts';

@@ -9,10 +9,10 @@ import { DurationUs, withDefault } from '../../protocols/quantities.ts';
 import { looks, readAddress, findDialProblems, shapings } from '../../protocols/tunnels/tunnel/addresses.ts';
 import { DeclaredRoute, tunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
 import { mimics, mimicTimes } from '../../protocols/tunnels/tunnel/paces.ts';
-import { decodeSource } from '../../scenario/decode-source.ts';
 import { readText } from '../../scenario/load.ts';
 import { inOrderOfPlace, type KeyPath, type Problem, type ReportProblem } from '../../scenario/problems.ts';
-import { nodeAt, parseSource, placeOf, plainValue, type SourceNode } from '../../scenario/source.ts';
+import { decodeSource } from '../../scenario/text/decode-source.ts';
+import { nodeAt, parseSource, placeOf, plainValue, type SourceNode } from '../../scenario/text/source.ts';
 import { defaultCarrierLimits, formatAddress } from './carriers/carrier.ts';
 import { TunnelRefused, fileRefused } from './refused.ts';
 

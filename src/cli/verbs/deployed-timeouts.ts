@@ -2,12 +2,12 @@
 import { BlobStore } from '../../kernel/blobs.ts';
 import type { LoadedScenario } from '../../live/service/node-needs.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
-import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
 import { sha256Node } from '../../platform/sha256.ts';
+import { stopIdlePrograms } from '../../platform/subprocesses/program-pool.ts';
 import { SectionRefused } from '../../protocols/define.ts';
-import { CarrierRefused, type CarrierNote } from '../../scenario/carrier-timeouts.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
+import { CarrierRefused, type CarrierNote } from '../../scenario/machines/carrier-timeouts.ts';
 import { prepareSections } from '../../scenario/prepare.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { carrierNoteText } from '../../scenario/warnings.ts';

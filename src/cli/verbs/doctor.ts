@@ -9,7 +9,7 @@ import { worldKinds } from '../../kernel/world-kinds.ts';
 import { writeResults, type OnKept } from '../../platform/own-files.ts';
 import { scenarioJsonSchemaText } from '../../scenario/json-schema.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
-import { readyProperties } from '../../scenario/ready-properties.ts';
+import { readyProperties } from '../../scenario/properties/ready-properties.ts';
 import { createRegistry, type Registry } from '../../scenario/registry.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { DoctorFlags, Surroundings } from '../../terminal/surroundings.ts';

@@ -28,7 +28,7 @@ import type { SystemDeployment } from '../../live/service/live-services.ts';
 import { hasRunIn } from '../../live/service/machine/member-places.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
 import { keepFileOutOfGit, keepPathsOutOfGit } from '../../platform/git-ignore.ts';
-import { namedProgram } from '../../scenario/programs.ts';
+import { namedProgram } from '../../scenario/subprocesses/programs.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { contentOf } from '../../terminal/deployment-record.ts';
 import type { DeployFlags } from '../../terminal/surroundings.ts';

@@ -39,7 +39,7 @@ import { networkKeyOf, signedRosterText, type SignedRoster } from '../../protoco
 import { readText } from '../../scenario/load.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import { systemsOnDemand } from '../../scenario/systems-on-demand.ts';
-import { yamlText } from '../../scenario/yaml-text.ts';
+import { yamlText } from '../../scenario/text/yaml-text.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { contentOf } from '../../terminal/deployment-record.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';

@@ -45,7 +45,7 @@ import {
   type SignedRoster,
 } from '../../protocols/roster/signed-roster.ts';
 import { planFirstRoster } from '../../scenario/invitations/first-roster.ts';
-import { besideOf, isDialled } from '../../scenario/invited-machines.ts';
+import { besideOf, isDialled } from '../../scenario/machines/invited-machines.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';

@@ -27,7 +27,7 @@ import { namedRun } from '../../run/folder/named-run.ts';
 import { againLine } from '../../run/folder/open.ts';
 import { TrialRunner } from '../../run/trial.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
-import { refusalOfVariants } from '../../scenario/programs.ts';
+import { refusalOfVariants } from '../../scenario/subprocesses/programs.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { Surroundings, WhyFlags } from '../../terminal/surroundings.ts';

@@ -9,10 +9,10 @@ import { dataFileNames } from '../../scenario/data/data-files.ts';
 import { lastFoldersOf, splitFolders } from '../../scenario/data/data-folders.ts';
 import { dataSourceOf, isModel } from '../../scenario/data/data-sources.ts';
 import { readText } from '../../scenario/load.ts';
-import { namedProgram, programOf } from '../../scenario/programs.ts';
 import { openScenario } from '../../scenario/resolve.ts';
-import { plainValue } from '../../scenario/source.ts';
-import { filesNamedBy, isInside, sourceRoot } from '../../scenario/stored-roles.ts';
+import { filesNamedBy, isInside, sourceRoot } from '../../scenario/roles/stored-roles.ts';
+import { namedProgram, programOf } from '../../scenario/subprocesses/programs.ts';
+import { plainValue } from '../../scenario/text/source.ts';
 import type { LoadedScenario } from '../../terminal/surroundings.ts';
 
 /** Whether a path is source code or configuration, which a trainer does not write. */

@@ -1,6 +1,6 @@
 /** One run of `--watch`. It prints as `orrery run` does, and sends its inputs and its result to the watcher. */
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
-import { reportProgramInputs } from '../../scenario/program-imports.ts';
+import { reportProgramInputs } from '../../scenario/programs/program-imports.ts';
 import type { RunFlags, RunObserver } from '../../terminal/surroundings.ts';
 import { processTerminal, type Terminal } from '../../terminal/terminal.ts';
 import { engine } from '../built-in-engine.ts';

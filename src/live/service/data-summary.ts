@@ -18,9 +18,9 @@ import { version } from '../../platform/version.ts';
 import { splitFolders } from '../../scenario/data/data-folders.ts';
 import { buildName, codeId } from '../../scenario/identity.ts';
 import { digestOfFile, prepareSections } from '../../scenario/prepare.ts';
-import { programFilesOf } from '../../scenario/programs.ts';
 import { wordsWithoutPaths } from '../../scenario/registry.ts';
-import { roleFilesOf } from '../../scenario/role-files.ts';
+import { roleFilesOf } from '../../scenario/roles/role-files.ts';
+import { programFilesOf } from '../../scenario/subprocesses/programs.ts';
 import { needsOf, type LoadedScenario } from './node-needs.ts';
 
 export const summaryFile = 'summary.cbor';

@@ -7,10 +7,10 @@
 import { join } from 'node:path';
 import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { readHttpSettings, type HttpSettings } from '../../platform/http/limits.ts';
-import { decodeSource } from '../../scenario/decode-source.ts';
 import { readText } from '../../scenario/load.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from '../../scenario/problems.ts';
-import { parseSource, placeOf, type SourceNode } from '../../scenario/source.ts';
+import { decodeSource } from '../../scenario/text/decode-source.ts';
+import { parseSource, placeOf, type SourceNode } from '../../scenario/text/source.ts';
 import { isLoopback } from '../node/control/loopback.ts';
 import type { Proxy } from '../node/proxy/proxy.ts';
 import { configVariable, flagOf, variableOf, type NodeKeyName } from './node-keys.ts';

@@ -8,7 +8,7 @@
 import { dirname, isAbsolute, join } from 'node:path';
 import { nearestWord } from '../../scenario/nearest-word.ts';
 import type { Position, Problem } from '../../scenario/problems.ts';
-import type { SourceEntry, SourceNode } from '../../scenario/source.ts';
+import type { SourceEntry, SourceNode } from '../../scenario/text/source.ts';
 import {
   configVariable,
   flagOf,

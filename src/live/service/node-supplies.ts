@@ -8,8 +8,8 @@ import { readDataFiles, readNamedFiles, type DataFiles } from '../../scenario/da
 import { isModel } from '../../scenario/data/data-sources.ts';
 import { membersOf } from '../../scenario/prepare.ts';
 import type { Problem } from '../../scenario/problems.ts';
-import { hasProgramChanged, programOf, programOfNodes, type Program } from '../../scenario/programs.ts';
 import type { Registry } from '../../scenario/registry.ts';
+import { hasProgramChanged, programOf, programOfNodes, type Program } from '../../scenario/subprocesses/programs.ts';
 import { changedSince, readSummary, readSummaryAt, summaryFile, type DataSummary } from './data-summary.ts';
 import { needsOf, type LoadedScenario, type SectionNeed } from './node-needs.ts';
 

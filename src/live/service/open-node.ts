@@ -2,7 +2,7 @@
 import type { RoleDefinition } from '../../actors/define.ts';
 import { isStrangerId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
-import { openingOf } from '../../scenario/joining-refusals.ts';
+import { openingOf } from '../../scenario/machines/joining-refusals.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import type { PublicOperations } from '../node/open/options.ts';
 import { strangerWithKey } from '../node/open/stranger-keys.ts';

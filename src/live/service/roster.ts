@@ -14,7 +14,7 @@ import { foundersOf, membersOf, signedRosterFormat, type SignedRoster } from '..
 import { readText } from '../../scenario/load.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { decodeStrictly } from '../../scenario/schema-problems.ts';
+import { decodeStrictly } from '../../scenario/text/schema-problems.ts';
 import { isTcpAddress, tcpAddressForm } from '../node/address-form.ts';
 import type { Peer } from '../node/transport/transport.ts';
 import { parseRosterText } from './membership/roster-store.ts';

@@ -3,7 +3,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { Ways, type Placing } from '../../kernel/machines.ts';
 import { openSocketsOf } from '../../platform/open-sockets.ts';
 import { placingUnder } from '../../protocols/roster/placing.ts';
-import { figuresOf } from '../../scenario/carry.ts';
+import { figuresOf } from '../../scenario/machines/carry.ts';
 import { LiveMachine } from '../node/machine/machine.ts';
 import { startMemberTransport } from '../node/machine/member-transport.ts';
 import type { TransportOptions } from '../node/transport/options.ts';

@@ -1,4 +1,3 @@
-import type { NodeId } from '../../kernel/ids.ts';
 /**
  * The contract between a steward and the supervisor of its machine. The simulator and live nodes both implement it.
  *
@@ -6,6 +5,7 @@ import type { NodeId } from '../../kernel/ids.ts';
  * The supervisor does what an actor cannot, such as starting a node or admitting a key. A steward gives it an *order*
  * by the command `compute`, and gets `computed` when the order is carried out.
  */
+import type { NodeId } from '../../kernel/ids.ts';
 import type { Route } from './route.ts';
 import type { SignedRoster } from './signed-roster.ts';
 

@@ -2,8 +2,8 @@
 import { isAbsolute, relative, resolve, sep } from 'node:path';
 import { abridged } from '../../kernel/plain-words.ts';
 import { withTimerNames } from '../../kernel/timer-names.ts';
-import { codeOf } from '../../scenario/role-files.ts';
-import { nodeAt, type SourceNode } from '../../scenario/source.ts';
+import { codeOf } from '../../scenario/roles/role-files.ts';
+import { nodeAt, type SourceNode } from '../../scenario/text/source.ts';
 import { failureTitle, type ScenarioDigest, type ScenarioSource } from './digest.ts';
 
 const messageLengthMax = 2_000;

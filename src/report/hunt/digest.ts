@@ -2,7 +2,7 @@
 import type { SearchTally } from '../../analysis/search/types.ts';
 import { builtInInvariants } from '../../judge/built-in-invariants.ts';
 import { grouped, shellWord } from '../../kernel/plain-words.ts';
-import type { SourceNode } from '../../scenario/source.ts';
+import type { SourceNode } from '../../scenario/text/source.ts';
 
 export interface ScenarioDigest {
   readonly name: string;

@@ -13,8 +13,8 @@ import {
 } from '../../analysis/hunt/guided/outcome.ts';
 import type { SearchTally } from '../../analysis/search/types.ts';
 import { grouped } from '../../kernel/plain-words.ts';
-import { findProjectSystem } from '../../scenario/overrides.ts';
-import { roleFilesOf } from '../../scenario/role-files.ts';
+import { roleFilesOf } from '../../scenario/roles/role-files.ts';
+import { findProjectSystem } from '../../scenario/text/overrides.ts';
 import {
   amount,
   commandLine,

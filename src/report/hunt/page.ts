@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { openWords } from '../../judge/failure-shape.ts';
 import { capitalized, grouped } from '../../kernel/plain-words.ts';
 import { withTimerNames } from '../../kernel/timer-names.ts';
-import { maskerOfSource } from '../../scenario/program-secrets.ts';
+import { maskerOfSource } from '../../scenario/programs/program-secrets.ts';
 import { behaviourScript } from '../page-behaviour.ts';
 import { documentOf } from '../page-document.ts';
 import { curveFigure } from './curve.ts';

@@ -7,7 +7,7 @@ import { assert } from '../../kernel/assert.ts';
 import { grouped } from '../../kernel/plain-words.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { openScenario } from '../../scenario/resolve.ts';
-import { nodeAt, type SourceNode } from '../../scenario/source.ts';
+import { nodeAt, type SourceNode } from '../../scenario/text/source.ts';
 import { coverageShares, neverTaken } from './coverage.ts';
 import {
   amount,

@@ -20,12 +20,12 @@ import {
 import { dirname, join, resolve } from 'node:path';
 import { livingOwner, lockFileName, writeLock } from '../../live/node/storage/lock.ts';
 import { stripKeptSuffix } from '../../platform/own-files.ts';
-import { answersFolder } from '../../platform/programs/kept-answers.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { answersFolder } from '../../platform/subprocesses/kept-answers.ts';
 import { isDraft } from '../../platform/whole-file.ts';
 import { checkpointFile, checkpointsFolder } from '../../protocols/checkpoints.ts';
-import { programsFolder } from '../../scenario/stored-programs.ts';
-import { rolesFolder } from '../../scenario/stored-roles.ts';
+import { programsFolder } from '../../scenario/programs/stored-programs.ts';
+import { rolesFolder } from '../../scenario/roles/stored-roles.ts';
 import { againFrom, finishKilled } from './killed.ts';
 import { linkTo } from './links.ts';
 import { nextProgress } from './progress-file.ts';

@@ -14,7 +14,7 @@ import { forkOwn, ownModule } from '../../platform/own-processes.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { version } from '../../platform/version.ts';
 import { codeId, ownCodeId } from '../../scenario/identity.ts';
-import { roleFilesOf } from '../../scenario/role-files.ts';
+import { roleFilesOf } from '../../scenario/roles/role-files.ts';
 import { reservePorts } from '../live/ports.ts';
 import { processVitals } from '../live/vitals.ts';
 import type { StoredScenario } from '../stored-scenario.ts';

@@ -17,7 +17,7 @@ import { journaledNodes, type JournalEnded, type PlacedEntry } from '../../live/
 import { castOf } from '../../live/service/live-network.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
-import { evaluationOptions } from '../../scenario/evaluation-options.ts';
+import { evaluationOptions } from '../../scenario/properties/evaluation-options.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { CallTally } from '../call-tally.ts';
 import { nodesFolder } from '../folder/place.ts';

@@ -14,8 +14,8 @@ import { assert } from '../../kernel/assert.ts';
 import { childKey, drawUniform, purposes, type DrawKey, type DrawsVersion } from '../../kernel/draws.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { rankedByHash } from '../faults/selectors.ts';
 import { allNodes, type ResolveContext } from '../resolve-context.ts';
-import { rankedByHash } from '../selectors.ts';
 import { chaosFromUs, stopsNodes, type ChaosPlan, type StruckRole } from './read.ts';
 import type { ChaosKind } from './words.ts';
 

@@ -8,9 +8,9 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { dimensions, writeQuantity } from '../../kernel/units.ts';
+import { resolveSelector } from '../faults/selectors.ts';
 import { isObservable } from '../registry.ts';
 import { reportUnknownKind, type ResolveContext } from '../resolve-context.ts';
-import { resolveSelector } from '../selectors.ts';
 import { SharedFate } from './shared-fate.ts';
 import { chaosKinds, chaosKindsDefault, type ChaosKind, type ChaosWords, type Range } from './words.ts';
 

@@ -19,10 +19,10 @@ import { gunzipData } from '../../platform/gunzip.ts';
 import { checkpointFile } from '../../protocols/checkpoints.ts';
 import { decodeRecording, recordingName } from '../../simulator/recording.ts';
 import type { KeyPath, Problem } from '../problems.ts';
-import { openProgram, warningsOfProgram, type OpenOptions } from '../programs.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import type { FoundFile, ModelPlaces } from '../services.ts';
+import { openProgram, warningsOfProgram, type OpenOptions } from '../subprocesses/programs.ts';
 import { lastFoldersOf, splitFolders } from './data-folders.ts';
 import { dataSourceOf, isModel, isPublishedFile } from './data-sources.ts';
 

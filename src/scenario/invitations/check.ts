@@ -6,8 +6,8 @@ import { inIdOrder, makeNodeId, parseNodeId, type NodeId } from '../../kernel/id
 import { stewardOf } from '../../protocols/roster/messages.ts';
 import { roleOf, workingRoleOf } from '../../protocols/roster/signed-roster.ts';
 import type { FirstRoster } from '../../simulator/supervisor/invited-network.ts';
-import { listObjectionsToInviting } from '../joining-refusals.ts';
-import { castStandIns } from '../placed-sections.ts';
+import { listObjectionsToInviting } from '../machines/joining-refusals.ts';
+import { castStandIns } from '../machines/placed-sections.ts';
 import type { ReportProblem } from '../problems.ts';
 import { youngerKey, type Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';

@@ -7,7 +7,7 @@ import { Ways } from '../../kernel/machines.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { membersMax, roleOf, type RoleTerms } from '../../protocols/roster/signed-roster.ts';
 import type { FirstRoster, InvitedSite } from '../../simulator/supervisor/invited-network.ts';
-import { carriedTermsOf, findPlacingProblem } from '../invited-machines.ts';
+import { carriedTermsOf, findPlacingProblem } from '../machines/invited-machines.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 

@@ -8,8 +8,8 @@ import { joiningOperations, rosterOperations } from '../../protocols/roster/oper
 import { Id, roleOf } from '../../protocols/roster/signed-roster.ts';
 import { withRoles, youngerKey, type Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
-import { nodeAt, plainValue, type SourceNode } from '../source.ts';
 import { systemServices } from '../system-services.ts';
+import { nodeAt, plainValue, type SourceNode } from '../text/source.ts';
 import { checkInvitations, listStewards } from './check.ts';
 import { foundingOf } from './first-roster.ts';
 import type { Inlined, QueuedWork } from './stewardship.ts';

@@ -9,7 +9,7 @@ import type { Prepared, Supplies } from '../prepare.ts';
 import type { Problem, ReportProblem } from '../problems.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
-import type { SourceNode } from '../source.ts';
+import type { SourceNode } from '../text/source.ts';
 
 export interface Stewardship {
   /** The roles of the stewards. They have no entry under `nodes`, and are in every vocabulary. */

@@ -21,8 +21,8 @@ import {
 import type { Micros } from '../../kernel/time.ts';
 import { UserMistake } from '../../kernel/user-calls.ts';
 import type { WorldData } from '../../kernel/world-kinds.ts';
-import { ConvergesOptions, type ReadyRequest } from '../ready-properties.ts';
-import { versionsOf } from '../role-versions.ts';
+import { ConvergesOptions, type ReadyRequest } from '../properties/ready-properties.ts';
+import { versionsOf } from '../roles/role-versions.ts';
 import {
   emptyReadLog,
   noteCallEnd,

@@ -19,8 +19,8 @@ import {
   SetOptions,
   type ReadyModule,
   type ReadyRequest,
-} from '../ready-properties.ts';
-import { versionsOf } from '../role-versions.ts';
+} from '../properties/ready-properties.ts';
+import { versionsOf } from '../roles/role-versions.ts';
 
 const rolesOf = ({ scenario, vocabulary }: ReadyRequest): RoleDefinition[] =>
   Object.keys(scenario.nodes).flatMap((role) => versionsOf(vocabulary, role));

@@ -25,9 +25,9 @@ import {
 } from '../../kernel/properties.ts';
 import { UserMistake } from '../../kernel/user-calls.ts';
 import { isWorldKind, type WorldData } from '../../kernel/world-kinds.ts';
-import { RecoversOptions, type ReadyRequest } from '../ready-properties.ts';
+import { RecoversOptions, type ReadyRequest } from '../properties/ready-properties.ts';
 import { isObservable } from '../registry.ts';
-import { versionsOf } from '../role-versions.ts';
+import { versionsOf } from '../roles/role-versions.ts';
 
 type Options = typeof RecoversOptions.Type;
 

@@ -8,10 +8,10 @@ import { toHex } from '../../../src/kernel/bytes.ts';
 import { encode } from '../../../src/kernel/codec.ts';
 import { attackFields, attacks } from '../../../src/ml/attacks/attack.ts';
 import { forgeTask } from '../../../src/ml/tasks/forging-tasks.ts';
-import { planted } from '../../support/planted-adversary.ts';
-import { stamp } from '../../support/planted-role.ts';
-import { blobNamed } from '../../support/stepped-actor.ts';
-import { SteppedLiar, trained, training } from '../../support/stepped-liar.ts';
+import { planted } from '../../support/actors/planted-adversary.ts';
+import { stamp } from '../../support/actors/planted-role.ts';
+import { blobNamed } from '../../support/actors/stepped-actor.ts';
+import { SteppedLiar, trained, training } from '../../support/learning/stepped-liar.ts';
 
 const adversaries = [...builtinAdversaries.values()];
 const config = {

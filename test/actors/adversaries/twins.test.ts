@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { compute, record, save, send } from '../../../src/actors/define.ts';
 import type { InputEvent } from '../../../src/kernel/contract.ts';
-import { SteppedLiar } from '../../support/stepped-liar.ts';
-import { ids } from '../../support/training-stories.ts';
+import { SteppedLiar } from '../../support/learning/stepped-liar.ts';
+import { ids } from '../../support/learning/training-stories.ts';
 
 const sides = [['aggregator-00', 'worker-01'], ['aggregator-01']];
 const given = new SteppedLiar('twins', { options: { sides } });

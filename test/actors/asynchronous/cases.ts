@@ -1,6 +1,6 @@
 /** What the tests of all systems need to know of the system `asynchronous`. */
 import { idleCase } from '../../scenario/idle-case.ts';
-import type { SystemCases } from '../../support/system-cases.ts';
+import type { SystemCases } from '../../support/actors/system-cases.ts';
 
 const ofRules = { clippingRadius: 0.001, clippingIterations: 7, smoothing: 5, smoothingIterations: 1 };
 

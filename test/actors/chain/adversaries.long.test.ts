@@ -1,6 +1,6 @@
 /** Bad input of every kind is refused with a reason, and liars do no more harm together with crashes. */
 import { expect, test } from 'vitest';
-import { honestly, seed, withLiar } from '../../support/lying-validators.ts';
+import { honestly, seed, withLiar } from '../../support/chain/lying-validators.ts';
 
 const recovers = { eventually: 'every validator finalizes a block within f + 2 views of the last fault' };
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
 import { specificationsOf } from '../../../src/scenario/prepare.ts';
 import { scenarioOf } from '../../../src/testing/run-scenario.ts';
-import { honestly, liar, seed, withLiar } from '../../support/lying-validators.ts';
+import { honestly, liar, seed, withLiar } from '../../support/chain/lying-validators.ts';
 
 describe(`one liar of four (seed ${seed})`, () => {
   test.each(['conflicter', 'nullifier', 'equivocator'])(

@@ -10,7 +10,7 @@ import { primitivesNode } from '../../../src/platform/primitives.ts';
 import { voteCast } from '../../../src/protocols/chain/simplex/messages.ts';
 import { ballotBytes, nullifyBallot } from '../../../src/protocols/chain/simplex/votes.ts';
 import type { Snapshot } from '../../../src/protocols/chain/validator-acts.ts';
-import { accountOf, Cluster, node } from '../../support/validator-cluster.ts';
+import { accountOf, Cluster, node } from '../../support/chain/validator-cluster.ts';
 
 const sections = (chain = {}, ledger = {}) => ({
   chain: { statusEvery: '200ms', snapshotEvery: 3, keepBlocks: 3, ...chain },

@@ -1,8 +1,8 @@
 /** The validators withstand twins in every case of two views, and in random cases of four. */
 import { expect, test } from 'vitest';
 import { childKey, drawWord, purposes, seedKey } from '../../../src/kernel/draws.ts';
+import { runTwinCase, twinCases, twinCaseText, twinViews, type TwinCase } from '../../support/chain/twin-cases.ts';
 import { randomInt } from '../../support/random.ts';
-import { runTwinCase, twinCases, twinCaseText, twinViews, type TwinCase } from '../../support/twin-cases.ts';
 
 const seed = randomInt(1, 1_000_000);
 

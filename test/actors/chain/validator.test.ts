@@ -6,7 +6,7 @@ import { buildBlock } from '../../../src/protocols/chain/ledger/execution.ts';
 import { verifyProof } from '../../../src/protocols/chain/ledger/state-tree.ts';
 import { blockProposed, certified, voteCast } from '../../../src/protocols/chain/simplex/messages.ts';
 import { nullifyBallot } from '../../../src/protocols/chain/simplex/votes.ts';
-import { accountOf, Cluster, node } from '../../support/validator-cluster.ts';
+import { accountOf, Cluster, node } from '../../support/chain/validator-cluster.ts';
 
 const transfer = (amount = 5) => ({ type: 'transfer', to: accountOf('bob'), amount }) as const;
 const notarize = (digest: string, view = 1) => ({ vote: 'notarize', epoch: 0, view, parent: 0, digest }) as const;

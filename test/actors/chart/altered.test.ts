@@ -5,7 +5,7 @@ import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { step } from '../../../src/host/step.ts';
 import type { Snapshot, StepCommand } from '../../../src/host/stepper/stepper.ts';
 import type { InputEvent } from '../../../src/kernel/contract.ts';
-import { inputOf, startedSnapshot } from '../../support/planted-role.ts';
+import { inputOf, startedSnapshot } from '../../support/actors/planted-role.ts';
 import { lamp } from './charts.ts';
 
 /** Steps a lamp through events; gives where it stands and what the last step asked for. */

@@ -2,7 +2,7 @@
 import { not } from 'xstate';
 import { act, record, roleSetup, save, send, type RoleDefinition, type RoleEvent } from '../../../src/actors/define.ts';
 import { buggify } from '../../../src/kernel/buggify.ts';
-import { roleOf } from '../../support/planted-role.ts';
+import { roleOf } from '../../support/actors/planted-role.ts';
 
 interface LampContext {
   readonly presses: number;

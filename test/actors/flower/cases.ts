@@ -1,6 +1,6 @@
 /** What the tests of all systems need to know of the system `flower`. */
 import { fileURLToPath } from 'node:url';
-import type { SystemCases } from '../../support/system-cases.ts';
+import type { SystemCases } from '../../support/actors/system-cases.ts';
 
 const project = fileURLToPath(new URL('planted', import.meta.url));
 const roles = ['superlink', 'supernode'];

@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeEach } from 'vitest';
 import { observing, type Observation } from '../../../src/kernel/properties.ts';
-import { stopIdlePrograms } from '../../../src/platform/programs/program-pool.ts';
+import { stopIdlePrograms } from '../../../src/platform/subprocesses/program-pool.ts';
 import { projectDefaults } from '../../../src/protocols/flower/defaults.ts';
 import type { FlowerData } from '../../../src/protocols/flower/observations.ts';
 import { TrialRunner, trialEnd } from '../../../src/run/trial.ts';

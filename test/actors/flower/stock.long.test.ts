@@ -1,7 +1,7 @@
 /** Default hunts of all that comes with Flower. ORRERY_STOCK_SEEDS=24 makes the hunts for unlisted failures longer. */
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeEach, expect, test } from 'vitest';
-import { stopIdlePrograms } from '../../../src/platform/programs/program-pool.ts';
+import { stopIdlePrograms } from '../../../src/platform/subprocesses/program-pool.ts';
 import { needs, python } from '../../support/python.ts';
 import { isOfBug, stockBugs } from './stock-bugs.ts';
 import { huntStock, modules, project, subjects } from './stock.ts';

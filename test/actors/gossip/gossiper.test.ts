@@ -3,7 +3,7 @@ import { gossiper } from '../../../src/actors/gossip/gossiper.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 import { gossipMessages } from '../../../src/protocols/gossip/messages.ts';
 import { runScenario, type ScenarioRun } from '../../../src/testing/run-scenario.ts';
-import { SteppedActor } from '../../support/stepped-actor.ts';
+import { SteppedActor } from '../../support/actors/stepped-actor.ts';
 import { configurationWith, emptyDisk } from '../learning/configurations.ts';
 
 function started(self: string, section: Readonly<Record<string, unknown>> = {}, life = 0): SteppedActor {

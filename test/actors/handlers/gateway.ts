@@ -1,6 +1,6 @@
 /** A gateway that sends sealed messages to two nodes, each of which speaks only one of its protocols. */
 import { protocol, role } from 'orrery';
-import { counting, lease } from '../../support/whispers.ts';
+import { counting, lease } from '../../support/actors/whispers.ts';
 
 const bids = protocol('bids', { messages: { Bid: {} }, sealed: ['Bid'], observations: { bid: {} } });
 const asks = protocol('asks', { messages: { Ask: {} }, sealed: ['Ask'], observations: { asked: {} } });

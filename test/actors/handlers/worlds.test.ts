@@ -4,9 +4,9 @@ import { protocol, role } from 'orrery';
 import { startNode } from 'orrery/live';
 import { runScenario, scenarioOf } from 'orrery/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { command } from '../../support/live-run.ts';
+import { command } from '../../support/live/live-run.ts';
 import { patiently } from '../../support/patience.ts';
-import { endOf, runInWorld } from '../../support/run-in-world.ts';
+import { endOf, runInWorld } from '../../support/simulations/run-in-world.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const scenario = join(import.meta.dirname, 'reporters.yaml');

@@ -1,6 +1,6 @@
 /** The device policy in a whole network of servers, against the same run without it. */
 import { expect, it } from 'vitest';
-import { inferenceRun } from '../../support/inference-runs.ts';
+import { inferenceRun } from '../../support/inference/inference-runs.ts';
 import { randomInt } from '../../support/random.ts';
 
 const seed = randomInt(1, 1_000_000);

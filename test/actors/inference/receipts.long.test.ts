@@ -1,7 +1,7 @@
 /** Receipts in whole networks. */
 import { describe, expect, it } from 'vitest';
 import { ReceiptsByServer } from '../../../src/actors/inference/receipts/report.ts';
-import { inferenceRun } from '../../support/inference-runs.ts';
+import { inferenceRun } from '../../support/inference/inference-runs.ts';
 import { randomInt } from '../../support/random.ts';
 
 const [first, client] = ['layer-server-00', 'inference-client-00'];

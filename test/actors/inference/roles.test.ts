@@ -14,7 +14,7 @@ import { inferenceOptionsOf } from '../../../src/protocols/inference/options.ts'
 import { readDataFiles } from '../../../src/scenario/data/data-files.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
 import { prepare } from '../../../src/scenario/prepare.ts';
-import { SteppedActor } from '../../support/stepped-actor.ts';
+import { SteppedActor } from '../../support/actors/stepped-actor.ts';
 
 const [server, client] = ['layer-server-00', 'inference-client-00'];
 const limits = 'sessions: 3, sessionsPerClient: 2, cacheTokens: 20, concurrency: 1, queue: 1, verifyEvery: off';

@@ -1,8 +1,8 @@
 /** Members of a committee whose rule is no sum: they name updates, and ask each other for those that they lack. */
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/kernel/contract.ts';
-import { blobNamed } from '../../support/stepped-actor.ts';
-import type { SteppedAggregator } from '../../support/stepped-aggregator.ts';
+import { blobNamed } from '../../support/actors/stepped-actor.ts';
+import type { SteppedAggregator } from '../../support/committee/stepped-aggregator.ts';
 import {
   appended,
   following,
@@ -11,7 +11,7 @@ import {
   modelNamed,
   own,
   update,
-} from '../../support/stepped-member.ts';
+} from '../../support/committee/stepped-member.ts';
 
 const sections = { training: { aggregate: 'median' } };
 const digest = (digit: string): string => digit.repeat(64);

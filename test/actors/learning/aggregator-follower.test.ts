@@ -4,9 +4,8 @@ import type { Message } from '../../../src/kernel/contract.ts';
 import { combineFingerprints } from '../../../src/ml/merging/fingerprint.ts';
 import type { Evidence } from '../../../src/protocols/learning/round-commit/messages.ts';
 import type { SignedFrame } from '../../../src/protocols/signed-frames.ts';
-import { signedFrame } from '../../support/signatures.ts';
-import { blobNamed } from '../../support/stepped-actor.ts';
-import type { SteppedAggregator } from '../../support/stepped-aggregator.ts';
+import { blobNamed } from '../../support/actors/stepped-actor.ts';
+import type { SteppedAggregator } from '../../support/committee/stepped-aggregator.ts';
 import {
   appended,
   following,
@@ -17,7 +16,8 @@ import {
   own,
   summed,
   update,
-} from '../../support/stepped-member.ts';
+} from '../../support/committee/stepped-member.ts';
+import { signedFrame } from '../../support/values/signatures.ts';
 
 const leader = 'aggregator-01';
 const digestOf = (digit: string): string => digit.repeat(64);

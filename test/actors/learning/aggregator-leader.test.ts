@@ -2,9 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/kernel/contract.ts';
 import { combineFingerprints } from '../../../src/ml/merging/fingerprint.ts';
-import { signedFrame } from '../../support/signatures.ts';
-import { blobNamed } from '../../support/stepped-actor.ts';
-import type { SteppedAggregator } from '../../support/stepped-aggregator.ts';
+import { blobNamed } from '../../support/actors/stepped-actor.ts';
+import type { SteppedAggregator } from '../../support/committee/stepped-aggregator.ts';
 import {
   answered,
   appended,
@@ -16,7 +15,8 @@ import {
   own,
   summed,
   update,
-} from '../../support/stepped-member.ts';
+} from '../../support/committee/stepped-member.ts';
+import { signedFrame } from '../../support/values/signatures.ts';
 
 type Offer = {
   readonly worker: string;

@@ -1,6 +1,6 @@
 /** Every rule that needs all updates in one place keeps its promises where workers and aggregators die. */
 import { describe, expect, test } from 'vitest';
-import { verdictOf } from '../../support/shipped-scenarios.ts';
+import { verdictOf } from '../../support/simulations/shipped-scenarios.ts';
 
 describe.each(['kill-five-workers', 'two-aggregators-down'])('through %s', (name) => {
   test.each(['median', 'trimmed-mean', 'krum', 'geometric-median'])(

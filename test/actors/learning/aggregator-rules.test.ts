@@ -5,11 +5,18 @@
 import { describe, expect, it, test } from 'vitest';
 import type { Message } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
-import { verdictOf } from '../../support/shipped-scenarios.ts';
-import type { SteppedAggregator } from '../../support/stepped-aggregator.ts';
-import { answered, leading, own, update } from '../../support/stepped-member.ts';
-import { atMs, expectOneModelARound, expectPassing, fault, ids, nodes } from '../../support/training-stories.ts';
-import { wrapped } from '../../support/wrapped-nodes.ts';
+import { wrapped } from '../../support/actors/wrapped-nodes.ts';
+import type { SteppedAggregator } from '../../support/committee/stepped-aggregator.ts';
+import { answered, leading, own, update } from '../../support/committee/stepped-member.ts';
+import {
+  atMs,
+  expectOneModelARound,
+  expectPassing,
+  fault,
+  ids,
+  nodes,
+} from '../../support/learning/training-stories.ts';
+import { verdictOf } from '../../support/simulations/shipped-scenarios.ts';
 
 /** Krum against one liar needs five updates; half of six workers are three. */
 const krum = { training: { aggregate: 'krum', byzantine: 1, quorum: '50%' } };

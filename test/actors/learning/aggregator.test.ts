@@ -1,7 +1,7 @@
 /** An aggregator that decides alone: what it does with workers, clients, disk and tasks, step by step. */
 import { describe, expect, it } from 'vitest';
-import { blobNamed } from '../../support/stepped-actor.ts';
-import { SteppedAggregator } from '../../support/stepped-aggregator.ts';
+import { blobNamed } from '../../support/actors/stepped-actor.ts';
+import { SteppedAggregator } from '../../support/committee/stepped-aggregator.ts';
 import { configurationWith, emptyDisk } from './configurations.ts';
 
 const workers = ['worker-00', 'worker-01', 'worker-02'];

@@ -5,8 +5,8 @@ import { bootstrap } from '../../../src/actors/learning/bootstrap.ts';
 import type { Fault, FaultEffect, Selection } from '../../../src/faults/faults.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 import { bootstrapsAgree } from '../../../src/protocols/learning/membership/agreement.ts';
-import { simulate, type Simulated, type Simulation } from '../../support/simulate.ts';
-import { variants } from '../../support/training-stories.ts';
+import { variants } from '../../support/learning/training-stories.ts';
+import { simulate, type Simulated, type Simulation } from '../../support/simulations/simulate.ts';
 
 const counts = { bootstrap: 3, aggregator: 1, worker: 12, client: 2 };
 /** All that announce themselves. */

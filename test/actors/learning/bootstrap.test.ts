@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { bootstrap } from '../../../src/actors/learning/bootstrap.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { viewDigest } from '../../../src/protocols/learning/membership/view-digest.ts';
-import { SteppedActor } from '../../support/stepped-actor.ts';
+import { SteppedActor } from '../../support/actors/stepped-actor.ts';
 import { configurationWith, emptyDisk } from './configurations.ts';
 
 const started = (sections = {}) =>

@@ -1,8 +1,8 @@
 /** What the tests of all systems need to know of the system `learning`. */
 import { join } from 'node:path';
 import { idleCase } from '../../scenario/idle-case.ts';
-import type { CutNetwork } from '../../support/cut-networks.ts';
-import type { SystemCases } from '../../support/system-cases.ts';
+import type { SystemCases } from '../../support/actors/system-cases.ts';
+import type { CutNetwork } from '../../support/networks/cut-networks.ts';
 
 const committee = (name: string, training: object, workers = 6): CutNetwork => ({
   name,

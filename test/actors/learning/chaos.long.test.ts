@@ -2,9 +2,9 @@
  * A committee of five under the chaos of many seeds: nothing is violated, every round closes, and every training ends.
  */
 import { expect, test } from 'vitest';
-import { runChaos, shortcomingsOf } from '../../support/chaos-run.ts';
+import { runChaos, shortcomingsOf } from '../../support/committee/chaos-run.ts';
 import { sweep } from '../../support/sampled.ts';
-import { seedsFrom } from '../../support/shipped-scenarios.ts';
+import { seedsFrom } from '../../support/simulations/shipped-scenarios.ts';
 
 const seedsOfSums = sweep(seedsFrom(1, 500), { secondsEach: 0.15, secondsMax: 15 });
 const seedsOfClipping = sweep(seedsFrom(1, 200), { secondsEach: 0.15, secondsMax: 6 });

@@ -4,9 +4,9 @@
  */
 import { describe, expect, it, test } from 'vitest';
 import type { Fault } from '../../../src/faults/faults.ts';
-import { runChaos, shortcomingsOf } from '../../support/chaos-run.ts';
-import { chaosOf } from '../../support/chaos.ts';
-import { seedsFrom } from '../../support/shipped-scenarios.ts';
+import { runChaos, shortcomingsOf } from '../../support/committee/chaos-run.ts';
+import { chaosOf } from '../../support/committee/chaos.ts';
+import { seedsFrom } from '../../support/simulations/shipped-scenarios.ts';
 
 test.each(seedsFrom(1, 10))('chaos with seed %i violates nothing, and every round closes', (seed) => {
   expect(shortcomingsOf(runChaos(seed))).toEqual([]);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { client } from '../../../src/actors/learning/client.ts';
-import { SteppedActor, blobNamed } from '../../support/stepped-actor.ts';
+import { SteppedActor, blobNamed } from '../../support/actors/stepped-actor.ts';
 import { configurationWith, emptyDisk } from './configurations.ts';
 
 const aggregators = ['aggregator-00', 'aggregator-01', 'aggregator-02', 'aggregator-03', 'aggregator-04'];

@@ -1,7 +1,6 @@
 /** How members and whole committees come back: from their disks, from their peers, or empty and late. */
 import { describe, expect, it } from 'vitest';
 import type { FaultEffect } from '../../../src/faults/faults.ts';
-import type { Simulated } from '../../support/simulate.ts';
 import {
   at,
   atMs,
@@ -16,7 +15,8 @@ import {
   nodes,
   these,
   variants,
-} from '../../support/training-stories.ts';
+} from '../../support/learning/training-stories.ts';
+import type { Simulated } from '../../support/simulations/simulate.ts';
 
 const rounds = 10;
 const committee = (checkpointEvery: number, trustDisk = true) => ({

@@ -1,7 +1,6 @@
 /** Clients of a committee: whoever they ask, and whoever dies meanwhile, they learn what they want to know. */
 import { describe, expect, it } from 'vitest';
 import type { FaultEffect } from '../../../src/faults/faults.ts';
-import type { Simulated, Simulation } from '../../support/simulate.ts';
 import {
   at,
   committeeOfFive,
@@ -14,7 +13,8 @@ import {
   nodes,
   theLeader,
   variants,
-} from '../../support/training-stories.ts';
+} from '../../support/learning/training-stories.ts';
+import type { Simulated, Simulation } from '../../support/simulations/simulate.ts';
 
 const seeds = variants(1, 2, 3);
 const many = { ...committeeOfFive, client: 6 };

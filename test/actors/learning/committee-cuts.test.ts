@@ -1,6 +1,6 @@
 /** What a committee does when some of its links to workers and clients fail, and when they are only slow. */
 import { expect, test } from 'vitest';
-import { runCut } from '../../support/cut-runs.ts';
+import { runCut } from '../../support/networks/cut-runs.ts';
 
 async function train(faults: readonly object[], training: object = {}, nodes: Record<string, number> = {}) {
   const words = {

@@ -1,8 +1,8 @@
 /** As committee-disks.test.ts, over many seeds. */
 import { expect, it } from 'vitest';
-import { shortcomingsOnBrokenDisks } from '../../support/broken-disks.ts';
+import { shortcomingsOnBrokenDisks } from '../../support/committee/broken-disks.ts';
 import { sweep } from '../../support/sampled.ts';
-import { seedsFrom } from '../../support/shipped-scenarios.ts';
+import { seedsFrom } from '../../support/simulations/shipped-scenarios.ts';
 
 const seeds = sweep(seedsFrom(1, 500), { secondsEach: 0.1, secondsMax: 10 });
 

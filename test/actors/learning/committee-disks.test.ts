@@ -4,9 +4,9 @@ import type { RoleAction } from '../../../src/actors/define.ts';
 import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import { hearCommittee, standForElection } from '../../../src/actors/learning/aggregator/agreement.ts';
 import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
-import { altered, withActions } from '../../support/altered-actions.ts';
-import { shortcomingsOnBrokenDisks } from '../../support/broken-disks.ts';
-import { seedsFrom } from '../../support/shipped-scenarios.ts';
+import { altered, withActions } from '../../support/actors/altered-actions.ts';
+import { shortcomingsOnBrokenDisks } from '../../support/committee/broken-disks.ts';
+import { seedsFrom } from '../../support/simulations/shipped-scenarios.ts';
 
 it.each(seedsFrom(1, 6))('seed %i', (seed) => {
   expect(shortcomingsOnBrokenDisks(seed)).toEqual([]);

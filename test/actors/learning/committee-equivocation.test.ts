@@ -3,8 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { WorkerContext } from '../../../src/actors/learning/worker/context.ts';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
-import { simulate, type Simulated } from '../../support/simulate.ts';
-import { workersThatSay, type Saying } from '../../support/spoiled-workers.ts';
+import { workersThatSay, type Saying } from '../../support/learning/spoiled-workers.ts';
 import {
   attendances,
   committeeOfFive,
@@ -17,7 +16,8 @@ import {
   nodes,
   serverAndWitness,
   variants,
-} from '../../support/training-stories.ts';
+} from '../../support/learning/training-stories.ts';
+import { simulate, type Simulated } from '../../support/simulations/simulate.ts';
 
 const liar = 'worker-03';
 const seeds = variants(1, 2, 3);

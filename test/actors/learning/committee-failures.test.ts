@@ -1,7 +1,6 @@
 /** How soon a committee notices who fell silent, and how it takes back who returns. */
 import { describe, expect, it } from 'vitest';
 import type { FaultEffect, Selection } from '../../../src/faults/faults.ts';
-import type { Simulated } from '../../support/simulate.ts';
 import {
   attendances,
   expectOneModelARound,
@@ -15,7 +14,8 @@ import {
   theLeader,
   these,
   variants,
-} from '../../support/training-stories.ts';
+} from '../../support/learning/training-stories.ts';
+import type { Simulated } from '../../support/simulations/simulate.ts';
 
 const seeds = variants(1, 2);
 const round = 3;

@@ -1,7 +1,7 @@
 /** Updates that a committee must not count: each is refused by its reason, and the rounds go on. */
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/kernel/contract.ts';
-import { workersThatSay, workersThatSpoil, type Saying } from '../../support/spoiled-workers.ts';
+import { workersThatSay, workersThatSpoil, type Saying } from '../../support/learning/spoiled-workers.ts';
 import {
   attendances,
   committeeOfFive,
@@ -13,7 +13,7 @@ import {
   namesIn,
   nodes,
   variants,
-} from '../../support/training-stories.ts';
+} from '../../support/learning/training-stories.ts';
 
 const seeds = variants(1, 2);
 const rules = ['mean', 'median'] as const;

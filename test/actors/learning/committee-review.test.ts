@@ -1,6 +1,5 @@
 /** What a review found once: stories of whole trainings in which a member, or the committee, got stuck. */
 import { describe, expect, it } from 'vitest';
-import { wideArea } from '../../support/simulate.ts';
 import {
   at,
   expectOneModelARound,
@@ -10,7 +9,8 @@ import {
   nodes,
   theLeader,
   variants,
-} from '../../support/training-stories.ts';
+} from '../../support/learning/training-stories.ts';
+import { wideArea } from '../../support/simulations/simulate.ts';
 
 const slowDisk = { ...wideArea, disk: { ...wideArea.disk, saveUs: 100_000 } };
 

@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultEffect } from '../../../src/faults/faults.ts';
 import { workersOf } from '../../../src/protocols/learning/work-sharing/rules.ts';
-import type { Simulated } from '../../support/simulate.ts';
 import {
   attendances,
   committeeOfFive,
@@ -16,7 +15,8 @@ import {
   theLeader,
   these,
   variants,
-} from '../../support/training-stories.ts';
+} from '../../support/learning/training-stories.ts';
+import type { Simulated } from '../../support/simulations/simulate.ts';
 
 const seeds = variants(1, 2);
 const workers = ids('worker', committeeOfFive.worker);

@@ -1,15 +1,15 @@
 /**
  * What chaos found once: each story is a fault of the committee that is mended, told step by step.
  *
- * aggregator-00 is one of three here (test/support/stepped-member.ts).
+ * aggregator-00 is one of three here (test/support/committee/stepped-member.ts).
  */
 import { describe, expect, it } from 'vitest';
 import { combineFingerprints } from '../../../src/ml/merging/fingerprint.ts';
 import type { Evidence } from '../../../src/protocols/learning/round-commit/messages.ts';
 import { workersOf } from '../../../src/protocols/learning/work-sharing/rules.ts';
 import type { VoteRecord } from '../../../src/protocols/raft/disk-records.ts';
-import { blobNamed } from '../../support/stepped-actor.ts';
-import { SteppedAggregator } from '../../support/stepped-aggregator.ts';
+import { blobNamed } from '../../support/actors/stepped-actor.ts';
+import { SteppedAggregator } from '../../support/committee/stepped-aggregator.ts';
 import {
   appended,
   following,
@@ -18,7 +18,7 @@ import {
   offering,
   own,
   workers,
-} from '../../support/stepped-member.ts';
+} from '../../support/committee/stepped-member.ts';
 import { configurationWith } from './configurations.ts';
 
 const decided = indexOfFirstRound - 1;

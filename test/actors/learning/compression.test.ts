@@ -7,10 +7,18 @@ import { compress } from '../../../src/actors/learning/worker/compressing.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { SaveCommand } from '../../../src/kernel/contract.ts';
 import type { TaskDefinition } from '../../../src/kernel/tasks.ts';
-import { altered, withActions } from '../../support/altered-actions.ts';
-import { simulate, type Simulated } from '../../support/simulate.ts';
-import { SteppedActor, blobNamed } from '../../support/stepped-actor.ts';
-import { at, attendances, decidedModels, expectPassing, fault, ids, these } from '../../support/training-stories.ts';
+import { altered, withActions } from '../../support/actors/altered-actions.ts';
+import { SteppedActor, blobNamed } from '../../support/actors/stepped-actor.ts';
+import {
+  at,
+  attendances,
+  decidedModels,
+  expectPassing,
+  fault,
+  ids,
+  these,
+} from '../../support/learning/training-stories.ts';
+import { simulate, type Simulated } from '../../support/simulations/simulate.ts';
 import { configurationWith } from './configurations.ts';
 
 describe('a worker with error feedback', () => {

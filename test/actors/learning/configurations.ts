@@ -3,8 +3,8 @@ import { BlobStore } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { publicKeysOf } from '../../support/signatures.ts';
-import { configure, type Simulation } from '../../support/simulate.ts';
+import { configure, type Simulation } from '../../support/simulations/simulate.ts';
+import { publicKeysOf } from '../../support/values/signatures.ts';
 
 /** What a node is configured with, whatever its role; `sections` stand as a scenario would write them. */
 export function configurationWith(sections: Simulation['sections'] = {}, workers = 3, aggregators = 3): ValueMap {

@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { fitReport } from '../../../src/protocols/device-policy/rules.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
-import { SteppedAggregator } from '../../support/stepped-aggregator.ts';
+import { SteppedAggregator } from '../../support/committee/stepped-aggregator.ts';
 import { configurationWith, emptyDisk } from './configurations.ts';
 
 const fleet = `name: fleet

@@ -4,7 +4,6 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { Fault, Selection, Trigger } from '../../../src/faults/faults.ts';
-import type { Simulated } from '../../support/simulate.ts';
 import {
   at,
   atMs,
@@ -15,7 +14,8 @@ import {
   inRound,
   nodes,
   theLeader,
-} from '../../support/training-stories.ts';
+} from '../../support/learning/training-stories.ts';
+import type { Simulated } from '../../support/simulations/simulate.ts';
 
 const failing = (trigger: Trigger, who: Selection, fail: number, forUs?: number): Fault =>
   fault(trigger, { kind: 'compute', who, compute: { fail }, ...(forUs === undefined ? {} : { forUs }) });

@@ -6,9 +6,9 @@ import { train } from '../../../src/actors/learning/worker/actions.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { ComputeCommand } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
-import { altered, withActions } from '../../support/altered-actions.ts';
-import { simulate, type Simulated, type Simulation } from '../../support/simulate.ts';
-import { attendances, committeeOfFive, expectPassing, ids } from '../../support/training-stories.ts';
+import { altered, withActions } from '../../support/actors/altered-actions.ts';
+import { attendances, committeeOfFive, expectPassing, ids } from '../../support/learning/training-stories.ts';
+import { simulate, type Simulated, type Simulation } from '../../support/simulations/simulate.ts';
 
 /** Far beyond every rate at which training converges. */
 const rate = 1_000;

@@ -2,8 +2,7 @@
 import { expect, it } from 'vitest';
 import type { Message } from '../../../src/kernel/contract.ts';
 import { workersPerFrameMax } from '../../../src/protocols/learning/round-commit/sizes.ts';
-import type { Simulation } from '../../support/simulate.ts';
-import { workersThatSay } from '../../support/spoiled-workers.ts';
+import { workersThatSay } from '../../support/learning/spoiled-workers.ts';
 import {
   at,
   atMs,
@@ -16,7 +15,8 @@ import {
   nodes,
   theLeader,
   these,
-} from '../../support/training-stories.ts';
+} from '../../support/learning/training-stories.ts';
+import type { Simulation } from '../../support/simulations/simulate.ts';
 
 const worker = workersPerFrameMax + 1;
 const counts = { bootstrap: 1, aggregator: 3, worker, client: 1 };

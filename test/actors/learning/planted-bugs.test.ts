@@ -9,9 +9,9 @@ import { proposeRound } from '../../../src/actors/learning/aggregator/leading.ts
 import { beginVerifying, takeVerification } from '../../../src/actors/learning/aggregator/verifying.ts';
 import { bootstrap } from '../../../src/actors/learning/bootstrap.ts';
 import { mapRows } from '../../../src/actors/learning/roster.ts';
-import { altered, withActions } from '../../support/altered-actions.ts';
-import { simulate, type Simulation } from '../../support/simulate.ts';
-import { atMs, fault, inRound, nodes, these } from '../../support/training-stories.ts';
+import { altered, withActions } from '../../support/actors/altered-actions.ts';
+import { atMs, fault, inRound, nodes, these } from '../../support/learning/training-stories.ts';
+import { simulate, type Simulation } from '../../support/simulations/simulate.ts';
 
 type Action = RoleAction<AggregatorContext, AggregatorEvent>;
 

@@ -15,10 +15,10 @@ import { mapRows, rowOf } from '../../../src/actors/learning/roster.ts';
 import { present } from '../../../src/kernel/assert.ts';
 import { restoreMember } from '../../../src/protocols/learning/round-commit/committee.ts';
 import { roundCommitProtocol } from '../../../src/protocols/learning/round-commit/protocol.ts';
-import { altered, deedOf, withActions } from '../../support/altered-actions.ts';
-import { runChaos } from '../../support/chaos-run.ts';
-import { simulate, type Simulated, type Simulation } from '../../support/simulate.ts';
-import { at, committeeOfFive, fault, inRound, theLeader } from '../../support/training-stories.ts';
+import { altered, deedOf, withActions } from '../../support/actors/altered-actions.ts';
+import { runChaos } from '../../support/committee/chaos-run.ts';
+import { at, committeeOfFive, fault, inRound, theLeader } from '../../support/learning/training-stories.ts';
+import { simulate, type Simulated, type Simulation } from '../../support/simulations/simulate.ts';
 
 type Action = RoleAction<AggregatorContext, AggregatorEvent>;
 type Run = (seed: number, roles: NonNullable<Simulation['roles']>) => Simulated;

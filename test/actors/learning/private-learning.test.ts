@@ -3,8 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Fault, FaultEffect } from '../../../src/faults/faults.ts';
 import { privacyLoss } from '../../../src/ml/privacy/accountant.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
-import { countsOf, trained } from '../../support/private-stories.ts';
-import { simulate, type Simulated } from '../../support/simulate.ts';
+import { countsOf, trained } from '../../support/learning/private-stories.ts';
 import {
   at,
   attendances,
@@ -14,7 +13,8 @@ import {
   inRound,
   nodes,
   theLeader,
-} from '../../support/training-stories.ts';
+} from '../../support/learning/training-stories.ts';
+import { simulate, type Simulated } from '../../support/simulations/simulate.ts';
 
 const consent = { rowsPerPerson: 50 };
 const dpSgd = { mechanism: 'dp-sgd', epsilon: 1_000, noiseMultiplier: 2, samplingRate: '100%' };

@@ -1,7 +1,7 @@
 /** Differential privacy in simulated trainings whose data stay at their sites. */
 import { expect, test } from 'vitest';
 import { version } from '../../../src/platform/version.ts';
-import { patients, readingSites, SiteProject, tableSites } from '../../support/site-project.ts';
+import { patients, readingSites, SiteProject, tableSites } from '../../support/learning/site-project.ts';
 
 const tables = [patients(40), patients(120), patients(400)];
 

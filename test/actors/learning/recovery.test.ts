@@ -1,6 +1,6 @@
 /** A training goes on after its faults, and one that cannot says for whom it waits. */
 import { describe, expect, test } from 'vitest';
-import { HospitalProject, type Story } from '../../support/hospital-project.ts';
+import { HospitalProject, type Story } from '../../support/learning/hospital-project.ts';
 
 const masks = { secureAggregation: true, siteMetrics: 'shared' };
 const site = { id: 'worker-01' };

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import type { Observation } from '../../../src/kernel/properties.ts';
 import { searchScenario } from '../../../src/testing/search-scenario.ts';
-import { verdictOf } from '../../support/shipped-scenarios.ts';
+import { verdictOf } from '../../support/simulations/shipped-scenarios.ts';
 import forgetful from './forgetful-aggregator.ts';
 
 async function train(...set: readonly string[]) {

@@ -6,8 +6,7 @@ import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/lea
 import { merge } from '../../../src/actors/learning/aggregator/leading.ts';
 import type { Fault, Selection } from '../../../src/faults/faults.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
-import { altered, withActions } from '../../support/altered-actions.ts';
-import { simulate, type Simulated } from '../../support/simulate.ts';
+import { altered, withActions } from '../../support/actors/altered-actions.ts';
 import {
   at,
   atMs,
@@ -18,7 +17,8 @@ import {
   nodes,
   theLeader,
   these,
-} from '../../support/training-stories.ts';
+} from '../../support/learning/training-stories.ts';
+import { simulate, type Simulated } from '../../support/simulations/simulate.ts';
 
 const counts = { bootstrap: 2, aggregator: 3, worker: 12, client: 1 };
 const sectionsOf = (training: object) => ({ training: { rounds: 8, ...training }, committee: { checkpointEvery: 3 } });

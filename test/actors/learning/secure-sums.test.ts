@@ -14,10 +14,18 @@ import {
   protocols,
   steps,
   trained,
-} from '../../support/private-stories.ts';
+} from '../../support/learning/private-stories.ts';
+import {
+  at,
+  attendances,
+  decidedModels,
+  fault,
+  nodes,
+  theLeader,
+  variants,
+} from '../../support/learning/training-stories.ts';
 import { randomInt } from '../../support/random.ts';
-import { simulate, type Simulated } from '../../support/simulate.ts';
-import { at, attendances, decidedModels, fault, nodes, theLeader, variants } from '../../support/training-stories.ts';
+import { simulate, type Simulated } from '../../support/simulations/simulate.ts';
 
 const seed = randomInt(1, 1_000_000);
 const inStep = (step: string, round = 1, offsetUs = 0) => at('sum-step-begun', { round, step }, offsetUs);

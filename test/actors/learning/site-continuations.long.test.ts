@@ -3,7 +3,7 @@ import { readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { encodingIn, marksIn } from '../../../src/protocols/learning/training/provenance.ts';
-import { patients, SiteProject, tableSites } from '../../support/site-project.ts';
+import { patients, SiteProject, tableSites } from '../../support/learning/site-project.ts';
 
 async function runEarlier(project: SiteProject, ...flags: string[]): Promise<void> {
   expect(await project.run(...flags)).toMatchObject({ verdict: 'pass' });

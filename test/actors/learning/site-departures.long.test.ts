@@ -1,6 +1,6 @@
 /** A round that waits only for a departing site closes before the removal is committed. No invariant objects. */
 import { expect, test } from 'vitest';
-import { HospitalProject } from '../../support/hospital-project.ts';
+import { HospitalProject } from '../../support/learning/hospital-project.ts';
 
 const last = { id: 'worker-03' };
 const delay = { id: 'delay', at: { record: 'worker-admitted' }, pause: last, for: '1s' };

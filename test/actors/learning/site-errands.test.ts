@@ -7,8 +7,8 @@ import { worker } from '../../../src/actors/learning/worker.ts';
 import type { WorkerContext, WorkerEvent } from '../../../src/actors/learning/worker/context.ts';
 import { errandActions } from '../../../src/actors/learning/worker/site-errands.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
-import { altered, withActions } from '../../support/altered-actions.ts';
-import { HospitalProject, hospitals, type Story } from '../../support/hospital-project.ts';
+import { altered, withActions } from '../../support/actors/altered-actions.ts';
+import { HospitalProject, hospitals, type Story } from '../../support/learning/hospital-project.ts';
 
 async function passed(training: object = {}, words: object = {}): Promise<Story> {
   const story = await new HospitalProject(training, words).simulate();

@@ -1,6 +1,6 @@
 /** Under differential privacy, the coordinator does not hear that a row of a site has failed a training. */
 import { expect, test } from 'vitest';
-import { readingSites, SiteProject } from '../../support/site-project.ts';
+import { readingSites, SiteProject } from '../../support/learning/site-project.ts';
 import { rowsOfSite, siteProject, stepsOfSite, usualSites } from './site-releases.ts';
 
 /** What worker-00 has told others of failures, and whether it has sent an update. */

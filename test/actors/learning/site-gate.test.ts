@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readingSites, SiteProject } from '../../support/site-project.ts';
+import { readingSites, SiteProject } from '../../support/learning/site-project.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { overflowing } from './coordinator-keys.ts';
 import { rowsOfSite, siteProject, stepsOfSite } from './site-releases.ts';

@@ -1,6 +1,6 @@
 /** The pooled figures against NumPy on the sites' raw files, and predictions from the model's file. */
 import { expect, it } from 'vitest';
-import { hasModule, HospitalProject, python } from '../../support/hospital-project.ts';
+import { hasModule, HospitalProject, python } from '../../support/learning/hospital-project.ts';
 
 /** It measures no accuracy, and its AUC comes from ranks. */
 const trainer = `

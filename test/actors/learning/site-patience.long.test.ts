@@ -1,6 +1,6 @@
 /** Default time-outs wait for slow sites and slow lines, and still let a training end under chaos. */
 import { expect, it } from 'vitest';
-import { HospitalProject, type Story } from '../../support/hospital-project.ts';
+import { HospitalProject, type Story } from '../../support/learning/hospital-project.ts';
 
 const attendances = (story: Story): unknown[] => [
   ...new Map(story.of('round-closed').map(({ round, attendance }) => [round, attendance])).values(),

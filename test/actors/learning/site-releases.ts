@@ -1,5 +1,5 @@
 /** What the coordinator of a simulated training hears of one site. */
-import { SiteProject } from '../../support/site-project.ts';
+import { SiteProject } from '../../support/learning/site-project.ts';
 
 const oddRows = new Set([0, 4]);
 

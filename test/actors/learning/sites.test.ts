@@ -3,7 +3,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { encodingIn, marksIn } from '../../../src/protocols/learning/training/provenance.ts';
-import { patients, readingSites, SiteProject, tableSites } from '../../support/site-project.ts';
+import { patients, readingSites, SiteProject, tableSites } from '../../support/learning/site-project.ts';
 
 test('sites weigh as their rows, get no shard, and the run repeats without their folders', async () => {
   const project = new SiteProject(tableSites, [patients(40), patients(80), patients(200)]);

@@ -1,7 +1,6 @@
 /** Trainings over lines on which a model takes long: they are delayed, and nothing else happens to them. */
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { wideArea } from '../../support/simulate.ts';
 import {
   attendances,
   expectOneModelARound,
@@ -9,7 +8,8 @@ import {
   fault,
   atMs,
   nodes,
-} from '../../support/training-stories.ts';
+} from '../../support/learning/training-stories.ts';
+import { wideArea } from '../../support/simulations/simulate.ts';
 
 const rounds = 4;
 const patient = { rounds, roundTimeout: 'off', joinTimeout: 'off' };

@@ -3,10 +3,18 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
+import {
+  at,
+  decidedModels,
+  expectPassing,
+  fault,
+  inRound,
+  nodes,
+  theLeader,
+} from '../../support/learning/training-stories.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { verdictOf } from '../../support/shipped-scenarios.ts';
+import { verdictOf } from '../../support/simulations/shipped-scenarios.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
-import { at, decidedModels, expectPassing, fault, inRound, nodes, theLeader } from '../../support/training-stories.ts';
 
 const counts = { bootstrap: 1, aggregator: 3, worker: 5, client: 1 };
 

@@ -1,7 +1,6 @@
 /** Whole trainings of the built-in roles in the simulator, under faults, over a few seeds. */
 import { describe, expect, it } from 'vitest';
 import type { FaultEffect, Selection } from '../../../src/faults/faults.ts';
-import { simulate, wideArea } from '../../support/simulate.ts';
 import {
   at,
   atMs,
@@ -16,7 +15,8 @@ import {
   namesIn,
   nodes,
   variants,
-} from '../../support/training-stories.ts';
+} from '../../support/learning/training-stories.ts';
+import { simulate, wideArea } from '../../support/simulations/simulate.ts';
 
 const seeds = variants(1, 2);
 const everybody = (count: number, rounds = 6): number[] => Array.from({ length: rounds }, () => count);

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { worker } from '../../../src/actors/learning/worker.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { SaveCommand } from '../../../src/kernel/contract.ts';
-import { SteppedActor, blobNamed } from '../../support/stepped-actor.ts';
+import { SteppedActor, blobNamed } from '../../support/actors/stepped-actor.ts';
 import { configurationWith } from './configurations.ts';
 
 const server = 'aggregator-00';

@@ -1,7 +1,7 @@
 /** A worker whose aggregator dies, is cut off or changes: who serves it then, and what that costs. */
 import { describe, expect, it } from 'vitest';
 import { worker } from '../../../src/actors/learning/worker.ts';
-import { SteppedActor, blobNamed } from '../../support/stepped-actor.ts';
+import { SteppedActor, blobNamed } from '../../support/actors/stepped-actor.ts';
 import { configurationWith, emptyDisk } from './configurations.ts';
 
 const accepted = { kind: 'JoinAccepted', attempt: 1, shard: blobNamed('5', 900), samples: 200, kept: false };

@@ -1,6 +1,6 @@
 /** What the tests of all systems need to know of the system `market`. */
 import { idleCase } from '../../scenario/idle-case.ts';
-import type { SystemCases } from '../../support/system-cases.ts';
+import type { SystemCases } from '../../support/actors/system-cases.ts';
 import { clinic, inRound, lease, offering } from './clinic.ts';
 
 const market = {

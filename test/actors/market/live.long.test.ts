@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { DeployedChain } from '../../apps/chain/cli/deployed-chain.ts';
-import { command } from '../../support/live-run.ts';
+import { command } from '../../support/live/live-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { settles, smallMarket } from './stories.ts';
 

@@ -3,7 +3,7 @@ import { onTestFailed } from 'vitest';
 import type { Observation } from '../../../src/kernel/properties.ts';
 import { book, noProfits, statementsOf } from '../../../src/protocols/market/profits.ts';
 import { randomInt } from '../../support/random.ts';
-import { verdictOf } from '../../support/shipped-scenarios.ts';
+import { verdictOf } from '../../support/simulations/shipped-scenarios.ts';
 
 const promises = [
   'every honest worker is paid',

@@ -1,7 +1,7 @@
 /** The one scenario of the market that is too large for twenty seeds. */
 import { expect, test } from 'vitest';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
-import { largeMarket } from '../../support/shipped-scenarios.ts';
+import { largeMarket } from '../../support/simulations/shipped-scenarios.ts';
 import { drawSeed } from './stories.ts';
 
 const seed = drawSeed();

@@ -1,6 +1,6 @@
 /** What the tests of all systems need to know of the system `mesh`. */
 import { idleCase } from '../../scenario/idle-case.ts';
-import type { SystemCases } from '../../support/system-cases.ts';
+import type { SystemCases } from '../../support/actors/system-cases.ts';
 
 const radio = { width: 10, height: 10, restFor: '1s' };
 const texts = { messages: 3, sendFrom: '2s', sendUntil: '3s' };

@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url';
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { anyAnswer, mixnetRun, withoutCover } from '../../support/mixnet-runs.ts';
-import { endOf, runInWorld } from '../../support/run-in-world.ts';
+import { anyAnswer, mixnetRun, withoutCover } from '../../support/networks/mixnet-runs.ts';
+import { endOf, runInWorld } from '../../support/simulations/run-in-world.ts';
 
 const [observer, dies, chaos] = [
   'scenarios/global-observer.yaml',

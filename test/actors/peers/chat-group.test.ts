@@ -4,7 +4,7 @@ import { chatPart } from '../../../src/actors/peers/chat.ts';
 import type { Part } from '../../../src/actors/peers/part.ts';
 import { peer, peerWith } from '../../../src/actors/peers/peer.ts';
 import { defaultName } from '../../../src/actors/peers/session-contacts.ts';
-import { PeerNetwork, type TestPeer } from '../../support/peer-network.ts';
+import { PeerNetwork, type TestPeer } from '../../support/networks/peer-network.ts';
 import { groupOf, receive } from './chat-group.ts';
 
 const contactsOf = ({ context }: TestPeer): string[] => context.profile.contacts.map(({ name }) => name);

@@ -1,7 +1,7 @@
 /** A chat of whole peers with the default limits, whose members know only the founder. */
 import type { ChatView } from '../../../src/actors/peers/chat-operations.ts';
 import { peer } from '../../../src/actors/peers/peer.ts';
-import { PeerNetwork, type TestPeer } from '../../support/peer-network.ts';
+import { PeerNetwork, type TestPeer } from '../../support/networks/peer-network.ts';
 
 export function groupOf(size: number, sessions: Record<string, unknown> = {}) {
   const net = new PeerNetwork(peer);

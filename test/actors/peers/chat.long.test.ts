@@ -14,10 +14,10 @@ import type { Inbox } from '../../../src/protocols/peers/chat/store.ts';
 import { scenarioKeys } from '../../../src/protocols/peers/handshake/identity.ts';
 import { chatModes } from '../../../src/protocols/peers/sessions/contacts.ts';
 import { runScenario, type ScenarioRun } from '../../../src/testing/run-scenario.ts';
-import { numbersPart } from '../../support/peer-network.ts';
-import { endOf, runInWorld } from '../../support/run-in-world.ts';
-import { filesWith } from '../../support/secret-search.ts';
+import { numbersPart } from '../../support/networks/peer-network.ts';
+import { endOf, runInWorld } from '../../support/simulations/run-in-world.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { filesWith } from '../../support/values/secret-search.ts';
 
 const chaos = fileURLToPath(new URL('../../../scenarios/chat-chaos.yaml', import.meta.url));
 const seeds = Array.from({ length: 8 }, (_, index) => index + 1);

@@ -1,7 +1,7 @@
 /** Searches and seeds, frame by frame, with real cryptography. Each peer under test has the id peer-00, and is a seed. */
 import { describe, expect, test } from 'vitest';
 import type { Message } from '../../../src/kernel/contract.ts';
-import { PeerNetwork, type TestPeer } from '../../support/peer-network.ts';
+import { PeerNetwork, type TestPeer } from '../../support/networks/peer-network.ts';
 
 const discovery = { seeds: ['peer-00'] };
 const seedLink = (name: string): string => `peer-00#${name}`;

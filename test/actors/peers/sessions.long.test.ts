@@ -10,9 +10,9 @@ import { peer, peerWith } from '../../../src/actors/peers/peer.ts';
 import { sessionReport } from '../../../src/actors/peers/session-report.ts';
 import { timerEvent, type PeerContext } from '../../../src/actors/peers/session-state.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
-import { numbersPart } from '../../support/peer-network.ts';
-import { runInWorld } from '../../support/run-in-world.ts';
-import { seedsFrom } from '../../support/shipped-scenarios.ts';
+import { numbersPart } from '../../support/networks/peer-network.ts';
+import { runInWorld } from '../../support/simulations/run-in-world.ts';
+import { seedsFrom } from '../../support/simulations/shipped-scenarios.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const pathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));

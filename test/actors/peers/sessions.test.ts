@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { operations, peer as role } from '../../../src/actors/peers/peer.ts';
 import { choose } from '../../../src/kernel/draws.ts';
 import { actorHarness } from '../../../src/testing/actor-harness.ts';
-import { friends, PeerNetwork } from '../../support/peer-network.ts';
+import { friends, PeerNetwork } from '../../support/networks/peer-network.ts';
 
 const connected = { result: { status: 'connected' } };
 const compatible = { handshake: 'compatible' };

@@ -1,7 +1,7 @@
 /** What the tests of all systems need to know of the system `swarm`. */
 import { idleCase } from '../../scenario/idle-case.ts';
-import type { CutNetwork } from '../../support/cut-networks.ts';
-import type { SystemCases } from '../../support/system-cases.ts';
+import type { SystemCases } from '../../support/actors/system-cases.ts';
+import type { CutNetwork } from '../../support/networks/cut-networks.ts';
 
 const swarm = (topology: string): CutNetwork => ({
   name: `swarm-${topology}`,

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 import { thirdOf } from '../../../src/protocols/swarm/shared-checkpoints/rules.ts';
 import { runScenario, type ScenarioRun } from '../../../src/testing/run-scenario.ts';
-import { endOf, runInWorld } from '../../support/run-in-world.ts';
+import { endOf, runInWorld } from '../../support/simulations/run-in-world.ts';
 
 const rounds = 8;
 const idsOf = (peers: number): string[] => Array.from({ length: peers }, (_, index) => makeNodeId('swarm-peer', index));

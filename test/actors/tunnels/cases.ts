@@ -1,6 +1,6 @@
 /** What the tests of all systems need to know of the system `tunnels`. */
 import { idleCase } from '../../scenario/idle-case.ts';
-import type { SystemCases } from '../../support/system-cases.ts';
+import type { SystemCases } from '../../support/actors/system-cases.ts';
 
 const tunnel = { 'tunnel-client': 1, 'tunnel-server': 1, gateway: 2 };
 

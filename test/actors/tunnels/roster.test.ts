@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { tunnelServer } from '../../../src/actors/tunnels/server.ts';
 import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
 import { tunnelOptions } from '../../../src/protocols/tunnels/tunnel/options.ts';
-import { SteppedActor } from '../../support/stepped-actor.ts';
+import { SteppedActor } from '../../support/actors/stepped-actor.ts';
 
 const self = 'tunnel-server-00';
 const clients = ['tunnel-client-00', 'tunnel-client-01', 'tunnel-client-02'] as const;

@@ -6,7 +6,7 @@ import sessionMove from '../../../examples/session-move.ts';
 import { policies } from '../../../src/protocols/tunnels/tunnel/options.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import { checkedWith } from '../../checker/intruder/attacks.ts';
-import { endOf, runInWorld } from '../../support/run-in-world.ts';
+import { endOf, runInWorld } from '../../support/simulations/run-in-world.ts';
 
 const pathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 

@@ -12,8 +12,8 @@ import { startBackends } from '../../../src/compute/backends.ts';
 import { TrialRunner } from '../../../src/run/trial.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
 import { writeScenario } from '../../end-to-end/scenario-files.ts';
-import { altered, withActions } from '../../support/altered-actions.ts';
-import { systemsOf } from '../../support/systems-of.ts';
+import { altered, withActions } from '../../support/actors/altered-actions.ts';
+import { systemsOf } from '../../support/actors/systems-of.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const text = `name: overtaken

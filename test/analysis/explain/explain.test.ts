@@ -4,7 +4,7 @@ import { causalPath } from '../../../src/analysis/explain/causal-path.ts';
 import type { Explanation } from '../../../src/analysis/explain/explain.ts';
 import { whyGraph } from '../../../src/analysis/explain/graph.ts';
 import { whyLines } from '../../../src/analysis/explain/words.ts';
-import { askWhy, explained, heldTooLong, keeperGone, lentTwice, nothingHeard } from '../../support/lease-run.ts';
+import { askWhy, explained, heldTooLong, keeperGone, lentTwice, nothingHeard } from '../../support/bugs/lease-run.ts';
 
 /** What kept steps were given and left behind, a line each, with the node. */
 function wordsOf({ cut }: Explanation): string[] {

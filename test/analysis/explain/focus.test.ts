@@ -9,7 +9,7 @@ import { findSubject } from '../../../src/analysis/explain/subject.ts';
 import { eventHeadBytes } from '../../../src/run/folder/event-format.ts';
 import { simulateScenario } from '../../../src/run/simulate.ts';
 import { TrialRunner } from '../../../src/run/trial.ts';
-import { keeperGone, lentTwice, subjectOf, type LeaseRun } from '../../support/lease-run.ts';
+import { keeperGone, lentTwice, subjectOf, type LeaseRun } from '../../support/bugs/lease-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const { signal } = new AbortController();

@@ -10,7 +10,7 @@ import {
 } from '../../../src/analysis/explain/inevitable.ts';
 import { failsAlike, redrawn } from '../../../src/analysis/explain/redraws.ts';
 import { estimateOfShare } from '../../../src/analysis/study/statistics.ts';
-import { subjectOf } from '../../support/lease-run.ts';
+import { subjectOf } from '../../support/bugs/lease-run.ts';
 
 const pathOf = (count: number): PathEvent[] =>
   Array.from({ length: count }, (_, index) => ({

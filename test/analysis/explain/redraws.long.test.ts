@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { causalPath } from '../../../src/analysis/explain/causal-path.ts';
 import { inevitability, type Inevitability } from '../../../src/analysis/explain/inevitable.ts';
 import { Redraws } from '../../../src/analysis/explain/redraws.ts';
-import { explained, lentTwice, subjectOf } from '../../support/lease-run.ts';
+import { explained, lentTwice, subjectOf } from '../../support/bugs/lease-run.ts';
 
 async function courseWith(jobs: number, interruptAfterRuns = Infinity): Promise<Inevitability | undefined> {
   const interruption = new AbortController();

@@ -6,9 +6,9 @@ import { codeId } from '../../../src/scenario/identity.ts';
 import { runScenario, scenarioOf } from '../../../src/testing/testing.ts';
 import { guidedHunt } from '../../cli/guided-hunts.ts';
 import { ended, startOrrery } from '../../end-to-end/orrery-process.ts';
+import { seatFind, seatScenario, writeSeatProject } from '../../support/bugs/seat-project.ts';
 import { patiently } from '../../support/patience.ts';
 import { postgresMissing } from '../../support/postgres-server.ts';
-import { seatFind, seatScenario, writeSeatProject } from '../../support/seat-project.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { LinkedServer } from './linked-server.ts';
 

@@ -18,7 +18,7 @@ import type { SearchSubject } from '../../../src/analysis/search/types.ts';
 import { canBeSaid } from '../../../src/analysis/shrink/trials.ts';
 import { ProgramRunner } from '../../../src/compute/program-runner.ts';
 import type { Observation } from '../../../src/kernel/properties.ts';
-import { AnswersInMemory } from '../../../src/platform/programs/kept-answers.ts';
+import { AnswersInMemory } from '../../../src/platform/subprocesses/kept-answers.ts';
 import { ownerFor } from '../../../src/run/execute.ts';
 import { TrialRunner } from '../../../src/run/trial.ts';
 import { delayOf, endOf } from '../../../src/simulator/steering.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { GuidedSearch } from '../../../src/analysis/search/search.ts';
 import type { Find } from '../../../src/analysis/search/types.ts';
-import { smallBugs } from '../../support/published-bugs.ts';
+import { smallBugs } from '../../support/bugs/published-bugs.ts';
 import { sampled } from '../../support/sampled.ts';
 import { subjectOf } from './subject.ts';
 

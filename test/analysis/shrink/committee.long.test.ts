@@ -12,8 +12,8 @@ import { restoreMember } from '../../../src/protocols/learning/round-commit/comm
 import { TrialRunner } from '../../../src/run/trial.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
 import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
-import { altered, withActions } from '../../support/altered-actions.ts';
-import { systemsOf } from '../../support/systems-of.ts';
+import { altered, withActions } from '../../support/actors/altered-actions.ts';
+import { systemsOf } from '../../support/actors/systems-of.ts';
 
 const text = readFileSync(fileURLToPath(new URL('../../../scenarios/committee-chaos.yaml', import.meta.url)), 'utf8');
 const never = new AbortController().signal;

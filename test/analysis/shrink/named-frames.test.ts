@@ -16,8 +16,8 @@ import { problemText } from '../../../src/scenario/problems.ts';
 import { createRegistry, type Registry } from '../../../src/scenario/registry.ts';
 import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
 import type { ResolvedScenario } from '../../../src/scenario/resolved.ts';
-import { keeperRegistry } from '../../support/keeper-and-tickers.ts';
-import { systemsOf } from '../../support/systems-of.ts';
+import { systemsOf } from '../../support/actors/systems-of.ts';
+import { keeperRegistry } from '../../support/bugs/keeper-and-tickers.ts';
 
 const ringRegistry = createRegistry(systemsOf([ringStarter, ringMember]));
 const ringText = readFileSync(

@@ -18,9 +18,9 @@ import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts'
 import type { ResolvedScenario } from '../../../src/scenario/resolved.ts';
 import { resolved, withFault } from '../../scenario/reading.ts';
 import { registry } from '../../scenario/roles.ts';
-import { keeperRegistry } from '../../support/keeper-and-tickers.ts';
-import { reactingRole } from '../../support/planted-role.ts';
-import { systemsOf } from '../../support/systems-of.ts';
+import { reactingRole } from '../../support/actors/planted-role.ts';
+import { systemsOf } from '../../support/actors/systems-of.ts';
+import { keeperRegistry } from '../../support/bugs/keeper-and-tickers.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const sign = (node: string): string => `{ node: ${node}, symptom: life }`;

@@ -5,8 +5,8 @@ import { Trials } from '../../../src/analysis/shrink/trials.ts';
 import { nodesOf } from '../../../src/analysis/shrink/without-nodes.ts';
 import { trialEnd } from '../../../src/run/trial.ts';
 import type { ResolvedScenario } from '../../../src/scenario/resolved.ts';
-import { buriedBug, type BuriedBug } from '../../support/buried-bugs.ts';
-import { keeperRegistry } from '../../support/keeper-and-tickers.ts';
+import { buriedBug, type BuriedBug } from '../../support/bugs/buried-bugs.ts';
+import { keeperRegistry } from '../../support/bugs/keeper-and-tickers.ts';
 
 const never = new AbortController().signal;
 const given = { registry: keeperRegistry, files: new Map<string, Uint8Array>(), interrupted: never, timeOver: never };

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { journalBytes } from '../../../src/live/node/storage/journals.ts';
-import { clientNode, LayerCluster, outputOf, serverAt } from '../../support/layer-cluster.ts';
+import { clientNode, LayerCluster, outputOf, serverAt } from '../../support/inference/layer-cluster.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const model = 'tiny';

@@ -5,7 +5,7 @@ import { scenarioAt } from '../../../src/apps/launch/inventory.ts';
 import { checkNotices } from '../../../src/apps/launch/notices.ts';
 import { blocksOf } from '../../assets/operator/manual.ts';
 import { writeCountingRole } from '../../end-to-end/scenario-files.ts';
-import { PrivateProject } from '../../support/private-project.ts';
+import { PrivateProject } from '../../support/learning/private-project.ts';
 
 const details = blocksOf('launch', 'yaml')[0]!;
 const notice = 'privacy notice clinic.yaml --operator operator.yaml --json';

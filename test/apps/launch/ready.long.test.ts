@@ -37,7 +37,7 @@ import type { SoakVerdict } from '../../../src/run/soak/soak-verdict.ts';
 import { pageOf } from '../../assets/operator/manual.ts';
 import { writeSoak } from '../../assets/operator/soak-folder.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { hasSshKeygen, makeSshKey, signedRelease } from '../../support/signed-release.ts';
+import { hasSshKeygen, makeSshKey, signedRelease } from '../../support/releases/signed-release.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const scenario = `name: small

@@ -1,5 +1,5 @@
-import { below } from '../../end-to-end/accidents/inputs.ts';
 /** The commands of apps/market, for test/end-to-end/accidents. */
+import { below } from '../../end-to-end/accidents/inputs.ts';
 import type { Commands } from '../../end-to-end/accidents/of-systems.ts';
 
 export const commands: Commands = {

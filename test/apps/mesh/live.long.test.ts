@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { parse } from 'yaml';
 import { ended, startOrrery } from '../../end-to-end/orrery-process.ts';
-import { command } from '../../support/live-run.ts';
+import { command } from '../../support/live/live-run.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';

@@ -10,9 +10,9 @@ import type { Json } from '../../../src/apps/peers/routes.ts';
 import { servePeer } from '../../../src/apps/peers/serve-peer.ts';
 import type { History, Training } from '../../../src/apps/peers/views.ts';
 import { version as orreryVersion } from '../../../src/platform/version.ts';
-import { SocksServer } from '../../support/socks-server.ts';
+import { plainClient } from '../../support/live/websocket-nodes.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
-import { plainClient } from '../../support/websocket-nodes.ts';
+import { SocksServer } from '../../support/tunnels/socks-server.ts';
 import { command, eventually, filesWith, introduce, livePeer, onLoopback, type LivePeer } from './live-peers.ts';
 
 async function pair(...flags: string[]): Promise<[LivePeer, LivePeer]> {

@@ -4,7 +4,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { History } from '../../../src/apps/peers/views.ts';
 import { chromiumPath, launchChromium } from '../../report/chromium.ts';
-import { SocksServer } from '../../support/socks-server.ts';
+import { SocksServer } from '../../support/tunnels/socks-server.ts';
 import { eventually, introduce, livePeer, type LivePeer } from './live-peers.ts';
 
 let browser: Browser;

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { PeerFormat } from '../../../src/apps/peers/wire-format.ts';
 import { encode } from '../../../src/kernel/codec.ts';
 import { OwnFormat } from '../../../src/live/node/websocket/packets.ts';
-import { LiveNode } from '../../support/live-nodes.ts';
+import { LiveNode } from '../../support/live/live-nodes.ts';
 
 const ownFormat = (): OwnFormat => new OwnFormat([{ name: 'echo', version: 1 }], 1_000);
 const hello = '{"type":"handshake","payload":{"identity":7,"version":"\\ud800","challenge":[]}}';

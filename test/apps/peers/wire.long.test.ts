@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { plainClient } from '../../support/websocket-nodes.ts';
+import { plainClient } from '../../support/live/websocket-nodes.ts';
 import { ForeignNode } from './foreign-node.ts';
 import { eventually, introduce, livePeer, type LivePeer } from './live-peers.ts';
 

@@ -7,11 +7,11 @@ import { connectTunnel } from '../../../src/apps/tunnels/client.ts';
 import { endpointOf, loadEnd } from '../../../src/apps/tunnels/configuration.ts';
 import { initTunnel } from '../../../src/apps/tunnels/init.ts';
 import { serveTunnel } from '../../../src/apps/tunnels/server.ts';
-import { editConfiguration, withPort } from '../../support/live-tunnel.ts';
 import { patiently } from '../../support/patience.ts';
 import { freePort } from '../../support/ports.ts';
 import { randomBytes } from '../../support/random.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { editConfiguration, withPort } from '../../support/tunnels/live-tunnel.ts';
 
 const host = '127.0.0.1';
 

@@ -9,12 +9,12 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { LinkedServer } from '../../analysis/queue/linked-server.ts';
 import { entryOf } from '../../analysis/queue/queue-parts.ts';
 import { startOrrery } from '../../end-to-end/orrery-process.ts';
-import { LiveNodes } from '../../support/live-nodes.ts';
-import { portOf } from '../../support/loopback-proxy.ts';
+import { planted, TrainerProject } from '../../support/learning/trainer-project.ts';
+import { LiveNodes } from '../../support/live/live-nodes.ts';
+import { portOf } from '../../support/live/loopback-proxy.ts';
 import { patiently } from '../../support/patience.ts';
 import { postgresMissing } from '../../support/postgres-server.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
-import { planted, TrainerProject } from '../../support/trainer-project.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
 const text = 'a text for one peer '.repeat(100);

@@ -8,7 +8,7 @@ import { readVaultFile, writeVaultFile } from '../../../src/live/node/storage/va
 import { primitivesNode } from '../../../src/platform/primitives.ts';
 import { budgetOf } from '../../../src/protocols/personal-data/budget.ts';
 import { installedIn, readLock } from '../../../tools/release/lock.ts';
-import { PrivateProject } from '../../support/private-project.ts';
+import { PrivateProject } from '../../support/learning/private-project.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { pageOf } from './manual.ts';
 

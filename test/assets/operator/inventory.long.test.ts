@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
 import { readInventory } from '../../../src/apps/launch/inventory.ts';
-import { adviceOnRoles, systemCases } from '../../support/system-cases.ts';
+import { adviceOnRoles, systemCases } from '../../support/actors/system-cases.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { isListed, writtenIn, type Written } from './written.ts';
 

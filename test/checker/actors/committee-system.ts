@@ -17,7 +17,7 @@ import { bytesToSign } from '../../../src/protocols/signed-frames.ts';
 import { prepare } from '../../../src/scenario/prepare.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
 import { openScenario, resolveScenario } from '../../../src/scenario/resolve.ts';
-import { systemsOf } from '../../support/systems-of.ts';
+import { systemsOf } from '../../support/actors/systems-of.ts';
 
 const words = `
 name: small-committee

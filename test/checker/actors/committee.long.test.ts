@@ -9,7 +9,7 @@ import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import { takeUpdate } from '../../../src/actors/learning/aggregator/collecting.ts';
 import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
 import { rowOf } from '../../../src/actors/learning/roster.ts';
-import { altered, withActions } from '../../support/altered-actions.ts';
+import { altered, withActions } from '../../support/actors/altered-actions.ts';
 import { smallCommittee } from './committee-system.ts';
 import { exploreSystem } from './explored.ts';
 

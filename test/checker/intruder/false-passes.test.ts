@@ -26,7 +26,7 @@ import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { nodesOf } from '../../../src/checker/actors/system.ts';
 import { intruderModel } from '../../../src/checker/intruder/intruder-model.ts';
 import { concatBytes, equalBytes, toHex } from '../../../src/kernel/bytes.ts';
-import { counting } from '../../support/whispers.ts';
+import { counting } from '../../support/actors/whispers.ts';
 import { checked } from './attacks.ts';
 
 type Make = (key: Uint8Array, vault: ActContext) => Uint8Array;

@@ -9,7 +9,7 @@ import { setChecker } from '../../../src/checker/ready/set.ts';
 import { Evaluation } from '../../../src/judge/evaluate.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
 import type { Observation, Property } from '../../../src/kernel/properties.ts';
-import { observed } from '../../support/observations.ts';
+import { observed } from '../../support/simulations/observations.ts';
 
 export interface TestCall {
   readonly name: string;

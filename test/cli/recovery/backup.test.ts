@@ -20,7 +20,7 @@ import { openNodeFolder } from '../../../src/live/node/storage/open-node-folder.
 import { writeVaultFile } from '../../../src/live/node/storage/vault-file.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { DeployedChain } from '../../apps/chain/cli/deployed-chain.ts';
-import { writeLiveNetwork, writeParcelNetwork } from '../../support/live-network-folder.ts';
+import { writeLiveNetwork, writeParcelNetwork } from '../../support/live/live-network-folder.ts';
 import { lowerLimit } from '../../support/lower-limit.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { checkWith } from '../../support/platform.ts';

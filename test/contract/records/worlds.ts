@@ -15,9 +15,9 @@ import { openNodeFolder } from '../../../src/live/node/storage/open-node-folder.
 import type { Transport } from '../../../src/live/node/transport/transport.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { patiently } from '../../support/patience.ts';
-import { signerOf } from '../../support/signatures.ts';
-import { calmNetwork } from '../../support/sim-world.ts';
+import { calmNetwork } from '../../support/simulations/sim-world.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { signerOf } from '../../support/values/signatures.ts';
 
 /** `idleLives` counts the incarnations that have nothing more to do. */
 export type World = (role: RoleDefinition, idleLives: () => number) => void | Promise<void>;

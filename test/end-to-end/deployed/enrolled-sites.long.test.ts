@@ -2,7 +2,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { clinic, PrivateProject } from '../../support/private-project.ts';
+import { clinic, PrivateProject } from '../../support/learning/private-project.ts';
 import { deployApart, startNode } from './compare.ts';
 
 test('a site trains without a share of the public rows, and one with more rows than declared says so', async () => {

@@ -5,10 +5,10 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { runNode } from '../../../src/live/service/run-node.ts';
 import { writeTar } from '../../../src/protocols/peers/bundles/tar.ts';
+import { clinic, PrivateProject } from '../../support/learning/private-project.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
-import { clinic, PrivateProject } from '../../support/private-project.ts';
 
 const dataOf = (first: string): string => `net/127.0.0.1/${first}/data`;
 const configOf = (first: string): string => `net/127.0.0.1/${first}/node.yaml`;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { shellWord } from '../../../src/kernel/plain-words.ts';
 import { blocksOf } from '../../docs/pages.ts';
-import { mendFlowerProject, writeFlowerProject } from '../../support/flower-project.ts';
+import { mendFlowerProject, writeFlowerProject } from '../../support/learning/flower-project.ts';
 import { needs, python } from '../../support/python.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { installForFile } from './user.ts';

@@ -1,6 +1,6 @@
 /** From the starter of Fastify to a double charge and its mend. test/programs/services has the longer hunts. */
 import { expect, test } from 'vitest';
-import { addPayments, installStarter, mendPayments } from '../../support/payments-guide.ts';
+import { addPayments, installStarter, mendPayments } from '../../support/programs/payments-guide.ts';
 import { installForFile } from './user.ts';
 
 const newUser = installForFile();

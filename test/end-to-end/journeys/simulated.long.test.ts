@@ -2,8 +2,8 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { systemCases } from '../../support/actors/system-cases.ts';
 import { postgresMissing, PostgresServer } from '../../support/postgres-server.ts';
-import { systemCases } from '../../support/system-cases.ts';
 import { expectToRecogniseFruit, fruitTable } from './fruit.ts';
 import { installForFile, type User } from './user.ts';
 

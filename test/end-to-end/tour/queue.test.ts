@@ -9,7 +9,7 @@ import { queuedWork } from '../../../src/analysis/queue/served-work.ts';
 import { codeId } from '../../../src/scenario/identity.ts';
 import { systemsOnDemand as systems } from '../../../src/scenario/systems-on-demand.ts';
 import { patienceMs } from '../../support/patience.ts';
-import { pinnedLines } from '../../support/pinned-traces.ts';
+import { pinnedLines } from '../../support/simulations/pinned-traces.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { beginStop } from './stop.ts';
 

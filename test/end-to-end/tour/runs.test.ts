@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { VerdictFile } from '../../../src/run/folder/verdict-file.ts';
-import { lineOf, pinnedLines } from '../../support/pinned-traces.ts';
+import { lineOf, pinnedLines } from '../../support/simulations/pinned-traces.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { beginStop } from './stop.ts';
 

@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { systems } from '../../../src/actors/systems.ts';
 import type { VerdictFile } from '../../../src/run/folder/verdict-file.ts';
-import { lineOf, pinnedLines } from '../../support/pinned-traces.ts';
+import { systemCases } from '../../support/actors/system-cases.ts';
 import { needs } from '../../support/python.ts';
-import { systemCases } from '../../support/system-cases.ts';
+import { lineOf, pinnedLines } from '../../support/simulations/pinned-traces.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { Shell } from './stop.ts';
 

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
 import { readManifestFile } from '../../../src/ml/transformer/manifest-file.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { browserBytes, pcapOf, tcpConnection, type Timed } from '../../support/made-captures.ts';
+import { browserBytes, pcapOf, tcpConnection, type Timed } from '../../support/tunnels/made-captures.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { beginStop } from './stop.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readGuideWithCases } from '../../docs/pages.ts';
 import { NodeProcess } from '../../end-to-end/node-process.ts';
-import { configure, writeNodes } from '../../support/live-network-folder.ts';
+import { configure, writeNodes } from '../../support/live/live-network-folder.ts';
 import { freePorts } from '../../support/ports.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Observation } from '../../../src/kernel/properties.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { endOf, runInWorld, type WorldRequest } from '../../support/run-in-world.ts';
+import { endOf, runInWorld, type WorldRequest } from '../../support/simulations/run-in-world.ts';
 
 const file = join(import.meta.dirname, 'growing.yaml');
 

@@ -5,10 +5,10 @@ import { expect, onTestFinished, test } from 'vitest';
 import { canBeSaid } from '../../../src/analysis/shrink/trials.ts';
 import { removeFaultKind } from '../../../src/faults/registry.ts';
 import { castOfSimulated } from '../../../src/run/stored-cast.ts';
-import { notesOnVersions } from '../../../src/scenario/role-versions.ts';
+import { notesOnVersions } from '../../../src/scenario/roles/role-versions.ts';
 import { runScenario, type ScenarioRun } from '../../../src/testing/run-scenario.ts';
 import { capturePrinted } from '../../support/printed.ts';
-import { simulated, SimulatedRun } from '../../support/sim-world.ts';
+import { simulated, SimulatedRun } from '../../support/simulations/sim-world.ts';
 
 const second = { id: 'member-01' };
 const to = (file: string, nodes: unknown = second) => ({ upgrade: { nodes, to: file } });

@@ -8,7 +8,7 @@ import { removeFaultKind } from '../../../src/faults/registry.ts';
 import type { Observation } from '../../../src/kernel/properties.ts';
 import { systemsOnDemand as systems } from '../../../src/scenario/systems-on-demand.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { endOf, runInWorld, type WorldRequest } from '../../support/run-in-world.ts';
+import { endOf, runInWorld, type WorldRequest } from '../../support/simulations/run-in-world.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 async function career(world: WorldRequest['world'], set: readonly string[] = []) {

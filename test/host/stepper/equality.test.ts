@@ -3,8 +3,8 @@ import { fc } from '@fast-check/vitest';
 import { expect, test } from 'vitest';
 import type { AnyStateMachine } from 'xstate';
 import type { Snapshot, StepCommand } from '../../../src/host/stepper/stepper.ts';
-import { chartOf, chartShape, eventTypes } from '../../support/chart-arbitrary.ts';
-import { factsOf, ListenedStepper, type ShownStep } from '../../support/listened-stepper.ts';
+import { chartOf, chartShape, eventTypes } from '../../support/actors/chart-arbitrary.ts';
+import { factsOf, ListenedStepper, type ShownStep } from '../../support/actors/listened-stepper.ts';
 
 /** Far fewer than in a run, as many drawn charts go in circles. */
 const microstepsMax = 40;

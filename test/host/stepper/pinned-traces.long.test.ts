@@ -3,9 +3,9 @@
  * pinned, and where receivers read their own copies of messages, as live nodes do.
  */
 import { expect, test } from 'vitest';
-import { lineOf, pinnedLines } from '../../support/pinned-traces.ts';
 import { sampled } from '../../support/sampled.ts';
-import { verdictOf } from '../../support/shipped-scenarios.ts';
+import { lineOf, pinnedLines } from '../../support/simulations/pinned-traces.ts';
+import { verdictOf } from '../../support/simulations/shipped-scenarios.ts';
 
 test.each(sampled([...pinnedLines()], 25))('%s', async (file, { line }) => {
   expect(lineOf(file, await verdictOf(file, 1, 'surrogate', { stepper: 'reference', wire: 'bytes' }))).toBe(line);

@@ -5,11 +5,11 @@ import { act } from '../../../src/actors/define.ts';
 import { builtinRoles } from '../../../src/actors/registry.ts';
 import { reasonForReference } from '../../../src/host/step.ts';
 import { limits } from '../../../src/kernel/limits.ts';
+import { factsOf, ListenedStepper } from '../../support/actors/listened-stepper.ts';
+import { roleOf } from '../../support/actors/planted-role.ts';
 import { survivors } from '../../support/garbage.ts';
-import { factsOf, ListenedStepper } from '../../support/listened-stepper.ts';
-import { lineOf, pinnedLines } from '../../support/pinned-traces.ts';
-import { roleOf } from '../../support/planted-role.ts';
-import { verdictOf } from '../../support/shipped-scenarios.ts';
+import { lineOf, pinnedLines } from '../../support/simulations/pinned-traces.ts';
+import { verdictOf } from '../../support/simulations/shipped-scenarios.ts';
 
 describe('a chart is left to the reference', () => {
   const plain = setup({}).createMachine({});

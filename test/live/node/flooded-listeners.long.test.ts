@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { FloodKind } from '../../../src/faults/kinds/flood.ts';
 import type { TransportLimits } from '../../../src/live/node/transport/options.ts';
-import { openFloodedListener, type Client } from '../../support/flooded-listener.ts';
-import type { ListenerName } from '../../support/flooding-program.ts';
+import { openFloodedListener, type Client } from '../../support/live/flooded-listener.ts';
+import type { ListenerName } from '../../support/live/flooding-program.ts';
 
 /**
  * The listener, the load, and the refusal and its count which show that the load has met a control. Duplicates are not

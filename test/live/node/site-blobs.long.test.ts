@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { BlobStore, type BlobRef } from '../../../src/kernel/blobs.ts';
 import { BlobExchange } from '../../../src/live/node/transport/blob-exchange.ts';
 import { decodeDataset } from '../../../src/ml/data/dataset.ts';
-import { patients, SiteProject, tableSites } from '../../support/site-project.ts';
+import { patients, SiteProject, tableSites } from '../../support/learning/site-project.ts';
 
 function rowsIn(bytes: Uint8Array): number {
   try {

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import type { Value } from '../../../src/kernel/codec.ts';
 import { limits } from '../../../src/kernel/limits.ts';
 import { countLives } from '../../../src/live/node/storage/journals.ts';
-import { payloads } from '../../support/large-roles.ts';
+import { payloads } from '../../support/actors/large-roles.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const entry = Schema.Struct({ call: Schema.String, value: Schema.Unknown });

@@ -7,10 +7,10 @@ import type { DeviceReading } from '../../../src/kernel/device.ts';
 import { unconducted } from '../../../src/live/node/host/orders.ts';
 import { startRosterNode } from '../../../src/live/service/roster-node.ts';
 import { scenarioOf } from '../../../src/testing/run-scenario.ts';
-import { secretOf } from '../../support/live-nodes.ts';
-import { smallLive } from '../../support/live-run.ts';
-import { memoryNetwork } from '../../support/memory-network.ts';
-import { roleOf } from '../../support/planted-role.ts';
+import { roleOf } from '../../support/actors/planted-role.ts';
+import { secretOf } from '../../support/live/live-nodes.ts';
+import { smallLive } from '../../support/live/live-run.ts';
+import { memoryNetwork } from '../../support/live/memory-network.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const node = 'bootstrap-00';

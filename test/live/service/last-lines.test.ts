@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { withLastLines } from '../../../src/live/service/last-lines.ts';
 import { writeCountingRole } from '../../end-to-end/scenario-files.ts';
-import { command } from '../../support/live-run.ts';
+import { command } from '../../support/live/live-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 /** What is said of a node that does something other than to count to three. */

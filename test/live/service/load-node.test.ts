@@ -7,7 +7,7 @@ import { loadNode } from '../../../src/live/service/load-node.ts';
 import { readNodeConfiguration } from '../../../src/live/service/node-configuration.ts';
 import { nodeIdsOf, rosterText } from '../../../src/live/service/roster.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
-import { secretOf } from '../../support/live-nodes.ts';
+import { secretOf } from '../../support/live/live-nodes.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const network = `name: small

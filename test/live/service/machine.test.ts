@@ -1,15 +1,15 @@
+/** `orrery node` runs a machine: one process, folder, lock and control server. */
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { systems } from '../../../src/actors/systems.ts';
-/** `orrery node` runs a machine: one process, folder, lock and control server. */
 import { BackendUnavailable } from '../../../src/kernel/tasks.ts';
 import { NodeRefused } from '../../../src/live/service/node-refused.ts';
 import { runNode, type NodeEnd } from '../../../src/live/service/run-node.ts';
 import { NodeCompute } from '../../../src/live/service/supervisor/node-compute.ts';
 import { version } from '../../../src/platform/version.ts';
-import { keepsMachine } from '../../../src/scenario/carry.ts';
+import { keepsMachine } from '../../../src/scenario/machines/carry.ts';
 import { Project } from '../../deploy/project.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';

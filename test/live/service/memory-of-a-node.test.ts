@@ -9,9 +9,9 @@ import type { TaskDefinition } from '../../../src/kernel/tasks.ts';
 import { unconducted, type NodeReport } from '../../../src/live/node/host/orders.ts';
 import { LentBlobs } from '../../../src/live/node/host/sender-port.ts';
 import { startRosterNode } from '../../../src/live/service/roster-node.ts';
-import { secretOf } from '../../support/live-nodes.ts';
-import { memoryNetwork } from '../../support/memory-network.ts';
-import { roleOf } from '../../support/planted-role.ts';
+import { roleOf } from '../../support/actors/planted-role.ts';
+import { secretOf } from '../../support/live/live-nodes.ts';
+import { memoryNetwork } from '../../support/live/memory-network.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const node = 'bootstrap-00';

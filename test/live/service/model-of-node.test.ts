@@ -11,8 +11,8 @@ import { rosterText } from '../../../src/live/service/roster.ts';
 import { weightBlobs } from '../../../src/ml/transformer/manifest.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { inferenceOptionsOf } from '../../../src/protocols/inference/options.ts';
-import { secretOf } from '../../support/live-nodes.ts';
-import { alterModel, modelProject } from '../../support/model-project.ts';
+import { alterModel, modelProject } from '../../support/inference/model-project.ts';
+import { secretOf } from '../../support/live/live-nodes.ts';
 
 const [fetcher, holder, client] = ['layer-server-00', 'layer-server-01', 'inference-client-00'];
 const manifest = await packModel('tiny', 'float32', { environment: {} }, false);

@@ -8,7 +8,7 @@ import type { NodeFlags } from '../../../src/live/service/node-layers.ts';
 import { nodeIdsOf, rosterText } from '../../../src/live/service/roster.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { problemText } from '../../../src/scenario/problems.ts';
-import { secretOf } from '../../support/live-nodes.ts';
+import { secretOf } from '../../support/live/live-nodes.ts';
 import { checkWith } from '../../support/platform.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { NodeRefused } from '../../../src/live/service/node-refused.ts';
 import { runNode } from '../../../src/live/service/run-node.ts';
-import { writeLiveNetwork } from '../../support/live-network-folder.ts';
+import { writeLiveNetwork } from '../../support/live/live-network-folder.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 it('a program runs a node until its signal, and can then run it again', async () => {

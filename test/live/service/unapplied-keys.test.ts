@@ -5,9 +5,9 @@ import { assert, expect, test } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
 import { unappliedKeyNotes, type LiveUse } from '../../../src/live/service/unapplied-keys.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
+import { script, shelfScenario } from '../../support/actors/shelf-calls.ts';
+import { systemCases } from '../../support/actors/system-cases.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { script, shelfScenario } from '../../support/shelf-calls.ts';
-import { systemCases } from '../../support/system-cases.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 type JsonSchema = { readonly properties?: Record<string, JsonSchema>; readonly items?: JsonSchema };

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { tokenizerOf, type Tokenizer, type TokenizerFiles } from '../../../src/ml/language/tokenizer.ts';
 import { ModelRefused } from '../../../src/ml/models/model-refused.ts';
 import { tinyFolder } from '../../apps/inference/language-models/model-folders.ts';
-import { fixtures, referenceOf } from '../../support/reference-logits.ts';
+import { fixtures, referenceOf } from '../../support/inference/reference-logits.ts';
 
 const tiny: TokenizerFiles = {
   tokenizer: readFileSync(join(tinyFolder, 'tokenizer.json'), 'utf8'),

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
-import { stopIdlePrograms } from '../../../src/platform/programs/program-pool.ts';
+import { stopIdlePrograms } from '../../../src/platform/subprocesses/program-pool.ts';
 import { runScenario, ScenarioRefused } from '../../../src/testing/run-scenario.ts';
 import { isRobust, refusalsOf, type LearningOption, type Way } from '../../../tools/reference/learning-options.ts';
 import { testSeed } from '../../support/seed.ts';

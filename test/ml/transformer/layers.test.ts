@@ -13,7 +13,7 @@ import {
   type TransformerShape,
 } from '../../../src/ml/transformer/shape.ts';
 import { Transformer } from '../../../src/ml/transformer/transformer.ts';
-import { randomFloats, randomLayer, randomTensors } from '../../support/random-transformer.ts';
+import { randomFloats, randomLayer, randomTensors } from '../../support/inference/random-transformer.ts';
 
 function shapeOf(
   family: 'gpt2' | 'llama',

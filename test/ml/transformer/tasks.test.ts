@@ -10,8 +10,8 @@ import { greedy, sampleToken } from '../../../src/ml/transformer/sampling.ts';
 import { cacheBytesPerToken, layerBytes, layerFlops } from '../../../src/ml/transformer/shape.ts';
 import type { Past, StepRequest, StepResult } from '../../../src/ml/transformer/task-inputs.ts';
 import { Transformer } from '../../../src/ml/transformer/transformer.ts';
-import { forwardInput, smallShape, stepAfter, Stepper, StoredModel } from '../../support/layer-steps.ts';
-import { randomFloats } from '../../support/random-transformer.ts';
+import { forwardInput, smallShape, stepAfter, Stepper, StoredModel } from '../../support/inference/layer-steps.ts';
+import { randomFloats } from '../../support/inference/random-transformer.ts';
 
 const model = new StoredModel();
 const { blobs, whole } = model;

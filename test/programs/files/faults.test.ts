@@ -1,7 +1,7 @@
 /** Programs with files under the faults of a scenario. */
 import { describe, expect, test } from 'vitest';
 import type { ScenarioRun } from '../../../src/testing/testing.ts';
-import { logOf, runPrograms } from '../../support/programs.ts';
+import { logOf, runPrograms } from '../../support/programs/programs.ts';
 import { imports, run } from './run.ts';
 
 const nodes = { id: 'app-00' };

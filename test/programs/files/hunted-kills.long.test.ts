@@ -1,7 +1,7 @@
 /** Both hunts find bugs that need a kill inside a file call, with ordinary `chaos`, and pass their sound twins. */
 import { describe, expect, test } from 'vitest';
 import { runScenario, searchScenario } from '../../../src/testing/testing.ts';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 import { imports } from './run.ts';
 
 const programOf = (recover: string, store: string): string => `${imports}

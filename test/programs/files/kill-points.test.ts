@@ -6,7 +6,7 @@ import { waitsForWrite } from '../../../src/faults/kinds/kill.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
 import { endOf, type TimedFault } from '../../../src/simulator/steering.ts';
 import { runScenario, type ScenarioRun } from '../../../src/testing/testing.ts';
-import { folderWith, logOf, runPrograms } from '../../support/programs.ts';
+import { folderWith, logOf, runPrograms } from '../../support/programs/programs.ts';
 import { imports, run } from './run.ts';
 
 const killAt = (inWrite: number, id = 'app-00'): object => ({

@@ -5,7 +5,7 @@ import { watch } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { expect, test } from 'vitest';
 import { skipWithout } from '../../support/platform.ts';
-import { folderWith, logOf } from '../../support/programs.ts';
+import { folderWith, logOf } from '../../support/programs/programs.ts';
 import { imports, run } from './run.ts';
 
 /** Prints what an earlier process has left. Then each round overwrites `a`, copies it to `b`, and replaces `c`. */

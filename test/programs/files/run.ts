@@ -1,6 +1,6 @@
 /** Runs the program `app`, which has `fs`, `fsp` and `sleep`, under faults. */
 import type { ScenarioRun } from '../../../src/testing/testing.ts';
-import { runPrograms } from '../../support/programs.ts';
+import { runPrograms } from '../../support/programs/programs.ts';
 
 export const imports = `
   import fs from 'node:fs';

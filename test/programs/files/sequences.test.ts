@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 import { randomInt } from '../../support/random.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { printedAlone } from '../alone.ts';

@@ -4,9 +4,9 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { folderWith } from '../../support/programs.ts';
-import { installPackages, packagesFolder } from '../../support/published-packages.ts';
-import { linkStarter, type Starter } from '../../support/starters.ts';
+import { folderWith } from '../../support/programs/programs.ts';
+import { installPackages, packagesFolder } from '../../support/programs/published-packages.ts';
+import { linkStarter, type Starter } from '../../support/programs/starters.ts';
 import { printedAlone } from '../alone.ts';
 import { decoratedPattern, decoratedProject, type Files } from './projects.ts';
 

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { secondNode } from '../../end-to-end/orrery-process.ts';
 import { skipWithout } from '../../support/platform.ts';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 import { loadingProjects, type Files } from './projects.ts';
 
 const versions = [

@@ -1,6 +1,6 @@
 /** Names and addresses, UDP, and the stand-in for TLS, between nodes. */
 import { describe, expect, test } from 'vitest';
-import { logOf } from '../../support/programs.ts';
+import { logOf } from '../../support/programs/programs.ts';
 import { runNetwork, wordsOf } from './support.ts';
 
 const trying = `

@@ -1,6 +1,6 @@
 /** Scenarios of programs that use the network and report what they see. */
 import type { ScenarioRun } from '../../../src/testing/testing.ts';
-import { runPrograms } from '../../support/programs.ts';
+import { runPrograms } from '../../support/programs/programs.ts';
 import { randomInt } from '../../support/random.ts';
 
 const prelude = `

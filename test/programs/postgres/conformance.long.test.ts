@@ -5,8 +5,8 @@ import { promisify } from 'node:util';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { runScenario } from '../../../src/testing/testing.ts';
 import { postgresMissing, PostgresServer } from '../../support/postgres-server.ts';
-import { logOf } from '../../support/programs.ts';
-import { installPackages, packagesFolder } from '../../support/published-packages.ts';
+import { logOf } from '../../support/programs/programs.ts';
+import { installPackages, packagesFolder } from '../../support/programs/published-packages.ts';
 
 const program = join(packagesFolder, 'postgres', 'conformance.mjs');
 

@@ -3,7 +3,7 @@ import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { orrery, secondNode, verdictIn, verdictLineOf } from '../../end-to-end/orrery-process.ts';
-import { installPackages, packagesFolder } from '../../support/published-packages.ts';
+import { installPackages, packagesFolder } from '../../support/programs/published-packages.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { projectWith } from './support.ts';
 

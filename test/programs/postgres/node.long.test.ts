@@ -1,6 +1,6 @@
 /** The PostgreSQL node: its scenario keys, its disk, and the limits of its one backend. */
 import { describe, expect, test } from 'vitest';
-import { logOf, runPrograms } from '../../support/programs.ts';
+import { logOf, runPrograms } from '../../support/programs/programs.ts';
 import { run } from './support.ts';
 
 const postgres = { postgres: 1 };

@@ -1,7 +1,7 @@
 /** Runs a program that uses `pg` beside a PostgreSQL node. */
 import { createRequire } from 'node:module';
 import { runScenario, type ScenarioRun } from '../../../src/testing/testing.ts';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 
 const prelude = `
   import pg from ${JSON.stringify(createRequire(import.meta.url).resolve('pg'))};

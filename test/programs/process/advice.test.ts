@@ -1,7 +1,7 @@
 /** What is not simulated comes with advice, which a restart policy does not hide. */
 import { expect, test } from 'vitest';
 import { runScenario } from '../../../src/testing/testing.ts';
-import { folderWith, runPrograms } from '../../support/programs.ts';
+import { folderWith, runPrograms } from '../../support/programs/programs.ts';
 
 test.each([
   [`5432, 'db.internal'`, '`hostAliases: { db.internal: ROLE }`'],

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import type { ScenarioRun } from '../../../src/testing/testing.ts';
-import { folderWith, logOf, runPrograms } from '../../support/programs.ts';
+import { folderWith, logOf, runPrograms } from '../../support/programs/programs.ts';
 
 const prelude = `
   import fs from 'node:fs';

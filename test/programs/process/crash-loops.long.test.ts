@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { searchScenario } from '../../../src/testing/testing.ts';
 import { orrery } from '../../end-to-end/orrery-process.ts';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 
 const prelude = `import fs from 'node:fs'; import dns from 'node:dns/promises'; import http from 'node:http';
   const read = (name, first) => (fs.existsSync(name) ? fs.readFileSync(name, 'utf8') : first);

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { failureReport } from '../../../src/judge/failure-report.ts';
-import { folderWith, logOf, runPrograms } from '../../support/programs.ts';
+import { folderWith, logOf, runPrograms } from '../../support/programs/programs.ts';
 import { printedAlone } from '../alone.ts';
 import { endOfStart } from './stuck.ts';
 

@@ -6,7 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { expect, test } from 'vitest';
 import { fitOf, type Internals } from '../../../src/programs/runtime/fit.ts';
 import { realBinding } from '../../../src/programs/runtime/internals.ts';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 
 const alone = join(import.meta.dirname, '../alone.ts');
 const node: Internals = { major: 24, binding: realBinding, hasModule: () => true, prepare: () => undefined };

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { folderWith, runPrograms } from '../../support/programs.ts';
+import { folderWith, runPrograms } from '../../support/programs/programs.ts';
 
 test('an endless step that allocates is reported before it exhausts the heap, and Orrery goes on', async () => {
   const programs = {

@@ -1,7 +1,7 @@
 import crypto from 'node:crypto';
 import os from 'node:os';
 import { expect, test } from 'vitest';
-import { logOf, runPrograms } from '../../support/programs.ts';
+import { logOf, runPrograms } from '../../support/programs/programs.ts';
 
 test("what a program changes reaches neither another node nor Orrery's process", async () => {
   const imports = `import crypto from 'node:crypto'; import os from 'node:os'; import zlib from 'node:zlib';`;

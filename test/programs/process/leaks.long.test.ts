@@ -6,7 +6,7 @@ import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { printedAlone } from '../alone.ts';
 

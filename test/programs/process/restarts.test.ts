@@ -1,7 +1,7 @@
 /** Restart policies: what is restarted and when, and which exits are finds. */
 import { describe, expect, test } from 'vitest';
 import type { ScenarioRun } from '../../../src/testing/testing.ts';
-import { logOf, runPrograms } from '../../support/programs.ts';
+import { logOf, runPrograms } from '../../support/programs/programs.ts';
 
 const prelude = `import fs from 'node:fs'; import net from 'node:net'; import http from 'node:http'; console.log('up');\n`;
 const writer = `fs.appendFileSync('log', 'x'); setInterval(() => fs.appendFileSync('log', 'x'), 500);`;

@@ -3,9 +3,9 @@ import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { orrery } from '../../end-to-end/orrery-process.ts';
-import { guideFiles } from '../../support/payments-guide.ts';
-import { folderWith } from '../../support/programs.ts';
-import { installPackages, packagesFolder } from '../../support/published-packages.ts';
+import { guideFiles } from '../../support/programs/payments-guide.ts';
+import { folderWith } from '../../support/programs/programs.ts';
+import { installPackages, packagesFolder } from '../../support/programs/published-packages.ts';
 
 beforeAll(installPackages);
 

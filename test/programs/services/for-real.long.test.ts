@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { Client } from 'pg';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { patiently } from '../../support/patience.ts';
-import { addPayments, mendPayments } from '../../support/payments-guide.ts';
 import { freePort } from '../../support/ports.ts';
 import { postgresMissing, PostgresServer } from '../../support/postgres-server.ts';
-import { copyStarter } from '../../support/starters.ts';
+import { addPayments, mendPayments } from '../../support/programs/payments-guide.ts';
+import { copyStarter } from '../../support/programs/starters.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const loopback = '127.0.0.1';

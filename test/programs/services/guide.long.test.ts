@@ -1,7 +1,13 @@
 /** The guide to services from the packed package, in the starters of Fastify and NestJS. */
 import { expect, test } from 'vitest';
 import { installForFile } from '../../end-to-end/journeys/user.ts';
-import { addPayments, guideCommands, guideFiles, installStarter, mendPayments } from '../../support/payments-guide.ts';
+import {
+  addPayments,
+  guideCommands,
+  guideFiles,
+  installStarter,
+  mendPayments,
+} from '../../support/programs/payments-guide.ts';
 
 const newUser = installForFile();
 

@@ -3,8 +3,8 @@ import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { runScenario, type ScenarioRun } from '../../../src/testing/testing.ts';
-import { folderWith, logOf } from '../../support/programs.ts';
-import { installPackages, packagesFolder } from '../../support/published-packages.ts';
+import { folderWith, logOf } from '../../support/programs/programs.ts';
+import { installPackages, packagesFolder } from '../../support/programs/published-packages.ts';
 
 beforeAll(installPackages);
 

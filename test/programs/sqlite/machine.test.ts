@@ -5,7 +5,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { runScenario, type ScenarioRun } from '../../../src/testing/testing.ts';
-import { folderWith, logOf, runPrograms } from '../../support/programs.ts';
+import { folderWith, logOf, runPrograms } from '../../support/programs/programs.ts';
 
 const prelude = `import fs from 'node:fs'; import { DatabaseSync } from 'node:sqlite';
   const db = new DatabaseSync('a.db'), value = (sql) => Object.values(db.prepare(sql).get())[0];

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { bundleOf } from '../../../src/programs/bundle/cache.ts';
 import { stampOfInputs } from '../../../src/programs/bundle/stamps.ts';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 
 const inputs = ['app/src/main.ts', 'app/src/lib/part.js', 'node_modules/one/index.js', 'store/two@1/index.js'];
 

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
 import { ended, orrery, startOrrery, verdictIn } from '../../end-to-end/orrery-process.ts';
-import { Debugger } from '../../support/debugger.ts';
 import { patiently } from '../../support/patience.ts';
 import { freePort } from '../../support/ports.ts';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith } from '../../support/programs/programs.ts';
+import { Debugger } from '../../support/simulations/debugger.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { counterProject, edit, fixCounter, ledgerFiles } from './project.ts';
 

@@ -7,7 +7,7 @@ import { answerAboutRuns } from '../../../src/explorer/named-runs.ts';
 import { openStoredRun } from '../../../src/explorer/opened-run.ts';
 import { Query } from '../../../src/explorer/query.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 
 async function outputOf(folder: string, ...words: string[]): Promise<string> {
   const { stdout } = await orreryHere(words, { folder });

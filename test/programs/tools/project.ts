@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 
 export const counterFiles = {
   'package.json': '{ "type": "module" }',

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { programLimits } from '../../../src/programs/limits.ts';
 import { searchScenario } from '../../../src/testing/testing.ts';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 
 test('a program with more inputs than its journal keeps is not called nondeterministic', async () => {
   const { journalBytesMax } = programLimits;

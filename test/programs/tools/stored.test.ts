@@ -5,8 +5,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { programLimits } from '../../../src/programs/limits.ts';
 import { verdictLineOf } from '../../end-to-end/orrery-process.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { folderWith } from '../../support/programs.ts';
-import { storedProject } from '../../support/stored-project.ts';
+import { folderWith } from '../../support/programs/programs.ts';
+import { storedProject } from '../../support/releases/stored-project.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { counterProject, edit } from './project.ts';
 

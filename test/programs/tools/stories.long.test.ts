@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { installPackages, packagesFolder } from '../../support/published-packages.ts';
+import { installPackages, packagesFolder } from '../../support/programs/published-packages.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 beforeAll(installPackages);

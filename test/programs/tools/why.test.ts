@@ -1,7 +1,7 @@
 /** `why` follows a failure through promises, timers and callbacks, and leaves out what only ran beside it. */
 import { expect, test } from 'vitest';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 
 const checks = ', properties: ./checks.mts';
 const checksText = `import { always } from '${new URL('../../../src/index.ts', import.meta.url).href}';

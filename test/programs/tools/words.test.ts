@@ -5,7 +5,7 @@ import { failureReport, type FailureReportInput } from '../../../src/judge/failu
 import { happeningOf } from '../../../src/kernel/program-chart.ts';
 import { tcpProtocol, udpProtocol } from '../../../src/programs/protocol.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { folderWith, runPrograms } from '../../support/programs.ts';
+import { folderWith, runPrograms } from '../../support/programs/programs.ts';
 
 const logger = `import { writeSync } from 'node:fs';
 const base = () => ({ level: 30, time: Date.now(), pid: process.pid, hostname: 'a-machine-with-a-long-name' });

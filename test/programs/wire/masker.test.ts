@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { Masker } from '../../../src/programs/wire/masker.ts';
 import { describeRows, describeStatement, isChange, type SqlParameters } from '../../../src/programs/wire/sql.ts';
-import { maskerOfText } from '../../../src/scenario/program-secrets.ts';
+import { maskerOfText } from '../../../src/scenario/programs/program-secrets.ts';
 
 const masker = new Masker();
 

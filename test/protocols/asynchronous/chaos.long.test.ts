@@ -1,7 +1,7 @@
 /** Trainings without rounds under drawn faults, and with real models. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { asynchronousRun } from '../../support/asynchronous-runs.ts';
+import { asynchronousRun } from '../../support/learning/asynchronous-runs.ts';
 
 const chaos = {
   until: '8s',

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { asynchronousSection } from '../../../src/protocols/asynchronous/options.ts';
-import { asynchronousRun } from '../../support/asynchronous-runs.ts';
+import { asynchronousRun } from '../../support/learning/asynchronous-runs.ts';
 
 it.each([
   [

@@ -6,8 +6,8 @@ import type { Server } from '../../../src/actors/asynchronous/serving.ts';
 import type { AsynchronousEvent, EventOf } from '../../../src/actors/asynchronous/step.ts';
 import { stepActions } from '../../../src/actors/step-actions.ts';
 import { Step } from '../../../src/kernel/step.ts';
-import { withActions } from '../../support/altered-actions.ts';
-import { asynchronousRun } from '../../support/asynchronous-runs.ts';
+import { withActions } from '../../support/actors/altered-actions.ts';
+import { asynchronousRun } from '../../support/learning/asynchronous-runs.ts';
 
 const server = { 'parameter-server': 'all' };
 const verdictsLost = {

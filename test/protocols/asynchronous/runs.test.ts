@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { asynchronous as system } from '../../../src/actors/asynchronous/system.ts';
 import type { BufferApplied } from '../../../src/protocols/asynchronous/invariants.ts';
-import { asynchronousRun } from '../../support/asynchronous-runs.ts';
+import { asynchronousRun } from '../../support/learning/asynchronous-runs.ts';
 
 type Run = Awaited<ReturnType<typeof asynchronousRun>>;
 

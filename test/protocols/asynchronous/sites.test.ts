@@ -1,6 +1,6 @@
 /** How a buffer weighs sites, and fills when they are slow or few. */
 import { expect, it } from 'vitest';
-import { buffered, otherColumns, privately, runSites, tables } from '../../support/learner-sites.ts';
+import { buffered, otherColumns, privately, runSites, tables } from '../../support/learning/learner-sites.ts';
 
 it.each([
   ['mean', (9_000_001 * 0.5 + 1_234_567 * 3 + 77 * 60) / 10_234_645],

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { chainInvariants } from '../../../src/protocols/chain/invariants.ts';
-import { observed } from '../../support/observations.ts';
+import { observed } from '../../support/simulations/observations.ts';
 
 type Line = readonly [kind: string, data: ValueMap];
 

@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { failureShape, isFoundAgain, shapeText } from '../../../src/judge/failure-shape.ts';
-import { stopIdlePrograms } from '../../../src/platform/programs/program-pool.ts';
+import { stopIdlePrograms } from '../../../src/platform/subprocesses/program-pool.ts';
 import { runPlanted, useFlower, type Words } from '../../actors/flower/planted-runs.ts';
 
 useFlower();

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Value } from '../../../src/kernel/codec.ts';
 import type { Observation, Outcome, Property } from '../../../src/kernel/properties.ts';
 import { everybodyHears, heardOnceInOrder } from '../../../src/protocols/gossip/invariants.ts';
-import { observed } from '../../support/observations.ts';
+import { observed } from '../../support/simulations/observations.ts';
 
 const heard = (sequence: number, node: string, number: number, teller = 'gossiper-00') =>
   observed(sequence, node, 'rumour-heard', { teller, number, by: 'passing' });

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { inferenceRun } from '../../support/inference-runs.ts';
+import { inferenceRun } from '../../support/inference/inference-runs.ts';
 import {
   asking,
   completes,
@@ -10,7 +10,7 @@ import {
   server,
   story,
   wrapped,
-} from '../../support/inference-stories.ts';
+} from '../../support/inference/inference-stories.ts';
 
 describe('a Byzantine server', () => {
   it.each([

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { asking, killed, pausesBriefly, server, story, wrapped } from '../../support/inference-stories.ts';
+import { asking, killed, pausesBriefly, server, story, wrapped } from '../../support/inference/inference-stories.ts';
 
 describe('a network of layer servers', () => {
   it('replaces a dead server by two with other boundaries, and convicts a Byzantine one, without changing the text', async () => {

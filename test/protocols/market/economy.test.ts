@@ -22,7 +22,7 @@ import {
   workloadOf,
   workloadSection,
 } from '../../../src/protocols/market/workload.ts';
-import { observed } from '../../support/observations.ts';
+import { observed } from '../../support/simulations/observations.ts';
 
 const usual = Object.fromEntries(
   Object.entries(marketParameterRules).map(([name, rule]) => [name, rule.usual]),

@@ -44,7 +44,7 @@ import {
   onlyCheckingIsPaid,
   plantsAreDrawn,
 } from '../../../src/protocols/market/invariants/trials.ts';
-import { observed } from '../../support/observations.ts';
+import { observed } from '../../support/simulations/observations.ts';
 import { digest, v0, v1, violationsOf } from '../chain/ledger/test-chain.ts';
 import { historyOf, nameOf, TestMarket, truth } from './test-market.ts';
 

@@ -1,5 +1,5 @@
-import assert from 'node:assert/strict';
 /** Planted errors and sealed findings. A lease pays 1,600 and locks 8,000; an audit pays 80. An auditor stakes 20,000. */
+import assert from 'node:assert/strict';
 import { expect, test } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { marketKey } from '../../../src/protocols/market/entries.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { allArrive } from '../../../src/protocols/mesh/invariants.ts';
-import { observed } from '../../support/observations.ts';
+import { observed } from '../../support/simulations/observations.ts';
 
 type Line = readonly [node: string, kind: string, data: ValueMap];
 

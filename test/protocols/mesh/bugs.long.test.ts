@@ -8,7 +8,7 @@ import { read } from '../../../src/protocols/mesh/acts.ts';
 import { packetTypes } from '../../../src/protocols/mesh/packet.ts';
 import { sometimes } from '../../../src/protocols/sometimes.ts';
 import { runScenario, type RunOptions } from '../../../src/testing/run-scenario.ts';
-import { altered, withActions } from '../../support/altered-actions.ts';
+import { altered, withActions } from '../../support/actors/altered-actions.ts';
 
 const file = fileURLToPath(new URL('fair.yaml', import.meta.url));
 const [privately, posts, promptly] = [

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { protocol, role, Schema } from 'orrery';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { figuresOf } from '../../../src/scenario/carry.ts';
+import { figuresOf } from '../../../src/scenario/machines/carry.ts';
 import { toYaml } from '../../../src/scenario/write.ts';
 import { runScenario, scenarioOf, type ScenarioRun } from '../../../src/testing/run-scenario.ts';
 

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { emptyHistory, fatesOf, historyKinds, note } from '../../../src/protocols/mesh/reach.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import { assertScenario } from '../../../src/testing/scenario-property.ts';
-import { largeMesh, verdictOf } from '../../support/shipped-scenarios.ts';
+import { largeMesh, verdictOf } from '../../support/simulations/shipped-scenarios.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 it('at the festival the reachable get their messages, and most of them need couriers', async () => {

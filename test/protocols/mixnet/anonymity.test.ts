@@ -3,7 +3,7 @@ import type { Value } from '../../../src/kernel/codec.ts';
 import { mixnetScorer } from '../../../src/protocols/mixnet/anonymity/measures.ts';
 import { entropyOf, traceSenders } from '../../../src/protocols/mixnet/anonymity/senders.ts';
 import type { View } from '../../../src/protocols/mixnet/anonymity/view.ts';
-import { anyAnswer, mixnetRun, withoutCover } from '../../support/mixnet-runs.ts';
+import { anyAnswer, mixnetRun, withoutCover } from '../../support/networks/mixnet-runs.ts';
 
 const file = 'scenarios/global-observer.yaml';
 

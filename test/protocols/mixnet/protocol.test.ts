@@ -3,8 +3,8 @@ import { Evaluation } from '../../../src/judge/evaluate.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { mixnetInvariants, mixnetPhrases } from '../../../src/protocols/mixnet/invariants.ts';
 import { drawRoute, layersOf } from '../../../src/protocols/mixnet/routes.ts';
-import { mixnetRun } from '../../support/mixnet-runs.ts';
-import { observed } from '../../support/observations.ts';
+import { mixnetRun } from '../../support/networks/mixnet-runs.ts';
+import { observed } from '../../support/simulations/observations.ts';
 
 describe('routes', () => {
   const mixes = ['mix-00', 'mix-01', 'mix-02', 'mix-03', 'mix-04', 'mix-05'];

@@ -19,7 +19,7 @@ import {
 import { boundWords, epsilonOf } from '../../../src/protocols/personal-data/budget.ts';
 import { Consent, consentSchemaId, grantConsent, revokeConsent } from '../../../src/protocols/personal-data/consent.ts';
 import { hasOwnHash } from '../../../src/protocols/personal-data/documents.ts';
-import { decodeStrictly } from '../../../src/scenario/schema-problems.ts';
+import { decodeStrictly } from '../../../src/scenario/text/schema-problems.ts';
 
 type Options = Parameters<typeof artifactOf>[0];
 

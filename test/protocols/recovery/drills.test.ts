@@ -1,7 +1,7 @@
 /** Restores in the simulator: what each role's rule prevents, and that a plain copy of the old files does it. */
 import { describe, expect, it } from 'vitest';
 import type { Observation } from '../../../src/kernel/properties.ts';
-import { verdictOf } from '../../support/shipped-scenarios.ts';
+import { verdictOf } from '../../support/simulations/shipped-scenarios.ts';
 
 async function drill(name: string, ...set: readonly string[]) {
   const seen: Observation[] = [];

@@ -15,7 +15,7 @@ import { sphinxKeyRecovery } from '../../../src/protocols/mixnet/key-acts.ts';
 import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
 import { chargedBudget, enrolPerson } from '../../../src/protocols/personal-data/store.ts';
 import { raftRecovery } from '../../../src/protocols/raft/recovery.ts';
-import { observed } from '../../support/observations.ts';
+import { observed } from '../../support/simulations/observations.ts';
 
 const restoring = { atUs: Date.UTC(2026, 0) * 1_000, rewinds: false };
 

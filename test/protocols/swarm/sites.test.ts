@@ -7,9 +7,9 @@ import { swarmPeer } from '../../../src/actors/swarm/peer.ts';
 import type { PeerEvent } from '../../../src/actors/swarm/peer/events.ts';
 import type { Peer } from '../../../src/actors/swarm/peer/turn.ts';
 import { chargeSite } from '../../../src/protocols/learning/private-training/worker-acts.ts';
-import { altered, withActions } from '../../support/altered-actions.ts';
-import { patients, tableSites } from '../../support/site-project.ts';
-import { swarmRun } from '../../support/swarm-runs.ts';
+import { altered, withActions } from '../../support/actors/altered-actions.ts';
+import { patients, tableSites } from '../../support/learning/site-project.ts';
+import { swarmRun } from '../../support/learning/swarm-runs.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const peers = ['swarm-peer-00', 'swarm-peer-01', 'swarm-peer-02'] as const;

@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { command } from '../../support/live-run.ts';
-import { largeSwarm } from '../../support/shipped-scenarios.ts';
-import { swarmRun } from '../../support/swarm-runs.ts';
+import { swarmRun } from '../../support/learning/swarm-runs.ts';
+import { command } from '../../support/live/live-run.ts';
+import { largeSwarm } from '../../support/simulations/shipped-scenarios.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const seeds = fc.noShrink(fc.integer({ min: 1, max: 1_000_000 }));

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Observation } from '../../../src/kernel/properties.ts';
 import { evaluateQuadratic, firstPosition, quadraticGradient } from '../../../src/ml/models/quadratic.ts';
-import { swarmRun } from '../../support/swarm-runs.ts';
+import { swarmRun } from '../../support/learning/swarm-runs.ts';
 
 const small = 'test/protocols/swarm/small.yaml';
 const peerOf = (index: number): string => `swarm-peer-0${index}`;

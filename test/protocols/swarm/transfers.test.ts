@@ -6,8 +6,8 @@ import { sha256Node } from '../../../src/platform/sha256.ts';
 import { swarmMessages } from '../../../src/protocols/swarm/messages.ts';
 import { swarmSection } from '../../../src/protocols/swarm/options.ts';
 import { checkpointsSection } from '../../../src/protocols/swarm/shared-checkpoints/options.ts';
-import { decodeSection } from '../../support/simulate.ts';
-import { blobNamed, SteppedActor } from '../../support/stepped-actor.ts';
+import { blobNamed, SteppedActor } from '../../support/actors/stepped-actor.ts';
+import { decodeSection } from '../../support/simulations/simulate.ts';
 
 const [self, second, third] = ['swarm-peer-00', 'swarm-peer-01', 'swarm-peer-02'];
 const stateBytes = 16 + 2 * 4 * 8;

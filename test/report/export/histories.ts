@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { engine } from '../../../src/cli/built-in-engine.ts';
 import { orrery } from '../../cli/console.ts';
-import { runInWorld } from '../../support/run-in-world.ts';
+import { runInWorld } from '../../support/simulations/run-in-world.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const database = `

@@ -6,7 +6,7 @@ import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
 import { chooseModel, type JepsenFlags } from '../../../src/report/export/jepsen/choose-model.ts';
 import { toEdn } from '../../../src/report/export/jepsen/edn.ts';
 import { Translation } from '../../../src/report/export/jepsen/translation.ts';
-import { observed } from '../../support/observations.ts';
+import { observed } from '../../support/simulations/observations.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { exportHistory, recordDatabase } from './histories.ts';
 

@@ -8,7 +8,7 @@ import { valueToJson } from '../../../src/platform/json-value.ts';
 import { Output } from '../../../src/platform/output.ts';
 import { PerfettoTracks } from '../../../src/report/export/perfetto-tracks.ts';
 import { ProtobufWriter } from '../../../src/report/export/protobuf.ts';
-import { anyValue } from '../../support/json-values.ts';
+import { anyValue } from '../../support/values/json-values.ts';
 
 const annotationOf = (value: Value): string =>
   Buffer.from(new PerfettoTracks().annotateJson('input', value).output.take()).toString();

@@ -28,7 +28,7 @@ import {
 import { EventReader, type StoredEvent } from '../../../src/run/folder/event-reader.ts';
 import { openRunFolder, type OpenRun } from '../../../src/run/folder/open.ts';
 import { FileSource } from '../../../src/run/folder/trace-files.ts';
-import { storeRun } from '../../support/stored-run.ts';
+import { storeRun } from '../../support/simulations/stored-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 let root: string;

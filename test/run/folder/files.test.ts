@@ -10,10 +10,10 @@ import { JournalWriter, firstJournalDifference, linesOf } from '../../../src/run
 import { MeasuresTable } from '../../../src/run/folder/measures-table.ts';
 import { FileSource } from '../../../src/run/folder/trace-files.ts';
 import type { JournalEntry } from '../../../src/run/recorder.ts';
-import { anyValue } from '../../support/json-values.ts';
-import { observed } from '../../support/observations.ts';
 import { checkWith } from '../../support/platform.ts';
+import { observed } from '../../support/simulations/observations.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { anyValue } from '../../support/values/json-values.ts';
 
 const refused = (words: string) =>
   expect.objectContaining({ name: 'FolderRefused', message: expect.stringContaining(words) });

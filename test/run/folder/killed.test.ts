@@ -11,7 +11,7 @@ import { namedRun } from '../../../src/run/folder/named-run.ts';
 import { openRunFolder } from '../../../src/run/folder/open.ts';
 import { readProgress } from '../../../src/run/folder/progress-file.ts';
 import { FileSource } from '../../../src/run/folder/trace-files.ts';
-import { storeRun } from '../../support/stored-run.ts';
+import { storeRun } from '../../support/simulations/stored-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const scenario = 'examples/ring/lossy-ring.yaml';

@@ -12,7 +12,7 @@ import { RunFolder } from '../../../src/run/folder.ts';
 import { openUnfinished } from '../../../src/run/folder/open-unfinished.ts';
 import type { RunRecorder } from '../../../src/run/recorder.ts';
 import { RunInMemory } from '../../../src/run/run-in-memory.ts';
-import { manyInputs, smallHeader } from '../../support/memory-trace.ts';
+import { manyInputs, smallHeader } from '../../support/simulations/memory-trace.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 /** Writes records through a recorder, each of them an event that the one before it has caused. */

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { engine } from '../../../src/cli/built-in-engine.ts';
 import { mergedJournals } from '../../../src/live/node/storage/merged-journals.ts';
 import { orrery } from '../../cli/console.ts';
-import { command } from '../../support/live-run.ts';
+import { command } from '../../support/live/live-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const courier = fileURLToPath(new URL('../../support/carriage/courier.ts', import.meta.url));

@@ -4,7 +4,7 @@
  */
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { modelsOfWorlds } from '../../support/run-in-world.ts';
+import { modelsOfWorlds } from '../../support/simulations/run-in-world.ts';
 
 const file = fileURLToPath(new URL('./equal-learning.yaml', import.meta.url));
 

@@ -6,7 +6,7 @@ import { systems } from '../../../src/actors/systems.ts';
 import { mergedJournals } from '../../../src/live/node/storage/merged-journals.ts';
 import { FollowedRun } from '../../../src/run/live/followed-run.ts';
 import { loadAgain } from '../../../src/run/stored-scenario.ts';
-import { command } from '../../support/live-run.ts';
+import { command } from '../../support/live/live-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 test('what it tells is all that the nodes have written, in order of time', async () => {

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { engine } from '../../../src/cli/built-in-engine.ts';
 import { entriesOf, journaledNodes } from '../../../src/live/node/storage/merged-journals.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
-import { smallLive } from '../../support/live-run.ts';
+import { smallLive } from '../../support/live/live-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 test('a run that is interrupted while its nodes start ends them all', async () => {

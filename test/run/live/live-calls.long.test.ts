@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { FollowedRun } from '../../../src/run/live/followed-run.ts';
 import { loadAgain } from '../../../src/run/stored-scenario.ts';
-import { command } from '../../support/live-run.ts';
-import { expectSameCalls, writeShelfScenario } from '../../support/shelf-calls.ts';
+import { expectSameCalls, writeShelfScenario } from '../../support/actors/shelf-calls.ts';
+import { command } from '../../support/live/live-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 test.for(['1', '2'])('written calls have the same history over TCP, with --pack %s', (pack) =>

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { command } from '../../support/live-run.ts';
-import { callsOf, expectRecreated, expectSameCalls, runShelf, script } from '../../support/shelf-calls.ts';
+import { callsOf, expectRecreated, expectSameCalls, runShelf, script } from '../../support/actors/shelf-calls.ts';
+import { command } from '../../support/live/live-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const live = ['--world', 'memory'];

@@ -8,8 +8,8 @@ import { castOf } from '../../../src/live/service/live-network.ts';
 import { startRosterNode } from '../../../src/live/service/roster-node.ts';
 import type { HearReport } from '../../../src/run/live/fault-injection/launcher.ts';
 import { LocalLauncher } from '../../../src/run/live/local-launcher.ts';
-import { secretOf } from '../../support/live-nodes.ts';
-import { memoryNetwork } from '../../support/memory-network.ts';
+import { secretOf } from '../../support/live/live-nodes.ts';
+import { memoryNetwork } from '../../support/live/memory-network.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const node = 'bootstrap-00';

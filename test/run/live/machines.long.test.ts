@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import type { Observation } from '../../../src/kernel/properties.ts';
 import { placesOf } from '../../../src/run/live/process-launcher.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { endOf, runInWorld } from '../../support/run-in-world.ts';
+import { endOf, runInWorld } from '../../support/simulations/run-in-world.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const roles = join(import.meta.dirname, '../../support/machines/roles.ts');

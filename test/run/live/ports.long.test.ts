@@ -1,6 +1,6 @@
 import { createServer, Server, type AddressInfo } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { endOf, runInWorld } from '../../support/run-in-world.ts';
+import { endOf, runInWorld } from '../../support/simulations/run-in-world.ts';
 
 test('a run chooses again when another program takes a port before its node listens', async () => {
   const other = createServer((socket) => socket.destroy());

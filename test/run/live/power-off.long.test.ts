@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { NodeId } from '../../../src/kernel/ids.ts';
 import { entriesOf } from '../../../src/live/node/storage/merged-journals.ts';
-import { command } from '../../support/live-run.ts';
+import { command } from '../../support/live/live-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const scenario = `name: dark

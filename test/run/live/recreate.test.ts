@@ -13,7 +13,7 @@ import { mergedJournals } from '../../../src/live/node/storage/merged-journals.t
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { openRunFolder } from '../../../src/run/folder/open.ts';
 import { TracedInputs } from '../../../src/run/traced-input.ts';
-import { command, liveRun, type Ended, type SmallLiveRun } from '../../support/live-run.ts';
+import { command, liveRun, type Ended, type SmallLiveRun } from '../../support/live/live-run.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'orrery-live-'));
 const again = join(home, 'again');

@@ -10,7 +10,7 @@ import type { JournalEntry } from '../../../src/live/node/host/journal-entry.ts'
 import { readJournal } from '../../../src/live/node/storage/journal-reader.ts';
 import { beginJournal, countLives, journalPath } from '../../../src/live/node/storage/journals.ts';
 import { stepsOf } from '../../report/export/exported.ts';
-import { command, liveRun } from '../../support/live-run.ts';
+import { command, liveRun } from '../../support/live/live-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'orrery-live-'));

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { endOf, runInWorld } from '../../support/run-in-world.ts';
+import { endOf, runInWorld } from '../../support/simulations/run-in-world.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const nodes = { bootstrap: 1, aggregator: 1, client: 1, worker: 2 };

@@ -5,7 +5,7 @@ import { castOf } from '../../../src/live/service/live-network.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { JudgedRun } from '../../../src/run/judged-run.ts';
 import { ToldRun } from '../../../src/run/live/told-run.ts';
-import { memoryNetwork } from '../../support/memory-network.ts';
+import { memoryNetwork } from '../../support/live/memory-network.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const step = (node: string, at: number): PlacedEntry => {

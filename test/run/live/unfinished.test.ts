@@ -1,8 +1,8 @@
 /** A live run whose time is over before its work is done. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { runInWorld } from '../../support/run-in-world.ts';
-import { TrainerProject } from '../../support/trainer-project.ts';
+import { TrainerProject } from '../../support/learning/trainer-project.ts';
+import { runInWorld } from '../../support/simulations/run-in-world.ts';
 
 test('a node that is shut down with the run has not finished', async () => {
   const words = { training: { model: 'bowl', rounds: 100_000 }, limits: { virtualTime: '300ms' } };

@@ -17,7 +17,7 @@ import type { VerdictFile } from '../../../src/run/folder/verdict-file.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
 import { exploreSystem } from '../../checker/actors/explored.ts';
 import { orrery } from '../../cli/console.ts';
-import { systemsOf } from '../../support/systems-of.ts';
+import { systemsOf } from '../../support/actors/systems-of.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { names, talkersOf } from './own-roles.ts';
 

@@ -8,7 +8,7 @@ import { drawSoakFaults } from '../../../src/run/soak/soak-faults.ts';
 import { liveRefusals } from '../../../src/scenario/live-refusals.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
 import { toYaml } from '../../../src/scenario/write.ts';
-import { adviceOnRoles } from '../../support/system-cases.ts';
+import { adviceOnRoles } from '../../support/actors/system-cases.ts';
 
 const hourUs = 3_600_000_000;
 const shipped = await Promise.all(

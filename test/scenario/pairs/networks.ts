@@ -1,7 +1,7 @@
 /** A small network of each system, with default time-outs, and how its result is read. */
 import type { SystemName } from '../../../tools/reference/features.ts';
 import { clinic, lease, offering } from '../../actors/market/clinic.ts';
-import { patients, tableSites } from '../../support/site-project.ts';
+import { patients, tableSites } from '../../support/learning/site-project.ts';
 
 export interface Network {
   readonly nodes: Readonly<Record<string, number>>;

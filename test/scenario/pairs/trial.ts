@@ -7,7 +7,7 @@ import { NodeProcess } from '../../end-to-end/node-process.ts';
 import type { Ended } from '../../end-to-end/orrery-process.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { freePort, freeRange } from '../../support/ports.ts';
-import { endOf, runInWorld } from '../../support/run-in-world.ts';
+import { endOf, runInWorld } from '../../support/simulations/run-in-world.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { networks } from './networks.ts';
 import { plain, Result, scenarioFor } from './scenario.ts';

@@ -1,7 +1,7 @@
 /** The checkers of data types in whole runs: against broken systems, their sound twins, and a program. */
 import { describe, expect, test } from 'vitest';
 import { runScenario, scenarioOf } from '../../../src/testing/testing.ts';
-import { runPrograms } from '../../support/programs.ts';
+import { runPrograms } from '../../support/programs/programs.ts';
 import { flawedType, mappings, scenarioFor, type Flaw, type Phrase } from './flawed-types.ts';
 
 async function judge(phrase: Phrase, flaw: Flaw, words: object = {}): Promise<string> {

@@ -9,7 +9,7 @@ import {
   type Hunter,
   type HuntPlan,
 } from '../../../tools/bench/first-failure.ts';
-import { smallBugs } from '../../support/published-bugs.ts';
+import { smallBugs } from '../../support/bugs/published-bugs.ts';
 
 const plan: HuntPlan = { bugs: [], budgetSeconds: 64, repeats: { guided: 3, seeds: 1 }, print: () => {} };
 const bug = (name: string, isHeldOut = false) => ({ name, file: name, healthy: `${name}.bug=none`, isHeldOut });

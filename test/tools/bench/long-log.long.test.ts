@@ -12,7 +12,7 @@ afterAll(() => session.disconnect());
 await session.post('Profiler.enable');
 await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
 // V8 counts the blocks only of code that it compiles from here on.
-const { endOf, runInWorld } = await import('../../support/run-in-world.ts');
+const { endOf, runInWorld } = await import('../../support/simulations/run-in-world.ts');
 
 type Work = { readonly blocks: number; readonly bytes: number };
 const appends = 3_000;

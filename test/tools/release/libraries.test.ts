@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { pruneDeclarations } from '../../../tools/release/declarations.ts';
 import { isBundled } from '../../../tools/release/libraries.ts';
 import { readLock } from '../../../tools/release/lock.ts';
-import { writeFiles } from '../../support/signed-release.ts';
+import { writeFiles } from '../../support/releases/signed-release.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 

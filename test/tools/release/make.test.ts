@@ -4,7 +4,7 @@ import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { checkWith } from '../../support/platform.ts';
-import { hasSshKeygen, makeSshKey, writeFiles } from '../../support/signed-release.ts';
+import { hasSshKeygen, makeSshKey, writeFiles } from '../../support/releases/signed-release.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 

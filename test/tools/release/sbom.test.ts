@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { noticesOf, packageOfModule } from '../../../tools/release/bundled.ts';
 import { readLock } from '../../../tools/release/lock.ts';
 import { sbomOf } from '../../../tools/release/sbom.ts';
-import { writeFiles } from '../../support/signed-release.ts';
+import { writeFiles } from '../../support/releases/signed-release.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 

@@ -10,7 +10,7 @@ import { exitCodes } from '../../../src/terminal/exit-codes.ts';
 import { signRelease } from '../../../tools/release/sign.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { skipWithout } from '../../support/platform.ts';
-import { hasSshKeygen, makeSshKey, signedRelease, writeFiles } from '../../support/signed-release.ts';
+import { hasSshKeygen, makeSshKey, signedRelease, writeFiles } from '../../support/releases/signed-release.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
 const verify = (folder: string, ...flags: string[]) =>

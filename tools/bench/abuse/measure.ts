@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { writeLiveNetwork } from '../../../test/support/live-network-folder.ts';
+import { writeLiveNetwork } from '../../../test/support/live/live-network-folder.ts';
 import type { Figure } from '../figure.ts';
 import { spreadOf } from '../spread.ts';
 import { askOnce, loads, type Asked } from './loads.ts';

@@ -10,9 +10,9 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { Outcome, Property } from '../../../kernel/properties.ts';
 import { isRecord, toPlain } from '../../../kernel/rich-values.ts';
 import { isWorldKind } from '../../../kernel/world-kinds.ts';
-import { evaluationOptions } from '../../../scenario/evaluation-options.ts';
-import { modelOf } from '../../../scenario/linearizable-judge.ts';
-import { linearizablePhrase } from '../../../scenario/linearizable.ts';
+import { evaluationOptions } from '../../../scenario/properties/evaluation-options.ts';
+import { modelOf } from '../../../scenario/properties/linearizable-judge.ts';
+import { linearizablePhrase } from '../../../scenario/properties/linearizable.ts';
 import { vocabularyOf, type Registry } from '../../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
 

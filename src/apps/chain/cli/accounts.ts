@@ -8,7 +8,7 @@ import { printable } from '../../../kernel/plain-words.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { accountKey, jobKey, proposalKey, stakeKey } from '../../../protocols/chain/ledger/entries.ts';
 import { problemText } from '../../../scenario/problems.ts';
-import { nodeAt, parseSource, plainValue } from '../../../scenario/source.ts';
+import { nodeAt, parseSource, plainValue } from '../../../scenario/text/source.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { folderOf, type Call } from './flags.ts';
 import type { ModuleView } from './module-view.ts';

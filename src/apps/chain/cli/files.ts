@@ -33,7 +33,7 @@ import { CertificateSchema, SignatureSchema } from '../../../protocols/chain/sim
 import { CountSchema, DigestSchema, listOf } from '../../../protocols/define.ts';
 import { readText } from '../../../scenario/load.ts';
 import { problemText } from '../../../scenario/problems.ts';
-import { decodeStrictly } from '../../../scenario/schema-problems.ts';
+import { decodeStrictly } from '../../../scenario/text/schema-problems.ts';
 import type { LooseSchema } from '../../../scenario/words.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { OpenNetworkSchema, type OpenNetwork } from './open-genesis.ts';

@@ -9,7 +9,7 @@ import type { Visit, VisitOptions } from '../../../live/node/open/visit.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { openingOfLedger } from '../../../protocols/chain/ledger/opening.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
-import { parseSource, plainValue } from '../../../scenario/source.ts';
+import { parseSource, plainValue } from '../../../scenario/text/source.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import type { Terminal } from '../../../terminal/terminal.ts';
 import { parseFile, type Files } from './files.ts';

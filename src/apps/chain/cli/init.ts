@@ -34,7 +34,7 @@ import { SectionRefused } from '../../../protocols/define.ts';
 import { ledgerModules } from '../../../protocols/ledger-modules/modules.ts';
 import { loadScenario, withRolesSeenFrom, type Loaded } from '../../../scenario/load.ts';
 import { problemText } from '../../../scenario/problems.ts';
-import { yamlText } from '../../../scenario/yaml-text.ts';
+import { yamlText } from '../../../scenario/text/yaml-text.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { keepSecretsOutOfGit, refuseForeignFolder } from '../../../terminal/deployment-folder.ts';
 import { scenarioFile } from '../../../terminal/scenario-names.ts';

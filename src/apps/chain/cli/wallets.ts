@@ -13,7 +13,7 @@ import { primitivesNode } from '../../../platform/primitives.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { deployedSecret, type KeyUse } from '../../../protocols/chain/acts.ts';
 import { problemText } from '../../../scenario/problems.ts';
-import { nodeAt, parseSource, plainValue } from '../../../scenario/source.ts';
+import { nodeAt, parseSource, plainValue } from '../../../scenario/text/source.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { parseFile, writeNewFile } from './files.ts';
 import { folderOf, isDigest, isName, walletFileOf, type Call } from './flags.ts';

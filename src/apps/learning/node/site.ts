@@ -12,12 +12,12 @@ import { printable } from '../../../kernel/plain-words.ts';
 import type { NodeConfiguration } from '../../../live/service/node-configuration.ts';
 import type { LoadedScenario } from '../../../live/service/node-needs.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
-import { linesOf } from '../../../platform/programs/program-output.ts';
+import { linesOf } from '../../../platform/subprocesses/program-output.ts';
 import type { SiteDefinition, SiteOwner, SiteRead } from '../../../protocols/sites.ts';
 import { readNamedFiles } from '../../../scenario/data/data-files.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
-import type { Program } from '../../../scenario/programs.ts';
 import { findPolicyFile, readPolicyFile } from '../../../scenario/site-policy-file.ts';
+import type { Program } from '../../../scenario/subprocesses/programs.ts';
 
 type Sections = Readonly<Record<string, ValueMap>>;
 

@@ -20,7 +20,7 @@ import { planOf } from '../../../scenario/invitations/check.ts';
 import type { JobWatch, RunningJob } from '../../../scenario/invitations/stewardship.ts';
 import type { Registry } from '../../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
-import { versionsOf } from '../../../scenario/role-versions.ts';
+import { versionsOf } from '../../../scenario/roles/role-versions.ts';
 import { playingRolesOf } from './submissions.ts';
 import { readAssignment, type Trainings } from './trainings.ts';
 

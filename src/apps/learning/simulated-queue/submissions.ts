@@ -2,19 +2,19 @@
 import { dirname, resolve } from 'node:path';
 import { expectsAnswer } from '../../../faults/calls/plan.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { timeoutPathsOf } from '../../../scenario/carry.ts';
 import { planOf } from '../../../scenario/invitations/check.ts';
 import type { Inlined } from '../../../scenario/invitations/stewardship.ts';
 import { readText } from '../../../scenario/load.ts';
-import { withChange } from '../../../scenario/overrides.ts';
-import { withPlacedSections } from '../../../scenario/placed-sections.ts';
+import { timeoutPathsOf } from '../../../scenario/machines/carry.ts';
+import { withPlacedSections } from '../../../scenario/machines/placed-sections.ts';
 import type { Problem, ReportProblem } from '../../../scenario/problems.ts';
-import { programKey } from '../../../scenario/programs.ts';
 import { vocabularyOf, youngerKey, type Registry } from '../../../scenario/registry.ts';
 import { openScenario, resolveScenario, type Resolution } from '../../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
-import { keysOf } from '../../../scenario/schema-problems.ts';
-import { nodeAt, placeOf, plainValue, type SourceNode } from '../../../scenario/source.ts';
+import { programKey } from '../../../scenario/subprocesses/programs.ts';
+import { withChange } from '../../../scenario/text/overrides.ts';
+import { keysOf } from '../../../scenario/text/schema-problems.ts';
+import { nodeAt, placeOf, plainValue, type SourceNode } from '../../../scenario/text/source.ts';
 import { scenarioSchema } from '../../../scenario/words.ts';
 
 export const submitOperation = 'training.submit';

@@ -13,8 +13,8 @@ import { needsOf, type LoadedScenario, type SectionNeed } from '../../../live/se
 import { dataSourceOf, isPublishedFile, isShipped } from '../../../scenario/data/data-sources.ts';
 import { deploymentProblems } from '../../../scenario/live-refusals.ts';
 import { loadScenario, type LoadRequest } from '../../../scenario/load.ts';
-import { namedProgram } from '../../../scenario/programs.ts';
-import { ownRolesOf } from '../../../scenario/role-files.ts';
+import { ownRolesOf } from '../../../scenario/roles/role-files.ts';
+import { namedProgram } from '../../../scenario/subprocesses/programs.ts';
 import { folderKeys, TrainingRefused } from './submission.ts';
 
 export interface Installation extends Pick<LoadRequest, 'systems'> {

@@ -2,7 +2,7 @@
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { placingUnder } from '../../../protocols/roster/placing.ts';
-import { routeOf } from '../../../scenario/route-scenario.ts';
+import { routeOf } from '../../../scenario/machines/route-scenario.ts';
 import type { Participant } from './participant.ts';
 import { indicesByRole } from './submission.ts';
 

@@ -11,7 +11,7 @@ import type { LiveSteward, OrderHandlers } from '../../../live/service/membershi
 import type { StewardService } from '../../../live/service/membership/supervise-steward.ts';
 import type { NodeEnd } from '../../../live/service/node-end.ts';
 import type { MemberHandle } from '../../../live/service/supervisor/member.ts';
-import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
+import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import type { SignedList, TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { isAmongPeers, wantsModels } from '../../../protocols/learning/queue/rules.ts';
 import {

@@ -5,13 +5,13 @@ import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { summaryBytes } from '../../../live/service/data-summary.ts';
 import { needsOf, type LoadedScenario } from '../../../live/service/node-needs.ts';
 import { nodeIdsOf } from '../../../live/service/roster.ts';
-import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
+import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import { SectionRefused } from '../../../protocols/define.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
-import { warningsOfProgram } from '../../../scenario/programs.ts';
 import { openScenario } from '../../../scenario/resolve.ts';
-import { plainValue } from '../../../scenario/source.ts';
+import { warningsOfProgram } from '../../../scenario/subprocesses/programs.ts';
+import { plainValue } from '../../../scenario/text/source.ts';
 
 /** A training cannot be submitted, or a node cannot take part in it. */
 export class TrainingRefused extends Error {

@@ -6,7 +6,7 @@ import { summaryFile } from '../../../live/service/data-summary.ts';
 import { loadNodeOf, type LoadedNode } from '../../../live/service/load-node.ts';
 import { type NodeLog, logNotes } from '../../../live/service/node-log.ts';
 import { nodeIdsOf } from '../../../live/service/roster.ts';
-import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
+import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import { inputsOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { withoutPlaceWords } from '../../../protocols/learning/queue/rules.ts';
 import { workingRoleOf } from '../../../protocols/roster/signed-roster.ts';

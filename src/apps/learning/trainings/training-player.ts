@@ -9,7 +9,7 @@ import type { NodeEnd } from '../../../live/service/node-end.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
 import type { MemberHandle } from '../../../live/service/supervisor/member.ts';
 import type { Play } from '../../../live/service/supervisor/play.ts';
-import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
+import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import { isAggregator, isAmongPeers } from '../../../protocols/learning/queue/rules.ts';
 import type { Inspection, PlayEnd, PlayResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
 import { workingRoleOf } from '../../../protocols/roster/signed-roster.ts';

@@ -1,8 +1,8 @@
-import * as Schema from 'effect/Schema';
 /**
  * Starts the open network (live/node/open) over which a peer reaches seeds. The seeds are its roster, and so the servers
  * of its Kademlia. Any other peer is a stranger with a new key, and listens on no port.
  */
+import * as Schema from 'effect/Schema';
 import { rangeOf } from '../../../kernel/address-ranges.ts';
 import { BlobStore } from '../../../kernel/blobs.ts';
 import { fromHex } from '../../../kernel/bytes.ts';

@@ -1,6 +1,6 @@
+/** What `orrery deploy` adds for real routes: the certificate of the tunnel-server, which its clients pin. */
 import { X509Certificate } from 'node:crypto';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
-/** What `orrery deploy` adds for real routes: the certificate of the tunnel-server, which its clients pin. */
 import { isOnion } from '../../../live/node/proxy/proxy.ts';
 import type { DeploymentRequest, SystemDeployment } from '../../../live/service/live-services.ts';
 import { SectionRefused } from '../../../protocols/define.ts';

@@ -21,8 +21,8 @@ import type { Failure } from '../../../protocols/roster/messages.ts';
 import { peerOf } from '../../../protocols/roster/signed-roster.ts';
 import type { TunnelData } from '../../../protocols/tunnels/tunnel/observations.ts';
 import type { TunnelOptions } from '../../../protocols/tunnels/tunnel/options.ts';
+import { loadRoute } from '../../../scenario/machines/route-scenario.ts';
 import { problemText } from '../../../scenario/problems.ts';
-import { loadRoute } from '../../../scenario/route-scenario.ts';
 
 const { isKind } = observing<TunnelData>();
 

@@ -1,6 +1,6 @@
+/** What the transport of a node in an open network is told, and its limits for strangers. */
 import type { OperationDefinitions } from '../../../actors/role-definition.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
-/** What the transport of a node in an open network is told, and its limits for strangers. */
 import type { AddressRange } from '../../../kernel/address-ranges.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { RoleDefinition } from '../../../actors/define.ts';
 import { isObject } from '../../../kernel/user-calls.ts';
 import { problemText } from '../../../scenario/problems.ts';
-import { wrongWithRole } from '../../../scenario/role-files.ts';
+import { wrongWithRole } from '../../../scenario/roles/role-files.ts';
 import { OtherIdentity } from '../../node/storage/refused.ts';
 import { newToken } from '../key-files.ts';
 import { logNotes, NodeLog } from '../node-log.ts';

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
-import { decodeStrictly } from '../../../scenario/schema-problems.ts';
+import { decodeStrictly } from '../../../scenario/text/schema-problems.ts';
 import { isLoopback } from '../../node/control/loopback.ts';
 import { addressAt, type NodePlace } from '../../node/node-address.ts';
 import { journalBytesDefault, type NodeConfiguration } from '../node-configuration.ts';

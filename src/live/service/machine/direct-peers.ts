@@ -3,7 +3,7 @@ import type { RoleDefinition } from '../../../actors/define.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { Ways } from '../../../kernel/machines.ts';
 import { upstreamOf } from '../../../protocols/roster/placing.ts';
-import { sharesProtocol } from '../../../scenario/carry.ts';
+import { sharesProtocol } from '../../../scenario/machines/carry.ts';
 import { strangeAddresses } from '../../node/strange-addresses.ts';
 import type { TransportOptions } from '../../node/transport/options.ts';
 import type { Guest } from '../../node/transport/roster.ts';

@@ -8,7 +8,7 @@ import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { secretOfMate } from '../../../protocols/roster/invitation.ts';
 import { routeFileOf } from '../../../protocols/roster/route.ts';
-import { loadRoute, readRoute } from '../../../scenario/route-scenario.ts';
+import { loadRoute, readRoute } from '../../../scenario/machines/route-scenario.ts';
 import { openIdentity } from '../../node/storage/identity.ts';
 import { carrierFolderName } from '../../node/storage/node-folder.ts';
 import type { Membership } from '../membership/membership.ts';

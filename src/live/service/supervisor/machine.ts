@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { assert } from '../../../kernel/assert.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { installNodeTripwires } from '../../../platform/tripwires.ts';
-import { keepsMachine } from '../../../scenario/carry.ts';
+import { keepsMachine } from '../../../scenario/machines/carry.ts';
 import type { ServedOperations } from '../../node/control/operation-requests.ts';
 import type { NodeWatcher } from '../../node/host/watcher.ts';
 import { lockFolder } from '../../node/storage/open-node-folder.ts';

@@ -1,4 +1,3 @@
-import * as Schema from 'effect/Schema';
 /**
  * A table whose columns have types, as a Parquet file gives it and a packed folder holds it. So a stored run does not
  * depend on a decoder.
@@ -6,6 +5,7 @@ import * as Schema from 'effect/Schema';
  * Layout: "ORDT", u32 length of the header, the header as JSON, then for each column its texts as JSON, if it has any,
  * and one little-endian float for each row. NaN is a gap.
  */
+import * as Schema from 'effect/Schema';
 import { isoTextOf } from '../../../kernel/time.ts';
 import { DatasetRefused, type NamedFile } from '../dataset.ts';
 

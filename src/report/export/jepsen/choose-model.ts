@@ -4,7 +4,7 @@ import { mapOperations, verbsOf, type DataType, type Mapping } from '../../../ch
 import { parseText } from '../../../checker/ready/results.ts';
 import type { SeenObservation } from '../../../kernel/properties.ts';
 import { fromPlain, isRecord } from '../../../kernel/rich-values.ts';
-import { builtInName } from '../../../scenario/beside-own.ts';
+import { builtInName } from '../../../scenario/roles/beside-own.ts';
 import type { StoredScenario } from '../../run-tables/stored-scenario.ts';
 import { parseTransaction, type Input } from './transactions.ts';
 import {

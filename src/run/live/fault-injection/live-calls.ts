@@ -12,7 +12,7 @@ import type { NodeReport, Standing } from '../../../live/node/host/orders.ts';
 import { FileJournalWriter } from '../../../live/node/storage/journal-writer.ts';
 import { WorkingTimeline } from '../../../live/node/working-time.ts';
 import { castOf, type LiveNetwork } from '../../../live/service/live-network.ts';
-import { listFinalReads } from '../../../scenario/ready-properties.ts';
+import { listFinalReads } from '../../../scenario/properties/ready-properties.ts';
 import { callJournalIn, type CallEntry } from '../call-journal.ts';
 
 /** What the calls need of the fault injector. */

@@ -6,7 +6,7 @@ import { runScenario, searchScenario } from 'orrery/testing';
 import { expect, expectTypeOf, test } from 'vitest';
 import { byStanding } from '../../../../src/actors/handlers/property.ts';
 import { TrialRunner } from '../../../../src/run/trial.ts';
-import { resumeAt } from '../../../support/branch-stage.ts';
+import { resumeAt } from '../../../support/bugs/branch-stage.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { backup, counting, primary } from './counters.ts';

@@ -1,8 +1,8 @@
 /** A curious aggregator in whole runs on digits: eight workers of 32 rows train for one round. */
 import { expect, it } from 'vitest';
 import type { Leakage } from '../../../../src/ml/leakage/leakage.ts';
-import { simulate, type Simulated, type Simulation } from '../../../support/simulate.ts';
-import { wrapped } from '../../../support/wrapped-nodes.ts';
+import { wrapped } from '../../../support/actors/wrapped-nodes.ts';
+import { simulate, type Simulated, type Simulation } from '../../../support/simulations/simulate.ts';
 
 const counts = { bootstrap: 1, aggregator: 1, worker: 250, client: 1 };
 const wrap = wrapped('curious', ['aggregator-00'], counts);

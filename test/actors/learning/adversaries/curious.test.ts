@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { observe, send } from '../../../../src/actors/define.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { InputEvent } from '../../../../src/kernel/contract.ts';
-import { blobNamed } from '../../../support/stepped-actor.ts';
-import { adversaryOf, overheard, SteppedLiar } from '../../../support/stepped-liar.ts';
+import { blobNamed } from '../../../support/actors/stepped-actor.ts';
+import { adversaryOf, overheard, SteppedLiar } from '../../../support/learning/stepped-liar.ts';
 
 const [shard, weights, update, total, test] = [
   blobNamed('a'),

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { send } from '../../../../src/actors/define.ts';
-import { blobNamed } from '../../../support/stepped-actor.ts';
-import { claimed, SteppedLiar, submitted, training } from '../../../support/stepped-liar.ts';
+import { blobNamed } from '../../../support/actors/stepped-actor.ts';
+import { claimed, SteppedLiar, submitted, training } from '../../../support/learning/stepped-liar.ts';
 
 const update = { blob: `${'ab'.repeat(31)}cd`, bytes: 64 };
 

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { AdversaryCommand } from '../../../../src/actors/adversaries/define.ts';
 import { compute } from '../../../../src/actors/define.ts';
 import type { InputEvent } from '../../../../src/kernel/contract.ts';
-import { blobNamed } from '../../../support/stepped-actor.ts';
-import { overheard, SteppedLiar, submitted, trained, training } from '../../../support/stepped-liar.ts';
+import { blobNamed } from '../../../support/actors/stepped-actor.ts';
+import { overheard, SteppedLiar, submitted, trained, training } from '../../../support/learning/stepped-liar.ts';
 
 const honest = ['worker-01', 'worker-02', 'worker-03'];
 const liars = ['worker-00', 'worker-04'];

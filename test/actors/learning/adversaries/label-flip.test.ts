@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { compute } from '../../../../src/actors/define.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
-import { blobNamed } from '../../../support/stepped-actor.ts';
-import { adversaryOf, SteppedLiar, submitted, trained, training } from '../../../support/stepped-liar.ts';
+import { blobNamed } from '../../../support/actors/stepped-actor.ts';
+import { adversaryOf, SteppedLiar, submitted, trained, training } from '../../../support/learning/stepped-liar.ts';
 
 describe('label flip', () => {
   const liar = new SteppedLiar('label-flip');

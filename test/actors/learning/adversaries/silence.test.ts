@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { record, send } from '../../../../src/actors/define.ts';
-import { blobNamed } from '../../../support/stepped-actor.ts';
-import { claimed, SteppedLiar, submitted, trained, training } from '../../../support/stepped-liar.ts';
+import { blobNamed } from '../../../support/actors/stepped-actor.ts';
+import { claimed, SteppedLiar, submitted, trained, training } from '../../../support/learning/stepped-liar.ts';
 
 const liar = new SteppedLiar('silence');
 const keptBack = [{ type: 'act', what: 'kept an update back' }];

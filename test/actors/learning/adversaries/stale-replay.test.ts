@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { blobNamed } from '../../../support/stepped-actor.ts';
-import { SteppedLiar, trained, training } from '../../../support/stepped-liar.ts';
+import { blobNamed } from '../../../support/actors/stepped-actor.ts';
+import { SteppedLiar, trained, training } from '../../../support/learning/stepped-liar.ts';
 
 const ownOf = (round: number) => blobNamed(round.toString(16));
 

@@ -1,6 +1,6 @@
 /** Whom a leader lets serve: everybody, but for the leader before it, which fell silent. */
 import { describe, expect, it } from 'vitest';
-import { at, expectPassing, fault, theLeader } from '../../../support/training-stories.ts';
+import { at, expectPassing, fault, theLeader } from '../../../support/learning/training-stories.ts';
 
 describe.each([1, 2, 3])('a leader, with seed %i', (seed) => {
   it('lets everybody serve when nobody led before', () => {

@@ -16,7 +16,7 @@ import {
 import { chainProtocol } from '../../../../src/protocols/chain/protocol.ts';
 import { FoldedLife } from '../../../../src/run/live/folded-life.ts';
 import { keyOf, OpenNodes } from '../../../live/node/open/open-nodes.ts';
-import { withoutAddresses } from '../../../support/live-nodes.ts';
+import { withoutAddresses } from '../../../support/live/live-nodes.ts';
 import { patiently } from '../../../support/patience.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { DeployedChain } from './deployed-chain.ts';

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { expect, it } from 'vitest';
 import { main } from '../../../../src/cli/main.ts';
 import type { Terminal } from '../../../../src/terminal/terminal.ts';
-import { referenceOf } from '../../../support/reference-logits.ts';
+import { referenceOf } from '../../../support/inference/reference-logits.ts';
 import { modelFolder, tinyFolder } from '../language-models/model-folders.ts';
 
 async function infer(parameters: readonly string[], changes: Partial<Terminal> = {}) {

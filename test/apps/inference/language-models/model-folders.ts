@@ -1,7 +1,7 @@
 /** Folders of models that a test may spoil. */
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fixtures } from '../../../support/reference-logits.ts';
+import { fixtures } from '../../../support/inference/reference-logits.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 export const tinyFolder = join(import.meta.dirname, '../../../../models/tiny');

@@ -11,7 +11,7 @@ import { LoadedLayers } from '../../../../src/ml/transformer/loaded-layers.ts';
 import { layerCount } from '../../../../src/ml/transformer/shape.ts';
 import { Transformer } from '../../../../src/ml/transformer/transformer.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { agreementOf, fixtures, logitsOf, referenceOf } from '../../../support/reference-logits.ts';
+import { agreementOf, fixtures, logitsOf, referenceOf } from '../../../support/inference/reference-logits.ts';
 import { modelFolder, tinyFolder, type Changes } from './model-folders.ts';
 
 const offline = { environment: { HF_HUB_OFFLINE: '1' } };

@@ -5,7 +5,7 @@ import { openModel, type LanguageModel } from '../../../../src/apps/inference/la
 import { generate } from '../../../../src/ml/language/generation.ts';
 import { greedy } from '../../../../src/ml/transformer/sampling.ts';
 import { Transformer } from '../../../../src/ml/transformer/transformer.ts';
-import { agreementOf, realModels, referenceOf } from '../../../support/reference-logits.ts';
+import { agreementOf, realModels, referenceOf } from '../../../support/inference/reference-logits.ts';
 
 const folder = process.env['ORRERY_TEST_MODELS'];
 

@@ -1,8 +1,8 @@
 /** MOCK_DP under each verb, and the artifacts of runs that repeat, continue or are live. */
 import { existsSync, readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { writeLiveNetwork } from '../../../support/live-network-folder.ts';
-import { clinic, PrivateProject } from '../../../support/private-project.ts';
+import { clinic, PrivateProject } from '../../../support/learning/private-project.ts';
+import { writeLiveNetwork } from '../../../support/live/live-network-folder.ts';
 
 const mock = { MOCK_DP: '1' };
 const mockWords = 'Its model is not private';

@@ -5,9 +5,9 @@ import { StoppedWorker } from '../../../../src/apps/learning/cli/privacy/worker-
 import { readVaultFile, writeVaultFile } from '../../../../src/live/node/storage/vault-file.ts';
 import { modelFileOf } from '../../../../src/ml/models/model-file.ts';
 import { withHash } from '../../../../src/protocols/personal-data/documents.ts';
+import { clinic, PrivateProject } from '../../../support/learning/private-project.ts';
 import { skipWithout } from '../../../support/platform.ts';
-import { clinic, PrivateProject } from '../../../support/private-project.ts';
-import { filesWith } from '../../../support/secret-search.ts';
+import { filesWith } from '../../../support/values/secret-search.ts';
 
 const enrol = 'privacy enrol clinic.yaml nodes/worker-00 --consent consents.jsonl';
 const enrolRows = `${enrol} --rows rows.csv`;

@@ -6,7 +6,7 @@ import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { gunzipData } from '../../../../src/platform/gunzip.ts';
 import { readPersonalRows } from '../../../../src/protocols/learning/private-training/personal-rows.ts';
 import { readingOf } from '../../../../src/protocols/market/home/shape.ts';
-import { TrainerProject } from '../../../support/trainer-project.ts';
+import { TrainerProject } from '../../../support/learning/trainer-project.ts';
 import { fixture, folderWith, range, read, valuesOf } from './own-data.ts';
 
 describe('missing: fill', () => {

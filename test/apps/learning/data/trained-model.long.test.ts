@@ -9,9 +9,9 @@ import { readSite } from '../../../../src/ml/data/sites/site-data.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { declaredEncoding, formatOf, type Shape } from '../../../../src/protocols/learning/training/site-shape.ts';
+import { TrainerProject } from '../../../support/learning/trainer-project.ts';
 import { outputOf } from '../../../support/outside-programs.ts';
 import { needs, python } from '../../../support/python.ts';
-import { TrainerProject } from '../../../support/trainer-project.ts';
 import { fixture, folderWith, range } from './own-data.ts';
 
 type Files = Parameters<typeof folderWith>[0];

@@ -2,9 +2,9 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { expect, onTestFailed, test } from 'vitest';
 import { NodeProcess } from '../../../end-to-end/node-process.ts';
+import { privacy, PrivateProject } from '../../../support/learning/private-project.ts';
+import { patients, tableSites } from '../../../support/learning/site-project.ts';
 import { freeRange } from '../../../support/ports.ts';
-import { privacy, PrivateProject } from '../../../support/private-project.ts';
-import { patients, tableSites } from '../../../support/site-project.ts';
 
 const folderOf = (id: string): string => `net/127.0.0.1/${id}`;
 const dataOf = (id: string): string => `${folderOf(id)}/data`;

@@ -10,9 +10,9 @@ import { superviseMachine } from '../../../../src/live/service/supervisor/machin
 import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
 import { version } from '../../../../src/platform/version.ts';
 import { withHash } from '../../../../src/protocols/personal-data/documents.ts';
-import { writeLiveNetwork } from '../../../support/live-network-folder.ts';
+import { clinic, privacy, PrivateProject, publicTable } from '../../../support/learning/private-project.ts';
+import { writeLiveNetwork } from '../../../support/live/live-network-folder.ts';
 import { freePorts } from '../../../support/ports.ts';
-import { clinic, privacy, PrivateProject, publicTable } from '../../../support/private-project.ts';
 
 const aggregator = 'nodes/aggregator-00';
 const reordered = publicTable

@@ -5,9 +5,9 @@ import { expect } from 'vitest';
 import { NodeClient } from '../../../../src/apps/launch/node-client.ts';
 import { registrarClient } from '../../../../src/terminal/registrar-client.ts';
 import { project } from '../../../live/service/membership/network.ts';
+import { SiteProject } from '../../../support/learning/site-project.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { patiently } from '../../../support/patience.ts';
-import { SiteProject } from '../../../support/site-project.ts';
 
 export const coordinator = (role: string): string => `live/127.0.0.1/${role}-00`;
 

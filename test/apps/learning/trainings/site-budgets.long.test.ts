@@ -1,7 +1,7 @@
 /** The privacy limits of deployed sites, through several trainings. */
 import { cpSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { patients, readingSites, tableSites } from '../../../support/site-project.ts';
+import { patients, readingSites, tableSites } from '../../../support/learning/site-project.ts';
 import { coordinator, federation, scenarioText } from './federation.ts';
 
 test("each owner's limit decides, charges add up, and the artifact recalls a training without noise", async () => {

@@ -1,9 +1,9 @@
 /** The policies of live sites, by the commands that their owners use. */
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { patients, readingSites, tableSites } from '../../../support/learning/site-project.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { patiently } from '../../../support/patience.ts';
-import { patients, readingSites, tableSites } from '../../../support/site-project.ts';
 import { coordinator, federation, scenarioText } from './federation.ts';
 
 async function running(...given: Parameters<typeof federation>) {

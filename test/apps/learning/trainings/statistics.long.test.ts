@@ -2,9 +2,9 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { patients, tableSites } from '../../../support/learning/site-project.ts';
 import { patiently } from '../../../support/patience.ts';
 import { needs, python } from '../../../support/python.ts';
-import { patients, tableSites } from '../../../support/site-project.ts';
 import { repositoryRoot } from '../../../tidy/sources.ts';
 import { coordinator, federation, scenarioText } from './federation.ts';
 

@@ -9,11 +9,11 @@ import { decode, encode, type ValueMap } from '../../../../src/kernel/codec.ts';
 import type { DataSummary } from '../../../../src/live/service/data-summary.ts';
 import { needsOf } from '../../../../src/live/service/node-needs.ts';
 import { readSupplies } from '../../../../src/live/service/node-supplies.ts';
-import { stopIdlePrograms } from '../../../../src/platform/programs/program-pool.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
+import { stopIdlePrograms } from '../../../../src/platform/subprocesses/program-pool.ts';
 import { buildName } from '../../../../src/scenario/identity.ts';
 import { loadScenario } from '../../../../src/scenario/load.ts';
-import { programOfNodes } from '../../../../src/scenario/programs.ts';
+import { programOfNodes } from '../../../../src/scenario/subprocesses/programs.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 async function load(training: object) {

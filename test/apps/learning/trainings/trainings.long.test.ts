@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { copyStorage } from '../../../../src/live/node/storage/node-copy.ts';
+import { patients, readingSites, tableSites } from '../../../support/learning/site-project.ts';
 import { patiently } from '../../../support/patience.ts';
-import { patients, readingSites, tableSites } from '../../../support/site-project.ts';
 import { repositoryRoot } from '../../../tidy/sources.ts';
 import { coordinator, federation, scenarioText } from './federation.ts';
 

@@ -15,8 +15,8 @@ import { documentOfList, turnOf, type TrainingEntry } from '../../../../src/prot
 import { whyCannotBegin } from '../../../../src/protocols/learning/queue/rules.ts';
 import { pieceBytes } from '../../../../src/protocols/learning/training-operations.ts';
 import { signRoster, signDocument } from '../../../../src/protocols/roster/signed-roster.ts';
+import { answering, keyOf, signerOf, startSteward } from '../../../support/live/steward.ts';
 import { patiently } from '../../../support/patience.ts';
-import { answering, keyOf, signerOf, startSteward } from '../../../support/steward.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const listIn = (folder: string) => readList(folder, keyOf(1));

@@ -3,10 +3,10 @@ import { appendFileSync, cpSync, existsSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { project } from '../../../live/service/membership/network.ts';
+import { readingSites, SiteProject } from '../../../support/learning/site-project.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { patiently } from '../../../support/patience.ts';
 import { freePort } from '../../../support/ports.ts';
-import { readingSites, SiteProject } from '../../../support/site-project.ts';
 
 const { trainer } = readingSites;
 

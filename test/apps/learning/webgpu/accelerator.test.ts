@@ -15,7 +15,7 @@ import type { TrainResult } from '../../../../src/ml/tasks/local-training.ts';
 import { evaluateTask, trainTask } from '../../../../src/ml/tasks/training-tasks.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { caseOf } from '../../../ml/models/random-layers.ts';
-import { hasSwiftShader, swiftShaderGpu } from '../../../support/swiftshader.ts';
+import { hasSwiftShader, swiftShaderGpu } from '../../../support/learning/swiftshader.ts';
 import { distance, usual } from './agreement.ts';
 
 const blobs = new BlobStore(sha256Node);

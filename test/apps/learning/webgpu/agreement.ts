@@ -7,7 +7,7 @@ import { firstWeights } from '../../../../src/ml/models/first-weights.ts';
 import { trainLocally } from '../../../../src/ml/training/local-training.ts';
 import type { TrainingOptions } from '../../../../src/ml/training/training.ts';
 import type { DeviceModel } from '../../../../src/ml/webgpu/step-plan.ts';
-import { swiftShaderGpu } from '../../../support/swiftshader.ts';
+import { swiftShaderGpu } from '../../../support/learning/swiftshader.ts';
 
 /** With 29 samples the last batch of an epoch has one. */
 export const usual: TrainingOptions = {

@@ -4,7 +4,7 @@ import { DeviceProcess } from '../../../../src/apps/learning/webgpu/device-proce
 import { silenceMsMax } from '../../../../src/apps/learning/webgpu/held-device.ts';
 import { firstWeights } from '../../../../src/ml/models/first-weights.ts';
 import { caseOf } from '../../../ml/models/random-layers.ts';
-import { hasSwiftShader, useSwiftShader } from '../../../support/swiftshader.ts';
+import { hasSwiftShader, useSwiftShader } from '../../../support/learning/swiftshader.ts';
 import { usual } from './agreement.ts';
 
 describe.skipIf(!hasSwiftShader)('the process of a device (needs SwiftShader)', () => {

@@ -3,7 +3,7 @@ import { drawDigits } from '../../../../src/ml/data/digits.ts';
 import { layerKinds } from '../../../../src/ml/models/layer-words.ts';
 import { layersOf } from '../../../../src/ml/models/layers.ts';
 import { caseOf, randomCase } from '../../../ml/models/random-layers.ts';
-import { hasSwiftShader } from '../../../support/swiftshader.ts';
+import { hasSwiftShader } from '../../../support/learning/swiftshader.ts';
 import { expectAgreement, suiteDevice } from './agreement.ts';
 
 const cases = [0, 1, 4, 5, 6, 8, 12, 14, 17].map((seed) => randomCase(seed, 0.3));

@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { drawDigits } from '../../../../src/ml/data/digits.ts';
 import { forEach, workgroupsOf } from '../../../../src/ml/webgpu/kernel.ts';
 import { caseOf, vectors } from '../../../ml/models/random-layers.ts';
-import { hasSwiftShader } from '../../../support/swiftshader.ts';
+import { hasSwiftShader } from '../../../support/learning/swiftshader.ts';
 import { expectAgreement, suiteDevice } from './agreement.ts';
 
 const { data } = caseOf([]);

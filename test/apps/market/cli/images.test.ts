@@ -10,10 +10,10 @@ import { layerJob, featuresOf } from '../../../../src/protocols/market/posting/l
 import { materialIn } from '../../../../src/protocols/market/posting/material.ts';
 import { stateAfter } from '../../../../src/protocols/market/work-proof/training.ts';
 import { formOf, noiseImages, stacks, stepFrom } from '../../../protocols/market/posting/images.ts';
-import { encodePng } from '../../../support/png.ts';
+import { TrainerProject } from '../../../support/learning/trainer-project.ts';
 import { needs, python } from '../../../support/python.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
-import { TrainerProject } from '../../../support/trainer-project.ts';
+import { encodePng } from '../../../support/values/png.ts';
 import { repositoryRoot } from '../../../tidy/sources.ts';
 import { fixture, folderWith } from '../../learning/data/own-data.ts';
 

@@ -8,7 +8,7 @@ import { startTransport } from '../../../../src/live/node/transport/start-transp
 import { ed25519Node } from '../../../../src/platform/ed25519.ts';
 import { rows, shape } from '../../../actors/market/owner-stories.ts';
 import { ended, startOrrery } from '../../../end-to-end/orrery-process.ts';
-import { LiveNode } from '../../../support/live-nodes.ts';
+import { LiveNode } from '../../../support/live/live-nodes.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { patiently } from '../../../support/patience.ts';
 import { freeRange } from '../../../support/ports.ts';

@@ -6,11 +6,11 @@ import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { installForFile, type User } from '../../../end-to-end/journeys/user.ts';
-import { hasModule } from '../../../support/hospital-project.ts';
+import { hasModule } from '../../../support/learning/hospital-project.ts';
 import { patiently } from '../../../support/patience.ts';
-import { encodePng } from '../../../support/png.ts';
 import { freeRange } from '../../../support/ports.ts';
 import { python } from '../../../support/python.ts';
+import { encodePng } from '../../../support/values/png.ts';
 
 const createUser = installForFile();
 const imagesFile = 't10k-images-idx3-ubyte.gz';

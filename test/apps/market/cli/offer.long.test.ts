@@ -13,7 +13,7 @@ import { startOrrery } from '../../../end-to-end/orrery-process.ts';
 import { patiently } from '../../../support/patience.ts';
 import { freeRange } from '../../../support/ports.ts';
 import { needs, python } from '../../../support/python.ts';
-import { filesWith } from '../../../support/secret-search.ts';
+import { filesWith } from '../../../support/values/secret-search.ts';
 import { DeployedChain } from '../../chain/cli/deployed-chain.ts';
 import { command, readJson, type Json } from '../../chain/cli/served-ledger.ts';
 import { clinicFiles } from './clinic-files.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { version } from '../../../../src/platform/version.ts';
 import { decodeTensors } from '../../../../src/protocols/market/vm/tensor-bytes.ts';
-import { hasModule } from '../../../support/hospital-project.ts';
+import { hasModule } from '../../../support/learning/hospital-project.ts';
 import { python } from '../../../support/python.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../../tidy/sources.ts';

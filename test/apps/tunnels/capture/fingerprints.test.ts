@@ -7,8 +7,8 @@ import { readFlows } from '../../../../src/apps/tunnels/capture/flows.ts';
 import { clientHelloOf } from '../../../../src/apps/tunnels/capture/handshake.ts';
 import { knownClientOf, knownClients } from '../../../../src/apps/tunnels/capture/known-clients.ts';
 import { looseHellos } from '../../../../src/apps/tunnels/capture/loose-bytes.ts';
-import { browserBytes, helloMessage, record, type HelloFields } from '../../../support/made-captures.ts';
-import { readVectors } from '../../../support/vectors.ts';
+import { browserBytes, helloMessage, record, type HelloFields } from '../../../support/tunnels/made-captures.ts';
+import { readVectors } from '../../../support/values/vectors.ts';
 
 const printsOf = (fields: HelloFields): Fingerprints => fingerprintsOf(clientHelloOf(record(helloMessage(fields)))!);
 const values = (text: string): number[] => text.split(',').map((value) => Number.parseInt(value, 16));

@@ -25,7 +25,7 @@ import {
   tcpPacket,
   udpPacket,
   type Timed,
-} from '../../../support/made-captures.ts';
+} from '../../../support/tunnels/made-captures.ts';
 
 const client = { address: '192.0.2.1', port: 50_000 };
 const server = { address: '198.51.100.7', port: 443 };

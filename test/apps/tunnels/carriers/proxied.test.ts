@@ -6,7 +6,7 @@ import { parseProxy } from '../../../../src/live/node/proxy/proxy.ts';
 import type { CarrierName, Look } from '../../../../src/protocols/tunnels/tunnel/addresses.ts';
 import { patienceMs } from '../../../support/patience.ts';
 import { freePort } from '../../../support/ports.ts';
-import { SocksServer } from '../../../support/socks-server.ts';
+import { SocksServer } from '../../../support/tunnels/socks-server.ts';
 import { addressOf, carries, otherCertificate, serve } from './served.ts';
 
 async function start(carrier: CarrierName, looksLike: Look = 'node', listening = {}) {

@@ -1,3 +1,4 @@
+/** What `orrery deploy` writes for the real routes of tunnels. No route opens, so no address is dialled. */
 import { X509Certificate } from 'node:crypto';
 import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +9,6 @@ import { certificateKeyOf } from '../../../../src/apps/tunnels/carrying/real-rou
 import { isKeyOf } from '../../../../src/apps/tunnels/key-files.ts';
 import { seedOf } from '../../../../src/live/service/key-files.ts';
 import { runNode } from '../../../../src/live/service/run-node.ts';
-/** What `orrery deploy` writes for the real routes of tunnels. No route opens, so no address is dialled. */
 import { scenarioOf } from '../../../../src/testing/run-scenario.ts';
 import { Project } from '../../../deploy/project.ts';
 import { tunnelledTraining } from '../../../support/carriage/tunnelled-training.ts';

@@ -7,7 +7,7 @@ import { startMember } from '../../../../src/live/service/start-member.ts';
 vi.mock('../../../../src/live/service/roster-node.ts', () => ({ startRosterNode: vi.fn<() => void>() }));
 vi.mock('../../../../src/live/service/start-member.ts', () => ({ startMember: vi.fn<() => void>() }));
 vi.mock('../../../../src/live/service/live-network.ts', () => ({ specificationOf: () => ({}), wallClock: () => {} }));
-vi.mock('../../../../src/scenario/route-scenario.ts', () => ({
+vi.mock('../../../../src/scenario/machines/route-scenario.ts', () => ({
   loadRoute: async () => ({ scenario: { sections: { tunnels: { routes: [{}] } } } }),
 }));
 

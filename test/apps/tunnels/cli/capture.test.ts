@@ -2,6 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { orreryHere } from '../../../support/orrery-here.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import {
   browserBytes,
   helloMessage,
@@ -12,9 +14,7 @@ import {
   tcpConnection,
   tcpPacket,
   type Timed,
-} from '../../../support/made-captures.ts';
-import { orreryHere } from '../../../support/orrery-here.ts';
-import { temporaryFolder } from '../../../support/temporary-folder.ts';
+} from '../../../support/tunnels/made-captures.ts';
 
 const [client, server] = [
   { address: '198.51.100.1', port: 50_000 },

@@ -11,7 +11,8 @@ import { lint, lintedRoutes, rules, type RuleResult } from '../../../../src/apps
 import type { Outcome } from '../../../../src/apps/tunnels/lint/rule.ts';
 import { readTraffic } from '../../../../src/apps/tunnels/lint/traffic.ts';
 import { ticketPadding } from '../../../../src/protocols/tunnels/htx/tickets.ts';
-import { capturingRelay } from '../../../support/capturing-relay.ts';
+import { randomBytes } from '../../../support/random.ts';
+import { capturingRelay } from '../../../support/tunnels/capturing-relay.ts';
 import {
   browserBytes,
   cryptoFrame,
@@ -26,8 +27,7 @@ import {
   udpPacket,
   type HelloFields,
   type Timed,
-} from '../../../support/made-captures.ts';
-import { randomBytes } from '../../../support/random.ts';
+} from '../../../support/tunnels/made-captures.ts';
 import { certificate } from '../carriers/served.ts';
 
 const key = 'a'.repeat(64);

@@ -11,12 +11,12 @@ import { openNodeFolder } from '../../../../src/live/node/storage/open-node-fold
 import { readVaultFile } from '../../../../src/live/node/storage/vault-file.ts';
 import type { Transport } from '../../../../src/live/node/transport/transport.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
+import { lease, planted, speaker, whispers } from '../../../support/actors/whispers.ts';
 import { patiently } from '../../../support/patience.ts';
-import { filesWith } from '../../../support/secret-search.ts';
-import { signerOf } from '../../../support/signatures.ts';
-import { calmNetwork } from '../../../support/sim-world.ts';
+import { calmNetwork } from '../../../support/simulations/sim-world.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
-import { lease, planted, speaker, whispers } from '../../../support/whispers.ts';
+import { filesWith } from '../../../support/values/secret-search.ts';
+import { signerOf } from '../../../support/values/signatures.ts';
 
 async function started(path = temporaryFolder(), role = speaker): Promise<LiveNode> {
   const [folder, blobs] = [openNodeFolder(path), new BlobStore(sha256Node)];

@@ -4,7 +4,7 @@ import type { FrameRule } from '../../../../src/faults/rules.ts';
 import { frameIdentityText } from '../../../../src/host/frames.ts';
 import { noFrameFaults, type FrameFaults } from '../../../../src/live/node/host/orders.ts';
 import { SenderPort } from '../../../../src/live/node/host/sender-port.ts';
-import { LiveNode } from '../../../support/live-nodes.ts';
+import { LiveNode } from '../../../support/live/live-nodes.ts';
 
 const frame = new LiveNode('peer-00').frame('peer-01', 'hello');
 const rule: FrameRule = {

@@ -5,9 +5,9 @@ import type { ChangingRoster } from '../../../../src/live/node/transport/changin
 import { longQuestions } from '../../../../src/live/node/transport/questions.ts';
 import { ed25519Node } from '../../../../src/platform/ed25519.ts';
 import { LiveMembers } from '../../../support/carriage/live-members.ts';
-import { secretOf } from '../../../support/live-nodes.ts';
+import { secretOf } from '../../../support/live/live-nodes.ts';
+import { saidTo } from '../../../support/live/transport-contract.ts';
 import { patiently } from '../../../support/patience.ts';
-import { saidTo } from '../../../support/transport-contract.ts';
 
 const answers = {
   echo: (peer: string, question: Value) => [peer, question],

@@ -1,7 +1,7 @@
 /** The contract of transports, between members of one machine and between passengers. */
 import { expect, it } from 'vitest';
 import { LiveMembers } from '../../../support/carriage/live-members.ts';
-import { transportCases } from '../../../support/transport-contract.ts';
+import { transportCases } from '../../../support/live/transport-contract.ts';
 
 /** Partitions strike links, blobs come with their frame, a pause is the machine's, and a killed node's frames may all arrive. */
 const ofLinks = /may not talk|blobs|^takes nothing|^is given up|is aborted/u;

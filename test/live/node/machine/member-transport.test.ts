@@ -4,8 +4,8 @@ import { withinTraining } from '../../../../src/apps/learning/trainings/training
 import { equalBytes, toHex } from '../../../../src/kernel/bytes.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
 import { LiveMembers } from '../../../support/carriage/live-members.ts';
-import type { LiveNode } from '../../../support/live-nodes.ts';
-import { saidTo } from '../../../support/transport-contract.ts';
+import type { LiveNode } from '../../../support/live/live-nodes.ts';
+import { saidTo } from '../../../support/live/transport-contract.ts';
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
 const hasHeard = (node: LiveNode, start: string): Promise<void> =>

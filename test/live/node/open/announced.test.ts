@@ -8,7 +8,7 @@ import {
   rangesThrough,
   withoutNames,
 } from '../../../../src/live/node/open/announced.ts';
-import type { LiveNode } from '../../../support/live-nodes.ts';
+import type { LiveNode } from '../../../support/live/live-nodes.ts';
 import { freePort } from '../../../support/ports.ts';
 import { addressOf, keyOf, opening, OpenNodes, senderSeen } from './open-nodes.ts';
 

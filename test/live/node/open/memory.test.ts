@@ -6,8 +6,8 @@ import { directoryStreamName } from '../../../../src/live/node/transport/directo
 import { encodeEnvelope } from '../../../../src/live/node/transport/envelope.ts';
 import { joinPieces } from '../../../../src/live/node/transport/framing.ts';
 import { MemoryBudget, unmeasuredShare } from '../../../../src/live/node/transport/memory-budget.ts';
-import type { LiveNode } from '../../../support/live-nodes.ts';
-import { RawPeer } from '../../../support/raw-peer.ts';
+import type { LiveNode } from '../../../support/live/live-nodes.ts';
+import { RawPeer } from '../../../support/live/raw-peer.ts';
 import { addressOf, keyOf, opening, OpenNodes, senderSeen } from './open-nodes.ts';
 
 const limits = { bufferBytesOfStrangersMax: 512 * 1_024, strangerQueueFramesMax: 100_000 };

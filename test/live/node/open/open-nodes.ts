@@ -4,7 +4,7 @@ import type { NodeId } from '../../../../src/kernel/ids.ts';
 import { newStrangerKey, type StrangerKey } from '../../../../src/live/node/open/stranger-keys.ts';
 import { openVisit, type Visit, type VisitOptions } from '../../../../src/live/node/open/visit.ts';
 import type { TransportOptions } from '../../../../src/live/node/transport/options.ts';
-import { LiveNodes, withoutAddresses, type LiveNode } from '../../../support/live-nodes.ts';
+import { LiveNodes, withoutAddresses, type LiveNode } from '../../../support/live/live-nodes.ts';
 import { randomBytes } from '../../../support/random.ts';
 
 export const opening = { roles: ['guest', 'helper'], identity: 'a test network' };

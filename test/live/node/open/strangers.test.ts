@@ -5,9 +5,9 @@ import { streamNameIn } from '../../../../src/live/node/open/kademlia.ts';
 import type { PublicOperations } from '../../../../src/live/node/open/options.ts';
 import { strangerIdOf, strangerWithKey } from '../../../../src/live/node/open/stranger-keys.ts';
 import { NodeIdSchema } from '../../../../src/protocols/define.ts';
+import { RawPeer } from '../../../support/live/raw-peer.ts';
 import { skipWithout } from '../../../support/platform.ts';
 import { freePort } from '../../../support/ports.ts';
-import { RawPeer } from '../../../support/raw-peer.ts';
 import { addressOf, keyOf, opening, OpenNodes, senderSeen } from './open-nodes.ts';
 
 it('derives an id that messages can hold from every bit of a key', () => {

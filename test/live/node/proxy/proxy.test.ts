@@ -7,10 +7,10 @@ import { Socket } from 'node:net';
 import { inspect } from 'node:util';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parseProxy } from '../../../../src/live/node/proxy/proxy.ts';
-import { LiveNodes, withoutAddresses } from '../../../support/live-nodes.ts';
-import { SocksServer } from '../../../support/socks-server.ts';
-import { saidTo } from '../../../support/transport-contract.ts';
-import { socketNode } from '../../../support/websocket-nodes.ts';
+import { LiveNodes, withoutAddresses } from '../../../support/live/live-nodes.ts';
+import { saidTo } from '../../../support/live/transport-contract.ts';
+import { socketNode } from '../../../support/live/websocket-nodes.ts';
+import { SocksServer } from '../../../support/tunnels/socks-server.ts';
 
 const onion = `${'a'.repeat(56)}.onion`;
 const withLogin = ({ url }: SocksServer, login: string) => parseProxy(url.replace('//', `//${login}@`));

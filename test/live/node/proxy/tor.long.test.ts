@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { parseProxy } from '../../../../src/live/node/proxy/proxy.ts';
-import { LiveNodes, withoutAddresses, type LiveNode } from '../../../support/live-nodes.ts';
-import { PrivateTor, hasTor } from '../../../support/private-tor.ts';
-import { socketNode } from '../../../support/websocket-nodes.ts';
+import { LiveNodes, withoutAddresses, type LiveNode } from '../../../support/live/live-nodes.ts';
+import { socketNode } from '../../../support/live/websocket-nodes.ts';
+import { PrivateTor, hasTor } from '../../../support/tunnels/private-tor.ts';
 
 /** An onion service is unreachable until its descriptor is published, so the question is repeated. */
 async function converse(asker: LiveNode, link: string, answerer: LiveNode, signal: AbortSignal): Promise<void> {

@@ -8,9 +8,9 @@ import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import { openLiveVault } from '../../../../src/live/node/host/node-vault.ts';
 import { readVaultFile } from '../../../../src/live/node/storage/vault-file.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
+import { lease, planted, speaker } from '../../../support/actors/whispers.ts';
 import { checkWith } from '../../../support/platform.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
-import { lease, planted, speaker } from '../../../support/whispers.ts';
 
 const leasing = command(0, lease.call({ peer: 'peer-00' }));
 

@@ -6,7 +6,7 @@ import type { WorkView } from '../../../../src/actors/system.ts';
 import type { InputTaken, JournalEntry } from '../../../../src/live/node/host/journal-entry.ts';
 import { mergedJournals } from '../../../../src/live/node/storage/merged-journals.ts';
 import { NodeView } from '../../../../src/live/node/telemetry/node-view.ts';
-import { liveRun } from '../../../support/live-run.ts';
+import { liveRun } from '../../../support/live/live-run.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 /** What a worker says of a round that nobody has come to. */

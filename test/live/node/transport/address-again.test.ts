@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { LiveNodes } from '../../../support/live-nodes.ts';
+import { LiveNodes } from '../../../support/live/live-nodes.ts';
 
 it('a node that begins again at once has its address, although its last life still says goodbye', async () => {
   const nodes = await LiveNodes.of('memory', 2);

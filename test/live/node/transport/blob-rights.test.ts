@@ -1,6 +1,6 @@
 /** A blob goes only to a peer to which a message has named it. */
 import { expect, it } from 'vitest';
-import { LiveNodes, type LiveNode } from '../../../support/live-nodes.ts';
+import { LiveNodes, type LiveNode } from '../../../support/live/live-nodes.ts';
 
 const refusal = 'it no longer has';
 

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { LiveNodes, secretOf } from '../../../support/live-nodes.ts';
-import { RawPeer } from '../../../support/raw-peer.ts';
+import { LiveNodes, secretOf } from '../../../support/live/live-nodes.ts';
+import { RawPeer } from '../../../support/live/raw-peer.ts';
 
 /**
  * A peer that stops reading and then breaks off in the very moment in which it reads again has ended

@@ -14,10 +14,10 @@ import { joinPieces, resume } from '../../../../src/live/node/transport/framing.
 import { handshakeBytesMax, withHandshakeLimit } from '../../../../src/live/node/transport/handshake-bytes.ts';
 import { ask } from '../../../../src/live/node/transport/questions.ts';
 import { clockStreamName } from '../../../../src/live/node/transport/wall-clock.ts';
-import { LiveNode, LiveNodes, secretOf } from '../../../support/live-nodes.ts';
-import { portOf } from '../../../support/loopback-proxy.ts';
+import { LiveNode, LiveNodes, secretOf } from '../../../support/live/live-nodes.ts';
+import { portOf } from '../../../support/live/loopback-proxy.ts';
+import { RawPeer } from '../../../support/live/raw-peer.ts';
 import { patiently } from '../../../support/patience.ts';
-import { RawPeer } from '../../../support/raw-peer.ts';
 import { addressOf, keyOf, opening } from '../open/open-nodes.ts';
 
 const mebibyte = 1_024 * 1_024;

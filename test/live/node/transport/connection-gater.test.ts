@@ -2,9 +2,9 @@ import { connect, createServer } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { encodeEnvelope } from '../../../../src/live/node/transport/envelope.ts';
 import { joinPieces } from '../../../../src/live/node/transport/framing.ts';
-import { LiveNodes, secretOf, type LiveNode } from '../../../support/live-nodes.ts';
-import { LoopbackProxy, portOf } from '../../../support/loopback-proxy.ts';
-import { RawPeer } from '../../../support/raw-peer.ts';
+import { LiveNodes, secretOf, type LiveNode } from '../../../support/live/live-nodes.ts';
+import { LoopbackProxy, portOf } from '../../../support/live/loopback-proxy.ts';
+import { RawPeer } from '../../../support/live/raw-peer.ts';
 
 async function rawPeer(name: string): Promise<RawPeer> {
   const peer = await RawPeer.of(secretOf(name));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { LiveNodes } from '../../../support/live-nodes.ts';
-import { transportCases } from '../../../support/transport-contract.ts';
+import { LiveNodes } from '../../../support/live/live-nodes.ts';
+import { transportCases } from '../../../support/live/transport-contract.ts';
 
 describe.each(['memory', 'tcp'] as const)('a transport over %s', (medium) => {
   it.each(transportCases)('$name', async ({ nodes, run }) => {

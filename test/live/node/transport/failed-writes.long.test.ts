@@ -4,7 +4,7 @@
  */
 import { Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { LiveNodes } from '../../../support/live-nodes.ts';
+import { LiveNodes } from '../../../support/live/live-nodes.ts';
 
 /** Whether the write with that number came before the first frame had arrived or its link had ended. */
 async function breakWrite(broken: number): Promise<boolean> {

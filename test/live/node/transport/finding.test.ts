@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Medium, TransportOptions } from '../../../../src/live/node/transport/options.ts';
-import { LiveNodes, newMemoryAddress, withoutAddresses } from '../../../support/live-nodes.ts';
+import { LiveNodes, newMemoryAddress, withoutAddresses } from '../../../support/live/live-nodes.ts';
 import { freePort } from '../../../support/ports.ts';
 
 /** What nodes have that know one address, the first node's, and come up wherever there is room. */

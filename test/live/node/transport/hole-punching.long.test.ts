@@ -2,9 +2,9 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { canRoute, namespaces, publicHost } from '../../../support/behind-routers.ts';
+import { canRoute, namespaces, publicHost } from '../../../support/live/behind-routers.ts';
 
-const program = join(import.meta.dirname, '../../../support/talking-node.ts');
+const program = join(import.meta.dirname, '../../../support/live/talking-node.ts');
 
 /** One of the three nodes, and what it has said. */
 class Talker {

@@ -12,11 +12,11 @@ import { limits as allLimits } from '../../../../src/kernel/limits.ts';
 import { Arrivals } from '../../../../src/live/node/host/arrivals.ts';
 import type { NodeJournal } from '../../../../src/live/node/host/node-journal.ts';
 import type { Transport } from '../../../../src/live/node/transport/transport.ts';
-import { attackNames, type Target } from '../../../support/hostile-peer.ts';
-import { LiveNodes, secretOf, type LiveNode } from '../../../support/live-nodes.ts';
-import { LoopbackProxy, portOf } from '../../../support/loopback-proxy.ts';
+import { attackNames, type Target } from '../../../support/live/hostile-peer.ts';
+import { LiveNodes, secretOf, type LiveNode } from '../../../support/live/live-nodes.ts';
+import { LoopbackProxy, portOf } from '../../../support/live/loopback-proxy.ts';
 
-const program = join(import.meta.dirname, '../../../support/hostile-peer.ts');
+const program = join(import.meta.dirname, '../../../support/live/hostile-peer.ts');
 
 /** What lives in memory after a full collection, buffers included. */
 function livingBytes(): number {

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest';
 import type { Frame } from '../../../../src/host/frames.ts';
 import { MalformedFrame, readAnnounced } from '../../../../src/live/node/transport/large-frames.ts';
 import type { TransportEvents } from '../../../../src/live/node/transport/transport.ts';
-import { LiveNodes, type LiveNode } from '../../../support/live-nodes.ts';
+import { LiveNodes, type LiveNode } from '../../../support/live/live-nodes.ts';
 import { lowerLimit } from '../../../support/lower-limit.ts';
 import { patiently } from '../../../support/patience.ts';
 

@@ -1,7 +1,7 @@
 /** The changes rest on parts of libp2p that it does not promise, so the writes are counted at the socket. */
 import { Socket } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { LiveNodes } from '../../../support/live-nodes.ts';
+import { LiveNodes } from '../../../support/live/live-nodes.ts';
 
 it('a frame is one write, and its receiver writes once in 32 KiB', async () => {
   const nodes = await LiveNodes.of('tcp', 2);

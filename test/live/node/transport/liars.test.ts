@@ -7,8 +7,8 @@ import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
 import { joinPieces } from '../../../../src/live/node/transport/framing.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { LiveNodes, secretOf, withoutAddresses } from '../../../support/live-nodes.ts';
-import { RawPeer } from '../../../support/raw-peer.ts';
+import { LiveNodes, secretOf, withoutAddresses } from '../../../support/live/live-nodes.ts';
+import { RawPeer } from '../../../support/live/raw-peer.ts';
 
 async function rawPeer(name: string): Promise<RawPeer> {
   const peer = await RawPeer.of(secretOf(name));

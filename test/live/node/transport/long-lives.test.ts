@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { LiveNodes, withoutAddresses, type LiveNode } from '../../../support/live-nodes.ts';
+import { LiveNodes, withoutAddresses, type LiveNode } from '../../../support/live/live-nodes.ts';
 
 const hourMs = 3_600_000;
 

@@ -3,9 +3,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { TransportOptions } from '../../../../src/live/node/transport/options.ts';
 import { ask } from '../../../../src/live/node/transport/questions.ts';
 import { reachStreamName } from '../../../../src/live/node/transport/reach.ts';
-import { LiveNodes, secretOf, type LiveNode } from '../../../support/live-nodes.ts';
+import { LiveNodes, secretOf, type LiveNode } from '../../../support/live/live-nodes.ts';
+import { RawPeer } from '../../../support/live/raw-peer.ts';
 import { freePort } from '../../../support/ports.ts';
-import { RawPeer } from '../../../support/raw-peer.ts';
 
 const limits = { reachPatienceMs: 20 };
 

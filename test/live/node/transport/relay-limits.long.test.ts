@@ -3,7 +3,7 @@
  * roster.
  */
 import { expect, it, vi } from 'vitest';
-import { LiveNodes, withoutAddresses, type LiveNode } from '../../../support/live-nodes.ts';
+import { LiveNodes, withoutAddresses, type LiveNode } from '../../../support/live/live-nodes.ts';
 import { patiently } from '../../../support/patience.ts';
 
 const others = 70;

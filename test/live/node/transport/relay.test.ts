@@ -5,8 +5,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { ask } from '../../../../src/live/node/transport/questions.ts';
 import { Roster } from '../../../../src/live/node/transport/roster.ts';
 import { clockStreamName } from '../../../../src/live/node/transport/wall-clock.ts';
-import { LiveNodes, secretOf, withoutAddresses, type LiveNode } from '../../../support/live-nodes.ts';
-import { RawPeer } from '../../../support/raw-peer.ts';
+import { LiveNodes, secretOf, withoutAddresses, type LiveNode } from '../../../support/live/live-nodes.ts';
+import { RawPeer } from '../../../support/live/raw-peer.ts';
 
 it('joins two nodes that nobody can dial through a third', async () => {
   const nodes = await LiveNodes.of('tcp', 3);

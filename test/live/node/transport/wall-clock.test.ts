@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { LiveNodes } from '../../../support/live-nodes.ts';
+import { LiveNodes } from '../../../support/live/live-nodes.ts';
 import { patiently } from '../../../support/patience.ts';
 
 it('nodes that connect learn how far their clocks are apart', async () => {

@@ -6,9 +6,9 @@ import { expect, it } from 'vitest';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
 import type { TransportOptions } from '../../../../src/live/node/transport/options.ts';
 import type { TransportEvents } from '../../../../src/live/node/transport/transport.ts';
+import { transportCases } from '../../../support/live/transport-contract.ts';
+import { SocketNode, socketNode } from '../../../support/live/websocket-nodes.ts';
 import { freePort } from '../../../support/ports.ts';
-import { transportCases } from '../../../support/transport-contract.ts';
-import { SocketNode, socketNode } from '../../../support/websocket-nodes.ts';
 
 /** Two dials make two links here; partitions need a roster; and blobs come with their frame, not on request. */
 const inapplicable = /dial at once|may not talk|blobs|^takes nothing/u;

@@ -7,8 +7,8 @@ import { Callers, callersMax } from '../../../../src/live/node/websocket/callers
 import { urlOf } from '../../../../src/live/node/websocket/dial.ts';
 import { defaultWebSocketLimits } from '../../../../src/live/node/websocket/options.ts';
 import { pieceBytes } from '../../../../src/live/node/websocket/packets.ts';
-import { saidTo } from '../../../support/transport-contract.ts';
-import { plainClient, socketNode } from '../../../support/websocket-nodes.ts';
+import { saidTo } from '../../../support/live/transport-contract.ts';
+import { plainClient, socketNode } from '../../../support/live/websocket-nodes.ts';
 
 const firstCaller = '127.0.0.1#1';
 

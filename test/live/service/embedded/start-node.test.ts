@@ -16,8 +16,8 @@ import { openIdentity } from '../../../../src/live/node/storage/identity.ts';
 import { countLives } from '../../../../src/live/node/storage/journals.ts';
 import { rosterText } from '../../../../src/live/service/roster.ts';
 import { ed25519Node } from '../../../../src/platform/ed25519.ts';
-import { writeLiveNetwork } from '../../../support/live-network-folder.ts';
-import { mirror, shelf } from '../../../support/shelf-roles.ts';
+import { mirror, shelf } from '../../../support/actors/shelf-roles.ts';
+import { writeLiveNetwork } from '../../../support/live/live-network-folder.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const id = 'shelf-00';
@@ -236,7 +236,7 @@ test.for<[object, string]>([
 test('a node of a deployment has the same handle', async () => {
   const folder = temporaryFolder();
   const { publicKey } = ed25519Node.signerOf(openIdentity(folder, {}, false));
-  const roles = { shelf: fileURLToPath(new URL('../../../support/shelf-roles.ts', import.meta.url)) };
+  const roles = { shelf: fileURLToPath(new URL('../../../support/actors/shelf-roles.ts', import.meta.url)) };
   const scenario = { name: 'shelf', roles, nodes: { shelf: 1 }, expect: [{ sometimes: 'stored' }] };
   const config = join(folder, 'node.yaml');
   writeFileSync(join(folder, 'scenario.yaml'), JSON.stringify(scenario));

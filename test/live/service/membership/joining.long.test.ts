@@ -6,7 +6,7 @@ import { fromHex } from '../../../../src/kernel/bytes.ts';
 import { startTransport } from '../../../../src/live/node/transport/start-transport.ts';
 import { peerOf } from '../../../../src/protocols/roster/signed-roster.ts';
 import { simulatedMachine } from '../../../end-to-end/accidents/machines.ts';
-import { LiveNode } from '../../../support/live-nodes.ts';
+import { LiveNode } from '../../../support/live/live-nodes.ts';
 import { patiently } from '../../../support/patience.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { project } from './network.ts';

@@ -26,8 +26,8 @@ import {
   signRoster,
   type SignedRoster,
 } from '../../../../src/protocols/roster/signed-roster.ts';
+import { answering, keyOf, signerOf, startSteward } from '../../../support/live/steward.ts';
 import { patiently } from '../../../support/patience.ts';
-import { answering, keyOf, signerOf, startSteward } from '../../../support/steward.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const registrar = signerOf(0);

@@ -18,8 +18,8 @@ import { Rejoining } from '../../../../src/live/service/membership/rejoin.ts';
 import { NodeRefused } from '../../../../src/live/service/node-refused.ts';
 import { coordinator, federation } from '../../../apps/learning/trainings/federation.ts';
 import { simulatedMachine, type Invocation, type Outcome } from '../../../end-to-end/accidents/machines.ts';
+import { patients, tableSites } from '../../../support/learning/site-project.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
-import { patients, tableSites } from '../../../support/site-project.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 // Each round costs a row one Gaussian mechanism with the multiplier 4.

@@ -1,8 +1,8 @@
 /** A lost aggregator is replaced in a running network, by the commands of docs/operate/recovery.md. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { patients, tableSites } from '../../../support/learning/site-project.ts';
 import { patiently } from '../../../support/patience.ts';
-import { patients, tableSites } from '../../../support/site-project.ts';
 import { project } from './network.ts';
 
 /** It trains until it is stopped. */

@@ -18,7 +18,7 @@ import { ledgerProtocol } from '../../../../src/protocols/chain/ledger/protocol.
 import { withChanges } from '../../../../src/protocols/chain/ledger/state-tree.ts';
 import { dataEventWords } from '../../../../src/protocols/market/data-leases/events.ts';
 import { marketEventWords } from '../../../../src/protocols/market/events.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 import {
   cheque,
   digest,

@@ -31,7 +31,7 @@ import {
 import { leaderOf, type Evidence } from '../../../../src/protocols/chain/simplex/votes.ts';
 import type { PrepareInput } from '../../../../src/protocols/define.ts';
 import { emptyReceipt } from '../../../../src/protocols/inference/receipts/receipt.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 
 const digests = new Map<string, string>();
 export const digest = (name: string): string =>

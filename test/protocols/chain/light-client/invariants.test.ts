@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { lightClientInvariants } from '../../../../src/protocols/chain/light-client/invariants.ts';
 import { chainTrainingInvariants } from '../../../../src/protocols/chain/training/invariants.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 import { violationsOf } from '../ledger/test-chain.ts';
 
 type Line = readonly [kind: string, data: ValueMap];

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { Evaluation } from '../../../../src/judge/evaluate.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { simplexInvariants, simplexPhrases } from '../../../../src/protocols/chain/simplex/invariants.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 
 type Event = readonly [node: string, kind: string, data?: ValueMap];
 

@@ -3,7 +3,7 @@
  * whole.
  */
 import { expect, it } from 'vitest';
-import { checkSimplex, simplexModel } from '../../../support/simplex-check.ts';
+import { checkSimplex, simplexModel } from '../../../support/checker/simplex-check.ts';
 
 it('two views are safe with the whole memory of each validator in the state', () => {
   expect(checkSimplex({ states: 'whole' })).toEqual({ outcome: 'pass', unique: 921_892 });

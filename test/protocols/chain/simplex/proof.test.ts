@@ -1,7 +1,7 @@
 /** The rules of Simplex keep their promises in every state of two views, and the same check finds each planted bug. */
 import { describe, expect, it } from 'vitest';
 import { symmetryMistake } from '../../../../src/checker/symmetry-check.ts';
-import { checkSimplex, simplexModel } from '../../../support/simplex-check.ts';
+import { checkSimplex, simplexModel } from '../../../support/checker/simplex-check.ts';
 
 describe('two views of three honest validators and a Byzantine one', () => {
   it.each([false, true])('are safe when the liar leads both, with restarts: %s', (restarts) => {

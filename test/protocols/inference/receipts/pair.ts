@@ -20,7 +20,7 @@ import * as earnings from '../../../../src/protocols/inference/receipts/earnings
 import { receiptMessages, type ReceiptMessage } from '../../../../src/protocols/inference/receipts/messages.ts';
 import { digestOf, type Work } from '../../../../src/protocols/inference/receipts/receipt.ts';
 import { ReceiptsStep, type Terms } from '../../../../src/protocols/inference/receipts/step.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 import { configOf } from '../../chain/ledger/test-chain.ts';
 
 export const [client, server, request] = ['inference-client-00', 'layer-server-00', 'request'];

@@ -1,6 +1,13 @@
 /** What FedBuff and gossip both promise to sites: figures, the model, and an end whoever is missing. */
 import { describe, expect, it } from 'vitest';
-import { buffered, gossiping, otherColumns, privately, runSites, tables } from '../../../support/learner-sites.ts';
+import {
+  buffered,
+  gossiping,
+  otherColumns,
+  privately,
+  runSites,
+  tables,
+} from '../../../support/learning/learner-sites.ts';
 
 describe.each([buffered, gossiping])('$key', (way) => {
   const site = (index: number) => ({ id: `${way.role}-0${index}` });

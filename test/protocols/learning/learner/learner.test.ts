@@ -32,7 +32,7 @@ import {
   learnerWords,
   type LearnerOptions,
 } from '../../../../src/protocols/learning/learner/options.ts';
-import { decodeSection } from '../../../support/simulate.ts';
+import { decodeSection } from '../../../support/simulations/simulate.ts';
 
 const section = learnerSection({
   key: 'mine',

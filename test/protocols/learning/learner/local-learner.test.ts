@@ -22,7 +22,7 @@ import {
   localLearnerWords,
   type LearnerOptions,
 } from '../../../../src/protocols/learning/learner/options.ts';
-import { decodeSection } from '../../../support/simulate.ts';
+import { decodeSection } from '../../../support/simulations/simulate.ts';
 
 const blobs = new BlobStore(sha256Node);
 const section = learnerSection({ key: 'mine', about: '', role: 'pupil', schema: Schema.Struct(localLearnerWords) });

@@ -1,7 +1,7 @@
 /** The operation `privacy.revoke` at a running learner of each way of training. */
 import { expect, it } from 'vitest';
 import { runScenario } from '../../../../src/testing/run-scenario.ts';
-import { buffered, gossiping } from '../../../support/learner-sites.ts';
+import { buffered, gossiping } from '../../../support/learning/learner-sites.ts';
 
 const swarming = { key: 'swarm', role: 'swarm-peer', servers: {}, own: {} };
 

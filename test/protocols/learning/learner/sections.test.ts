@@ -16,7 +16,7 @@ import { epsilonOf } from '../../../../src/protocols/personal-data/budget.ts';
 import type { NodeProvenance } from '../../../../src/protocols/provenance.ts';
 import { gossipAveragingSection } from '../../../../src/protocols/swarm/gossip-averaging/options.ts';
 import { swarmSection } from '../../../../src/protocols/swarm/options.ts';
-import { decodeSection } from '../../../support/simulate.ts';
+import { decodeSection } from '../../../support/simulations/simulate.ts';
 
 const blobs = new BlobStore(sha256Node);
 const shape = { columns: { age: 'number' }, classes: 2 };

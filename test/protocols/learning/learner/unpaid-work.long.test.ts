@@ -12,7 +12,7 @@ import {
 import { gossipLearner } from '../../../../src/actors/swarm/gossip-learner.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { searchScenario } from '../../../../src/testing/search-scenario.ts';
-import { altered, withActions } from '../../../support/altered-actions.ts';
+import { altered, withActions } from '../../../support/actors/altered-actions.ts';
 
 type Action = RoleAction<{ isRepeating?: boolean }, RoleEvent>;
 

@@ -4,7 +4,7 @@ import { systems } from '../../../../src/actors/systems.ts';
 import { createRegistry } from '../../../../src/scenario/registry.ts';
 import { runScenario } from '../../../../src/testing/run-scenario.ts';
 import { problemsOf } from '../../../scenario/reading.ts';
-import { asynchronousRun } from '../../../support/asynchronous-runs.ts';
+import { asynchronousRun } from '../../../support/learning/asynchronous-runs.ts';
 
 const ways = [
   { key: 'swarm', role: 'swarm-peer', others: {} },

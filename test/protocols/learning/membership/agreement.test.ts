@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Observation } from '../../../../src/kernel/properties.ts';
 import { bootstrapsAgree } from '../../../../src/protocols/learning/membership/agreement.ts';
 import { bootstrapReturned } from '../../../../src/protocols/learning/membership/invariants.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 
 /** At so many seconds; observations happen at `sequence` ms. */
 const at = (seconds: number) => seconds * 1_000;

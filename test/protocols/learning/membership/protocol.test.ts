@@ -9,7 +9,7 @@ import {
 } from '../../../../src/protocols/learning/membership/invariants.ts';
 import { entriesPerExchangeMax, membershipMessages } from '../../../../src/protocols/learning/membership/messages.ts';
 import { membershipProtocol } from '../../../../src/protocols/learning/membership/protocol.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 
 const accepts = (message: { kind: string }) =>
   membershipMessages.find(({ kind }) => kind === message.kind)!.accepts(message);

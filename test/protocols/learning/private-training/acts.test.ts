@@ -36,9 +36,9 @@ import {
 import { answerRequest } from '../../../../src/protocols/learning/secure-sum/client.ts';
 import { integersOfWords, wordsOf } from '../../../../src/protocols/learning/secure-sum/words.ts';
 import { personalHandles } from '../../../../src/protocols/personal-data/store.ts';
+import { ids } from '../../../support/learning/training-stories.ts';
 import { randomBytes } from '../../../support/random.ts';
-import { holdsSecret } from '../../../support/secret-search.ts';
-import { ids } from '../../../support/training-stories.ts';
+import { holdsSecret } from '../../../support/values/secret-search.ts';
 
 const store = new BlobStore(sha256Node);
 const blobs = blobsForActs(store);

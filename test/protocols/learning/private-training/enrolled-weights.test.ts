@@ -9,9 +9,9 @@ import {
   trainingSection,
   type TrainingOptions,
 } from '../../../../src/protocols/learning/training/options.ts';
-import { privacy, publicTable } from '../../../support/private-project.ts';
-import { countsOf } from '../../../support/private-stories.ts';
-import { decodeSection } from '../../../support/simulate.ts';
+import { privacy, publicTable } from '../../../support/learning/private-project.ts';
+import { countsOf } from '../../../support/learning/private-stories.ts';
+import { decodeSection } from '../../../support/simulations/simulate.ts';
 
 const files = new Map([['public.csv', new TextEncoder().encode(publicTable)]]);
 

@@ -11,7 +11,7 @@ import {
   repeatedWorkIsCharged,
   unmaskedAfterDropouts,
 } from '../../../../src/protocols/learning/private-training/invariants.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 
 type Told = readonly [node: string, kind: string, data: ValueMap];
 

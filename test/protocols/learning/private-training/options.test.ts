@@ -8,8 +8,8 @@ import {
 } from '../../../../src/protocols/learning/private-training/options.ts';
 import { trainingSection, type TrainingOptions } from '../../../../src/protocols/learning/training/options.ts';
 import { epsilonOf } from '../../../../src/protocols/personal-data/budget.ts';
-import { countsOf } from '../../../support/private-stories.ts';
-import { decodeSection } from '../../../support/simulate.ts';
+import { countsOf } from '../../../support/learning/private-stories.ts';
+import { decodeSection } from '../../../support/simulations/simulate.ts';
 
 const files = new Map([['traces.csv', new TextEncoder().encode('worker,from,to\n0,0,10\n')]]);
 const prepared = (words: object, workers = 40) =>

@@ -7,7 +7,7 @@ import {
   type RowForm,
 } from '../../../../src/protocols/learning/private-training/personal-rows.ts';
 import { loadParts } from '../../../../src/protocols/learning/training/data.ts';
-import { publicTable } from '../../../support/private-project.ts';
+import { publicTable } from '../../../support/learning/private-project.ts';
 
 type Words = Parameters<typeof rowFormOf>[0];
 

@@ -4,7 +4,7 @@ import { committeeViewOf } from '../../../../src/actors/learning/aggregator/rese
 import type { NodeId } from '../../../../src/kernel/ids.ts';
 import { shortageWithout } from '../../../../src/protocols/learning/queue/rules.ts';
 import { wishMembers } from '../../../../src/protocols/learning/round-commit/committee.ts';
-import { committeeOf, CommitteeWorld } from '../../../support/committee-world.ts';
+import { committeeOf, CommitteeWorld } from '../../../support/committee/committee-world.ts';
 
 const [a, b, c, d] = committeeOf(4) as [NodeId, NodeId, NodeId, NodeId];
 

@@ -1,7 +1,7 @@
 /** Exhaustive checks of changing members, with their bounds and their numbers of distinct states. */
 import { expect, it } from 'vitest';
 import { symmetryMistake } from '../../../../src/checker/symmetry-check.ts';
-import { changeModel, checkChange, lacksFixOf2015 } from '../../../support/change-proof.ts';
+import { changeModel, checkChange, lacksFixOf2015 } from '../../../support/committee/change-proof.ts';
 
 it.each([
   [{ newcomers: 1, changes: 2, candidacies: 1 }, 51_632],

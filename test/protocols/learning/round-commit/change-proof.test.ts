@@ -1,6 +1,6 @@
 /** Exhaustive checks of changing members, and of planted bugs within the same bounds. The long file has larger ones. */
 import { expect, it } from 'vitest';
-import { checkChange, countsRemovedLeader, overlapsChanges } from '../../../support/change-proof.ts';
+import { checkChange, countsRemovedLeader, overlapsChanges } from '../../../support/committee/change-proof.ts';
 
 it('finds a removed leader that counts itself', () => {
   const { violation } = checkChange({}, countsRemovedLeader);

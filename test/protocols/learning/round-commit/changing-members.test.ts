@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { roundCommand } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import type { NodeId } from '../../../../src/kernel/ids.ts';
 import { saveCheckpoint, wishMembers } from '../../../../src/protocols/learning/round-commit/committee.ts';
-import { committeeOf, CommitteeWorld } from '../../../support/committee-world.ts';
+import { committeeOf, CommitteeWorld } from '../../../support/committee/committee-world.ts';
 
 const [a, b, c, d, e, f] = committeeOf(6) as [NodeId, NodeId, NodeId, NodeId, NodeId, NodeId];
 

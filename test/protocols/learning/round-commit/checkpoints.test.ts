@@ -13,7 +13,7 @@ import {
   rowsRecords,
 } from '../../../../src/protocols/raft/checkpoints.ts';
 import { committedAfter } from '../../../../src/protocols/raft/rules.ts';
-import { CommitteeWorld } from '../../../support/committee-world.ts';
+import { CommitteeWorld } from '../../../support/committee/committee-world.ts';
 
 const [a, b, c] = ['aggregator-00', 'aggregator-01', 'aggregator-02'] as const;
 const workerNames = (count: number, from = 0) =>

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { blobOf, modelNumber, roundCommand } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import type { HeldEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { committedAfter } from '../../../../src/protocols/raft/rules.ts';
-import { CommitteeWorld, committeeOf } from '../../../support/committee-world.ts';
+import { CommitteeWorld, committeeOf } from '../../../support/committee/committee-world.ts';
 
 const [a, b, c, d, e] = committeeOf(5) as [string, string, string, string, string];
 

@@ -3,7 +3,7 @@
  * for.
  */
 import { expect, it } from 'vitest';
-import { outcomesBeside } from '../../../support/committee-outcomes.ts';
+import { outcomesBeside } from '../../../support/committee/committee-outcomes.ts';
 
 it('of datagrams, with candidacies in three terms', () => {
   const { outcomes, missing } = outcomesBeside('datagrams', { terms: 3, candidacies: 2 });

@@ -7,8 +7,8 @@ import { describe, expect, it } from 'vitest';
 import type { CommitteeBounds } from '../../../../src/apps/learning/models/round-commit/actions.ts';
 import type { Plant } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import { symmetryMistake } from '../../../../src/checker/symmetry-check.ts';
-import { outcomesBeside } from '../../../support/committee-outcomes.ts';
-import { check, committeeModel, commitsAlone, votesBeforeSaving } from '../../../support/committee-proof.ts';
+import { outcomesBeside } from '../../../support/committee/committee-outcomes.ts';
+import { check, committeeModel, commitsAlone, votesBeforeSaving } from '../../../support/committee/committee-proof.ts';
 
 describe('all that can come of datagrams comes of echoes', () => {
   it.each<[string, Partial<CommitteeBounds>, ('fresh' | 'led')?]>([

@@ -4,7 +4,7 @@ import { roundCommand } from '../../../../src/apps/learning/models/round-commit/
 import { giveUpLead, saveCheckpoint } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { firstLedger } from '../../../../src/protocols/learning/round-commit/ledger.ts';
 import type { RoundCommitMessage } from '../../../../src/protocols/learning/round-commit/messages.ts';
-import { CommitteeWorld } from '../../../support/committee-world.ts';
+import { CommitteeWorld } from '../../../support/committee/committee-world.ts';
 
 const [a, b, c] = ['aggregator-00', 'aggregator-01', 'aggregator-02'] as const;
 const noCrashes = [0, 0, 0];

@@ -9,7 +9,7 @@ import {
 } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import type { EntriesAppended, Entry } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import { logKey } from '../../../../src/protocols/raft/disk-records.ts';
-import { CommitteeWorld } from '../../../support/committee-world.ts';
+import { CommitteeWorld } from '../../../support/committee/committee-world.ts';
 
 const [a, b, c] = ['aggregator-00', 'aggregator-01', 'aggregator-02'] as const;
 const crashVector = [0, 0, 0];

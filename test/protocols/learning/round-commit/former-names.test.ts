@@ -4,7 +4,7 @@ import { blobOf, modelNumber, roundCommand } from '../../../../src/apps/learning
 import * as former from '../../../../src/protocols/learning/round-commit/former-names.ts';
 import type { Outcome, RoundCommitState } from '../../../../src/protocols/learning/round-commit/former-names.ts';
 import { firstLedger } from '../../../../src/protocols/learning/round-commit/ledger.ts';
-import { committeeOptions } from '../../../support/committee-world.ts';
+import { committeeOptions } from '../../../support/committee/committee-world.ts';
 
 /** A committee of one, whose disk answers at once. */
 function settled({ state }: Outcome): RoundCommitState {

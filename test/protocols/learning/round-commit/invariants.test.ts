@@ -8,7 +8,7 @@ import { isRoundCommitKind } from '../../../../src/protocols/learning/round-comm
 import { roundCommitMessages } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import { roundCommitProtocol } from '../../../../src/protocols/learning/round-commit/protocol.ts';
 import { raftRecoveryPhrases } from '../../../../src/protocols/raft/recovery.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 
 type Said = readonly [node: number, kind: string, data: ValueMap];
 const node = (number: number) => `aggregator-0${number}`;

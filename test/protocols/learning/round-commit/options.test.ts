@@ -3,7 +3,7 @@ import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { SectionRefused } from '../../../../src/protocols/define.ts';
 import { committeeOptionsOf, committeeSection } from '../../../../src/protocols/learning/round-commit/options.ts';
-import { decodeSection } from '../../../support/simulate.ts';
+import { decodeSection } from '../../../support/simulations/simulate.ts';
 
 const prepare = (aggregator: number, words: object = {}) =>
   decodeSection(committeeSection, words, { aggregator }, new BlobStore(sha256Node));

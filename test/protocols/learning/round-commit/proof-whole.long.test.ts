@@ -4,7 +4,7 @@
  * memory of its process is its own.
  */
 import { expect, it } from 'vitest';
-import { check } from '../../../support/committee-proof.ts';
+import { check } from '../../../support/committee/committee-proof.ts';
 
 it("of three members, terms up to 3, each leader's proposal, a crash and a cut at any moment", () => {
   const all = { terms: 3, candidacies: 15, proposals: 15, crashes: 1, cuts: 1 };

@@ -4,7 +4,7 @@
  * interleaving is made of stands in examples/round-commit.ts.
  */
 import { describe, expect, it } from 'vitest';
-import { check, type Checked } from '../../../support/committee-proof.ts';
+import { check, type Checked } from '../../../support/committee/committee-proof.ts';
 import { sampled } from '../../../support/sampled.ts';
 
 type Proof = readonly [name: string, values: Parameters<typeof check>[0], counts: Omit<Checked, 'outcome'>];

@@ -15,7 +15,7 @@ import {
   figure8Led,
   freshCommittee,
   votesBeforeSaving,
-} from '../../../support/committee-proof.ts';
+} from '../../../support/committee/committee-proof.ts';
 
 describe('every interleaving keeps every promise', () => {
   it('of one election from the first moment and one round, with late disks', () => {

@@ -1,6 +1,6 @@
 /**
  * Committees in random environment. Every promise of the protocol is judged at every observation (see
- * test/support/committee-world.ts); in the end, with everybody healed, a proposal must be decided by all.
+ * test/support/committee/committee-world.ts); in the end, with everybody healed, a proposal must be decided by all.
  */
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
@@ -14,7 +14,7 @@ import {
 import { applyEntry } from '../../../../src/protocols/learning/round-commit/ledger.ts';
 import type { Wish } from '../../../../src/protocols/raft/member.ts';
 import { committedAfter, survives } from '../../../../src/protocols/raft/rules.ts';
-import { CommitteeWorld } from '../../../support/committee-world.ts';
+import { CommitteeWorld } from '../../../support/committee/committee-world.ts';
 
 /** One move of the world: what, at whom, and two numbers that say how. */
 type Move = { readonly what: string; readonly who: number; readonly whom: number; readonly amount: number };

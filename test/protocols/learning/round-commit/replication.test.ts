@@ -4,7 +4,7 @@ import { blobOf, modelNumber, roundCommand } from '../../../../src/apps/learning
 import { offerEvidence, propose, publish } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import type { EntriesAppended } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import { entriesPerFrameMax } from '../../../../src/protocols/raft/messages.ts';
-import { CommitteeWorld } from '../../../support/committee-world.ts';
+import { CommitteeWorld } from '../../../support/committee/committee-world.ts';
 
 const [a, b, c] = ['aggregator-00', 'aggregator-01', 'aggregator-02'] as const;
 

@@ -11,7 +11,7 @@ import { saveCheckpoint, turnOf } from '../../../../src/protocols/learning/round
 import { logKey } from '../../../../src/protocols/raft/disk-records.ts';
 import { standForElection } from '../../../../src/protocols/raft/elections.ts';
 import type { RaftCommand } from '../../../../src/protocols/raft/member.ts';
-import { CommitteeWorld, committeeOf } from '../../../support/committee-world.ts';
+import { CommitteeWorld, committeeOf } from '../../../support/committee/committee-world.ts';
 
 const [a, b, c, d, e] = committeeOf(5) as [NodeId, NodeId, NodeId, NodeId, NodeId];
 const distrusting = (count: number, plant?: Plant) =>

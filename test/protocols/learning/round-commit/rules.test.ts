@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { firstMember } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { isAtLeastAsAdvanced, majorityOf, survives } from '../../../../src/protocols/raft/rules.ts';
-import { committeeOf } from '../../../support/committee-world.ts';
+import { committeeOf } from '../../../support/committee/committee-world.ts';
 
 describe('arithmetic of a committee', () => {
   it.each([

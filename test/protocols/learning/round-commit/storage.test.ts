@@ -10,7 +10,7 @@ import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { saveAgain, takeSaved, takeSaveFailed } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { logKey } from '../../../../src/protocols/raft/disk-records.ts';
 import { ownsKey } from '../../../../src/protocols/raft/storage.ts';
-import { CommitteeWorld } from '../../../support/committee-world.ts';
+import { CommitteeWorld } from '../../../support/committee/committee-world.ts';
 
 const [a, b] = ['aggregator-00', 'aggregator-01'] as const;
 

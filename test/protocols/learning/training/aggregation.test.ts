@@ -11,7 +11,7 @@ import { aggregationRuleNames } from '../../../../src/ml/rules/aggregation-rule.
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { SectionRefused } from '../../../../src/protocols/define.ts';
 import { trainingSection } from '../../../../src/protocols/learning/training/options.ts';
-import { decodeSection } from '../../../support/simulate.ts';
+import { decodeSection } from '../../../support/simulations/simulate.ts';
 
 const counts = (worker: number) => ({ bootstrap: 3, aggregator: 5, worker, client: 2 });
 const prepare = (words: object, workers = 40) =>

@@ -14,7 +14,7 @@ import {
   wrongLengthWords,
 } from '../../../../src/protocols/learning/training/compression.ts';
 import { trainingSection } from '../../../../src/protocols/learning/training/options.ts';
-import { decodeSection } from '../../../support/simulate.ts';
+import { decodeSection } from '../../../support/simulations/simulate.ts';
 
 const store = new BlobStore(sha256Node);
 const counts = { bootstrap: 1, aggregator: 1, worker: 9, client: 1 };

@@ -2,7 +2,7 @@
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { patients, SiteProject, tableSites } from '../../../support/site-project.ts';
+import { patients, SiteProject, tableSites } from '../../../support/learning/site-project.ts';
 
 export const nodes = { bootstrap: 1, aggregator: 1, worker: 4, client: 1 };
 

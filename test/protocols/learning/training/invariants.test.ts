@@ -11,7 +11,7 @@ import {
   workerReturned,
   workerSuspected,
 } from '../../../../src/protocols/learning/training/invariants.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 
 type Said = readonly [node: string, kind: string, data: ValueMap];
 

@@ -7,7 +7,7 @@ import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { SectionRefused, withoutModules } from '../../../../src/protocols/define.ts';
 import { declaredCount, trainingSection } from '../../../../src/protocols/learning/training/options.ts';
-import { decodeSection } from '../../../support/simulate.ts';
+import { decodeSection } from '../../../support/simulations/simulate.ts';
 
 const everybody = { bootstrap: 3, aggregator: 5, worker: 40, client: 2 };
 const prepare = (

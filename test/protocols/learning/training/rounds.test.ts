@@ -28,8 +28,8 @@ import {
   countedUpdatesWereSent,
   replacementsSelected,
 } from '../../../../src/protocols/learning/work-sharing/invariants.ts';
-import { observed } from '../../../support/observations.ts';
-import { decodeSection } from '../../../support/simulate.ts';
+import { observed } from '../../../support/simulations/observations.ts';
+import { decodeSection } from '../../../support/simulations/simulate.ts';
 
 const blobs = new BlobStore(sha256Node);
 const context = {

@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
+import type { SiteProject } from '../../../support/learning/site-project.ts';
 import { needs, python } from '../../../support/python.ts';
-import type { SiteProject } from '../../../support/site-project.ts';
 import { repositoryRoot } from '../../../tidy/sources.ts';
 import { fourSites, nodes, ofAuc, ofColumns, statisticsOf, train } from './four-sites.ts';
 

@@ -1,6 +1,6 @@
 /** Statistics of four simulated sites: their scenarios, their words and their report. */
 import { expect, test } from 'vitest';
-import { patients, tableSites } from '../../../support/site-project.ts';
+import { patients, tableSites } from '../../../support/learning/site-project.ts';
 import { fourSites, ofAuc, ofColumns, setting, statisticsOf, train } from './four-sites.ts';
 
 test('the block keeps what fills gaps, which needs no scale beforehand, and has the targets', async () => {

@@ -11,7 +11,7 @@ import {
   workersTakenOver,
 } from '../../../../src/protocols/learning/work-sharing/invariants.ts';
 import { workSharingProtocol } from '../../../../src/protocols/learning/work-sharing/protocol.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 
 type Said = readonly [node: string, kind: string, data: ValueMap];
 

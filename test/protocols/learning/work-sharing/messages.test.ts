@@ -5,8 +5,8 @@ import { limits } from '../../../../src/kernel/limits.ts';
 import { declaredKey } from '../../../../src/protocols/define.ts';
 import { workersPerFrameMax } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import { workSharingMessages } from '../../../../src/protocols/learning/work-sharing/messages.ts';
-import { signedFrame } from '../../../support/signatures.ts';
-import { blobNamed } from '../../../support/stepped-actor.ts';
+import { blobNamed } from '../../../support/actors/stepped-actor.ts';
+import { signedFrame } from '../../../support/values/signatures.ts';
 
 const definitionOf = (message: Message) => workSharingMessages.find(({ kind }) => kind === message.kind)!;
 const accepts = (message: Message) => definitionOf(message).accepts(message);

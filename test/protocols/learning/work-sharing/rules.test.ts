@@ -20,8 +20,8 @@ import {
   type ServedWorker,
   type TakenUpdate,
 } from '../../../../src/protocols/learning/work-sharing/rules.ts';
-import { signedFrame } from '../../../support/signatures.ts';
-import { blobNamed } from '../../../support/stepped-actor.ts';
+import { blobNamed } from '../../../support/actors/stepped-actor.ts';
+import { signedFrame } from '../../../support/values/signatures.ts';
 
 const submission = (digit: string, samples = 200, round = 5): Message => ({
   kind: 'UpdateSubmitted',

@@ -15,7 +15,7 @@ import {
 } from '../../../../src/protocols/market/data-leases/invariants.ts';
 import { closeLease, payOwner } from '../../../../src/protocols/market/data-leases/leases.ts';
 import { soundDataRules as sound, type DataRules } from '../../../../src/protocols/market/data-leases/rules.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 import { digest, violationsOf } from '../../chain/ledger/test-chain.ts';
 import { auditors } from '../test-market.ts';
 import { attest, dispute, joining, settings, TestDisputes } from './test-disputes.ts';

@@ -5,7 +5,7 @@ import { dataLeaseKey, productKey, type DataLease } from '../../../../src/protoc
 import { closeLease, payOwner } from '../../../../src/protocols/market/data-leases/leases.ts';
 import { dataLeaseGoals } from '../../../../src/protocols/market/data-leases/liveness.ts';
 import { soundDataRules as sound, type DataRules } from '../../../../src/protocols/market/data-leases/rules.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 import {
   artifactOf,
   confirm,

@@ -7,7 +7,7 @@ import { dataLeaseInvariants } from '../../../../src/protocols/market/data-lease
 import type { DataRules } from '../../../../src/protocols/market/data-leases/rules.ts';
 import { auditorsWith } from '../../../../src/protocols/market/panels.ts';
 import { soundRules } from '../../../../src/protocols/market/rules.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 import { v0, violationsOf } from '../../chain/ledger/test-chain.ts';
 import { nameOf, TestMarket } from '../test-market.ts';
 import { honestMoves, lease, movesTo } from './test-leases.ts';

@@ -13,7 +13,7 @@ import type { DataRules } from '../../../../src/protocols/market/data-leases/rul
 import { artifactChunks } from '../../../../src/protocols/market/data-leases/stated-artifact.ts';
 import { soundRules } from '../../../../src/protocols/market/rules.ts';
 import { withHash } from '../../../../src/protocols/personal-data/documents.ts';
-import { observed } from '../../../support/observations.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 import { digest, TestChain, v0, violationsOf } from '../../chain/ledger/test-chain.ts';
 
 export const balance = 100_000;

@@ -7,7 +7,7 @@ import { primitivesSodium } from '../../../../src/platform/sodium.ts';
 import { readCommands, writeCommands } from '../../../../src/protocols/mixnet/sphinx/commands.ts';
 import { geometryOf } from '../../../../src/protocols/mixnet/sphinx/geometry.ts';
 import { openHeader, writeHeader } from '../../../../src/protocols/mixnet/sphinx/header.ts';
-import { readVectors } from '../../../support/vectors.ts';
+import { readVectors } from '../../../support/values/vectors.ts';
 
 type Vector = {
   Nodes: { PrivateKey: string }[];

@@ -9,11 +9,11 @@ import { primitivesNode as primitives } from '../../../../src/platform/primitive
 import { openBox, openStim, sealStim } from '../../../../src/protocols/peers/bundles/stim.ts';
 import { readTar, writeTar, type BundleFile } from '../../../../src/protocols/peers/bundles/tar.ts';
 import { exportedKey } from '../../../../src/protocols/peers/handshake/acts.ts';
+import { session, WorkNetwork } from '../../../support/networks/work-network.ts';
 import { skipWithout } from '../../../support/platform.ts';
 import { randomBytes } from '../../../support/random.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
-import { readVectors } from '../../../support/vectors.ts';
-import { session, WorkNetwork } from '../../../support/work-network.ts';
+import { readVectors } from '../../../support/values/vectors.ts';
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 const file = (path: string, text = 'content'): BundleFile => ({ path, bytes: utf8(text) });

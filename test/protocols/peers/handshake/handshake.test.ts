@@ -15,7 +15,7 @@ import type {
   HandshakeStep,
   Settings,
 } from '../../../../src/protocols/peers/handshake/steps.ts';
-import { lowOrderKeys } from '../../../support/low-order-keys.ts';
+import { lowOrderKeys } from '../../../support/values/low-order-keys.ts';
 
 const place = { link: 'other', session: '1' };
 const handle = sessionHandle(place.link, place.session);

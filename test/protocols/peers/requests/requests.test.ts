@@ -6,7 +6,7 @@ import { compareText } from '../../../../src/kernel/ids.ts';
 import { writeTar } from '../../../../src/protocols/peers/bundles/tar.ts';
 import { buildKdTree, nearestIn, type KdTree } from '../../../../src/protocols/peers/requests/kd-tree.ts';
 import { nearestPeers, scored, unrated } from '../../../../src/protocols/peers/requests/rules.ts';
-import { WorkNetwork } from '../../../support/work-network.ts';
+import { WorkNetwork } from '../../../support/networks/work-network.ts';
 
 const pointsOf = (seed: number, count: number, side: number) =>
   Array.from({ length: count }, (_, index) => ({

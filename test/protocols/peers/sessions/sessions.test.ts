@@ -14,8 +14,8 @@ import {
   takeToken,
   withExpiry,
 } from '../../../../src/protocols/peers/sessions/rules.ts';
-import { observed } from '../../../support/observations.ts';
-import { decodeSection } from '../../../support/simulate.ts';
+import { observed } from '../../../support/simulations/observations.ts';
+import { decodeSection } from '../../../support/simulations/simulate.ts';
 
 test('a bucket gives its burst, loses no fraction of a token, and saves up no more than the burst', () => {
   let fullAt = 0;

@@ -14,8 +14,8 @@ import {
   roundsOnlyGrow,
 } from '../../../../src/protocols/peers/training/invariants.ts';
 import { signPacket, verifyPacket } from '../../../../src/protocols/peers/ueps/acts.ts';
-import { observed } from '../../../support/observations.ts';
-import { session, WorkNetwork } from '../../../support/work-network.ts';
+import { session, WorkNetwork } from '../../../support/networks/work-network.ts';
+import { observed } from '../../../support/simulations/observations.ts';
 
 beforeAll(() => startBackend());
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { verdictOf } from '../../../support/shipped-scenarios.ts';
+import { verdictOf } from '../../../support/simulations/shipped-scenarios.ts';
 
 it('a corrupt member keeps a ring from learning if the cross-check is off', async () => {
   const { verdict, findings } = await verdictOf('scenarios/liar-in-the-ring.yaml', 1, 'trained', {

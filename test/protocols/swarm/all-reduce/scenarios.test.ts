@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Observation } from '../../../../src/kernel/properties.ts';
 import { allReduceMessages } from '../../../../src/protocols/swarm/all-reduce/messages.ts';
 import type { Reduced } from '../../../../src/protocols/swarm/all-reduce/session.ts';
-import { verdictOf } from '../../../support/shipped-scenarios.ts';
+import { verdictOf } from '../../../support/simulations/shipped-scenarios.ts';
 
 const cheap = ['swarm.model=bowl', 'swarm.dimensions=120', 'swarm.rounds=2'];
 

@@ -25,7 +25,7 @@ import type {
   ModelGossiped,
 } from '../../../../src/protocols/swarm/gossip-averaging/protocol.ts';
 import { degreeOf, neighboursOf } from '../../../../src/protocols/swarm/gossip-averaging/topology.ts';
-import { decodeSection } from '../../../support/simulate.ts';
+import { decodeSection } from '../../../support/simulations/simulate.ts';
 
 const role = 'gossip-learner';
 const dimensions = 20;

@@ -1,6 +1,6 @@
 /** Gossiping sites meet at the mean of their models, weighted by their rows. */
 import { expect, it } from 'vitest';
-import { gossiping, privately, runSites, tables } from '../../../support/learner-sites.ts';
+import { gossiping, privately, runSites, tables } from '../../../support/learning/learner-sites.ts';
 
 const sites = [
   { count: 100, shift: 1 },

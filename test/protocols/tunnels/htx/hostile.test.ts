@@ -18,7 +18,7 @@ import {
   type ProfileName,
   type WireType,
 } from '../../../../src/protocols/tunnels/htx/profiles.ts';
-import { lowOrderKeys } from '../../../support/low-order-keys.ts';
+import { lowOrderKeys } from '../../../support/values/low-order-keys.ts';
 import { dataFrame, entropy, keyPair, Pair, utf8 } from './pair.ts';
 
 const keyUpdate: Frame = { type: 'keyUpdate' };

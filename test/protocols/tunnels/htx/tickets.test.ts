@@ -19,7 +19,7 @@ import { acceptHtx, dialHtx, driveHtx } from '../../../../src/protocols/tunnels/
 import { profileNames, type ProfileName } from '../../../../src/protocols/tunnels/htx/profiles.ts';
 import { parseTicketHeader, policyText, ticketHeader } from '../../../../src/protocols/tunnels/htx/ticket-text.ts';
 import { makeTicket, ticketBytes } from '../../../../src/protocols/tunnels/htx/tickets.ts';
-import { lowOrderKeys } from '../../../support/low-order-keys.ts';
+import { lowOrderKeys } from '../../../support/values/low-order-keys.ts';
 import { entropy, keyPair, utf8 } from './pair.ts';
 
 const hourUs = 3_600e6;

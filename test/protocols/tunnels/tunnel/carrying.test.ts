@@ -13,7 +13,7 @@ import { carriedPieceBytesMax } from '../../../../src/protocols/tunnels/tunnel/o
 import { tunnelOptions } from '../../../../src/protocols/tunnels/tunnel/options.ts';
 import { placedOptions } from '../../../../src/protocols/tunnels/tunnel/placing.ts';
 import { actorHarness, type ActorHarness } from '../../../../src/testing/actor-harness.ts';
-import { resultOf, TunnelRig, withActs, type Pending } from '../../../support/tunnel-rig.ts';
+import { resultOf, TunnelRig, withActs, type Pending } from '../../../support/tunnels/tunnel-rig.ts';
 
 const carrier = (options: ValueMap = {}): TunnelRig => new TunnelRig(options, { isCarrying: true });
 const piece = (mark: number, bytes = 8): Uint8Array => new Uint8Array(bytes).fill(mark);

@@ -12,7 +12,7 @@ import { chunksOf } from '../../../../src/protocols/tunnels/tunnel/messages.ts';
 import type { ClientStatus, FlowRead, ServerStatus } from '../../../../src/protocols/tunnels/tunnel/operations.ts';
 import { writeRecords, type WireRecord } from '../../../../src/protocols/tunnels/tunnel/records.ts';
 import { actorHarness, type ActorHarness } from '../../../../src/testing/actor-harness.ts';
-import { keyOf, resultOf, secretOf, TunnelRig, withActs } from '../../../support/tunnel-rig.ts';
+import { keyOf, resultOf, secretOf, TunnelRig, withActs } from '../../../support/tunnels/tunnel-rig.ts';
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words);
 const full = new Uint8Array(16_384);

@@ -8,7 +8,7 @@ import { defineAct } from '../../../../src/crypto/acts.ts';
 import { admitLink, digestOfTicket } from '../../../../src/protocols/tunnels/tunnel/acts.ts';
 import { adviceOn, defaultRoute } from '../../../../src/protocols/tunnels/tunnel/options.ts';
 import { runScenario, type RunOptions } from '../../../../src/testing/run-scenario.ts';
-import { withActs } from '../../../support/tunnel-rig.ts';
+import { withActs } from '../../../support/tunnels/tunnel-rig.ts';
 
 const scenario = `
 name: small-tunnel

@@ -9,7 +9,7 @@ import { orRefuse } from '../../../../platform/refused.ts';
 import { createFile } from '../../../../platform/whole-file.ts';
 import { Consent, consentSchemaId } from '../../../../protocols/personal-data/consent.ts';
 import { hasOwnHash, timestampOf } from '../../../../protocols/personal-data/documents.ts';
-import { decodeStrictly } from '../../../../scenario/schema-problems.ts';
+import { decodeStrictly } from '../../../../scenario/text/schema-problems.ts';
 import type { LooseSchema } from '../../../../scenario/words.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';

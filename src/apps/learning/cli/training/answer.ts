@@ -4,7 +4,7 @@ import { printable, printableLines, shellWord } from '../../../../kernel/plain-w
 import { memberFoldersIn } from '../../../../live/service/machine/member-places.ts';
 import { readNodeConfiguration } from '../../../../live/service/node-configuration.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
-import { yamlText } from '../../../../scenario/yaml-text.ts';
+import { yamlText } from '../../../../scenario/text/yaml-text.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import { refusalOfProblems } from '../../../../terminal/registrar-client.ts';

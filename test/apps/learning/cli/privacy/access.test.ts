@@ -1,8 +1,8 @@
 /** `orrery privacy access`. */
 import { statSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { PrivateProject } from '../../../../support/learning/private-project.ts';
 import { checkWith } from '../../../../support/platform.ts';
-import { PrivateProject } from '../../../../support/private-project.ts';
 
 const access = 'privacy access ada clinic.yaml nodes/worker-00';
 

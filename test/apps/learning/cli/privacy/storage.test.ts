@@ -3,8 +3,8 @@ import { chmodSync, cpSync, readdirSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
 import { SqliteRecords } from '../../../../../src/live/node/storage/records.ts';
 import { SaveFailed } from '../../../../../src/live/node/storage/save-failed.ts';
+import { clinic, privacy, PrivateProject, publicTable } from '../../../../support/learning/private-project.ts';
 import { checkWith } from '../../../../support/platform.ts';
-import { clinic, privacy, PrivateProject, publicTable } from '../../../../support/private-project.ts';
 
 const worker = 'nodes/worker-00';
 const enrol = `privacy enrol clinic.yaml ${worker} --consent consents.jsonl --rows rows.csv`;

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readSessions } from '../../../../../src/apps/tunnels/disguise/captured-sessions.ts';
 import type { SeenSession } from '../../../../../src/apps/tunnels/disguise/features.ts';
-import { pcapOf, streamOf, udpPacket } from '../../../../support/made-captures.ts';
 import { orreryHere } from '../../../../support/orrery-here.ts';
 import { temporaryFolder } from '../../../../support/temporary-folder.ts';
 import { readRecording } from '../../../../support/traffic/recordings.ts';
+import { pcapOf, streamOf, udpPacket } from '../../../../support/tunnels/made-captures.ts';
 
 const recording = readRecording('dns');
 const server = { address: '192.0.2.1', port: 53 };

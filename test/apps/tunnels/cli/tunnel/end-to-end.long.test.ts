@@ -12,16 +12,16 @@ import { endpointOf } from '../../../../../src/apps/tunnels/configuration.ts';
 import type { ServerView } from '../../../../../src/apps/tunnels/server.ts';
 import { version } from '../../../../../src/platform/version.ts';
 import { failOvers } from '../../../../../tools/bench/tunnel.ts';
+import { orreryHere } from '../../../../support/orrery-here.ts';
+import { randomBytes } from '../../../../support/random.ts';
+import { temporaryFolder } from '../../../../support/temporary-folder.ts';
 import {
   LiveTunnel,
   editConfiguration,
   hasWarmRoute,
   withPort,
   type FileWords,
-} from '../../../../support/live-tunnel.ts';
-import { orreryHere } from '../../../../support/orrery-here.ts';
-import { randomBytes } from '../../../../support/random.ts';
-import { temporaryFolder } from '../../../../support/temporary-folder.ts';
+} from '../../../../support/tunnels/live-tunnel.ts';
 
 async function site(answer: RequestListener): Promise<number> {
   const server = createServer(answer);

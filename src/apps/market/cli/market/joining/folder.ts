@@ -17,7 +17,7 @@ import { gitIgnoreName } from '../../../../../platform/git-ignore.ts';
 import { orRefuse } from '../../../../../platform/refused.ts';
 import { isDraft, replaceFile } from '../../../../../platform/whole-file.ts';
 import { givenAccountHandle } from '../../../../../protocols/chain/acts.ts';
-import { yamlText } from '../../../../../scenario/yaml-text.ts';
+import { yamlText } from '../../../../../scenario/text/yaml-text.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { keepSecretsOutOfGit } from '../../../../../terminal/deployment-folder.ts';
 import { readFile, replaceFile as replaceChainFile } from '../../../../chain/cli/files.ts';

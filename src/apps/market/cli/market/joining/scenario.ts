@@ -6,7 +6,7 @@ import { nodeIdsOf } from '../../../../../live/service/roster.ts';
 import type { MarketParameters } from '../../../../../protocols/market/parameters.ts';
 import { deploymentProblems } from '../../../../../scenario/live-refusals.ts';
 import { loadScenario } from '../../../../../scenario/load.ts';
-import { yamlText } from '../../../../../scenario/yaml-text.ts';
+import { yamlText } from '../../../../../scenario/text/yaml-text.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import type { Call } from '../../../../chain/cli/flags.ts';
 import type { OpenGenesis } from '../../../../chain/cli/gateway.ts';

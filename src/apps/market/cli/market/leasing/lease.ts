@@ -13,7 +13,7 @@ import { hasDataLeases } from '../../../../../protocols/market/data-leases/rules
 import { marketKey } from '../../../../../protocols/market/entries.ts';
 import { jointProductsMax, trainingDefaults } from '../../../../../protocols/market/home/terms.ts';
 import { Name } from '../../../../../protocols/personal-data/documents.ts';
-import { decodeStrictly } from '../../../../../scenario/schema-problems.ts';
+import { decodeStrictly } from '../../../../../scenario/text/schema-problems.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { amountOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, type Shown } from '../../../../chain/cli/outcomes.ts';

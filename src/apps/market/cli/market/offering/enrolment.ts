@@ -11,8 +11,8 @@ import { ProductShape, readingOf } from '../../../../../protocols/market/home/sh
 import type { Consent } from '../../../../../protocols/personal-data/consent.ts';
 import { personsMax } from '../../../../../protocols/personal-data/store.ts';
 import { problemText, type KeyPath } from '../../../../../scenario/problems.ts';
-import { decodeStrictly } from '../../../../../scenario/schema-problems.ts';
-import { parseSource, placeOf, plainValue } from '../../../../../scenario/source.ts';
+import { decodeStrictly } from '../../../../../scenario/text/schema-problems.ts';
+import { parseSource, placeOf, plainValue } from '../../../../../scenario/text/source.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { now, readBytes } from '../../../../learning/cli/privacy/document-files.ts';
 import { readConsents, readRowsOf } from '../../../../learning/cli/privacy/enrol.ts';

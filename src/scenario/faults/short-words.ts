@@ -1,0 +1,98 @@
+/**
+ * The words of faults as people write them: `{ id: worker-03 }` for a list of one, `{ worker: all
+ * }` for all nodes of a role, `{ worker: 0..4 }` for a row, `rest` for the last side of a
+ * partition.
+ *
+ * Works on the plain values of a file and changes no meaning; numbers of nodes never come back, because
+ * they would be drawn again.
+ */
+import { faultKindNamed } from '../../faults/registry.ts';
+import type { SelectorWords } from '../../faults/selector-words.ts';
+import { compareText, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import type { SourceValue as PlainValue } from '../text/source.ts';
+
+type PlainWords = { readonly [key: string]: PlainValue };
+
+/** Fewer nodes than this are named one by one. */
+const rowMin = 3;
+
+/** A fault's words, shortened; `nodes` are all nodes of the scenario, in id order. */
+export function shortFault(fault: PlainWords, nodes: readonly NodeId[]): PlainWords {
+  const needsNoMoment = Object.keys(fault).some((key) => faultKindNamed(key)?.fromStart === true);
+  const entries = Object.entries(fault).flatMap(([key, value]): [string, PlainValue][] => {
+    if (key === 'at') return needsNoMoment ? [] : [[key, shortMoment(value)]];
+    if (Array.isArray(value)) return [[key, shortSides(value as readonly PlainValue[], nodes)]];
+    return [[key, shortSelectors(value, nodes)]];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** A trigger without its empty parts: no fields to match, no time to wait. */
+function shortMoment(at: PlainValue): PlainValue {
+  if (typeof at !== 'object' || at === null || Array.isArray(at)) return at;
+  return Object.fromEntries(
+    Object.entries(at as PlainWords).filter(([key, value]) => {
+      if (key === 'where') return Object.keys(value as PlainWords).length > 0;
+      return key !== 'after' || value !== '0us';
+    }),
+  );
+}
+
+function idsOf(value: PlainValue): readonly NodeId[] | undefined {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined;
+  const { ids, ...others } = value as PlainWords;
+  return Array.isArray(ids) && Object.keys(others).length === 0 ? (ids as readonly NodeId[]) : undefined;
+}
+
+/** A selector, or the selectors in the words of one effect, shortened. */
+function shortSelectors(value: PlainValue, nodes: readonly NodeId[]): PlainValue {
+  const ids = idsOf(value);
+  if (ids !== undefined) return shortSelector(ids, nodes);
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value as PlainWords).map(([key, inner]) => {
+      const inside = idsOf(inner);
+      return [key, inside === undefined ? inner : shortSelector(inside, nodes)];
+    }),
+  );
+}
+
+/** The last side is written as `rest` when it has all remaining nodes, and there are many of them. */
+function shortSides(sides: readonly PlainValue[], nodes: readonly NodeId[]): PlainValue {
+  const ids = sides.map(idsOf);
+  const last = ids.at(-1);
+  const others = new Set(ids.slice(0, -1).flatMap((side) => side ?? []));
+  const known = ids.every((side) => side !== undefined);
+  const isRest = known && last!.length >= rowMin && others.size + last!.length === nodes.length;
+  const shown = isRest ? sides.slice(0, -1) : sides;
+  return [...shown.map((side) => shortSelectors(side, nodes)), ...(isRest ? ['rest'] : [])];
+}
+
+/** The shortest selector of exactly these nodes. */
+export function shortSelector(ids: readonly NodeId[], nodes: readonly NodeId[]): SelectorWords & PlainValue {
+  if (ids.length === 1) return { id: ids[0]! };
+  if (ids.length === nodes.length) return 'all';
+  const roles = [...new Set(ids.map(roleOf))].sort(compareText);
+  const rows = roles.map((role) =>
+    rowOf(
+      role,
+      ids.filter((id) => roleOf(id) === role),
+      nodes,
+    ),
+  );
+  if (rows.includes(undefined)) return { ids };
+  return Object.fromEntries(roles.map((role, place) => [role, rows[place]!]));
+}
+
+const roleOf = (id: NodeId): string => parseNodeId(id)?.role ?? '';
+
+/** `all` or a range that means exactly these nodes of a role; undefined where there is none. */
+function rowOf(role: string, ids: readonly NodeId[], nodes: readonly NodeId[]): string | undefined {
+  const ofRole = nodes.filter((node) => roleOf(node) === role);
+  if (ids.length === ofRole.length) return 'all';
+  const indices = ids.map((id) => parseNodeId(id)!.index);
+  const [first, last] = [indices.reduce((a, b) => Math.min(a, b)), indices.reduce((a, b) => Math.max(a, b))];
+  const within = ofRole.filter((node) => parseNodeId(node)!.index >= first && parseNodeId(node)!.index <= last);
+  const isRow = ids.length >= rowMin && within.length === ids.length && ids.includes(makeNodeId(role, first));
+  return isRow ? `${first}..${last}` : undefined;
+}

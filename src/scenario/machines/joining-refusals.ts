@@ -1,0 +1,40 @@
+/** Strangers come over connections, which passengers lack. So do changes of a roster, which phones never hear of. */
+import { radioUseOf } from '../../actors/define.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { NetworkOpening } from '../../protocols/define.ts';
+import type { Loaded } from '../load.ts';
+import type { Problem } from '../problems.ts';
+import { countsOf } from './carry.ts';
+
+type LoadedScenario = Pick<Extract<Loaded, { kind: 'loaded' }>, 'scenario' | 'registry' | 'place'>;
+
+/** Set if a section opens the deployed network to nodes outside its roster. */
+export function openingOf({ scenario, registry }: LoadedScenario): NetworkOpening | undefined {
+  const sections = Object.entries(scenario.sections);
+  return sections.flatMap(([key, section]) => registry.sections.get(key)?.opening?.(section) ?? [])[0];
+}
+
+export function fixedRosterProblems(loaded: LoadedScenario, isRosterSigned: boolean): Problem[] {
+  const { scenario, registry, place } = loaded;
+  if (scenario.carry !== undefined && openingOf(loaded) !== undefined) {
+    const message =
+      'cannot be used in a network that is open to strangers, because a carrier knows only the nodes of the scenario: choose one of the two';
+    return [{ ...place(['carry']), message }];
+  }
+  if (!isRosterSigned) return [];
+  const message =
+    'needs a fixed roster, because a node with only a radio would not learn of its changes: deploy without invitations';
+  return Object.entries(scenario.nodes)
+    .filter(([role, { length }]) => length > 0 && radioUseOf(registry.roles.get(role)!) !== undefined)
+    .map(([role]) => ({ ...place(['nodes', role]), message }));
+}
+
+/** What the sections have against invitations for these nodes, a sentence each. */
+export function listObjectionsToInviting(
+  { scenario, registry }: Omit<LoadedScenario, 'place'>,
+  nodes: readonly NodeId[],
+): string[] {
+  return Object.entries(scenario.sections).flatMap(
+    ([key, section]) => registry.sections.get(key)?.whyNotInvited?.(section, countsOf(scenario), nodes) ?? [],
+  );
+}

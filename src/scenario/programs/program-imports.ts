@@ -1,0 +1,39 @@
+/** Imports the programs of a scenario. src/programs is loaded here, and only when a scenario has one. */
+import type { RoleDefinition } from '../../actors/define.ts';
+import { present } from '../../kernel/assert.ts';
+import type { Property } from '../../kernel/properties.ts';
+import type { KnownProgram } from '../../programs/load.ts';
+import { programAt } from './program-roles.ts';
+
+/** By absolute path, as they were last imported. */
+const imported = new Map<string, KnownProgram>();
+
+let reportInputs: ((paths: readonly string[]) => void) | undefined;
+
+/** Reports the files of each program that this process imports, even if it cannot be bundled. */
+export function reportProgramInputs(report: (paths: readonly string[]) => void): void {
+  reportInputs = report;
+}
+
+/** Whether an absolute path names a file, the folder of a project, or the command of an installed package. */
+export const isStartable = async (program: string): Promise<boolean> =>
+  (await import('../../programs/load.ts')).isStartable(program);
+
+/** The role of the program at an absolute path, or what is wrong with it, as the end of a sentence. */
+export async function importProgram(
+  path: string,
+  name: string,
+  properties: readonly Property[],
+): Promise<RoleDefinition | string> {
+  const { loadProgram } = await import('../../programs/load.ts');
+  const { program: file, ...options } = programAt(path);
+  const inputs = new Set<string>();
+  const loaded = await loadProgram(name, file, options, properties, inputs);
+  reportInputs?.([...inputs]);
+  if (typeof loaded === 'string') return loaded;
+  imported.set(path, loaded.known);
+  return loaded.role;
+}
+
+export const importedProgram = (path: string): KnownProgram =>
+  present(imported.get(path), `the program ${programAt(path).program}`);

@@ -1,0 +1,76 @@
+/** The bundles of a run's programs, kept in its folder so that it can be replayed where the project is not. */
+import { existsSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import { shellWord } from '../../kernel/plain-words.ts';
+import { emptyPostgres, isEmptyPostgres } from '../../kernel/program-placeholders.ts';
+import { isSecret, type CopiedFile, type RoleCopies } from '../roles/stored-roles.ts';
+import { importedProgram } from './program-imports.ts';
+import { isProgramPath, withProgramFile } from './program-roles.ts';
+
+/** The folder of a run with the bundles. */
+export const programsFolder = 'programs';
+
+const seenFrom = (folder: string, path: string): string => relative(folder, path).split(sep).join('/');
+
+/** The folders of an image's modules are judged as modules are, which may well be about tokens. */
+function isSecretPath(path: string, isOfImage: boolean): boolean {
+  const isModule = isOfImage && /\.[cm]?[jt]s$/u.test(path);
+  const folders = path.split('/').slice(1, -1);
+  return isSecret(basename(path)) || folders.some((name) => isSecret(isModule ? `${name}.js` : name));
+}
+
+/** What the run folder at `place` gets of the programs among these roles, which are named by absolute paths. */
+export function copiesOfPrograms(roles: readonly (readonly [name: string, path: string])[], place: string): RoleCopies {
+  const files = new Map<string, CopiedFile>();
+  const paths: Record<string, string> = {};
+  const notes = new Set<string>();
+  for (const [role, path] of roles.filter(([, one]) => isProgramPath(one))) {
+    const { code, storedBytes } = importedProgram(path);
+    if (isEmptyPostgres(code.source)) {
+      paths[role] = withProgramFile(path, emptyPostgres);
+      continue;
+    }
+    const name = `${programsFolder}/${basename(code.source)}-${code.digest.slice(0, 8)}.bundle`;
+    const others = Object.keys(code.texts).filter(
+      (file) => ![basename(code.source), '.swcrc'].includes(basename(file)),
+    );
+    const data = Object.keys(code.bundle.files ?? {}).filter((file) => !file.endsWith('/'));
+    const secret =
+      others.find((file) => isSecret(basename(file))) ??
+      data.find((file) => isSecretPath(file, 'packages' in code.bundle));
+    const bytes = secret === undefined ? storedBytes(seenFrom(join(place, programsFolder), code.source)) : undefined;
+    if (bytes === undefined) {
+      const why = secret === undefined ? 'too large' : `it contains ${secret}, whose name suggests a secret`;
+      const program = relative('.', code.source);
+      notes.add(`Not copied into the run folder, which a replay elsewhere will lack: ${program} (${why}).`);
+      continue;
+    }
+    files.set(name, { name, bytes });
+    paths[role] = withProgramFile(path, `./${name}`);
+  }
+  return { files: [...files.values()], paths, notes: [...notes] };
+}
+
+/** The program at an absolute path; for a stored one its source, if that is unchanged. */
+export function currentProgram(path: string): string {
+  const { source, isCurrent } = importedProgram(path).code;
+  return isCurrent ? withProgramFile(path, source) : path;
+}
+
+/** Says which programs a scenario in a run folder means, where they are no longer those of the project. */
+export function notesOnStoredPrograms(roles: Readonly<Record<string, string>>, scenarioFile: string): string[] {
+  const folder = dirname(scenarioFile);
+  const others = Object.entries(roles).flatMap(([name, written]) => {
+    const code = isProgramPath(written) ? importedProgram(resolve(folder, written)).code : undefined;
+    return code === undefined || code.isCurrent ? [] : [{ name, source: code.source }];
+  });
+  if (others.length === 0) return [];
+  const names = others.map(({ name }) => name).join(', ');
+  const said = `These programs are the bundles that the run was made with, in ${relative('.', folder) || '.'}: ${names}.`;
+  if (!others.every(({ name, source }) => existsSync(source) && !name.includes('.'))) return [said];
+  const settings = others.map(({ name, source }) =>
+    shellWord(`--set=roles.${name}.program=${seenFrom(folder, source)}`),
+  );
+  const command = `npx orrery run ${shellWord(relative('.', scenarioFile))} ${settings.join(' ')}`;
+  return [said, `The project's files have changed since. To use them: ${command}`];
+}

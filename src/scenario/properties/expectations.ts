@@ -1,0 +1,271 @@
+/**
+ * `expect`: phrases by name, measures with a bound, and breaks that must happen.
+ *
+ * `always: one model per round` asks for a property that a protocol or role has put into the
+ * registry; `eventually: { accuracy: ">= 0.90", within: 20 rounds }` bounds one of its measures.
+ */
+import * as Schema from 'effect/Schema';
+import { aroundCarrierPhrase, nothingAroundCarrier } from '../../judge/around-carrier.ts';
+import { measureWords } from '../../judge/measures.ts';
+import { assert } from '../../kernel/assert.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
+import { satisfied, type Property, type PropertyKind } from '../../kernel/properties.ts';
+import { dimensions, readQuantity, writeQuantity } from '../../kernel/units.ts';
+import { findMeasure } from '../../protocols/named-measures.ts';
+import { described } from '../../protocols/quantities.ts';
+import type { KeyPath } from '../problems.ts';
+import { isObservable, printedKindsIn, type Registry } from '../registry.ts';
+import { reportUnknown, reportUnknownKind, type ResolveContext } from '../resolve-context.ts';
+import type { Comparison, Expectation } from '../resolved.ts';
+import { builtInName } from '../roles/beside-own.ts';
+import { decodeStrictly } from '../text/schema-problems.ts';
+import { linearizablePhrase, linearizablePropertyOf } from './linearizable.ts';
+import { findReadyProperty, readyProperties } from './ready-properties.ts';
+
+const boundForm = 'a comparison such as ">= 0.90" or "< 5%"';
+const boundPattern = /^(>=|<=|==|!=|>|<) ?(-?\d+(?:\.\d+)?(?:e[+-]?\d+)?) ?(%?)$/u;
+const namedForm = 'A number that the run reports under a name of its own, as in { auc: ">= 0.8" }.';
+const withinForm = 'a bound such as 20 rounds or 30s';
+const timeUnit = Object.keys(dimensions.duration.units).join('|');
+const withinPattern = new RegExp(String.raw`^(?:(\d+) rounds?|(\d+(?:\.\d+)? ?(?:${timeUnit})))$`, 'u');
+
+const textOfForm = (form: string, pattern: RegExp) =>
+  Schema.String.annotate({ expected: form, description: form }).check(Schema.isPattern(pattern, { expected: form }));
+
+/** The command that prints all phrases. */
+const listedBy = 'orrery doctor --properties';
+
+/** The name that a phrase refers to. A scenario's own property takes precedence over an alias. */
+function canonicalName({ properties, records }: Registry, phrase: string): string {
+  if (properties.has(phrase) || records.has(phrase)) return phrase;
+  return [...properties].find(([, { property }]) => property.alias === phrase)?.[0] ?? phrase;
+}
+
+/** The names of properties, their aliases, and every declared kind of observation. */
+function phrasesOf(registry: Registry): string[] {
+  const { properties, records } = registry;
+  const aliases = [...properties.values()].flatMap(({ property }) => property.alias ?? []);
+  return [
+    ...new Set([
+      ...properties.keys(),
+      ...aliases,
+      ...records.keys(),
+      linearizablePhrase(registry),
+      aroundCarrierPhrase,
+      ...readyProperties.flatMap(({ phrase }) => [phrase, builtInName(phrase)]),
+    ]),
+  ];
+}
+
+/** The property of a name; without one, that an observation of this kind is made, `sometimes` or `eventually`. */
+export function propertyOfPhrase(
+  registry: Registry,
+  phrase: string,
+  asked: PropertyKind | 'breaks',
+): Property | undefined {
+  const { properties } = registry;
+  if (phrase === linearizablePhrase(registry)) return linearizablePropertyOf(registry);
+  if (phrase === aroundCarrierPhrase && !properties.has(phrase)) return nothingAroundCarrier({});
+  if (properties.has(phrase) || !isObservable(registry, phrase)) return properties.get(phrase)?.property;
+  const kind = asked === 'eventually' ? asked : 'sometimes';
+  return { name: phrase, kind, watches: [phrase], start: () => null, observe: () => satisfied };
+}
+
+/** The kind of the property that a phrase names, ready ones included; undefined if there is none. */
+export function kindOfPhrase(
+  registry: Registry,
+  phrase: string,
+  asked: PropertyKind | 'breaks',
+): PropertyKind | undefined {
+  const line: Expectation = asked === 'breaks' ? { kind: 'breaks', phrase } : { kind: asked, phrase };
+  return (findReadyProperty(line, registry) ?? propertyOfPhrase(registry, phrase, asked))?.kind;
+}
+
+/** The schema of one line under `expect`, with the names of a registry. */
+export function expectationWords(registry: Registry) {
+  const bound = Schema.optionalKey(textOfForm(boundForm, boundPattern));
+  const within = Schema.optionalKey(textOfForm(withinForm, withinPattern));
+  const measures = Object.fromEntries(
+    [...registry.measures.values()].map(({ name, about }) => [name, bound.annotate({ description: about })]),
+  );
+  const bounds = Schema.optionalKey(Schema.Record(Schema.String, textOfForm(boundForm, boundPattern)));
+  const named = [...registry.measures.values()].flatMap(({ namedBeside }) =>
+    namedBeside === undefined ? [] : [[namedBeside, described(bounds, namedForm)] as const],
+  );
+  const Measured = Schema.Struct({ ...Object.fromEntries(named), ...measures, within }).annotate({
+    title: 'measure',
+    identifier: 'BoundedMeasure',
+  });
+  // Programs declare no kinds, so `resolveLine` looks for those in their code.
+  const Known: Schema.Codec<string> =
+    printedKindsIn(registry).length > 0 ? Schema.String : Schema.Literals(phrasesOf(registry));
+  const Phrase = Known.annotate({ title: 'phrase', identifier: 'Phrase', listedBy });
+  const Promised = Schema.optionalKey(Schema.Union([Phrase, Measured]).annotate({ title: 'phrase', listedBy }));
+  return Schema.Struct({
+    always: described(Promised, 'Must hold throughout the run.'),
+    sometimes: described(Promised, 'Must hold at least once, or the run is vacuous.'),
+    eventually: described(Promised, 'Must hold by the end of the run, or `within` its bound.'),
+    breaks: described(Schema.optionalKey(Phrase), 'A property that this scenario is expected to violate.'),
+    with: described(
+      Schema.optionalKey(Schema.Record(Schema.String, Schema.Unknown)),
+      'The options of a ready property, such as `recovers`.',
+    ),
+  });
+}
+
+type Bounds = Readonly<Record<string, string>>;
+type MeasureWords = Readonly<Record<string, string | Bounds>>;
+export type ExpectationWords = Readonly<Partial<Record<PropertyKind | 'breaks', string | MeasureWords>>> & {
+  readonly with?: ValueMap;
+};
+
+/**
+ * All expectations of a file; at least one `sometimes` or `eventually` must be among them, unless it has calls, which
+ * must happen too.
+ */
+export function resolveExpectations(
+  words: readonly ExpectationWords[],
+  context: ResolveContext,
+  hasCalls = false,
+): Expectation[] {
+  const lines = words.map((line, index) => resolveLine(line, ['expect', index], context));
+  const phrases = lines.map(([one]) => one && ('phrase' in one ? one.phrase : measureWords(one.measure, one)));
+  for (const [index, phrase] of phrases.entries()) {
+    if (phrase !== undefined && phrases.indexOf(phrase) < index) {
+      context.report(['expect', index], `"${phrase}" is expected twice`);
+    }
+  }
+  if (!hasCalls && !words.some((line) => line.sometimes !== undefined || line.eventually !== undefined)) {
+    const why = 'a run in which nothing had to happen proves nothing';
+    const kind = exampleKind(context.vocabulary, phrases);
+    const example = kind === undefined ? '' : `, such as "- sometimes: ${kind}"`;
+    const needed = `at least one "sometimes"${example}, or an "eventually"`;
+    context.report(['expect'], `needs ${needed}: ${why}; \`${listedBy}\` lists what can be asked for`);
+  }
+  return lines.flat();
+}
+
+/**
+ * A kind of observation that the scenario could expect: of its own roles, or else the opening of a round, or else any.
+ */
+function exampleKind(
+  { roles, own, records, properties, progress }: Registry,
+  taken: readonly (string | undefined)[],
+): string | undefined {
+  const ownKinds = [...roles.values()]
+    .filter(({ name }) => own.has(name))
+    .flatMap((role) => [role, ...role.protocols].flatMap((part) => Object.keys(part.records ?? {})));
+  return [...ownKinds, progress?.opened, ...records.keys()].find(
+    (kind) => kind !== undefined && !properties.has(kind) && !taken.includes(kind),
+  );
+}
+
+function resolveLine(
+  { with: options, ...words }: ExpectationWords,
+  path: KeyPath,
+  context: ResolveContext,
+): Expectation[] {
+  const [line] = resolveClaim(words, path, context);
+  if (line === undefined) return [];
+  if (options === undefined) return [line];
+
+  const ready = findReadyProperty(line, context.vocabulary);
+  if (ready === undefined || !('phrase' in line)) {
+    context.report([...path, 'with'], `applies only to ${readyProperties.map(({ phrase }) => phrase).join(', ')}`);
+    return [];
+  }
+  const decoded = decodeStrictly(ready.options, options, [...path, 'with']);
+  if (decoded.kind === 'decoded') return [{ ...line, with: options }];
+  for (const problem of decoded.problems) context.report(problem.path, problem.message, problem.nearest);
+  return [];
+}
+
+function resolveClaim(line: Omit<ExpectationWords, 'with'>, path: KeyPath, context: ResolveContext): Expectation[] {
+  const entries = Object.entries(line) as [PropertyKind | 'breaks', string | MeasureWords][];
+  const [entry] = entries;
+  if (entry === undefined || entries.length > 1) {
+    context.report(path, 'expected exactly one of always, sometimes, eventually, breaks');
+    return [];
+  }
+  const [kind, promised] = entry;
+  if (typeof promised !== 'string') {
+    assert(kind !== 'breaks', 'the schema lets only a phrase break');
+    return resolveMeasure(kind, flattened(promised), [...path, kind], context);
+  }
+  const phrase = canonicalName(context.vocabulary, promised);
+  const actual = kindOfPhrase(context.vocabulary, phrase, kind);
+  if (actual === undefined) {
+    reportUnknownKind(context, [...path, kind], 'phrase', promised, phrasesOf(context.vocabulary));
+    return [];
+  }
+  if (kind === 'breaks') return [{ kind, phrase }];
+  if (actual !== kind) {
+    context.report([...path, kind], `"${promised}" is a property of kind ${actual}: write "${actual}: ${promised}"`);
+  }
+  return [{ kind, phrase }];
+}
+
+/** Makes `metrics.auc` of `metrics: { auc }`. */
+const flattened = (words: MeasureWords): Bounds =>
+  Object.fromEntries(
+    Object.entries(words).flatMap(([name, bound]) =>
+      typeof bound === 'string' ? [[name, bound]] : Object.entries(bound).map(([key, one]) => [`${name}.${key}`, one]),
+    ),
+  );
+
+function resolveMeasure(kind: PropertyKind, words: Bounds, path: KeyPath, context: ResolveContext): Expectation[] {
+  const names = Object.keys(words).filter((name) => name !== 'within');
+  const [name] = names;
+  if (name === undefined || names.length > 1) {
+    context.report(path, `expected exactly one measure: ${[...context.vocabulary.measures.keys()].join(', ')}`);
+    return [];
+  }
+  const measure = findMeasure(context.vocabulary.measures, name);
+  if (measure === undefined) {
+    reportUnknown(context, [...path, name], 'measure', name, context.vocabulary.measures.keys());
+    return [];
+  }
+  const match = boundPattern.exec(words[name]!);
+  assert(match !== null, 'the schema let a bound pass that its pattern refuses');
+  const bound = Number(match[3] === '%' ? `${match[2]}e-2` : match[2]);
+  if (!Number.isFinite(bound)) context.report([...path, name], `expected ${boundForm}`);
+  const within = words['within'];
+  if (within !== undefined && kind !== 'eventually') {
+    context.report([...path, 'within'], `does not apply under ${kind}`);
+  }
+  const countsRounds = measure.roundField !== undefined;
+  const span = within === undefined ? {} : resolveWithin(within, countsRounds, [...path, 'within'], context);
+  const named = measure.entry !== undefined && { entry: measure.entry };
+  return [{ kind, measure: name, ...named, comparison: match[1] as Comparison, bound, ...span }];
+}
+
+function resolveWithin(
+  text: string,
+  countsRounds: boolean,
+  path: KeyPath,
+  context: ResolveContext,
+): { withinRounds?: number; withinUs?: number } {
+  const match = withinPattern.exec(text);
+  assert(match !== null, 'the schema let a bound pass that its pattern refuses');
+  if (match[1] !== undefined) {
+    if (!countsRounds) context.report(path, 'this measure is not reported by round: expected a duration such as 30s');
+    return { withinRounds: Number(match[1]) };
+  }
+  const withinUs = readQuantity(match[2]!, dimensions.duration);
+  if (withinUs === undefined) context.report(path, `"${text}" is more precise than a microsecond, or is too large`);
+  return { withinUs: withinUs ?? 0 };
+}
+
+/** The words of an expectation. */
+export function expectationWordsOf(expectation: Expectation): ExpectationWords {
+  if ('phrase' in expectation) {
+    return { [expectation.kind]: expectation.phrase, ...(expectation.with && { with: expectation.with }) };
+  }
+  const { kind, measure, entry, comparison, bound, withinRounds, withinUs } = expectation;
+  const rounds = withinRounds === undefined ? {} : { within: `${withinRounds} rounds` };
+  const span = withinUs === undefined ? {} : { within: writeQuantity(withinUs, dimensions.duration) };
+  const text = `${comparison} ${bound}`;
+  const bounded =
+    entry === undefined ? { [measure]: text } : { [measure.slice(0, -entry.length - 1)]: { [entry]: text } };
+  return { [kind]: { ...bounded, ...rounds, ...span } };
+}

@@ -1,0 +1,98 @@
+/**
+ * Finds modules of Orrery under the names by which users' files import them.
+ *
+ * Roles and models in a checkout import modules by path, such as `../src/protocols/define.ts`. Such an import
+ * is resolved by former-paths.ts. `orrery` and `orrery/…` mean the Orrery that runs, so that they work in a
+ * checkout and in a folder without node_modules.
+ */
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { registerHooks } from 'node:module';
+import { dirname, join, relative, sep } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { formerPaths, movedModule, scenarioPlacesOf } from '../former-paths.ts';
+import { isInside, sourceRoot } from './stored-roles.ts';
+
+export type ResolveHook = NonNullable<Parameters<typeof registerHooks>[0]['resolve']>;
+
+let isRegistered = false;
+
+/** Lets all files that this thread imports from now on name Orrery's modules by their former paths. */
+export function findMovedModules(): void {
+  if (!isRegistered) registerHooks({ resolve: resolveHook });
+  isRegistered = true;
+}
+
+const resolveHook: ResolveHook = (specifier, context, next) => {
+  // `require` takes a path, and `import` a URL.
+  const found = (url: string): ReturnType<ResolveHook> =>
+    next(new Set(context.conditions).has('require') ? fileURLToPath(url) : url, context);
+  const own = exportOfOrrery(specifier);
+  if (own !== undefined) return found(own);
+  const { parentURL } = context;
+  if (parentURL?.startsWith('file:') !== true || !/^(?:\.{0,2}\/|file:)/u.test(specifier)) {
+    return next(specifier, context);
+  }
+  const path = fileURLToPath(new URL(specifier, parentURL));
+  const compiled = compiledExample(path);
+  if (compiled !== undefined) return found(compiled);
+  if (!isInside(sourceRoot, path)) return next(specifier, context);
+  if (isOwnCode(fileURLToPath(parentURL)) && existsSync(path)) return next(specifier, context);
+  const moved = orreryModule(relative(sourceRoot, path));
+  const hasMoved = moved !== undefined && moved !== pathToFileURL(path).href;
+  return hasMoved ? found(moved) : next(specifier, context);
+};
+
+/** Orrery's own code means a module as it is today, even if its path leads users to a module of former signatures. */
+function isOwnCode(file: string): boolean {
+  return ['.', '../canaries', '../page', '../test', '../tools'].some((folder) =>
+    isInside(join(sourceRoot, folder), file),
+  );
+}
+
+/** Node reads no TypeScript inside node_modules, so the package has a compiled copy of each example (build.mjs). */
+function compiledExample(written: string): string | undefined {
+  // Some package managers, such as pnpm, install a package as a symbolic link.
+  const path = written.endsWith('.ts') && existsSync(written) ? realpathSync(written) : written;
+  const examples = join(sourceRoot, 'examples');
+  if (!isInside(examples, path)) return undefined;
+  const file = join(sourceRoot, 'compiled-examples', relative(examples, path)).replace(/\.ts$/u, '.js');
+  return existsSync(file) ? pathToFileURL(file).href : undefined;
+}
+
+/** The address of a module's source or built file, whichever the running Orrery has. */
+function addressOf(module: string | undefined): string | undefined {
+  if (module === undefined) return undefined;
+  const file = ['.ts', '.js'].map((extension) => join(sourceRoot, module + extension)).find(existsSync);
+  return file === undefined ? undefined : pathToFileURL(file).href;
+}
+
+/** The address of a module by its present or former path below the sources. */
+export function orreryModule(path: string): string | undefined {
+  const name = path.replaceAll(sep, '/').replace(/\.[jt]s$/u, '');
+  return addressOf(movedModule(name)) ?? addressOf(name) ?? scenarioPlacesOf(name).map(addressOf).find(Boolean);
+}
+
+/** By documented import path, such as `orrery/testing`: the name of its module. */
+export function entryPoints(): ReadonlyMap<string, string> {
+  const manifest = JSON.parse(readFileSync(join(dirname(sourceRoot), 'package.json'), 'utf8')) as {
+    readonly exports: Readonly<Record<string, string | { readonly default: string }>>;
+  };
+  const entries = Object.entries(manifest.exports).flatMap(([path, target]) => {
+    const module = /^\.\/dist\/([^*]+)\.js$/u.exec(typeof target === 'string' ? target : target.default)?.[1];
+    return module === undefined ? [] : [[path.replace('.', 'orrery'), module] as const];
+  });
+  return new Map(entries);
+}
+
+/**
+ * The address of an entry point or of a former import path. Undefined for other packages and for Orrery's JSON files,
+ * which Node finds. Throws for any other path below `orrery/`.
+ */
+export function exportOfOrrery(specifier: string): string | undefined {
+  if (!/^orrery(?:\/|$)/u.test(specifier) || specifier.endsWith('.json')) return undefined;
+  const entries = entryPoints();
+  const module = entries.get(specifier) ?? formerPaths().get(specifier);
+  if (module !== undefined) return addressOf(module);
+  const message = `"${specifier}" is not a public module; import from one of ${[...entries.keys()].join(', ')}`;
+  throw Object.assign(new Error(message), { code: 'ERR_MODULE_NOT_FOUND' });
+}

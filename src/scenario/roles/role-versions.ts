@@ -1,0 +1,220 @@
+/**
+ * The other versions of a scenario's roles, which the fault `upgrade` names by their files.
+ *
+ * A version has a title such as `store@./store-v2.ts`, under which it is one more entry of `roles`. It is therefore
+ * stored with a run, and is part of its identity, like any role file. Its options are a section of their own, so that
+ * each version has its own defaults.
+ */
+import * as AST from 'effect/SchemaAST';
+import type { RoleDefinition } from '../../actors/define.ts';
+import { isMemberKind } from '../../faults/registry.ts';
+import { taskNameOf } from '../../host/task-runner.ts';
+import { parseNodeId } from '../../kernel/ids.ts';
+import { isModulePath, readTitle, titleOf } from '../../kernel/modules.ts';
+import type { SectionDefinition } from '../../protocols/define.ts';
+import type { KeyPath } from '../problems.ts';
+import { pathOfRole } from '../programs/program-roles.ts';
+import type { ProgramWords } from '../programs/program-words.ts';
+import type { Registry } from '../registry.ts';
+import type { ResolvedScenario } from '../resolved.ts';
+import { nodeAt, plainValue, type SourceEntry, type SourceNode } from '../text/source.ts';
+import { ownAdversary, ownMeasure, ownSection, ownTask } from './own-parts.ts';
+
+export interface VersionFile {
+  readonly title: string;
+  /** As seen from the scenario file. */
+  readonly path: string;
+  /** Where the scenario names it. */
+  readonly keys: KeyPath;
+}
+
+const entriesOf = (node: SourceNode | undefined): ReadonlyMap<string, SourceEntry> =>
+  node?.kind === 'map' ? node.entries : new Map();
+
+const textOf = (node: SourceNode | undefined): string => (node?.kind === 'scalar' ? String(node.value) : '');
+
+/** The words of a role that is a program. Another version of it is a program with the same options. */
+const programIn = (node: SourceNode | undefined): ProgramWords | undefined =>
+  node?.kind === 'map' && node.entries.has('program')
+    ? { ...(plainValue(node) as object), program: textOf(nodeAt(node, ['program'])) }
+    : undefined;
+
+/** The versions that a file names, in the order of their titles. They are needed before it can be decoded. */
+export function versionFilesIn(root: SourceNode): VersionFile[] {
+  const files = new Map<string, VersionFile>();
+  const faults = nodeAt(root, ['faults']);
+  for (const [index, fault] of faults?.kind === 'list' && isMemberKind('upgrade') ? faults.items.entries() : []) {
+    const path = textOf(nodeAt(fault, ['upgrade', 'to']));
+    if (!isModulePath(path)) continue;
+    for (const name of rolesSelected(nodeAt(fault, ['upgrade', 'nodes']), root)) {
+      const title = titleOf({ name, versionFile: path });
+      const first = programIn(nodeAt(root, ['roles', name]));
+      const version = first === undefined ? path : pathOfRole({ ...first, program: path });
+      files.set(title, { title, path: version, keys: ['faults', index, 'upgrade', 'to'] });
+    }
+  }
+  for (const [title, { node }] of entriesOf(nodeAt(root, ['roles']))) {
+    if (readTitle(title) === undefined) continue;
+    files.set(title, { title, path: pathOfRole(programIn(node) ?? textOf(node)), keys: ['roles', title] });
+  }
+  return [...files.keys()].sort().map((title) => files.get(title)!);
+}
+
+/** The roles whose nodes a selector can mean. */
+function rolesSelected(selector: SourceNode | undefined, root: SourceNode): string[] {
+  const counts = [...entriesOf(nodeAt(root, ['nodes']))];
+  const roles = counts.filter(([, { node }]) => plainValue(node) !== 0).map(([role]) => role);
+  const keys = entriesOf(selector);
+  if (textOf(selector) === 'all' || keys.has('region')) return roles;
+  const ids = [keys.get('id'), keys.get('ids')].flatMap((entry) => (entry ? plainValue(entry.node) : []));
+  const named = new Set(ids.map((id) => parseNodeId(String(id))?.role));
+  return roles.filter((role) => keys.has(role) || named.has(role));
+}
+
+/** A role as the scenario begins with it, and then its other versions. */
+export function versionsOf({ roles, versions }: Pick<Registry, 'roles' | 'versions'>, name: string): RoleDefinition[] {
+  return [roles.get(name) ?? [], ...(versions?.values() ?? [])].flat().filter((role) => role.name === name);
+}
+
+const ownersIn = (role: RoleDefinition) => [role, ...role.protocols];
+
+/** A version whose sections have keys of their own, except those that it shares with the first version. */
+function withOwnSections(role: RoleDefinition, first: RoleDefinition): RoleDefinition {
+  const shared = new Set(ownersIn(first).map(({ section }) => section));
+  const renamed = <Owner extends { readonly section?: SectionDefinition }>(owner: Owner): Owner => {
+    const { section } = owner;
+    if (section === undefined || shared.has(section) || readTitle(section.key) !== undefined) return owner;
+    const key = titleOf({ name: section.key, versionFile: role.versionFile });
+    return { ...owner, section: { ...section, key, configures: section.key } };
+  };
+  return { ...renamed(role), protocols: role.protocols.map(renamed) };
+}
+
+/**
+ * Adds what versions bring to a registry. A property or measure judges a whole run, so that of a later version takes
+ * the place of an earlier one of its name: only the later code can know the observations of both.
+ */
+export function withVersions(registry: Registry, given: readonly RoleDefinition[]): Registry {
+  if (given.length === 0) return registry;
+  const joined = {
+    versions: new Map<string, RoleDefinition>(),
+    protocols: new Map(registry.protocols),
+    sections: new Map(registry.sections),
+    properties: new Map(registry.properties),
+    measures: new Map(registry.measures),
+    records: new Map(registry.records),
+    tasks: new Map(registry.tasks),
+    adversaries: new Map(registry.adversaries),
+  };
+  for (const version of given) {
+    const owner = titleOf(version);
+    for (const task of version.tasks) {
+      const name = taskNameOf(owner, task.name);
+      if (registry.tasks.get(task.name) !== task) joined.tasks.set(name, ownTask({ ...task, name }));
+    }
+    const first = registry.roles.get(version.name);
+    if (first === undefined) continue;
+    const role = withOwnSections(version, first);
+    joined.versions.set(owner, role);
+    for (const adversary of role.adversaries ?? []) {
+      if (!joined.adversaries.has(adversary.name)) joined.adversaries.set(adversary.name, ownAdversary(adversary));
+    }
+    for (const protocol of role.protocols.filter((one) => registry.protocols.get(one.name) !== one)) {
+      joined.protocols.set(titleOf({ name: protocol.name, versionFile: role.versionFile }), protocol);
+    }
+    const known = new Set(ownersIn(first).flatMap((one) => [one.invariants, one.phrases, one.measures].flat()));
+    for (const { section, records = {}, invariants = [], phrases = [], measures = [] } of ownersIn(role)) {
+      if (section && !joined.sections.has(section.key)) joined.sections.set(section.key, ownSection(section));
+      for (const [kind, about] of Object.entries(records)) joined.records.set(kind, about);
+      for (const measure of measures.filter((one) => !known.has(one))) {
+        joined.measures.set(measure.name, ownMeasure(measure));
+      }
+      for (const property of [...invariants, ...phrases].filter((one) => !known.has(one))) {
+        const standing = invariants.includes(property) ? 'invariant' : 'phrase';
+        joined.properties.set(property.name, { property, standing, owner });
+      }
+    }
+  }
+  return { ...registry, ...joined };
+}
+
+/** Says which version's code judges the run, where versions mean different properties by one name. */
+export function notesOnVersions({ roles, versions, properties }: Registry): string[] {
+  if (versions === undefined) return [];
+  const owners = [...roles.values(), ...versions.values()].flatMap(ownersIn);
+  const all = owners.flatMap(({ invariants = [], phrases = [] }) => [...invariants, ...phrases]);
+  return [...properties]
+    .filter(([name, { property }]) => all.some((other) => other.name === name && other !== property))
+    .map(([name, { owner }]) => `Several versions define "${name}". That of ${owner} judges the whole run.`);
+}
+
+function takes(section: SectionDefinition | undefined, option: string): boolean {
+  if (section === undefined) return false;
+  const ast = AST.toEncoded(section.schema.ast);
+  return !AST.isObjects(ast) || ast.propertySignatures.some(({ name }) => name === option);
+}
+
+/**
+ * The file with a section for each version that has none: the options written under the plain name, as far as that
+ * version takes them. Options that only later versions take are moved.
+ */
+export function withOptionsOfVersions(root: SourceNode, { sections, versions }: Registry): SourceNode {
+  if (versions === undefined || root.kind !== 'map') return root;
+  const entries = new Map(root.entries);
+  for (const [key, entry] of root.entries) {
+    const heirs = [...sections.values()].filter((one) => readTitle(one.key)?.name === key && !entries.has(one.key));
+    const { node } = entry;
+    if (heirs.length === 0 || node.kind !== 'map') continue;
+    const keeping = (isKept: (option: string) => boolean): SourceEntry => ({
+      ...entry,
+      node: { ...node, entries: new Map([...node.entries].filter(([option]) => isKept(option))) },
+    });
+    // An option that no version takes is passed on, so that decoding reports it.
+    const isUnknown = (option: string): boolean => ![sections.get(key), ...heirs].some((one) => takes(one, option));
+    for (const heir of heirs) {
+      const inherited = keeping((option) => takes(heir, option) || isUnknown(option));
+      entries.set(heir.key, inherited);
+    }
+    const rest = keeping((option) => takes(sections.get(key), option));
+    if (entriesOf(rest.node).size === 0) entries.delete(key);
+    else entries.set(key, rest);
+  }
+  return { ...root, entries };
+}
+
+/** Why a version cannot be run, as the end of a sentence about its file. */
+export function wrongWithVersion(title: string, { roles, versions }: Registry): string | undefined {
+  const version = versions?.get(title);
+  if (version === undefined) return 'is not loaded: an upgrade needs role files, and a role of the scenario';
+  if ((version.concludes === true) === (roles.get(version.name)?.concludes === true)) return undefined;
+  return `differs in \`concludes\` from the first version of ${version.name}: give both the same`;
+}
+
+/**
+ * Role files, their other versions, and then the modules that sections name. A run's own file says under `roles` where
+ * its copy of a module lies.
+ */
+export function codeFiles(
+  written: Readonly<Record<string, string | ProgramWords>>,
+  versions: readonly (readonly [title: string, path: string])[],
+  sections: ResolvedScenario['sections'],
+  known: Registry,
+  otherModules: readonly string[],
+): ResolvedScenario['roles'] {
+  const modules = Object.entries(sections).flatMap(
+    ([key, section]) => known.sections.get(key)?.modules?.(section) ?? [],
+  );
+  const listed = Object.fromEntries(Object.entries(written).map(([name, words]) => [name, pathOfRole(words)]));
+  const ofPrograms = Object.values(written).flatMap((words) =>
+    typeof words === 'string' ? [] : (words.properties ?? []),
+  );
+  const roles = Object.entries(listed).filter(([name]) => !isModulePath(name));
+  return Object.fromEntries([
+    ...roles,
+    ...versions,
+    ...[...modules, ...otherModules, ...ofPrograms]
+      .filter(isModulePath)
+      .sort()
+      .map((path) => [path, listed[path] ?? path] as const),
+  ]);
+}

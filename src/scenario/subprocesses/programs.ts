@@ -1,0 +1,315 @@
+/**
+ * Opens the program that a section of a scenario names, and decides whether its command may be started.
+ *
+ * The program's first reply becomes one of the scenario's data files, with the digests of the program's own files. It
+ * thereby enters the run's id and reaches the section's `prepare`; and every holder of the files finds the program by
+ * `programOf`.
+ *
+ * A command in a run folder is untrusted until the user says otherwise: such a run is served by its kept answers.
+ */
+import { readFileSync, statSync } from 'node:fs';
+import { basename, dirname, relative, resolve, sep } from 'node:path';
+import { toHex } from '../../kernel/bytes.ts';
+import { limits } from '../../kernel/limits.ts';
+import { printable } from '../../kernel/plain-words.ts';
+import { headLine, programFileName, type ProgramReply, type ProgramRequest } from '../../kernel/programs.ts';
+import { allocateBlob } from '../../kernel/shared-bytes.ts';
+import { gunzipData } from '../../platform/gunzip.ts';
+import { FolderRefused } from '../../platform/refused.ts';
+import { sha256Node } from '../../platform/sha256.ts';
+import { AnswersInFolder, answersFolder, openingKey } from '../../platform/subprocesses/kept-answers.ts';
+import { isCommand } from '../../platform/subprocesses/program-environment.ts';
+import { linesOf } from '../../platform/subprocesses/program-output.ts';
+import { ProgramPool, stopIdlePrograms, type ProgramSites } from '../../platform/subprocesses/program-pool.ts';
+import { commandWords } from '../../platform/subprocesses/site-command.ts';
+import { SectionRefused, type ProgramDefinition } from '../../protocols/define.ts';
+import { digestOfFile } from '../prepare.ts';
+import type { KeyPath, Problem } from '../problems.ts';
+import type { Registry } from '../registry.ts';
+import type { ResolvedScenario } from '../resolved.ts';
+import { digestOfSites, programSitesOf, type DeployedAs } from './program-sites.ts';
+
+type Files = ReadonlyMap<string, Uint8Array>;
+type NamedProgram = ProgramDefinition & { readonly section: string };
+
+export interface Program {
+  readonly definition: ProgramDefinition;
+  /** Its processes, or why none may be started, as a sentence. */
+  readonly pool: ProgramPool | string;
+  /** Of the command, the program's files and its first reply; empty where no answer is kept. */
+  readonly digest: string;
+  readonly opening?: { readonly reply: ProgramReply; readonly output: string };
+  /** The answers of the stored run that is repeated. */
+  readonly stored?: AnswersInFolder;
+  /** Whether that run may come from someone else. */
+  readonly isForeign?: boolean;
+}
+
+export interface OpenOptions extends DeployedAs {
+  /**
+   * The user asked for a new run of this very file: the command is started even from a run folder, and no answer is
+   * read.
+   */
+  readonly fresh?: boolean;
+  readonly signal?: AbortSignal;
+}
+
+/** A program gave no first reply. */
+class StartFailed extends Error {
+  static override readonly name = 'StartFailed';
+  override readonly name = 'StartFailed';
+  readonly output: readonly string[];
+
+  constructor(message: string, output: readonly string[]) {
+    super(message);
+    this.output = output;
+  }
+}
+
+export const trustVariable = 'ORRERY_TRUST_RUN';
+const opened = new WeakMap<Uint8Array, Program>();
+
+/** Whether a file is the scenario of a run folder. */
+export const isStoredScenario = (file: string): boolean => basename(file) === 'scenario.resolved.yaml';
+
+/** The program that a scenario names. It has one at most. */
+export function namedProgram({ sections }: ResolvedScenario, registry: Registry): NamedProgram | undefined {
+  for (const [section, words] of Object.entries(sections)) {
+    const definition = registry.sections.get(section)?.program?.(words);
+    if (definition !== undefined) return { ...definition, section };
+  }
+  return undefined;
+}
+
+/** The program that was opened when these data files were read. */
+export function programOf(files: Files): Program | undefined {
+  const bytes = files.get(programFileName);
+  return bytes === undefined ? undefined : opened.get(bytes);
+}
+
+/** The processes of a repeatable program that may be started; undefined for any other. */
+export function repeatablePoolOf(files: Files): ProgramPool | undefined {
+  const { definition, pool } = programOf(files) ?? {};
+  return definition?.isRepeatable === true && typeof pool === 'object' ? pool : undefined;
+}
+
+/** Warnings about the first reply of the program that was opened with these files. */
+export function warningsOfProgram(files: Files): readonly string[] {
+  const program = programOf(files);
+  const advice = program?.opening && program.definition.advise?.(program.opening.reply.head);
+  return (advice ?? []).map((sentence) => printable(`warning: ${sentence}`));
+}
+
+/** Why variants of a stored run cannot be made: they need answers that its folder does not have. */
+export function refusalOfVariants(files: Files): string | undefined {
+  const program = programOf(files);
+  return typeof program?.pool === 'string'
+    ? `variants of this run need its ${program.definition.key}. ${program.pool}`
+    : undefined;
+}
+
+/** What the first reply of a scenario's program depends on, for callers that read equal data files once. */
+export function programKey(scenario: ResolvedScenario, registry: Registry): string {
+  const named = namedProgram(scenario, registry);
+  return named === undefined
+    ? ''
+    : JSON.stringify([scenario.programFolder, named.sites && countsOf(scenario), scenario.sections[named.section]]);
+}
+
+const countsOf = ({ nodes }: ResolvedScenario): Record<string, number> =>
+  Object.fromEntries(Object.entries(nodes).map(([role, indices]) => [role, indices.length]));
+
+const folderOf = ({ programFolder = '.' }: ResolvedScenario, file: string): string =>
+  resolve(dirname(file), programFolder);
+
+/**
+ * The SHA-256 of each file of the program that was opened with these data files, by its path from the program's folder.
+ */
+export function programFilesOf(files: Files): Record<string, string> {
+  const digests = Object.entries(programOf(files)?.opening?.reply.head['files'] ?? {});
+  return Object.fromEntries(digests.map(([path, digest]) => [path, String(digest)]));
+}
+
+/** Whether one of those files is here, with other content. */
+export function hasProgramChanged(
+  scenario: ResolvedScenario,
+  file: string,
+  before: Readonly<Record<string, string>>,
+): boolean {
+  const now = digestsOf(Object.keys(before), folderOf(scenario, file));
+  return Object.entries(now).some(([path, digest]) => before[path] !== digest);
+}
+
+/** The program for a deployed node or a process of a live run, where it was opened elsewhere. */
+export function programOfNodes(
+  scenario: ResolvedScenario,
+  registry: Registry,
+  file: string,
+  deployed: DeployedAs = {},
+): Program | undefined {
+  const definition = namedProgram(scenario, registry);
+  if (definition === undefined) return undefined;
+  const folder = folderOf(scenario, file);
+  // The folder of simulated sites is the coordinator's choice, so a deployed node starts no program there.
+  const hasNoSite = deployed.node !== undefined && deployed.site === undefined;
+  const sites = hasNoSite ? undefined : programSitesOf(definition, scenario, folder, deployed);
+  return { definition, digest: '', pool: new ProgramPool({ ...definition, folder, sites, isLive: true }) };
+}
+
+/** Adds the first reply of the scenario's program to `files`, or says what is wrong. */
+export async function openProgram(
+  scenario: ResolvedScenario,
+  registry: Registry,
+  file: string,
+  files: Map<string, Uint8Array>,
+  { fresh = false, signal, ...deployed }: OpenOptions,
+): Promise<({ readonly path: KeyPath } & Pick<Problem, 'message' | 'output'>) | undefined> {
+  const definition = namedProgram(scenario, registry);
+  if (definition === undefined) return undefined;
+  const folder = folderOf(scenario, file);
+  try {
+    const isStored = !fresh && isStoredScenario(file);
+    const findSites = (): ProgramSites | undefined => programSitesOf(definition, scenario, folder, deployed);
+    const parts = isStored
+      ? await fromRunFolder(definition, folder, file, findSites)
+      : await started(
+          { ...definition, isLive: deployed.node !== undefined },
+          folder,
+          definition.opening({ files, gunzip: gunzipData, counts: countsOf(scenario) }),
+          findSites(),
+          signal,
+        );
+    const { head, body } = parts.opening.reply;
+    const line = headLine(head);
+    const bytes = allocateBlob(line.length + body.length);
+    bytes.set(line);
+    bytes.set(body, line.length);
+    // The first weights stay in memory once.
+    const opening = { ...parts.opening, reply: { head, body: bytes.subarray(line.length) } };
+    opened.set(bytes, { ...parts, opening, definition, digest: digestOfFile(bytes, sha256Node) });
+    files.set(programFileName, bytes);
+    return undefined;
+  } catch (error) {
+    if (error instanceof StartFailed) {
+      return { path: [definition.section, definition.key], message: error.message, output: error.output };
+    }
+    if (!(error instanceof SectionRefused || error instanceof FolderRefused)) throw error;
+    return {
+      path: [definition.section, ...(error instanceof SectionRefused ? error.path : [definition.key])],
+      message: error.message,
+    };
+  }
+}
+
+type Parts = Pick<Program, 'pool' | 'stored' | 'isForeign'> & Required<Pick<Program, 'opening'>>;
+
+const noReply: ProgramReply = { head: {}, body: new Uint8Array(0) };
+
+async function started(
+  definition: ProgramDefinition & { readonly isLive: boolean },
+  folder: string,
+  request: ProgramRequest | undefined,
+  sites: ProgramSites | undefined,
+  signal?: AbortSignal,
+): Promise<Parts> {
+  const { key, command, timeoutMs } = definition;
+  const pool = new ProgramPool({ ...definition, folder, sites });
+  if (pool.python !== undefined && !isCommand(pool.python)) {
+    const remedy = "install Python, activate the project's environment, or name its Python in ORRERY_PYTHON";
+    throw new StartFailed(`there is no Python "${pool.python}": ${remedy}`, []);
+  }
+
+  const ofSites = sites && { sites: digestOfSites(sites) };
+  let output = '';
+  const answer =
+    request === undefined
+      ? noReply
+      : await pool.call(() => request, {
+          timeoutMs,
+          signal,
+          log: (text) => (output = (output + text).slice(-65_536)),
+        });
+  if ('fault' in answer) {
+    await stopIdlePrograms();
+    const lines = linesOf(output).slice(-12);
+    const isSilent = answer.fault.startsWith('ended with code 0') && definition.pythonProject === undefined;
+    const advice = isSilent
+      ? `. A ${key} must keep running and answer requests: docs/learning/trainers.md shows how`
+      : '';
+    const title = pool.python === undefined ? `"${command}"` : `Python (${pool.python})`;
+    throw new StartFailed(`${title} ${answer.fault}${advice}`, lines.length > 1 ? lines : []);
+  }
+
+  const refusal = definition.refuse?.(answer.head);
+  if (refusal !== undefined) {
+    await stopIdlePrograms();
+    throw new StartFailed(printable(refusal.message), linesOf(refusal.lines.join('\n')).slice(-24));
+  }
+
+  const { files: named } = answer.head;
+  const words = Array.from(command.matchAll(commandWords), (match) => match[1] ?? match[2] ?? match[3]!);
+  // Files behind a redirection are written, not read.
+  const read = words.filter((word) => !command.includes(`>${word}`) && !command.includes(`> ${word}`));
+  const digests = digestsOf(
+    [...read, ...(Array.isArray(named) ? named.filter((name) => typeof name === 'string') : [])],
+    folder,
+  );
+  const head = { ...answer.head, command, files: digests, ...ofSites };
+  return { pool, opening: { reply: { head, body: answer.body }, output } };
+}
+
+async function fromRunFolder(
+  definition: ProgramDefinition,
+  folder: string,
+  file: string,
+  findSites: () => ProgramSites | undefined,
+): Promise<Parts> {
+  const { key, command } = definition;
+  const stored = new AnswersInFolder(dirname(file));
+  const reply = stored.get(openingKey);
+  if (reply === undefined || 'fault' in reply) {
+    throw new SectionRefused(
+      `${answersFolder}/${openingKey} is missing in the run folder, so the run cannot be repeated`,
+      [key],
+    );
+  }
+  const isOwn = definition.isRepeatable === true && (await import('./own-runs.ts')).isOwnRun(file, folder);
+  const parts = { stored, opening: { reply, output: '' }, isForeign: !isOwn };
+  if (process.env[trustVariable] !== '1' && !isOwn) {
+    const allowed = printable(`${trustVariable}=1 allows "${command}" in ${folder}`);
+    return { ...parts, pool: `The command of a run folder is not started without permission: ${allowed}` };
+  }
+  const before = Object.entries(reply.head['files'] ?? {});
+  const now = digestsOf(
+    before.map(([name]) => name),
+    folder,
+  );
+  const changed = before.find(([name, digest]) => now[name] !== digest)?.[0];
+  if (changed === undefined) return { ...parts, pool: new ProgramPool({ ...definition, folder, sites: findSites() }) };
+  return {
+    ...parts,
+    pool: printable(`${resolve(folder, changed)} has changed or gone since the run, so the ${key} is not started`),
+  };
+}
+
+/**
+ * SHA-256 by path, of the names that are files. Interpreters differ between machines: absolute and hidden paths are
+ * left out.
+ */
+function digestsOf(names: readonly string[], folder: string): Record<string, string> {
+  const paths = names.slice(0, limits.storedRoleFilesMax).flatMap((name) => {
+    const path = relative(folder, resolve(folder, name)).split(sep).join('/');
+    return /(?:^|\/)\.[^.]/u.test(path) || (name.startsWith('/') && path.startsWith('..')) ? [] : [path];
+  });
+  return Object.fromEntries(
+    paths.toSorted().flatMap((path) => {
+      try {
+        const stats = statSync(resolve(folder, path));
+        const isRead = stats.isFile() && stats.size <= limits.blobBytesMax;
+        return isRead ? [[path, toHex(sha256Node(readFileSync(resolve(folder, path))))]] : [];
+      } catch {
+        return []; // Most words of a command are no files.
+      }
+    }),
+  );
+}

@@ -1,0 +1,47 @@
+/** The published packages that long tests run as programs. The root's `npm ci` leaves them out. */
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { repositoryRoot } from '../../tidy/sources.ts';
+
+export const packagesFolder = join(repositoryRoot, 'test', 'programs', 'packages');
+const installed = join(packagesFolder, 'node_modules');
+
+/** The packages of a lock file, with their digests. */
+function contentsOf(lockFile: string): string {
+  const { packages } = JSON.parse(readFileSync(lockFile, 'utf8')) as {
+    packages: Record<string, { integrity?: string }>;
+  };
+  const lines = Object.entries(packages).map(([path, { integrity }]) => path && `${path} ${integrity}`);
+  return lines.filter(Boolean).sort().join('\n');
+}
+
+/** npm lists what it has installed in a lock file of its own. */
+function isInstalled(): boolean {
+  const list = join(installed, '.package-lock.json');
+  return existsSync(list) && contentsOf(list) === contentsOf(join(packagesFolder, 'package-lock.json'));
+}
+
+/** Installs them unless they are there. Two test files may do so at once, so each installs into a draft. */
+export function installPackages(): void {
+  if (isInstalled()) return;
+  const drafts = join(repositoryRoot, 'node_modules', '.cache');
+  mkdirSync(drafts, { recursive: true });
+  const draft = mkdtempSync(join(drafts, 'packages-'));
+  try {
+    for (const name of ['.npmrc', 'package.json', 'package-lock.json']) {
+      copyFileSync(join(packagesFolder, name), join(draft, name));
+    }
+    execFileSync('npm', ['ci', '--ignore-scripts', '--prefer-offline', '--prefix', draft], {
+      cwd: draft,
+      stdio: 'pipe',
+    });
+    if (isInstalled()) return;
+    if (existsSync(installed)) renameSync(installed, join(draft, 'outdated'));
+    renameSync(join(draft, 'node_modules'), installed);
+  } catch (error) {
+    if (!isInstalled()) throw error;
+  } finally {
+    rmSync(draft, { recursive: true, force: true });
+  }
+}
