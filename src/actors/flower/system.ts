@@ -7,21 +7,22 @@ import { flowerOutline } from './outline.ts';
 import { superlink } from './superlink.ts';
 import { supernode } from './supernode.ts';
 
+/** The files that may tell the number of nodes. The host imports apps from the project's folder, or else from src. */
 function listFiles(project: string): string[] {
   const { serverFile } = readProjectFile(project);
-  return serverFile === undefined ? [] : ['README.md', serverFile];
+  return serverFile === undefined ? [] : ['README.md', serverFile, `src/${serverFile}`];
 }
 
 function readProject(
   project: string,
-  [readme = '', server = '']: readonly string[],
+  [readme = '', serverInRoot = '', serverInSrc = '']: readonly string[],
 ): ReturnType<ProjectDefaults['read']> {
   const { nodes } = projectDefaults;
   const { name, supernodes } = readProjectFile(project);
   if (supernodes !== undefined) return { name, nodes: { ...nodes, supernode: supernodes } };
 
   // Current releases of Flower keep the number in the user's own configuration.
-  const count = assumeNodeCount({ project, readme, server }, nodes.supernode);
+  const count = assumeNodeCount({ project, readme, server: serverInRoot || serverInSrc }, nodes.supernode);
   return { name, nodes: { ...nodes, supernode: count }, assumedRole: supernode.name };
 }
 

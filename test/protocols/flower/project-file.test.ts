@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { flower } from '../../../src/actors/flower/system.ts';
 import { assumeNodeCount, readProjectFile } from '../../../src/protocols/flower/project-file.ts';
 
 const table = '[tool.flwr.federations';
@@ -52,4 +53,11 @@ test.each([
   ['num-supernodes=3', 'FedAvg(min_fit_clients=5)', 5],
 ])('the README %j with %j gives %i nodes', (readme, server, count) => {
   expect(assumeNodeCount({ project: '', server, readme }, 4)).toBe(count);
+});
+
+test.each(['wards/server.py', 'src/wards/server.py'])('the minimum of a ServerApp in %s counts', (file) => {
+  const project = '[tool.flwr.app.components]\nserverapp = "wards.server:app"';
+  const defaults = flower.projectDefaults!;
+  const texts = defaults.listFiles(project).map((path) => (path === file ? 'FedAvg(min_fit_clients=7)' : ''));
+  expect(defaults.read(project, texts).nodes).toMatchObject({ supernode: 7 });
 });

@@ -24,7 +24,8 @@ def load_hub_data_once(workspace: Workspace) -> None:
     def load(original: Callable, path: str, name: "str | None" = None, *rest, **named) -> object:
         if named.get("cache_dir"):
             named["cache_dir"] = workspace.share(os.path.expanduser(named["cache_dir"]))
-        if rest or os.path.exists(path) or any(named.get(option) for option in _UNSHARED_OPTIONS):
+        is_local = os.path.exists(path) or str(path).startswith((".", os.sep))
+        if rest or is_local or any(named.get(option) for option in _UNSHARED_OPTIONS):
             return original(path, name, *rest, **named)
 
         key = repr((path, name, sorted(named.items())))

@@ -116,6 +116,9 @@ class Apps(InProject):
     def test_local_data_is_loaded_each_time(self):
         self.assertEqual(self.result("load_local_data"), [True, True])
 
+    def test_missing_local_data_is_a_finding(self):
+        self.assertEqual(self.run_case("load_lost_folder").end["exception"]["type"], "FileNotFoundError")
+
     def test_a_failed_download_is_no_finding_and_can_be_caught(self):
         for name, text in (("load_absent", "return load_dataset"), ("fetch_absent", "absent:rows")):
             for case in ((name,), ("ask", name)):

@@ -279,6 +279,10 @@ def load_local_data(_):
     return [load(**named) != load(**named) for named in ({"path": "linked"}, {"path": "csv", "data_files": "a.csv"})]
 
 
+def load_lost_folder(_):
+    load("./lost")
+
+
 def load_absent(_):
     load("hub/absent")
 

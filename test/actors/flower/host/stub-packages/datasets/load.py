@@ -14,6 +14,8 @@ def load_dataset(path, name=None, data_files=None, cache_dir=None):
         time.sleep(0.01)
     if path == "hub/absent":
         raise ConnectionError(f"load {loads[path]} failed")
+    if path.endswith("/lost"):
+        raise FileNotFoundError(path)
     if cache_dir:
         os.makedirs(cache_dir)
     return [f"load {loads[path]}"]
