@@ -11,7 +11,7 @@ export interface Progress {
 
 const harmlessCodes = new Set<number>([codes.ok, codes.done, codes.busy, codes.locked]);
 
-/** It owns the connection to its target. */
+/** A backup in progress. It closes the connection to its target when it ends. */
 export class Backup {
   isDone = false;
   readonly #source: Connection;

@@ -42,8 +42,8 @@ export class Defaults {
   readonly #handle: Pointer;
   readonly #build: Build;
   /** The schemas whose pages and cache have their sizes, and those whose `synchronous` the program has set. */
-  readonly #sized = new Set<string>();
-  readonly #chosen = new Set<string>();
+  readonly #sizedSchemas = new Set<string>();
+  readonly #schemasWithOwnSync = new Set<string>();
   #seenModeChanges = -1;
 
   constructor(engine: Engine, handle: Pointer, build: Build) {
@@ -53,16 +53,16 @@ export class Defaults {
   }
 
   notePragma({ schema, name, value }: Pragma): void {
-    if (name === 'synchronous' && value !== undefined) this.#chosen.add(schema);
+    if (name === 'synchronous' && value !== undefined) this.#schemasWithOwnSync.add(schema);
   }
 
-  /** A database that is locked or damaged is tried again before the next statement. */
+  /** Sets the defaults if a mode may have changed. A locked or damaged database is tried again at the next call. */
   apply(): void {
     const { wasm, vfs, modeChanges } = this.#engine;
     if (this.#seenModeChanges === modeChanges || wasm.call('sqlite3_get_autocommit', this.#handle) === 0) return;
 
     const schemas = this.#listSchemas();
-    for (const known of [this.#sized, this.#chosen]) {
+    for (const known of [this.#sizedSchemas, this.#schemasWithOwnSync]) {
       for (const schema of known) if (!schemas.includes(schema)) known.delete(schema);
     }
 
@@ -84,14 +84,14 @@ export class Defaults {
 
   #applyTo(schema: string): boolean {
     const { cacheKibibytes, walSynchronous } = this.#build;
-    if (!this.#sized.has(schema)) {
+    if (!this.#sizedSchemas.has(schema)) {
       this.#runPragma(schema, 'page_size = 4096');
       // Without this, a VACUUM would give that size to an existing database too.
       this.#runPragma(schema, 'page_size = 0');
       if (this.#runPragma(schema, `cache_size = -${cacheKibibytes}`) === undefined) return false;
-      this.#sized.add(schema);
+      this.#sizedSchemas.add(schema);
     }
-    if (walSynchronous === 'FULL' || this.#chosen.has(schema)) return true;
+    if (walSynchronous === 'FULL' || this.#schemasWithOwnSync.has(schema)) return true;
 
     // A read notices that another connection has changed the journal mode.
     if (this.#runPragma(schema, 'schema_version') === undefined) return false;

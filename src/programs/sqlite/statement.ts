@@ -28,7 +28,7 @@ export class Statement {
   readonly #bound = new Map<number, SqlValue>();
   /** NULL while the statement is not compiled. */
   #handle: Pointer;
-  #names: string[] | undefined;
+  #columnNames: string[] | undefined;
 
   constructor(connection: Connection, handle: Pointer, sql: string) {
     this.connection = connection;
@@ -42,6 +42,7 @@ export class Statement {
     this.#register();
   }
 
+  /** Counts this statement among the compiled ones, and frees the oldest that are too many. */
   #register(): void {
     const { statements } = this.connection;
     for (const old of statements) {
@@ -113,8 +114,8 @@ export class Statement {
 
   /** Sets the values of a row of the latest execution on `target`, by the names of their columns. */
   nameValues(target: object, values: readonly unknown[]): object {
-    this.#names ??= this.#mapColumns((index) => this.#wasm.readText(this.call('sqlite3_column_name', index))!);
-    for (const [index, name] of this.#names.entries()) Reflect.set(target, name, values[index]);
+    this.#columnNames ??= this.#mapColumns((index) => this.#wasm.readText(this.call('sqlite3_column_name', index))!);
+    for (const [index, name] of this.#columnNames.entries()) Reflect.set(target, name, values[index]);
     return target;
   }
 
@@ -170,7 +171,7 @@ export class Statement {
     const { connection } = this;
     connection.defaults.apply();
     // The schema may have changed.
-    this.#names = undefined;
+    this.#columnNames = undefined;
 
     const totalBefore = connection.call('sqlite3_total_changes');
     const report = sqliteTap.ran?.({ sql: this.sql, parameters: this.#describeParameters() });
