@@ -5,6 +5,8 @@ import type { Value, ValueMap } from './codec.ts';
 export const logKind = 'program-log';
 /** The observation of a wait that only the simulation has caused. */
 export const limitedKind = 'program-limited';
+/** The property that forbids the crashes which a restart policy tolerates. */
+export const noCrashName = 'no program crashes';
 
 const shapeWordsMax = 6;
 const shapeLettersMax = 512;

@@ -1,7 +1,7 @@
 /** What the machines of programs send each other, and what they observe by themselves. */
 import * as Schema from 'effect/Schema';
 import { lookUpKind } from '../kernel/program-chart.ts';
-import { limitedKind, logKind } from '../kernel/program-lines.ts';
+import { limitedKind, logKind, noCrashName } from '../kernel/program-lines.ts';
 import { factOf, satisfied, violated, type Property } from '../kernel/properties.ts';
 import { interruptedKind } from '../kernel/saves.ts';
 import type { StepCommand } from '../kernel/step.ts';
@@ -45,7 +45,7 @@ export const crashKind = 'program-crashed';
 
 /** Forbids the crashes that a restart policy tolerates. */
 const noCrash: Property<null> = {
-  name: 'no program crashes',
+  name: noCrashName,
   kind: 'always',
   watches: [crashKind, 'world-run-ended'],
   start: () => null,

@@ -280,8 +280,8 @@ class RunningScenario {
       data: this.#prepared.data,
       ...(recreation === undefined ? {} : { recreation }),
     };
-    if (this.#judged.limits.length === 0) return execution;
-    return (await import('./unexplored.ts')).excuseDelays(execution, this.#judged.limits);
+    if (this.#judged.waitObservations.length === 0) return execution;
+    return (await import('./unexplored.ts')).excuseDelays(execution, this.#judged.waitObservations);
   }
 
   /** Advances until the world is done; every way to end early becomes a finding. */

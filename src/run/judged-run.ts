@@ -133,8 +133,8 @@ export class JudgedRun {
   #appliedBeforeFault: ReadonlyMap<string, number> | undefined;
   readonly #triggerFields: TriggerFields;
   readonly #unexplored: readonly string[];
-  /** The waits that only the simulation has caused and, after the first, the kills and the settling of the run. */
-  readonly limits: Observation[] = [];
+  /** For unexplored.ts: waits that only the simulation has caused, later stops of nodes, and the run's settling. */
+  readonly waitObservations: Observation[] = [];
 
   constructor(scenario: ResolvedScenario, registry: Registry, prepared: Prepared, ports: JudgedRunPorts) {
     const { recorder, sha256, blobs } = ports;
@@ -210,7 +210,7 @@ export class JudgedRun {
       return;
     }
 
-    this.#followLimits(observation);
+    this.#followWaits(observation);
     this.#kinds.observe(observation);
     this.#triggerFields.observe(observation);
     this.#calls?.observe(observation);
@@ -227,11 +227,12 @@ export class JudgedRun {
     if (this.#checkpoints?.observe(observation) === true) this.#writeCheckpoint(true);
   }
 
-  #followLimits(observation: Observation): void {
+  #followWaits(observation: Observation): void {
     const { kind, node } = observation;
-    const isLimit = kind === limitedKind && this.#programs.has(node);
-    const endsLimits = this.limits.length > 0 && (kind === 'world-killed' || kind === 'world-settled');
-    if (isLimit || endsLimits) this.limits.push(observation);
+    const isWait = kind === limitedKind && this.#programs.has(node);
+    const bearsOnWaits =
+      this.waitObservations.length > 0 && ['world-killed', 'world-left', 'world-settled'].includes(kind);
+    if (isWait || bearsOnWaits) this.waitObservations.push(observation);
   }
 
   #writeCheckpoint(stays: boolean): void {

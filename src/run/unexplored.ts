@@ -1,6 +1,6 @@
 /** Keeps waits that only the simulation has caused apart from the failures of the system under test. */
 import type { Finding } from '../judge/verdict.ts';
-import { limitedKind } from '../kernel/program-lines.ts';
+import { limitedKind, noCrashName } from '../kernel/program-lines.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FinishedRun } from './judged-run.ts';
@@ -12,7 +12,7 @@ const unexplored = 'a stall or crash while a query waited for the transaction of
 /** A crash this long after a wait may still be due to it. */
 const aftermathUs = 2_000_000;
 
-/** Each wait lasts until the next observation of its node: the end of the wait, or a kill. */
+/** Each wait lasts until the next observation of its node: the end of the wait, or the node's stop. */
 function listWaits(observations: readonly Observation[]): { start: Observation; endUs: Micros }[] {
   return observations.flatMap((start, index) => {
     if (start.kind !== limitedKind || start.data['isWaiting'] !== true) return [];
@@ -22,8 +22,8 @@ function listWaits(observations: readonly Observation[]): { start: Observation; 
 }
 
 /**
- * Makes a run vacuous if such a wait may explain its stall, crash or missed call. A broken `always` remains a failure,
- * since a real server may be slow too. `observations` are the `limits` of the `JudgedRun`.
+ * Makes a run vacuous if such a wait may explain its stall, crash or missed call. Wrong results remain failures,
+ * since a real server may be slow too. `observations` are the `waitObservations` of the `JudgedRun`.
  */
 export function excuseDelays<Run extends Judged>(run: Run, observations: readonly Observation[]): Run {
   const { summary, evidence } = run;
@@ -33,9 +33,11 @@ export function excuseDelays<Run extends Judged>(run: Run, observations: readonl
 
   const findExcuse = ({ class: verdict, property: name, at }: Finding): Observation | undefined => {
     const isLate = verdict === 'stalled' || (verdict === 'fail' && (kinds.get(name) ?? 'always') !== 'always');
-    if (!isLate && verdict !== 'crash') return undefined;
+    const isCrash = verdict === 'crash' || (verdict === 'fail' && name === noCrashName);
+    if (!isLate && !isCrash) return undefined;
+
     // A system has to recover from waits that ended before it settled.
-    const sinceUs = verdict === 'crash' ? at - aftermathUs : name.endsWith('recovers') ? settledUs : 0;
+    const sinceUs = isCrash ? at - aftermathUs : name.endsWith('recovers') ? settledUs : 0;
     return waits.find(({ start, endUs }) => start.at <= at && endUs >= sinceUs)?.start;
   };
   const excused = [...run.findings, ...summary.findings].filter(findExcuse);

@@ -1,4 +1,5 @@
 /** Shares one backend among sessions, a transaction at a time, so that none sees the state of another. */
+import { assert } from '../../kernel/assert.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { Backend } from './backend.ts';
 import type { ChangeFile } from './change-file.ts';
@@ -30,6 +31,14 @@ const effectPattern = /\b(?:pg_\w*advisory\w*|pg_notify|pg_sleep\w*|pg_backend_p
 const sessionObjects = `select 1 from pg_catalog.pg_class where relnamespace = pg_catalog.pg_my_temp_schema()
   union all select 1 from pg_catalog.pg_cursors where is_holdable`;
 const sessionObjectPattern = /\b(?:temp(?:orary)?\s+(?:table|view|sequence)|into\s+temp(?:orary)?|with\s+hold)\b/iu;
+/** Unlogged tables, which recovery empties, and the user's functions that may do what a read must not. */
+const obstaclesToCopies = `select 1 from pg_catalog.pg_class where relpersistence = 'u'
+  union all select 1 from pg_catalog.pg_proc where oid >= 16384 and prorettype <> 'trigger'::regtype
+  and prosrc ~* 'advisory|notify|pg_sleep|set_config'`;
+/** Statements whose locks keep reads waiting in real PostgreSQL too. */
+const tableLockPattern = /^(?:lock|truncate|alter|drop)\b/iu;
+/** The SQLSTATE of a write in a read-only transaction. */
+const readOnlyCode = '25006';
 
 const executes = (message: Buffer): boolean => typeOf(message) === request.query || typeOf(message) === request.bind;
 
@@ -41,6 +50,7 @@ function listStatements(session: Session, batch: readonly Buffer[]): string[] {
   return messages.flatMap((message) => splitStatements(session.sqlOf(message)).map(({ text }) => text));
 }
 
+/** One start of PostgreSQL, with the state of its sessions. */
 export class Database {
   readonly backend: Backend;
   /** The session whose transaction is open. No other may run a batch. */
@@ -56,7 +66,9 @@ export class Database {
   readonly #beginnings = new WeakMap<Session, Buffer[]>();
   /** The session whose state the backend has. */
   #entered: Session | undefined;
+  /** The running attempt, or else the latest. */
   #attempt: Attempt | undefined;
+  /** What the open transaction has run so far. */
   #transaction: { statements: string[]; messages: Buffer[] } = { statements: [], messages: [] };
   /** The session that has temporary tables or held cursors. */
   #objectOwner: Session | undefined;
@@ -73,12 +85,12 @@ export class Database {
     this.#startCopy = () => new Backend(world, image, file.saved);
     this.backend = new Backend(world, image, file.saved, file);
     replaceFunctions(this.backend, this.#sessions, () => this.#attempt!);
-    for (const { text } of splitStatements(sql)) if (/^(?:create|alter)\b/iu.test(text)) this.#notice(text);
+    for (const { text } of splitStatements(sql)) if (/^(?:create|alter)\b/iu.test(text)) this.#scanForSideEffects(text);
     file.save();
   }
 
-  /** Learns from SQL what may have to be kept apart. `parameters` may hold the name for `set_config`. */
-  #notice(text: string, parameters: readonly Buffer[] = []): void {
+  /** Notes the lazy commits, functions and custom settings in SQL. `parameters` may hold the name for `set_config`. */
+  #scanForSideEffects(text: string, parameters: readonly Buffer[] = []): void {
     this.mayCommitLazily ||= /synchronous_commit/iu.test(text);
     this.#hasHiddenEffects ||= /^create\b/iu.test(text) && effectPattern.test(text);
 
@@ -87,7 +99,8 @@ export class Database {
     for (const name of [...written, ...(bound ?? [])]) this.#customNames.add(name.toLowerCase());
   }
 
-  #refuseShared(session: Session, statements: readonly string[]): void {
+  /** Refuses what one backend cannot keep apart for several sessions. */
+  #refuseSharedState(session: Session, statements: readonly string[]): void {
     const isOwnName = !['', 'postgres', 'template1'].includes(session.database);
     if (isOwnName) this.#name ??= session.database;
     if (isOwnName && this.#name !== session.database) {
@@ -103,14 +116,16 @@ export class Database {
 
   /** Runs a batch of the holder, or of any session if there is none. A commit is saved before this returns. */
   run(session: Session, batch: readonly Buffer[], waitedUs: Micros): Outcome {
+    assert((this.holder ?? session) === session, 'a batch runs inside the transaction of another session');
     const { backend } = this;
     const statements = listStatements(session, batch);
-    this.#refuseShared(session, statements);
-    for (const text of statements) this.#notice(text, batch);
+    this.#refuseSharedState(session, statements);
+    for (const text of statements) this.#scanForSideEffects(text, batch);
 
     const attempt: Attempt = { session, waitedUs, sleepUs: 0 };
     this.#attempt = attempt;
-    const refusal = this.holder === undefined ? this.#begin(session) : undefined;
+    session.awaitedLock = undefined;
+    const refusal = this.holder === undefined ? this.#beginTransaction(session) : undefined;
     if (refusal !== undefined) return { replies: [], sleepUs: 0, refusal };
 
     const before = { statements: new Map(session.statements), locks: [...session.locks] };
@@ -128,13 +143,15 @@ export class Database {
       this.#transaction.messages = this.#transaction.messages.concat(batch);
     }
     this.holder = session;
-    if (isIdleAfter(isPreparation ? backend.send(sync) : replies)) this.#end(session, !replies.some(isError));
+    const isIdle = isIdleAfter(isPreparation ? backend.send(sync) : replies);
+    if (isIdle) this.#endTransaction(session, !replies.some(isError));
 
     this.#file.save();
     return { replies: replies.map((one) => (isError(one) ? (attempt.error ?? one) : one)), sleepUs: attempt.sleepUs };
   }
 
-  #begin(session: Session): Buffer | undefined {
+  /** Gives the backend to a session, and repeats what `#suspend` has rolled back. Returns a refused setting's error. */
+  #beginTransaction(session: Session): Buffer | undefined {
     const refusal = this.#entered === session ? undefined : session.enter(this.backend);
     this.#sessions.add(session);
     this.#entered = session;
@@ -150,7 +167,8 @@ export class Database {
     return refusal;
   }
 
-  #end(session: Session, isCommitted: boolean): void {
+  /** Frees the backend, and stores what the transaction has changed of its session. */
+  #endTransaction(session: Session, isCommitted: boolean): void {
     const { backend } = this;
     const hasRun = (pattern: RegExp): boolean => this.#transaction.statements.some((text) => pattern.test(text));
     this.holder = undefined;
@@ -196,23 +214,23 @@ export class Database {
     if (!listStatements(session, batch).every(isRead) || this.#beginnings.has(session) || this.mayCommitLazily) {
       return undefined;
     }
+    // A cursor needs its backend for further batches.
     if (batch.some(executes) && typeOf(batch.at(-1)!) === request.flush) return undefined;
-    if (this.#transaction.statements.some((text) => /^(?:lock|truncate|alter|drop)\b/iu.test(text))) return undefined;
+    if (this.#transaction.statements.some((text) => tableLockPattern.test(text))) return undefined;
 
     const changes = this.#file.saved.length;
     if (this.#copy?.changes !== changes) this.#copy = { backend: this.#startCopy(), changes };
     const { backend } = this.#copy;
-    // Recovery empties unlogged tables, and the body of a function may do what a read must not.
-    const obstacles = backend.select(`select 1 from pg_catalog.pg_class where relpersistence = 'u'
-      union all select 1 from pg_catalog.pg_proc where oid >= 16384 and prorettype <> 'trigger'::regtype
-      and prosrc ~* 'advisory|notify|pg_sleep|set_config'`);
+    const obstacles = backend.select(obstaclesToCopies);
     if (obstacles.length > 0 || this.#objectOwner === session || session.enter(backend) !== undefined) return undefined;
 
     backend.run('set default_transaction_read_only = on');
     const statements = new Map(session.statements);
     const replies = batch.flatMap((message) => session.send(backend, message));
     backend.send(sync);
-    const isWrite = (one: Buffer): boolean => isError(one) && readErrorField(one, 'C') === '25006';
+
+    // After an error before Sync, further messages have to be skipped, which only the first backend can do.
+    const isWrite = (one: Buffer): boolean => isError(one) && readErrorField(one, 'C') === readOnlyCode;
     if (!replies.some(isIdleAfter(replies) ? isWrite : isError)) return replies;
     session.statements = statements;
     return undefined;

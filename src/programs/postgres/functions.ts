@@ -1,7 +1,7 @@
 /** Replacements for the built-in functions that concern other sessions, or that wait. */
 import type { Micros } from '../../kernel/time.ts';
 import type { Arguments, Backend } from './backend.ts';
-import type { Session } from './session.ts';
+import type { Lock, Session } from './session.ts';
 import { encodeError } from './wire.ts';
 
 /** One attempt to run a batch. The functions note here what the server has to do about it. */
@@ -17,12 +17,11 @@ export interface Attempt {
   error?: Buffer;
 }
 
+/** The batch runs again when its lock is free, or when it has waited for `timeoutUs`. */
 export interface LockWait {
   readonly timeoutUs: Micros;
   isFree(): boolean;
 }
-
-type Lock = Session['locks'][number];
 
 /** The OIDs of pg_proc.dat, for: a bigint, a bigint shared, two integers, and two integers shared. */
 const lockOids = {
@@ -33,31 +32,55 @@ const lockOids = {
   tryTransactionLock: [3091, 3092, 3095, 3096],
 };
 const oids = { unlockAll: 2892, backendPid: 2026, sleep: 2626 };
-const timeoutCodes = { lock: '55P03', statement: '57014' };
+
+/** The errors of `lock_timeout` and its like. */
+const timeoutErrors = {
+  lock: { code: '55P03', text: 'canceling statement due to lock timeout' },
+  statement: { code: '57014', text: 'canceling statement due to statement timeout' },
+  deadlock: { code: '40P01', text: 'deadlock detected' },
+};
+type Timeout = keyof typeof timeoutErrors;
 
 function readLock({ int32, int64 }: Arguments, variant: number): Lock {
   return { key: variant < 2 ? String(int64(0)) : `${int32(0)} ${int32(1)}`, isShared: variant % 2 === 1 };
 }
 
+/** The sessions whose locks keep `asker` from taking one. */
+function listBlockers(sessions: ReadonlySet<Session>, asker: Session, lock: Lock): Session[] {
+  const conflicts = ({ key, isShared }: Lock): boolean => key === lock.key && !(isShared && lock.isShared);
+  return [...sessions].filter((other) => other !== asker && other.locks.some(conflicts));
+}
+
+/** Whether `asker`, by waiting for a lock, would wait for itself. */
+function wouldDeadlock(sessions: ReadonlySet<Session>, asker: Session, lock: Lock): boolean {
+  const blockers = new Set(listBlockers(sessions, asker, lock));
+  for (const blocker of blockers) {
+    if (blocker.awaitedLock === undefined) continue;
+    for (const next of listBlockers(sessions, blocker, blocker.awaitedLock)) blockers.add(next);
+  }
+  return blockers.has(asker);
+}
+
 /** Replaces the functions of advisory locks, `pg_sleep` and `pg_backend_pid`. `current` gives the running attempt. */
 export function replaceFunctions(backend: Backend, sessions: ReadonlySet<Session>, current: () => Attempt): void {
-  const timeoutUs = (kind: keyof typeof timeoutCodes): Micros =>
-    Number(backend.readSetting(`${kind}_timeout`)) * 1_000 || Infinity;
-  const timeOut = (kind: keyof typeof timeoutCodes): never => {
-    current().error = encodeError('ERROR', timeoutCodes[kind], `canceling statement due to ${kind} timeout`);
+  const timeoutUs = (kind: Timeout): Micros => Number(backend.readSetting(`${kind}_timeout`)) * 1_000 || Infinity;
+  const timeOut = (kind: Timeout): never => {
+    current().error = encodeError('ERROR', timeoutErrors[kind].code, timeoutErrors[kind].text);
     return backend.cancelStatement();
   };
 
-  const isFree = (lock: Lock, asker = current().session): boolean => {
-    const conflicts = ({ key, isShared }: Lock): boolean => key === lock.key && !(isShared && lock.isShared);
-    return ![...sessions].some((other) => other !== asker && other.locks.some(conflicts));
-  };
+  const isFree = (lock: Lock, asker = current().session): boolean => listBlockers(sessions, asker, lock).length === 0;
   const waitFor = (lock: Lock): true => {
     if (isFree(lock)) return true;
     const attempt = current();
-    const kind = timeoutUs('lock') < timeoutUs('statement') ? 'lock' : 'statement';
+    const { session } = attempt;
+
+    let kind: Timeout = timeoutUs('lock') < timeoutUs('statement') ? 'lock' : 'statement';
+    if (timeoutUs('deadlock') < timeoutUs(kind) && wouldDeadlock(sessions, session, lock)) kind = 'deadlock';
     if (attempt.waitedUs >= timeoutUs(kind)) timeOut(kind);
-    attempt.wait = { timeoutUs: timeoutUs(kind), isFree: () => isFree(lock, attempt.session) };
+
+    session.awaitedLock = lock;
+    attempt.wait = { timeoutUs: timeoutUs(kind), isFree: () => isFree(lock, session) };
     return backend.cancelStatement();
   };
   const take = (lock: Lock): boolean => current().session.locks.push(lock) > 0;

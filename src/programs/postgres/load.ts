@@ -1,4 +1,9 @@
-/** The way into this folder: from the SQL of a bundle to a server. */
+/**
+ * The way into this folder: from the SQL of a bundle to a server.
+ *
+ * A query passes client.ts, scheduler.ts, database.ts, session.ts and backend.ts. What it writes goes through
+ * memory-files.ts and change-file.ts to the simulated disk.
+ */
 import type { Machine } from '../machine/machine.ts';
 import type { StockServer } from '../program.ts';
 import { compileProgram } from './emscripten.ts';

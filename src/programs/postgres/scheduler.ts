@@ -1,4 +1,8 @@
-/** Decides which connection gets the backend, and what becomes of those that wait for it. */
+/**
+ * Decides which connection gets the backend, and what becomes of those that wait for it.
+ *
+ * A *batch* is what a client sends before it waits for replies. The *holder* is the session whose transaction is open.
+ */
 import { limitedKind } from '../../kernel/program-lines.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Machine } from '../machine/machine.ts';
@@ -24,10 +28,13 @@ interface Turn {
   queuedUs?: Micros;
   /** Whether that batch has been offered to a second backend. */
   wasOffered?: boolean;
+  /** Set while that batch waits for an advisory lock. */
   lock?: LockWait & { readonly sinceUs: Micros };
+  /** Set while `pg_sleep` delays the replies to that batch. */
   sleep?: { readonly untilUs: Micros; readonly replies: readonly Buffer[] };
 }
 
+/** Serves the clients of one start of the database. */
 export class Scheduler {
   readonly #machine: Machine;
   readonly #database: Database;
@@ -37,7 +44,9 @@ export class Scheduler {
   running: Client | undefined;
   /** When the latest batch ended. */
   #idleSinceUs: Micros = 0;
+  /** When the commits of `synchronous_commit = off` have to be saved. */
   #checkpointUs: Micros = Infinity;
+  /** The earliest time for which something waits. */
   #dueUs: Micros = Infinity;
   #isWaitReported = false;
 
@@ -60,9 +69,11 @@ export class Scheduler {
     for (const client of this.clients) client.read();
     do this.#dueUs = Infinity;
     while (this.#advanceOne());
-    if (this.#database.holder === undefined) this.endWait();
 
-    if (this.#database.holder === undefined && this.#isDue(this.#checkpointUs)) {
+    const isFree = this.#database.holder === undefined;
+    if (isFree || [...this.#turns.values()].every(({ queuedUs }) => queuedUs === undefined)) this.endWait();
+
+    if (isFree && this.#isDueElseWake(this.#checkpointUs)) {
       this.#checkpointUs = Infinity;
       this.#database.checkpoint();
     }
@@ -75,7 +86,7 @@ export class Scheduler {
   }
 
   /** Whether a time has come. If not, the scheduler runs again then. */
-  #isDue(timeUs: Micros): boolean {
+  #isDueElseWake(timeUs: Micros): boolean {
     if (timeUs <= this.#machine.clock.monoUs) return true;
     this.#dueUs = Math.min(this.#dueUs, timeUs);
     return false;
@@ -88,11 +99,12 @@ export class Scheduler {
     return turns.some(([client, turn]) => this.#advance(client, turn));
   }
 
+  /** Returns whether anything has changed. */
   #advance(client: Client, turn: Turn): boolean {
     const { holder } = this.#database;
     const { sleep, lock } = turn;
     if (sleep !== undefined) {
-      if (!this.#isDue(sleep.untilUs)) return false;
+      if (!this.#isDueElseWake(sleep.untilUs)) return false;
       this.#answer(client, sleep.replies);
       return true;
     }
@@ -100,7 +112,7 @@ export class Scheduler {
       return client.hasEnded ? this.#close(client) : holder === client.session && this.#endIfIdle(client);
     }
 
-    if (lock !== undefined && !lock.isFree() && !this.#isDue(lock.sinceUs + lock.timeoutUs)) return false;
+    if (lock !== undefined && !lock.isFree() && !this.#isDueElseWake(lock.sinceUs + lock.timeoutUs)) return false;
     if (holder !== undefined && holder !== client.session) return this.#waitForHolder(client, turn);
     this.#serve(client, turn);
     return true;
@@ -149,7 +161,7 @@ export class Scheduler {
 
   #endIfIdle(holder: Client): boolean {
     const timeoutUs = Number(this.#database.backend.readSetting('idle_in_transaction_session_timeout')) * 1_000;
-    if (timeoutUs === 0 || !this.#isDue(this.#idleSinceUs + timeoutUs)) return false;
+    if (timeoutUs === 0 || !this.#isDueElseWake(this.#idleSinceUs + timeoutUs)) return false;
     holder.terminate('25P03', 'terminating connection due to idle-in-transaction timeout');
     return true;
   }
@@ -160,7 +172,7 @@ export class Scheduler {
     turn.queuedUs ??= this.#machine.clock.monoUs;
     if (holder.connection.keepAlive !== urgentKeepAlive) holder.connection.setKeepAlive(urgentKeepAlive);
 
-    if (turn.wasOffered !== true && this.#isDue(this.#idleSinceUs + readsPassAfterUs)) {
+    if (turn.wasOffered !== true && this.#isDueElseWake(this.#idleSinceUs + readsPassAfterUs)) {
       turn.wasOffered = true;
       const replies = this.#database.readCommitted(client.session, client.batches[0]!);
       if (replies !== undefined) {
@@ -168,7 +180,7 @@ export class Scheduler {
         return true;
       }
     }
-    const isHarmful = turn.wasOffered === true || this.#isDue(turn.queuedUs + harmfulWaitUs);
+    const isHarmful = turn.wasOffered === true || this.#isDueElseWake(turn.queuedUs + harmfulWaitUs);
     if (isHarmful && !this.#isWaitReported) this.#reportWait(client, holder);
     return false;
   }

@@ -13,8 +13,8 @@ export class Unsupported extends Error {
   }
 }
 
-/** These are set last, because they may take away the right to set others. */
-const identities = ['session_authorization', 'role'];
+/** Settings that are restored last, because they may take away the right to set others. */
+const identitySettings = ['session_authorization', 'role'];
 const changedSettings = `select name, setting from pg_catalog.pg_settings
   where source = 'session' and name not like 'transaction%'`;
 
@@ -27,6 +27,13 @@ function statementNamedBy(message: Buffer): string | undefined {
   return (type === request.describe || type === request.close) && isOfStatement ? readTexts(message, 1)[0] : undefined;
 }
 
+/** An advisory lock. Its key is one integer, or two with a space between them. */
+export interface Lock {
+  readonly key: string;
+  readonly isShared: boolean;
+}
+
+/** The state of one connection, which `enter` puts into the shared backend. */
 export class Session {
   readonly processId: number;
   database = '';
@@ -34,8 +41,9 @@ export class Session {
   statements = new Map<string, Buffer>();
   /** The channels of LISTEN. */
   channels = new Set<string>();
-  /** The key of each advisory lock of the session, once for each time that it was taken. */
-  locks: { readonly key: string; readonly isShared: boolean }[] = [];
+  /** Each advisory lock of the session, once for each time that it was taken. */
+  locks: Lock[] = [];
+  awaitedLock: Lock | undefined;
   #user = '';
   /** The settings of the login, and then also those of ALTER DATABASE and ALTER ROLE. */
   #defaults = new Map<string, string>();
@@ -82,18 +90,20 @@ export class Session {
 
     this.#settings ??= this.#readDefaults(backend);
     const calls = [...this.#settings]
-      .sort(([a], [b]) => identities.indexOf(a) - identities.indexOf(b))
+      .sort(([a], [b]) => identitySettings.indexOf(a) - identitySettings.indexOf(b))
       .map(([name, value]) => `pg_catalog.set_config(${quoteText(name)}, ${quoteText(value)}, false)`);
     const error = calls.length === 0 ? undefined : backend.run(`select ${calls.join()}`).find(isError);
 
-    for (const [name, message] of this.statements) if (typeOf(message) === request.query) this.#load(backend, name);
+    for (const [name, message] of this.statements) {
+      if (typeOf(message) === request.query) this.#prepareAgain(backend, name);
+    }
     return error;
   }
 
   /** Remembers the settings of an idle backend. pg_settings lacks those with a dot, so `customNames` are tried. */
   saveSettings(backend: Backend, customNames: Iterable<string>): void {
-    const unlisted = [...customNames, ...identities].map((name) => [name, backend.readSetting(name)]);
-    const isSet = ([name, value]: string[]): boolean => value !== (name === identities[0] ? 'postgres' : '');
+    const unlisted = [...customNames, ...identitySettings].map((name) => [name, backend.readSetting(name)]);
+    const isSet = ([name, value]: string[]): boolean => value !== (name === identitySettings[0] ? 'postgres' : '');
     this.#settings = new Map(this.#defaults);
     for (const [name, value] of [...backend.select(changedSettings), ...unlisted.filter(isSet)]) {
       this.#settings.set(name!.toLowerCase(), value!);
@@ -110,8 +120,8 @@ export class Session {
     return statement === undefined ? '' : this.sqlOf(statement);
   }
 
-  /** Prepares a statement again, and gives the errors of that. */
-  #load(backend: Backend, name: string): Buffer[] {
+  /** Prepares a statement that the backend has lost to another session, and gives the errors of that. */
+  #prepareAgain(backend: Backend, name: string): Buffer[] {
     const message = this.statements.get(name);
     if (message === undefined || this.#loaded.has(name)) return [];
     const replies = backend.send(message);
@@ -132,7 +142,7 @@ export class Session {
     const name = statementNamedBy(message);
     if (name === undefined) return backend.send(message);
     if (type === request.close || (type === request.parse && name === '')) this.statements.delete(name);
-    const replies = [...this.#load(backend, name), ...backend.send(message)];
+    const replies = [...this.#prepareAgain(backend, name), ...backend.send(message)];
     if (replies.some((one) => typeOf(one) === reply.parsed)) this.#remember(name, message);
     return replies;
   }
@@ -147,7 +157,7 @@ export class Session {
     if (texts.filter(isCopyIn).length > (typeOf(message) === request.query ? 1 : 0)) {
       throw new Unsupported('this form of COPY FROM STDIN', 'send each COPY as a simple query of its own');
     }
-    for (const text of texts) if (/^(?:deallocate|execute)\b/iu.test(text)) this.#load(backend, readName(text));
+    for (const text of texts) if (/^(?:deallocate|execute)\b/iu.test(text)) this.#prepareAgain(backend, readName(text));
 
     const replies = backend.send(message);
     const tags = replies.filter((one) => typeOf(one) === reply.complete).map((one) => readTexts(one)[0]!);

@@ -10,23 +10,35 @@ export interface Statement {
 }
 
 const tokenPattern = [
-  /--.*|\/\*[^]*?\*\//u,
+  /--.*|\/\*/u,
   /\\(?:un)?restrict .*/u,
   /[Ee]'(?:[^'\\]|\\[^]|'')*'|'[^']*'|"[^"]*"/u,
   /(?<tag>\$(?:[A-Za-z_]\w*)?\$)[^]*?\k<tag>/u,
-  /[\w$]+|\S/u,
+  /\d+\.|[\w$]+|\S/u,
 ]
   .map(({ source }) => source)
   .join('|');
-/** Comments, and two commands for psql that pg_dump writes. */
-const ignoredPattern = /^(?:--|\/\*|\\.)/u;
+/** Line comments, and two commands for psql that pg_dump writes. */
+const ignoredPattern = /^(?:--|\\.)/u;
 
 export const isCopyIn = (statement: string): boolean => /^copy\b[^]*\bfrom\s+stdin\b/iu.test(statement);
 
 /** A semicolon ends no statement inside parentheses, or inside BEGIN ATOMIC … END. */
 function depthAfter(depth: number, token: string, previous: string): number {
+  const isColumnName = (previous === '.' || previous === 'as') && (token === 'case' || token === 'end');
+  if (isColumnName) return depth;
   if (token === '(' || token === 'case' || (token === 'atomic' && previous === 'begin')) return depth + 1;
   return token === ')' || token === 'end' ? Math.max(0, depth - 1) : depth;
+}
+
+/** The offset after the block comment that begins at `start`, if it ends. Such comments nest. */
+function findCommentEnd(sql: string, start: number): number | undefined {
+  let depth = 0;
+  for (const mark of sql.slice(start).matchAll(/\/\*|\*\//gu)) {
+    depth += mark[0] === '/*' ? 1 : -1;
+    if (depth === 0) return start + mark.index + mark[0].length;
+  }
+  return undefined;
 }
 
 /** The statements of a query or a script. */
@@ -38,7 +50,10 @@ export function splitStatements(sql: string): Statement[] {
 
   for (let match = tokens.exec(sql); match !== null; match = tokens.exec(sql)) {
     const token = match[0].toLowerCase();
-    if (ignoredPattern.test(token)) continue;
+    const commentEnd = token === '/*' ? findCommentEnd(sql, match.index) : undefined;
+    if (commentEnd !== undefined) tokens.lastIndex = commentEnd;
+    if (commentEnd !== undefined || ignoredPattern.test(token)) continue;
+
     depth = depthAfter(depth, token, previous);
     previous = token;
     if (token !== ';') offset ??= match.index;

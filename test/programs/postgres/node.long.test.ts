@@ -144,6 +144,29 @@ describe('an open transaction', () => {
     expect(observations.filter(({ kind }) => kind === 'program-limited')).toHaveLength(2);
     expect(verdict).toBe('crash');
   });
+
+  test('excuses no crash once nobody waits for it', async () => {
+    const code = `${open} (await connect()).query('begin'); await sleep(1500); await holder.query('commit');
+      await sleep(5000); throw new Error('planted')`;
+    expect((await run(code)).verdict).toBe('crash');
+  });
+
+  test.each(['kill', 'leave'])('excuses no crash long after the %s of its server', async (how) => {
+    const code = `${open} holder.query('select pg_sleep(30)').catch(() => {});
+      pool.query('insert into t values (2)').catch(() => {}); await sleep(9000); throw new Error('planted')`;
+    expect((await run(code, { faults: [{ id: 'stop', at: '1500ms', [how]: postgres }] })).verdict).toBe('crash');
+  });
+
+  test.each([
+    [`await pool.query('insert into t values (2)')`, 'vacuous'],
+    [`throw new Error('planted')`, 'fail'],
+  ])('followed by %s makes `no program crashes` %s', async (ending, verdict) => {
+    const code = `const fs = await import('node:fs');
+      if (!fs.existsSync('ran')) { fs.writeFileSync('ran', ''); ${open} ${ending} }`;
+    const roles = { app: { program: './app.mjs', restart: 'on-failure' }, postgres: { program: './schema.sql' } };
+    const words = { roles, expect: [{ always: 'no program crashes' }, { eventually: 'done' }] };
+    expect((await run(code, words)).verdict).toBe(verdict);
+  });
 });
 
 test.each([

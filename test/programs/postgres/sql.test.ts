@@ -9,6 +9,10 @@ test.each([
   'create rule r as on insert to t do (select 1; select 2)',
   'create function f() returns int begin atomic select case when true then 1 end; end',
   'end',
+  'select case when true then 1. end',
+  "select 1 /* a /* b */ it's; */ + 2",
+  'select t.case, (select 1 as case) from t',
+  'create function f() returns int begin atomic select t.end from t; end',
 ])('%s is one statement', (sql) => {
   expect(splitStatements(`-- it's first\n${sql};;\nselect $1`).map(({ text }) => text)).toEqual([sql, 'select $1']);
 });

@@ -89,6 +89,20 @@ await showAll([a, 'select pg_advisory_unlock(7)'], [a, 'select pg_sleep(0.05)'])
 await Promise.all([a.query('select pg_advisory_unlock(7)'), locked]);
 await showAll([b, 'savepoint still_open; commit'], [a, 'select pg_try_advisory_lock(7)']);
 
+// Of the sessions that wait for each other's locks, one fails. Which one depends on timing.
+for (const size of [2, 3]) {
+  const ring = await Promise.all(Array.from({ length: size }, () => connect({ options: '-c deadlock_timeout=50' })));
+  const lock = (client, index) => client.query('select pg_advisory_lock($1, $2)', [size, index % size]);
+  await Promise.all(ring.map(lock));
+  const ends = await Promise.allSettled(
+    ring.map((client, index) => lock(client, index + 1).finally(() => client.end())),
+  );
+  print(
+    'deadlock',
+    ends.flatMap(({ reason }) => reason?.code ?? []),
+  );
+}
+
 // A broken connection loses its transaction, locks and temporary tables.
 const doomed = await connect();
 await doomed.query('create temp table scratch (a int); select pg_advisory_lock(8)');
