@@ -1,20 +1,23 @@
 /** The commands that users wait for, each measured from the start of a fresh process in an empty folder. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, readdirSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import Papa from 'papaparse';
-import { inTemporaryFolder } from './commands.ts';
+import { inTemporaryFolder, systemPath } from './commands.ts';
 import { measureTree, type TreeUsage } from './process-tree.ts';
 
 export interface ColdCommand {
   readonly name: string;
   /** Whether `root` is the installed package and not the checkout. */
   readonly isInstalled?: boolean;
+  /** Whether every run begins with empty caches. Such a command is compared by wall time. */
+  readonly isFirstStart?: boolean;
   /** The command must take `--out`. */
   readonly words: (root: string) => readonly string[];
 }
 
 export interface ColdRun extends TreeUsage {
+  readonly wallSeconds: number;
   /** Verdicts and traces, as a text that is equal for equal results. */
   readonly result: string;
 }
@@ -32,10 +35,13 @@ const hunt = (scenario: string, seeds: number): ColdCommand => ({
   words: orrery('hunt', `scenarios/${scenario}.yaml`, '--seeds', `1..${seeds}`, '--jobs', '2'),
 });
 
+const npmStart: ColdCommand['words'] = (root) => ['npm', '--prefix', root, '--no-update-notifier', 'start', '--'];
+
 const ring = 'examples/ring/lossy-ring.yaml';
 
 export const coldCommands: readonly ColdCommand[] = [
-  { name: 'npm-start', words: (root) => ['npm', '--prefix', root, '--no-update-notifier', 'start', '--'] },
+  { name: 'npm-start', words: npmStart },
+  { name: 'first-npm-start', isFirstStart: true, words: npmStart },
   { name: 'lossy-ring', words: orrery('run', ring, '--no-report') },
   { name: 'lossy-ring-installed', isInstalled: true, words: orrery('run', `dist/${ring}`, '--no-report') },
   { name: 'lossy-ring-report', words: orrery('run', ring) },
@@ -57,16 +63,24 @@ export function resultIn(folder: string): string | undefined {
     .join('\n');
 }
 
+/** The words before a command that give it the machine's own Node, and caches in an empty folder. */
+function asFirstStart(folder: string): string[] {
+  const caches = ['TMPDIR', 'XDG_CACHE_HOME', 'NODE_COMPILE_CACHE'].map((name) => `${name}=${folder}`);
+  return ['env', `PATH=${systemPath().join(delimiter)}`, ...caches];
+}
+
 /** Throws when the command fails, since its time means nothing then. */
-export function runCold({ words }: ColdCommand, root: string): Promise<ColdRun> {
+export function runCold({ words, isFirstStart }: ColdCommand, root: string): Promise<ColdRun> {
   return inTemporaryFolder(async (folder) => {
     const out = join(folder, 'out');
-    const command = [...words(root), '--out', out];
+    const command = [...(isFirstStart ? asFirstStart(folder) : []), ...words(root), '--out', out];
+    const startMs = performance.now();
     const { exitCode, stdout, stderr, ...usage } = await measureTree(command, folder);
+    const wallSeconds = (performance.now() - startMs) / 1_000;
     if (exitCode !== 0) throw new Error(`${command.join(' ')} ended with code ${exitCode}:\n${stdout}${stderr}`);
     const result = resultIn(out);
     if (result === undefined) throw new Error(`${command.join(' ')} wrote no result`);
-    return { ...usage, result };
+    return { ...usage, wallSeconds, result };
   });
 }
 

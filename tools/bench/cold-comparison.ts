@@ -5,7 +5,10 @@ import { inTemporaryFolder } from './commands.ts';
 import { takeTurns } from './comparison.ts';
 import { spreadOf, spreadText, type Spread } from './spread.ts';
 
+type Measure = 'processorSeconds' | 'wallSeconds';
+
 interface Side {
+  readonly wallSeconds: Spread;
   readonly processorSeconds: Spread;
   readonly peakBytes: Spread;
 }
@@ -14,13 +17,16 @@ export interface ColdComparison {
   readonly name: string;
   readonly own: Side;
   readonly other: Side;
-  /** This checkout's processor time over the revision's, pair by pair. */
+  /** The time that is compared. */
+  readonly measure: Measure;
+  /** This checkout's time over the revision's, pair by pair. */
   readonly ratio: Spread;
   /** Whether all counted runs of both sides have one result. */
   readonly sameResult: boolean;
 }
 
 const sideOf = (runs: readonly ColdRun[]): Side => ({
+  wallSeconds: spreadOf(runs.map(({ wallSeconds }) => wallSeconds)),
   processorSeconds: spreadOf(runs.map(({ processorSeconds }) => processorSeconds)),
   peakBytes: spreadOf(runs.map(({ peakBytes }) => peakBytes)),
 });
@@ -30,6 +36,7 @@ export async function compareRuns(
   repeat: number,
   runOwn: () => Promise<ColdRun>,
   runOther: () => Promise<ColdRun>,
+  measure: Measure = 'processorSeconds',
 ): Promise<ColdComparison> {
   // A first run fills the caches of compiled code, and is not counted.
   await runOther();
@@ -39,7 +46,8 @@ export async function compareRuns(
     name,
     own: sideOf(pairs.map(([own]) => own)),
     other: sideOf(pairs.map(([, other]) => other)),
-    ratio: spreadOf(pairs.map(([own, other]) => own.processorSeconds / other.processorSeconds)),
+    measure,
+    ratio: spreadOf(pairs.map(([own, other]) => own[measure] / other[measure])),
     sameResult: new Set(pairs.flat().map(({ result }) => result)).size === 1,
   };
 }
@@ -54,7 +62,8 @@ export function compareCold(
       const root = command.isInstalled ? installPackage(checkouts[side], join(projects, side)) : checkouts[side];
       return () => runCold(command, root);
     };
-    return compareRuns(command.name, repeat, runner('own'), runner('other'));
+    const measure = command.isFirstStart ? 'wallSeconds' : 'processorSeconds';
+    return compareRuns(command.name, repeat, runner('own'), runner('other'), measure);
   });
 }
 
@@ -68,11 +77,11 @@ export function coldHeading(revision: string): string {
   return [titles, widths.map((width) => '-'.repeat(width))].map(rowOf).join('\n');
 }
 
-export function coldRow({ name, own, other, ratio, sameResult }: ColdComparison): string {
-  const spreads = [other.processorSeconds, own.processorSeconds, ratio];
+export function coldRow({ name, own, other, measure, ratio, sameResult }: ColdComparison): string {
+  const spreads = [other[measure], own[measure], ratio];
   const mebibytes = ({ peakBytes: { median } }: Side): string => (median === 0 ? '?' : (median / 2 ** 20).toFixed(0));
   return rowOf([
-    name,
+    measure === 'wallSeconds' ? `${name}, wall seconds` : name,
     ...spreads.map((spread) => spreadText(spread, (value) => value.toFixed(2))),
     `${mebibytes(other)} → ${mebibytes(own)}`,
     sameResult ? 'equal' : 'DIFFERENT',

@@ -91,9 +91,14 @@ export function helpCommand(repeat: number): Promise<readonly Figure[]> {
   });
 }
 
+/** The folders of `PATH` that npm did not put there. */
+export function systemPath(): string[] {
+  return (process.env['PATH'] ?? '').split(delimiter).filter((folder) => !folder.includes('node_modules'));
+}
+
 /** The first Node on the path that npm did not put there; the Node of this process when there is no other. */
 function systemNode(): string {
-  const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => !folder.includes('node_modules'));
+  const folders = systemPath();
   const binary = process.platform === 'win32' ? 'node.exe' : 'node';
   return folders.map((folder) => join(folder, binary)).find(existsSync) ?? process.execPath;
 }

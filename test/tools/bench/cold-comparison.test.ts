@@ -15,13 +15,26 @@ test.each([
   const order: string[] = [];
   const side = (name: string, seconds: number[], mebibytes: number, result: string) => async () => {
     order.push(name);
-    return { processorSeconds: seconds.shift()!, peakBytes: mebibytes * 2 ** 20, result };
+    return { processorSeconds: seconds.shift()!, wallSeconds: 1, peakBytes: mebibytes * 2 ** 20, result };
   };
   const row = await compareRuns('ring', 3, side('own', [99, 1, 2, 3], 10, 'a'), side('other', [99, 2, 8, 4], 20, last));
   expect(order.slice(2)).toEqual(['own', 'other', 'other', 'own', 'own', 'other']);
   expect(coldRow(row).replaceAll(/ +/gu, ' ')).toBe(
     `| ring | 2.00–4.00–8.00 | 1.00–2.00–3.00 | 0.25–0.50–0.75 | 20 → 10 | ${word} |`,
   );
+});
+
+test('a first start is compared by wall time', async () => {
+  const side = (wallSeconds: number) => async () => ({ processorSeconds: 9, wallSeconds, peakBytes: 0, result: '' });
+  const row = await compareRuns('first', 1, side(1), side(4), 'wallSeconds');
+  expect(coldRow(row)).toMatch(/first, wall seconds .* 4\.00.* 1\.00.* 0\.25/u);
+});
+
+test('every first start finds empty caches', async () => {
+  const script = `for cache in "$TMPDIR" "$XDG_CACHE_HOME" "$NODE_COMPILE_CACHE"; do ls -A "$cache"; done | wc -l | {
+    read count; mkdir "$1" "$TMPDIR/entry"; printf '{"events":%s}' "$count" > "$1/verdict.json"; }`;
+  const command = { name: 'first', isFirstStart: true, words: () => ['sh', '-c', script] };
+  for (const _ of [1, 2]) expect((await runCold(command, '.')).result).toBe('{"events":0}');
 });
 
 test('the processor time of a command includes what its child process says that it used', async () => {
