@@ -32,7 +32,6 @@ const mechanisms: readonly Mechanism[] = [
     ],
     home: 'src/platform/whole-file.ts',
     exceptions: [
-      'src/platform/code-cache/store.ts', // It runs before the cache, so each of its imports slows every start.
       'src/platform/download/checked-download.ts', // Processes hand partial downloads to each other.
       'src/run/folder/place.ts', // It claims and moves the folders of runs.
       'src/run/folder/succession.ts', // It renames a folder to remove it.

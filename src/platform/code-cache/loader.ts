@@ -9,6 +9,7 @@
  * processes that Orrery starts use this one.
  */
 import { storeMissingBytecode } from './scripts.ts';
+import { shareTranslation } from './shared-translation.ts';
 import { hasStore } from './store.ts';
 import { libraries, translatedModule, type Exports, type TranslatedModule } from './translations.ts';
 
@@ -44,12 +45,14 @@ const exemptFolders = ['./', '../../node_modules/', '../../examples/', '../../co
   folderOf(path, import.meta.url),
 );
 
-function isCached(url: string): boolean {
+/** Whether this loader is responsible for a module. */
+export function isCached(url: string): boolean {
   const holds = (folder: string): boolean => url.startsWith(folder);
   return hasStore && /\.[jt]s$/u.test(url) && cachedFolders.some(holds) && !exemptFolders.some(holds);
 }
 
-function resolve(specifier: string, parentUrl: string): string {
+/** The address of an imported module, or the specifier itself where Node resolves it. */
+export function resolve(specifier: string, parentUrl: string): string {
   if (specifier.startsWith('.')) return resolvePath(specifier, parentUrl);
   if (!libraries.some((name) => specifier === name || specifier.startsWith(`${name}/`))) return specifier;
   let url = packageUrls.get(specifier);
@@ -133,6 +136,7 @@ function importerOf(url: string): unknown {
 /** Does what `import(url)` does, without the facade. */
 export async function importModule(url: string): Promise<Exports> {
   if (!isCached(url)) return import(url) as Promise<Exports>;
+  if (!modules.has(url)) shareTranslation(url);
   const module = link(url);
   for (const needed of neededFromNode(module)) needed.exports = (await import(needed.url)) as Exports;
   return exportsOf(url);

@@ -10,7 +10,6 @@ import type { Stats } from 'node:fs';
 const fs = process.getBuiltinModule('node:fs');
 const { tmpdir } = process.getBuiltinModule('node:os');
 const { join, resolve } = process.getBuiltinModule('node:path');
-const { threadId } = process.getBuiltinModule('node:worker_threads');
 const { crc32 } = process.getBuiltinModule('node:zlib');
 
 /** The file in an installation's folder that says where the installation is. */
@@ -88,9 +87,15 @@ const pathOf = (key: string): string => `${folder}/${crc32(key).toString(16)}`;
 
 const labelOf = (key: string, stamp: string): Buffer => Buffer.from(`${key}\0${stamp}\0`);
 
+let hasMissed = false;
+
 /** The entry of a key, if it was stored with this stamp and is whole. */
 export function readEntry(key: string, stamp: string): Buffer | undefined {
-  const bytes = hasStore ? readPrivate(pathOf(key)) : undefined;
+  const path = pathOf(key);
+  // Misses come in long series, and the error of a failed `open` costs far more than this check.
+  if (!hasStore || (hasMissed && !fs.existsSync(path))) return undefined;
+  const bytes = readPrivate(path);
+  hasMissed ||= bytes === undefined;
   if (bytes === undefined) return undefined;
   const label = labelOf(key, stamp);
   const end = bytes.length - label.length - checksumBytes;
@@ -99,18 +104,17 @@ export function readEntry(key: string, stamp: string): Buffer | undefined {
   return crc32(content) === bytes.readUInt32LE(bytes.length - checksumBytes) ? content : undefined;
 }
 
-/** Stores an entry if it can. Processes may do so at the same time. */
+/** Stores an entry if it can. Processes may do so at the same time: a half-written entry counts as missing. */
 export function writeEntry(key: string, stamp: string, content: Uint8Array): void {
   if (!hasStore) return;
   const checksum = Buffer.alloc(checksumBytes);
   checksum.writeUInt32LE(crc32(content));
-  const temporary = `${folder}/${process.pid}-${threadId}.tmp`;
+  const path = pathOf(key);
   try {
-    fs.writeFileSync(temporary, Buffer.concat([content, labelOf(key, stamp), checksum]), { mode: 0o600, flag: 'wx' });
-    fs.rmSync(pathOf(key), { force: true }); // ext4 writes a file to the disk before it lets it replace another.
-    fs.renameSync(temporary, pathOf(key));
+    if (fs.existsSync(path)) fs.unlinkSync(path);
+    fs.writeFileSync(path, Buffer.concat([content, labelOf(key, stamp), checksum]), { mode: 0o600, flag: 'wx' });
   } catch {
-    fs.unlink(temporary, () => {}); // The next start tries again.
+    // Another process is storing the entry, or the next start tries again.
   }
 }
 

@@ -42,22 +42,20 @@ const importClause = new RegExp(
 /** A whole list of exports, which may have comments, or the keyword before a declaration. */
 const exportKeyword =
   /export(?:\s*\{(?:[\w$\s,]|\/\*(?:[^*]|\*(?!\/))*\*\/)*\}|(?=\s+(?:const|class|function|async)\b))/uy;
-const listedName = /(?<=[{,]\s*)[\w$]+/gu;
+const listedName = /(?=[\w$])(?<=[{,]\s*)[\w$]+/gu;
 const variableExport = /export\s+(?:let|var)\b/uy;
 
 /** Translates JavaScript. Throws for a text that the lexer cannot read. */
 export function translate(source: string): Translation {
   const [imports, exports] = parse(source);
   const statements = imports.filter(isStatement);
+  const clauses = statements.map((statement) => clauseOf(source, statement));
   const outline: ModuleOutline = {
-    requests: statements.map((statement) => ({
-      specifier: statement.specifier,
-      names: clauseOf(source, statement).match(listedName) ?? [],
-    })),
+    requests: statements.map(({ specifier }, index) => ({ specifier, names: clauses[index]!.match(listedName) ?? [] })),
     exportNames: exports.flatMap((exported) => (exported.type === 'reexport-all' ? [] : [exported.name])),
     exportsVariables: exports.some(({ exportStart }) => matchAt(variableExport, source, exportStart) !== undefined),
   };
-  const bindings = statements.map((statement, index) => bindingsOf(source, statement, `$mports[${index}]`));
+  const bindings = statements.map((statement, index) => bindingsOf(clauses[index]!, statement, `$mports[${index}]`));
   const fields = exports.map((exported) =>
     fieldOf(exported, (index) => statements.indexOf(imports[index] as StaticImport)),
   );
@@ -86,9 +84,8 @@ function matchAt(sticky: RegExp, source: string, position: number): string | und
 }
 
 /** Declares the names of one import statement as constants. */
-function bindingsOf(source: string, statement: StaticImport, module: string): string | undefined {
+function bindingsOf(clause: string, statement: StaticImport, module: string): string | undefined {
   if (statement.attributes !== null || statement.phase !== null) return undefined;
-  const clause = clauseOf(source, statement);
   if (clause.startsWith('export')) return '';
   const parts = importClause.exec(clause)?.groups;
   if (parts === undefined) return undefined;
@@ -136,7 +133,7 @@ function exportEdits(
 
 /** The semicolon ends the statement before, as the keyword did. */
 function blank(start: number, text: string): Edit {
-  return { start, text: `;${text.slice(1).replaceAll(/./gu, (character) => ' '.repeat(character.length))}` };
+  return { start, text: `;${text.slice(1).replaceAll(/.+/gu, (line) => ' '.repeat(line.length))}` };
 }
 
 function edited(source: string, edits: readonly Edit[]): string {
