@@ -11,7 +11,7 @@ import {
   statementsOf,
   type Profits,
 } from '../../protocols/market/profits.ts';
-import { sides } from '../../protocols/market/strategies.ts';
+import { sides } from '../../protocols/market/sides.ts';
 import type { ReportDefinition, ReportReader } from '../system.ts';
 import { OpenJobs, openJobKinds } from './open-jobs.ts';
 

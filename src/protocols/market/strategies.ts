@@ -6,11 +6,11 @@ import { equalBytes } from '../../kernel/bytes.ts';
 import { slotsMax } from './calls.ts';
 import type { Challenge, Lease } from './entries.ts';
 import type { MarketParameters } from './parameters.ts';
+import type { Side } from './sides.ts';
 import { segmentCount, segmentOf, type Span, type Work } from './work-proof/terms.ts';
 import { stateAfter } from './work-proof/training.ts';
 
-export const sides = ['sponsor', 'worker', 'auditor'] as const;
-export type Side = (typeof sides)[number];
+export { sides, type Side } from './sides.ts';
 
 /** All but `honest`. */
 export const strategiesOf = {

@@ -1,0 +1,5 @@
+/** The sides of the market. Every run loads them with the market's report, so this file imports nothing. */
+
+/** What a participant can be, in the order of reports. */
+export const sides = ['sponsor', 'worker', 'auditor'] as const;
+export type Side = (typeof sides)[number];
