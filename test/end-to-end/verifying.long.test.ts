@@ -1,5 +1,4 @@
 /** From the package: the guide to verifying, and the way from a hunt to the fix of a service that does not recover. */
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { readGuideWithCases } from '../docs/pages.ts';
