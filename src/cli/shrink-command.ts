@@ -34,7 +34,7 @@ export function addShrink(program: Command, surroundings: Surroundings, end: (ex
     .description('reduce a failure to a minimal scenario that fails in the same way')
     .argument(
       '[run]',
-      'a run folder, a scenario file or name, or "latest" (default: the failure of the latest run or hunt)',
+      'a run folder, a scenario file or name, or "latest" (default: the latest run if it failed, else the latest hunt)',
     )
     .addOption(
       new Option('--seed <n>', 'seed of the run, unless the scenario sets one (default: 1)').argParser(parseSeed),

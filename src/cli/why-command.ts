@@ -33,7 +33,7 @@ export function addWhy(program: Command, surroundings: Surroundings, end: (exitC
     .description('explain the causes of a failure, and when it became inevitable')
     .argument(
       '[run]',
-      'a run folder, a scenario file or name, or "latest" (default: the failure of the latest run or hunt)',
+      'a run folder, a scenario file or name, or "latest" (default: the latest run if it failed, else the latest hunt)',
     )
     .addOption(
       new Option('--seed <n>', 'seed of the run, unless the scenario sets one (default: 1)').argParser(parseSeed),

@@ -12,7 +12,6 @@ import { seedKey, type DrawsVersion } from '../kernel/draws.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
-import { dimensions, writeQuantity } from '../kernel/units.ts';
 import { expectedOfStatistics, resolveWrittenFaults } from './beside-statistics.ts';
 import { checkTogether } from './bounds.ts';
 import { hasCalls, resolveCalls, resolveInvite } from './calls/calls.ts';
@@ -35,6 +34,7 @@ import { dataFolderKey, vocabularyOf, youngerKey, type Registry } from './regist
 import type { ResolveContext } from './resolve-context.ts';
 import type { ResolvedScenario, WarmStart } from './resolved.ts';
 import { codeFiles, versionFilesIn, withOptionsOfVersions, wrongWithVersion } from './roles/role-versions.ts';
+import { eventsDefault, resolveStalledAfter, resolveVirtualTime } from './run-limits.ts';
 import { decodeSource, type DecodedSource } from './text/decode-source.ts';
 import { isUsable } from './text/misplaced-keys.ts';
 import { withOverride, withProjectDefaults, withSeed } from './text/overrides.ts';
@@ -77,12 +77,6 @@ export interface ResolveOptions {
   /** Is told what the section `chaos` permits, and which faults the file has beside it. */
   readonly onChaos?: (plan: ChaosPlan, context: ResolveContext, written: ResolvedScenario['faults']) => void;
 }
-
-/** The end of a run when the file names none. */
-export const virtualTimeDefaultUs = 3_600_000_000;
-export const eventsDefault = 100_000_000;
-/** Far longer than what nodes repeat takes, and a twelfth of a run without limits. */
-export const stalledAfterDefaultUs = 300_000_000;
 
 /** Parses a file's text and applies the values of its `--set` flags, in their order. */
 export function openScenario(
@@ -165,7 +159,7 @@ class Resolver {
     const vocabulary = vocabularyOf(this.#registry, [...cast.selectable.keys()]);
     this.#checkOutcomes(vocabulary);
     const sections = this.#sections({ ...words, ...cast.sections }, vocabulary);
-    const virtualTimeMaxUs = this.#virtualTime(words);
+    const virtualTimeMaxUs = resolveVirtualTime(words, this.#report);
     const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words) };
     this.#addDefaults(sections, environment.network.bandwidthBitsPerSecond);
     const warm = this.#warm(words, seed, virtualTimeMaxUs);
@@ -216,7 +210,7 @@ class Resolver {
       expect,
       virtualTimeMaxUs,
       eventsMax: words.limits?.events ?? eventsDefault,
-      stalledAfterUs: this.#stalledAfter(words),
+      stalledAfterUs: resolveStalledAfter(words, this.#options.stalledAfterUs === null, this.#report),
     };
     this.#checkDatagrams(scenario, vocabulary);
     checkPrograms(scenario, this.#options.isDeployed === true, this.#registry, this.#report);
@@ -455,16 +449,6 @@ class Resolver {
     }
   }
 
-  #virtualTime(words: ScenarioWords): number {
-    const us = words.limits?.virtualTime ?? virtualTimeDefaultUs;
-    if (us === 0) this.#report(['limits', 'virtualTime'], 'a run must last longer than 0us');
-    if (us > limits.virtualTimeUsMax) {
-      const longest = writeQuantity(limits.virtualTimeUsMax, dimensions.duration);
-      this.#report(['limits', 'virtualTime'], `a run may last at most ${longest}`);
-    }
-    return us;
-  }
-
   #folders(words: Readonly<Record<string, unknown>>): Pick<ResolvedScenario, 'dataFolder' | 'programFolder'> {
     const path = words[dataFolderKey(this.#registry)] as string | undefined;
     const programFolder = words[youngerKey('programFolder', this.#registry)] as string | undefined;
@@ -472,15 +456,6 @@ class Resolver {
       ...(path === undefined ? {} : { dataFolder: path }),
       ...(programFolder === undefined ? {} : { programFolder }),
     };
-  }
-
-  #stalledAfter({ limits: given }: ScenarioWords): Micros | null {
-    const us = given?.stalledAfter;
-    if (us === undefined) return this.#options.stalledAfterUs === null ? null : stalledAfterDefaultUs;
-    if (us === 0) {
-      this.#report(['limits', 'stalledAfter'], 'must be longer than 0us, or off to disable stall detection');
-    }
-    return us;
   }
 
   /** An environment setting that affects only datagrams, in a scenario without datagrams. */

@@ -23,6 +23,7 @@ const mechanisms: readonly Mechanism[] = [
     exceptions: [
       'src/platform/wide-vectors.ts', // It compiles altered bytes under other flags of V8.
       'src/programs/sqlite/wasm.ts', // A package's binary, which imports functions.
+      'src/programs/postgres/emscripten.ts', // So is PGlite's.
     ],
   },
   {

@@ -21,9 +21,9 @@ const exceptions = [
   // Only long tests use these.
   'api/c/example',
   'end-to-end/deployed/',
-  'support/behind-routers',
-  'support/hostile-peer',
-  'support/flooding-program',
+  'support/live/behind-routers',
+  'support/live/hostile-peer',
+  'support/live/flooding-program',
   // These also run outside of tests, where nothing can be skipped.
   'tiers/costs',
   'end-to-end/accidents/changes',

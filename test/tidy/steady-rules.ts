@@ -59,14 +59,15 @@ const rules: readonly Rule[] = [
     except: [
       ...tripwireTests,
       // These set the pace of traffic, and wait for no result.
+      'programs/packages/for-real',
       'support/traffic/',
-      'support/flooding-program',
-      'support/hostile-peer',
-      'support/real-time-world',
-      'support/talking-node',
+      'support/live/flooding-program',
+      'support/live/hostile-peer',
+      'support/live/real-time-world',
+      'support/live/talking-node',
       // These hang or stall on purpose, and a longer stall changes nothing.
       'analysis/study/mischief',
-      'support/planted-trainer',
+      'support/learning/planted-trainer',
       'platform/http/gated-server',
     ],
   },
@@ -107,7 +108,7 @@ const rules: readonly Rule[] = [
       ...members.filter(({ name }) => globalDraw.test(name)),
     ],
     // The planted trainer has to be caught giving different results.
-    except: [...tripwireTests, 'support/planted-trainer'],
+    except: [...tripwireTests, 'support/learning/planted-trainer'],
   },
   {
     what: 'a live run with a setting of the network that live worlds ignore',

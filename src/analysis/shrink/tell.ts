@@ -21,14 +21,9 @@ import { shortFault } from '../../scenario/faults/short-words.ts';
 import { roleWordsOf } from '../../scenario/programs/program-roles.ts';
 import { modelFilesOf } from '../../scenario/properties/linearizable.ts';
 import { youngerKey, findAdversary, type Registry } from '../../scenario/registry.ts';
-import {
-  eventsDefault,
-  openScenario,
-  resolveScenario,
-  stalledAfterDefaultUs,
-  virtualTimeDefaultUs,
-} from '../../scenario/resolve.ts';
+import { openScenario, resolveScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { eventsDefault, stalledAfterDefaultUs, virtualTimeDefaultUs } from '../../scenario/run-limits.ts';
 import { decodeStrictly } from '../../scenario/text/schema-problems.ts';
 import { yamlText } from '../../scenario/text/yaml-text.ts';
 import { idleKeysOf } from '../../scenario/warnings.ts';

@@ -138,7 +138,8 @@ function endShrunk(shrunk: Shrunk, file: string, asked: ShrinkRequest): number {
   const { terminal, flags } = asked;
   const { before, after, removals, cut, tries, shape, finding } = shrunk;
   const end: End = cut === null ? 'minimal' : cut === 'time' ? 'bounded' : 'interrupted';
-  terminal.words(`It fails as ${withTimerNames(shapeText(shape))}: ${messageLine(finding.message)}`);
+  const unrepeated = finding.message.startsWith(shape.words) ? { ...shape, words: '' } : shape;
+  terminal.words(`It fails as ${withTimerNames(shapeText(unrepeated))}: ${messageLine(finding.message)}`);
   for (const line of timelineLines(finding.timeline)) terminal.words(line);
   terminal.words(
     removals === null

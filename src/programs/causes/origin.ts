@@ -56,7 +56,7 @@ export class Origin {
   get fileCall(): string {
     const end = this.#sites().findIndex((site) => this.#bundle.has(site.getFileName()));
     const inner = this.#sites().slice(0, end < 0 ? undefined : end);
-    if (inner.some((site) => site.getFileName()?.includes('/programs/sqlite/'))) return 'SQLite';
+    if (inner.some((site) => site.getFileName()?.includes('/programs/sqlite/'))) return 'fs through SQLite';
 
     const named = inner.filter((site) => /^node:(?:internal\/)?fs/u.test(site.getFileName() ?? ''));
     const name = named.findLast((site) => site.getFunctionName() !== null)?.getFunctionName() ?? 'a call of fs';

@@ -51,7 +51,7 @@ const otherVersion = 'the installed PGlite is not the version that Orrery depend
 const firstMemoryBytes = 32 * 1024 * 1024;
 
 const environment = {
-  HOME: '/home/postgres',
+  HOME: '/pglite',
   USER: 'postgres',
   PGDATA: dataFolder,
   LANG: 'C.UTF-8',
