@@ -1,11 +1,12 @@
 /** Describes what a bundle depends on: the files in it, and the places that decide which file an import means. */
 import { hash } from 'node:crypto';
 import { readFileSync, readdirSync, readlinkSync, statSync, type Dirent } from 'node:fs';
-import { createRequire } from 'node:module';
 import { dirname, join, sep } from 'node:path';
+import { withExtended, withReferenced } from './tsconfig.ts';
 
-const manifests = ['package.json', 'tsconfig.json', 'jsconfig.json'];
+const configNames = ['tsconfig.json', 'jsconfig.json', '.swcrc'];
 
+/** Whether a path lies in a node_modules folder. */
 export const isOfPackage = (path: string): boolean => path.split(sep).includes('node_modules');
 
 /** A path that is missing or cannot be read has a stamp too. */
@@ -40,20 +41,6 @@ function namesIn(folder: string, counts: (entry: Dirent) => boolean): string {
 const isImportable = (entry: Dirent): boolean => entry.isSymbolicLink() || /\.(?:[cm]?[jt]sx?|json)$/u.test(entry.name);
 const isPackage = ({ name }: Dirent): boolean => !name.startsWith('.');
 
-/** A tsconfig.json and those that it extends. The options of an earlier one prevail. */
-export function withExtended(path: string, found = new Set<string>()): Set<string> {
-  if (found.has(path)) return found;
-  found.add(path);
-  const text = orMissing(() => readFileSync(path, 'utf8'));
-  const list = /"extends"\s*:\s*("[^"]*"|\[[^\]]*\])/u.exec(text)?.[1] ?? '';
-  for (const [, name] of [...list.matchAll(/"([^"]*)"/gu)].toReversed()) {
-    const candidates = [name!, `${name}/tsconfig.json`].map((one) => orMissing(() => createRequire(path).resolve(one)));
-    const extended = candidates.find((one) => one.endsWith('.json'));
-    if (extended !== undefined) withExtended(extended, found);
-  }
-  return found;
-}
-
 function foldersAbove(files: readonly string[]): Set<string> {
   const folders = new Set<string>();
   for (const file of files) {
@@ -68,9 +55,9 @@ export function stampOfInputs(files: readonly string[]): string {
   const own = files.filter((file) => !isOfPackage(file));
   const holders = new Set(own.map((file) => dirname(file)));
   for (const folder of foldersAbove(files)) {
-    const named = isOfPackage(folder) ? [manifests[0]!] : manifests;
-    const paths = named.map((name) => join(folder, name));
-    stamps.push(...paths.flatMap((path) => (isOfPackage(path) ? path : [...withExtended(path)])).map(stampOfFile));
+    const configs = isOfPackage(folder) ? [] : configNames.flatMap((name) => withReferenced(join(folder, name)));
+    const settings = [join(folder, 'package.json'), ...configs.flatMap((config) => [...withExtended(config)])];
+    stamps.push(...settings.map(stampOfFile));
     const packages = join(folder, 'node_modules');
     if (isFolder(packages)) stamps.push(namesIn(packages, isPackage));
     const isAboveAll = own.every((file) => file.startsWith(join(folder, sep)));

@@ -77,10 +77,11 @@ export class Hosts {
 
   /** Like `lookUp`, for a program: the log explains a name that does not exist. */
   resolve(name: string): readonly string[] {
-    const addresses = this.lookUp(name.replace(/\.$/u, ''));
+    const key = name.replace(/\.$/u, '').toLowerCase();
+    const addresses = this.lookUp(key);
     if (addresses.length > 0) return addresses;
 
-    const target = this.#aliases.get(name);
+    const target = this.#aliases.get(key);
     this.#noteOutside(`the name ${target ?? name}`);
     if (target === undefined) this.#log.advise(adviseOnName(name));
     return addresses;

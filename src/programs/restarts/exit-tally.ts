@@ -13,6 +13,8 @@ import { crashKind, exitKind, logKind } from '../protocol.ts';
 import { loopFailuresMin, startedUs } from './policy.ts';
 
 const property = 'no program is in a crash loop';
+const earlyExitError =
+  'the program exited with code 0 within a second; for a job that ends, write `restart: on-failure`';
 const { isKind } = observing<{}>();
 
 /** The end of a process that its policy has dealt with. */
@@ -26,13 +28,15 @@ interface Supervised {
   readonly policy: RestartPolicy;
   crashes: number;
   restarts: number;
+  /** Whether a process has ever answered a call, finished its job, or run for long enough to count as started. */
   hasComeUp: boolean;
   /** When the running process started; undefined while none runs. */
   startUs: Micros | undefined;
   /** The end of the latest process's log. */
   lastLines: readonly string[];
-  /** Why the latest process ended, and why the latest one crashed. */
-  ending: string;
+  /** Whether the latest exit was a crash, and not one with the code 0. */
+  hasCrashed: boolean;
+  /** The error of the latest crash. */
   lastError: string;
   /** The latest exit, unless a later process has got past it. */
   exit: Exit | undefined;
@@ -67,7 +71,13 @@ export class ExitTally implements ExitJudge {
     for (const { id, role } of nodes) {
       if (role.restartPolicy === undefined) continue;
       const unstarted = { crashes: 0, restarts: 0, hasComeUp: false, startUs: 0, exit: undefined };
-      this.#nodes.set(id, { ...unstarted, policy: role.restartPolicy, lastLines: [], ending: '', lastError: '' });
+      this.#nodes.set(id, {
+        ...unstarted,
+        policy: role.restartPolicy,
+        lastLines: [],
+        hasCrashed: false,
+        lastError: '',
+      });
     }
   }
 
@@ -80,9 +90,10 @@ export class ExitTally implements ExitJudge {
       node.lastLines = [...node.lastLines, String(data['line'])].slice(-programLimits.crashLinesMax);
     } else if (kind === crashKind) {
       node.crashes += 1;
-      node.ending = node.lastError = String(data['error']);
+      node.hasCrashed = true;
+      node.lastError = String(data['error']);
     } else if (kind === exitKind) {
-      node.ending = 'the program exited with code 0 within a second; for a job that ends, write `restart: on-failure`';
+      node.hasCrashed = false;
       node.hasComeUp ||= !node.policy.isAlways;
       node.exit = undefined;
     } else if (kind === 'world-operation-ended') {
@@ -94,7 +105,8 @@ export class ExitTally implements ExitJudge {
       if (data['how'] === 'exit') node.restarts += 1;
       noteStop(node, at);
     } else if (isKind(observation, 'world-restart-decided')) {
-      node.exit = { ...observation.data, seen: observation, error: node.ending, lastLines: node.lastLines };
+      const error = node.hasCrashed ? node.lastError : earlyExitError;
+      node.exit = { ...observation.data, seen: observation, error, lastLines: node.lastLines };
       node.startUs = undefined;
       this.#judgeExit(node, node.exit);
     }
@@ -104,7 +116,7 @@ export class ExitTally implements ExitJudge {
     node.hasComeUp ||= exit.ranUs >= startedUs;
     if (exit.backOffUs === null) this.loops.push(reportLoop(exit));
     // A job that has done its work is not failing.
-    if (exit.error !== node.lastError && exit.ranUs >= startedUs) node.exit = undefined;
+    if (!node.hasCrashed && exit.ranUs >= startedUs) node.exit = undefined;
   }
 
   judgeEnd(at: Micros, event: number, isQuiet: boolean): Finding[] {

@@ -10,7 +10,7 @@ import type { NodeSpecification } from '../../host/node.ts';
 import type { ExitJudge } from '../../judge/tally.ts';
 import { present } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { RestartPolicy } from '../../kernel/program-chart.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { SimNode } from '../../simulator/sim-node.ts';
@@ -113,7 +113,7 @@ class Restarter implements Restarts {
     this.#update(id, { retries: retries + 1, backOffUs, streak });
 
     const { failures = 0, sinceUs = now } = streak ?? {};
-    const isLoop = failures >= loopFailuresMin && now - sinceUs >= this.#patienceUs(id, policy);
+    const isLoop = failures >= loopFailuresMin && now - sinceUs >= this.#toleratedUs(id, policy);
     const data = { ranUs, failures, failingUs: now - sinceUs, backOffUs: isLoop ? null : backOffUs };
     recorder.observe(id, 'world-restart-decided', data, true);
     if (isLoop) return;
@@ -140,9 +140,10 @@ class Restarter implements Restarts {
     return timeline.entries().some(({ value }) => ['faultBegin', 'faultEnd', 'start'].includes(value.kind));
   }
 
-  /** How long a node may keep failing. */
-  #patienceUs(id: NodeId, { loopUs }: RestartPolicy): Micros {
-    const others = Object.entries(this.#state.histories).filter(([other]) => other !== id);
+  /** How long a node may keep failing. Its replicas fail in step with it, so only other roles lengthen this time. */
+  #toleratedUs(id: NodeId, { loopUs }: RestartPolicy): Micros {
+    const role = parseNodeId(id)?.role;
+    const others = Object.entries(this.#state.histories).filter(([other]) => parseNodeId(other)?.role !== role);
     return Math.max(loopUs, ...others.map(([, { backOffUs }]) => awaitedBackOffs * backOffUs));
   }
 

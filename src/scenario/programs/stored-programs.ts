@@ -31,9 +31,7 @@ export function copiesOfPrograms(roles: readonly (readonly [name: string, path: 
       continue;
     }
     const name = `${programsFolder}/${basename(code.source)}-${code.digest.slice(0, 8)}.bundle`;
-    const others = Object.keys(code.texts).filter(
-      (file) => ![basename(code.source), '.swcrc'].includes(basename(file)),
-    );
+    const others = Object.keys(code.texts).filter((file) => basename(file) !== basename(code.source));
     const data = Object.keys(code.bundle.files ?? {}).filter((file) => !file.endsWith('/'));
     const secret =
       others.find((file) => isSecret(basename(file))) ??
@@ -41,7 +39,7 @@ export function copiesOfPrograms(roles: readonly (readonly [name: string, path: 
     const bytes = secret === undefined ? storedBytes(seenFrom(join(place, programsFolder), code.source)) : undefined;
     if (bytes === undefined) {
       const why = secret === undefined ? 'too large' : `it contains ${secret}, whose name suggests a secret`;
-      const program = relative('.', code.source);
+      const program = relative('.', code.source) || '.';
       notes.add(`Not copied into the run folder, which a replay elsewhere will lack: ${program} (${why}).`);
       continue;
     }

@@ -49,10 +49,12 @@ test.each([
 
 function projectWithScripts(scripts: object): string {
   const folder = folderWith({
-    'package.json': JSON.stringify({ scripts }),
+    'package.json': JSON.stringify({ version: '1.2.3', scripts }),
     'server.js': 'console.log(process.argv.slice(2).join("|"), process.env.MODE, globalThis.first);',
     'first.js': 'globalThis.first = "preloaded";',
     'typed.ts': "import { Size } from './size'; console.log(Size.Big, __dirname);",
+    'src/version.ts': 'console.log(process.env.npm_package_version, __dirname);',
+    'by-path.js': "require('first'); require('./server');",
     'size.ts': 'export enum Size { Big = 9 }',
     'node_modules/tool/package.json': '{ "bin": { "serve": "cli.js" } }',
     'node_modules/tool/cli.js': "require(process.cwd() + '/server.js');",
@@ -67,6 +69,16 @@ test.each([
   [{ start: 'MODE=x node -r ./first server "a b" c' }, 'a b|c x preloaded'],
   [{ start: 'rm -rf dist && npm run go', go: 'node --import=./first.js server.js' }, ' undefined preloaded'],
   [{ start: 'cross-env MODE=y serve a' }, 'a y undefined'],
+  [{ start: 'MODE=x NODE_OPTIONS="-r ./first" echo hi && node server' }, ' undefined undefined'],
+  [{ start: 'MODE=x npm run go', go: 'MODE=y node server' }, ' y undefined'],
+  [{ start: 'NODE_OPTIONS=" -r  ./first" node -r ./server first' }, ' undefined preloaded'],
+  [{ start: 'NODE_PATH=. node by-path' }, ' undefined preloaded'],
+  [{ start: 'nodemon --watch first.js server.js a -e js b' }, 'a|b undefined undefined'],
+  [{ start: 'tsx watch src/version.ts' }, '1.2.3 /app/src'],
+  [{ start: 'KEY=sesame$1 node server' }, 'does not follow $ in the script "start":'],
+  [{ start: 'cd src && node server' }, 'the command cd of the shell'],
+  [{ start: 'npm run go -- a', go: 'node server' }, 'the words after "go"'],
+  [{ start: 'tsc -p a && tsc -p b && node server' }, 'builds two projects'],
   [{ start: 'tsx typed.ts' }, '9 /app'],
   [{ start: 'node server.js | tee log' }, 'does not follow | in the script'],
   [{ prestart: 'node first.js', start: 'node server.js' }, 'runs a second program'],
@@ -100,6 +112,32 @@ test.each(['src/main.ts', '.'])("%s gets decorator metadata from the project's c
 
   writeFileSync(join(folder, 'src/store.ts'), 'export const = 1;');
   expect(await printedBy(folder, program)).toMatch(/^cannot be .*src\/store.ts/u);
+});
+
+test.each([
+  '{ // "extends": "./earlier.json",\n "extends": "./base.json", }',
+  '\ufeff{ "extends": ".\\\\base" }',
+  '{ "ts-node": { "compilerOptions": { "emitDecoratorMetadata": false } }, "extends": ["./base.json"] }',
+  '{ "files": [], "references": [{ "path": "./base.json" }] }',
+])('the tsconfig.json %j asks for decorator metadata', async (config) => {
+  const folder = folderWith({ ...decoratedProject, 'tsconfig.json': config, 'main.ts': '@((c) => c) class A {}' });
+  expect(await printedBy(folder, 'main.ts')).toContain("needs the project's compiler for emitDecoratorMetadata");
+});
+
+test('a build is refused if it lacks the options that tsconfig.json extends', async () => {
+  const folder = folderWith({ ...decoratedProject, 'package.json': '{ "scripts": { "start": "nest start" } }' });
+  link(folder, 'node_modules/typescript', join(repositoryRoot, 'node_modules/typescript'));
+  rmSync(join(folder, 'base.json'));
+  expect(await printedBy(folder)).toMatch(/^cannot be compiled: .*base\.json/u);
+});
+
+test.each<Files>([
+  { 'scripts/seed.ts': 'await 1;' },
+  { 'vitest.config.ts': 'export default import.meta.url;' },
+  { 'public/page.js': '', 'public/page.js.map': '{ "version": 3, "sour' },
+])('the unused files %j change nothing', async (unused) => {
+  const files = { 'package.json': '{ "main": "src/main.ts" }', 'src/main.ts': 'console.log(__dirname); export {};' };
+  expect(await printedBy(folderWith({ ...files, ...unused }))).toBe('/app/src');
 });
 
 test('a module that cannot be compiled matters only if it is loaded', async () => {
@@ -168,10 +206,22 @@ test('a kept image follows new, edited and removed modules', async () => {
   }
   rmSync(join(folder, 'routes/a.js'));
   expect(await printedBy(folder)).toBe('edited');
+
+  writeFileSync(join(folder, 'routes/b/index.js'), "console.log(require('../../data/word.json'));");
+  expect(await printedBy(folder)).toContain('Cannot find module');
+  mkdirSync(join(folder, 'data'));
+  writeFileSync(join(folder, 'data/word.json'), '"added"');
+  expect(await printedBy(folder)).toBe('added');
 });
 
 test("a run replays and is explained without its project, and holds none of the project's data", async () => {
-  const data = { '.env': 'sesame', 'config.json': '"sesame"', 'routes/tls.key': 'sesame' };
+  const data = {
+    '.env': 'sesame',
+    'config.json': '"sesame"',
+    'routes/tls.key': 'sesame',
+    '.npmrc': 'sesame',
+    'ecosystem.config.js': '"sesame"',
+  };
   const late = 'type A = 1;\n\nsetTimeout(() => {\n  throw new Error("late");\n}, 5);';
   const files = { ...listing, ...data, 'routes/tokens/index.ts': late };
   const [folder, elsewhere] = [folderWith(files), temporaryFolder()];
@@ -182,7 +232,7 @@ test("a run replays and is explained without its project, and holds none of the 
   cpSync(join(folder, 'run'), join(elsewhere, 'deep/moved'), { recursive: true });
   const [stored] = readdirSync(join(folder, 'run/programs'));
   expect(readFileSync(join(folder, 'run/programs', stored!), 'utf8')).not.toMatch(
-    /sesame|\.env|config\.json|tls\.key/u,
+    /sesame|npmrc|\.env|config\.json|tls\.key/u,
   );
   const replayed = await orreryHere(['replay', 'deep/moved'], { folder: elsewhere });
   expect(verdictLineOf(replayed.stdout)).toMatchObject({ trace: line['trace'], id: line['id'] });

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { failureReport } from '../../../src/judge/failure-report.ts';
 import { folderWith, logOf, runPrograms } from '../../support/programs/programs.ts';
 import { printedAlone } from '../alone.ts';
-import { endOfStart } from './stuck.ts';
+import { endOfFirstTimer } from './stuck.ts';
 
 const fileOf = (code: string): string => join(folderWith({ 'app.mjs': code }), 'app.mjs');
 
@@ -137,8 +137,7 @@ describe('a step that never ends', () => {
     ['ticks', '(function again() { process.nextTick(again); })();'],
   ])('of %s is stopped, and Orrery goes on', async (_, code) => {
     const { stackTraceLimit } = Error;
-    await printedAlone(fileOf('')); // The watchdog must not stop the first reading of Node's library.
-    const words = await endOfStart(fileOf(`\n${code}`), 0.5);
+    const words = await endOfFirstTimer(fileOf(`\nsetTimeout(() => { ${code} }, 1000);`), 0.5);
     expect(words).toMatch(/^a step did not end within 0.5 s: [\w ]+, at app\.mjs:2$/u);
     expect(Error.stackTraceLimit).toBe(stackTraceLimit);
     expect(await printedAlone(fileOf('console.log(await 1)'))).toEqual(['1']);

@@ -139,6 +139,12 @@ describe('a crash loop', () => {
     expect((await run(program, long, policy)).verdict).toBe('crash');
     expect((await run(program, long, { ...policy, crashLoopAfter: '60s' })).verdict).toBe('pass');
   });
+
+  test('takes no longer if replicas fail together', async () => {
+    const program = `if (Date.now() % 3_600_000 < 10_000) throw 1; ${writer}`;
+    const words = { nodes: { app: 2 }, limits: { virtualTime: '30s' } };
+    expect((await run(program, words, { policy: 'always', crashLoopAfter: '3s' })).verdict).toBe('crash');
+  });
 });
 
 test.each([

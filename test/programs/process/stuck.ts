@@ -7,17 +7,32 @@ import { Processes } from '../../../src/programs/processes.ts';
 const incarnation = { self: 'app-00', incarnation: 0, known: { app: ['app-00'] }, journal: emptyJournal };
 const start = { type: 'restored', records: {}, damaged: [], at: 0, mono: 0, dice: 1 };
 
-export async function endOfStart(file: string, secondsMax: number): Promise<string> {
-  const { program } = (await loadProgram('app', file, {})) as LoadedProgram;
+/** Says how a step ends under a watchdog. */
+function endOfStep(step: () => unknown, secondsMax: number): string {
   try {
-    watched(() => new Processes(program, 'wake').step(incarnation, start), secondsMax);
+    watched(step, secondsMax);
     return 'the step ended';
   } catch (error) {
     return (error as Error).message;
   }
 }
 
+async function loadProcesses(file: string): Promise<Processes> {
+  return new Processes(((await loadProgram('app', file, {})) as LoadedProgram).program, 'wake');
+}
+
+/** Watches only the step of a program's first timer, so that a slow start is not taken for a stuck step. */
+export async function endOfFirstTimer(file: string, secondsMax: number): Promise<string> {
+  const processes = await loadProcesses(file);
+  const { journal } = processes.step(incarnation, start);
+  const wake = { type: 'wake', at: 1_000_000, mono: 1_000_000, dice: 1 };
+  return endOfStep(() => processes.step({ ...incarnation, journal }, wake), secondsMax);
+}
+
 if (import.meta.main) {
   const [seconds, ...files] = process.argv.slice(2);
-  for (const file of files) process.stdout.write(`${await endOfStart(file, Number(seconds))}\n`);
+  for (const file of files) {
+    const processes = await loadProcesses(file);
+    process.stdout.write(`${endOfStep(() => processes.step(incarnation, start), Number(seconds))}\n`);
+  }
 }

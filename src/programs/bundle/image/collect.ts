@@ -25,7 +25,7 @@ import {
 } from './project-files.ts';
 import { resolveAsNode, resolveAsTypeScript } from './resolve.ts';
 
-/** What no program reads of a package: types, documents, and the sources and leavings of builds. */
+/** What no program reads of a package: types, documents, and the sources and by-products of builds. */
 const unreadPattern = /\.(?:[cm]?ts|[jt]sx|map|md|flow|tsbuildinfo|c|cc|cpp|h|hpp|gypi?|[oad]|mk)$|^licen[cs]e/iu;
 /** Folders at the top of a package that are taken only as far as a module names their files. */
 const sideFolderPattern = /^(?:tests?|examples?|bench(?:marks?)?|docs?|browser|coverage|deps)[\\/]/u;
@@ -73,12 +73,13 @@ interface Package {
   computesNames: boolean;
 }
 
+/** Fills the `contents` of one image. */
 export class Collector {
   readonly contents: Contents;
-  /** Set once the files that follow may never be loaded. Their mistakes then count only if they are. */
-  isGuessing = false;
-  /** The packages whose first files were named so far. */
-  readonly named = new Set<string>();
+  /** Whether the files that are now collected may never be loaded. A mistake in one counts only when it is loaded. */
+  isOptional = false;
+  /** The packages that some module has named without a subpath. */
+  readonly namedPackages = new Set<string>();
   readonly #sources: Sources;
   readonly #outputPaths: ReadonlyMap<string, string>;
   readonly #dependencies: readonly string[];
@@ -97,8 +98,11 @@ export class Collector {
     this.#developmentOnly = new Set(Object.keys(devDependencies).filter((name) => !(name in dependencies)));
   }
 
-  #isNew(key: string): boolean {
-    return this.#seen.size < this.#seen.add(key).size;
+  /** Marks a key as seen, and returns whether it was new. */
+  #markSeen(key: string): boolean {
+    if (this.#seen.has(key)) return false;
+    this.#seen.add(key);
+    return true;
   }
 
   /** The file that is loaded for a source: its output, if the build has one. */
@@ -110,7 +114,7 @@ export class Collector {
   async collect(paths: readonly string[]): Promise<void> {
     this.#waiting.push(...paths);
     for (let path = this.#waiting.pop(); path !== undefined; path = this.#waiting.pop()) {
-      if (this.#isNew(path)) await this.#take(path);
+      if (this.#markSeen(path)) await this.#take(path);
     }
   }
 
@@ -124,6 +128,7 @@ export class Collector {
   async #take(path: string): Promise<void> {
     this.#takeFolder(dirname(path));
     const owner = this.#openPackage(path);
+    // An addon never runs, so only its name is needed. The names of a package's files are there already.
     if (path.endsWith('.node')) return owner ? undefined : this.contents.addFile(path, Buffer.alloc(0));
 
     const bytes = this.#read(path);
@@ -157,11 +162,18 @@ export class Collector {
 
     inputs.add(path);
     if (addonLoaderPattern.test(path.replaceAll(sep, '/'))) return Buffer.from(addonLoaderCode);
-    if (!isOfPackage(path)) {
+    if (!isOfPackage(path)) this.#takeSourceMap(path);
+    return readFileSync(path);
+  }
+
+  /** Takes the source map beside a module. Like Node, this ignores an invalid one. */
+  #takeSourceMap(path: string): void {
+    try {
       const { sources, mappings } = readJson<{ sources: string[]; mappings: string }>(`${path}.map`);
       if (sources !== undefined && mappings !== undefined) this.contents.addMap(path, sources, mappings);
+    } catch {
+      // Stacks then show the lines of the module itself.
     }
-    return readFileSync(path);
   }
 
   async #compile(path: string, text: string): Promise<string> {
@@ -171,7 +183,7 @@ export class Collector {
       this.contents.addMap(path, [path], output.mappings);
       code = output.code;
     } catch (error) {
-      if (!this.isGuessing) throw error;
+      if (!this.isOptional) throw error;
       this.contents.addFailure(path, (error as Error).message);
       return '';
     }
@@ -181,7 +193,7 @@ export class Collector {
 
   /** Takes what decides how the files of a folder are loaded: the manifests and the names of the packages above it. */
   #takeFolder(folder: string): void {
-    if (!this.#isNew(folder + sep)) return;
+    if (!this.#markSeen(folder + sep)) return;
     const isAboveProject = this.#sources.root.startsWith(join(folder, sep));
     const manifest = join(folder, 'package.json');
     if (!isAboveProject && isFile(manifest)) this.#waiting.push(manifest);
@@ -218,15 +230,15 @@ export class Collector {
     const named = packageOfName(name);
     // A path that the project only quotes may lead to its data or secrets.
     if (named === undefined) return use !== 'quoted' || (owner !== undefined && /^\.\.?\/\w/u.test(name));
-    if (tools.has(named) && (use === 'quoted' || this.isGuessing)) return false;
-    return owner !== undefined || !this.isGuessing || !this.#developmentOnly.has(named);
+    if (tools.has(named) && (use === 'quoted' || this.isOptional)) return false;
+    return owner !== undefined || !this.isOptional || !this.#developmentOnly.has(named);
   }
 
   /** Takes the manifest of a package and the link to it. Returns false if it is not installed. */
   #takeInstalled(importer: string, name: string): boolean {
     const folder = findPackage(dirname(importer), name);
     if (folder === undefined) return false;
-    if (this.#isNew(`installed ${folder}`)) {
+    if (this.#markSeen(`installed ${folder}`)) {
       this.contents.addLink(folder);
       this.#takeFolder(realpathSync(folder));
     }
@@ -235,11 +247,11 @@ export class Collector {
 
   async #follow(importer: string, { name, use }: ModuleName): Promise<void> {
     const isOwn = !isOfPackage(importer);
-    if (isBuiltin(name) || !this.#isNew(`${isOwn ? importer : dirname(importer)} ${use} ${name}`)) return;
+    if (isBuiltin(name) || !this.#markSeen(`${isOwn ? importer : dirname(importer)} ${use} ${name}`)) return;
     const named = packageOfName(name);
     const isMissing = named !== undefined && !this.#takeInstalled(importer, named);
     if (isMissing && use === 'quoted') return;
-    if (name === named) this.named.add(name);
+    if (name === named) this.namedPackages.add(name);
 
     const { outputs, inputs } = this.#sources;
     const source = outputs.get(importer)?.source ?? importer;
@@ -257,7 +269,12 @@ export class Collector {
     if (found.length > 0 || !isOwn || use === 'quoted') return;
 
     const aliased = await resolveAsTypeScript(source, name);
-    if (aliased === undefined) return;
+    if (aliased === undefined) {
+      // No stamp follows a folder of data, where the file may yet appear. An image with a missing input is not cached.
+      const mayBeData = name.endsWith('.json') || !this.isOptional;
+      if (name.startsWith('.') && mayBeData) inputs.add(resolve(dirname(source), name));
+      return;
+    }
     this.contents.addAlias(importer, name, this.findBuilt(aliased));
     this.#waiting.push(this.findBuilt(aliased));
   }

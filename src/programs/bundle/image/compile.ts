@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { programLimits } from '../../limits.ts';
-import { withExtended } from '../stamps.ts';
+import { findOption, findOutputFolder, readConfig, withExtended, withReferenced } from '../tsconfig.ts';
 import {
   findAbove,
   findCommandIn,
@@ -21,32 +21,33 @@ import {
 export interface Output {
   readonly source: string;
   readonly code: string;
-  /** The field of its source map. */
+  /** The field `mappings` of its source map. */
   readonly mappings: string;
 }
 
-/** An option of a tsconfig.json or of one that it extends, with the file that sets it. */
-function findOption(config: string, name: string): { readonly value: string; readonly file: string } | undefined {
-  for (const file of [...withExtended(config)].filter(isFile)) {
-    const text = readFileSync(file, 'utf8').replaceAll(/("(?:[^"\\]|\\.)*")|\/\/.*|\/\*[^]*?\*\//gu, '$1');
-    const [, quoted, value = quoted] =
-      new RegExp(String.raw`"${name}"\s*:\s*(?:"([^"]*)"|(\w+))`, 'u').exec(text) ?? [];
-    if (value !== undefined) return { value, file };
-  }
-  return undefined;
+/** The tsconfig.json that asks for the decorator metadata of a file, if one does. */
+function findMetadataConfig(path: string): string | undefined {
+  const nearest = findAbove(dirname(path), 'tsconfig.json');
+  const configs = nearest === undefined ? [] : withReferenced(nearest);
+  return configs.find((config) => findOption(config, 'emitDecoratorMetadata')?.value === true);
 }
 
-function isOptionSet(path: string, configName: string, option: string): boolean {
-  const config = findAbove(dirname(path), configName);
-  return config !== undefined && findOption(config, option)?.value === 'true';
+/** Whether a .swcrc asks for the decorator metadata of a file. It holds one configuration, or a list of them. */
+function hasSwcMetadata(path: string): boolean {
+  type SwcConfig = { jsc: { transform?: { decoratorMetadata?: boolean } } };
+  const file = findAbove(dirname(path), '.swcrc');
+  const configs = file === undefined ? [] : [readConfig<SwcConfig>(file)].flat();
+  return configs.some(({ jsc }) => jsc?.transform?.decoratorMetadata === true);
 }
 
-const hasMetadataOption = (path: string): boolean => isOptionSet(path, 'tsconfig.json', 'emitDecoratorMetadata');
+/** Whether TypeScript has `import.meta` or a top-level `await`, which CommonJS lacks. `text` has no lines of comment. */
+export const needsModuleFormat = (text: string): boolean =>
+  /\bimport\.meta\b|^(?!\s)(?:(?!\basync\b).)*\bawait\b/mu.test(text);
 
 /** Whether a file has decorators, and its project wants their metadata. `text` has no lines of comment. */
 export function needsMetadata(path: string, text: string): boolean {
   if (!needsCompiler(path) || !/(?:^|[\s({},;])@[\p{L}_$(]/u.test(text)) return false;
-  return hasMetadataOption(path) || isOptionSet(path, '.swcrc', 'decoratorMetadata');
+  return findMetadataConfig(path) !== undefined || hasSwcMetadata(path);
 }
 
 function makeOutput(source: string, code: string, map: string): Output {
@@ -81,14 +82,8 @@ function readOutput(path: string): Output {
   return makeOutput(resolve(dirname(path), source), readFileSync(path, 'utf8'), map);
 }
 
-/** The folder into which `tsc` builds; undefined if it writes beside the sources. */
-export function findOutputFolder(config: string): string | undefined {
-  const option = findOption(config, 'outDir');
-  return option && resolve(dirname(option.file), option.value.replace(/^\$\{configDir\}/u, dirname(config)));
-}
-
-/** TypeScript numbers the errors of its parser from 1000. */
-const syntaxErrorPattern = /^.*error TS1[01]\d\d:.*/mu;
+/** The errors of TypeScript's parser, and those of a tsconfig.json that it cannot read. `tsc` writes despite them. */
+const fatalErrorPattern = /^.*error TS(?:1[01]\d\d|1327|5083|6053):.*/mu;
 
 /** TypeScript 6 demands the `rootDir` that earlier versions inferred. The starter project of Fastify lacks it. */
 const missingRootPattern = /error TS5011: .* is '(.+?)'\./u;
@@ -114,7 +109,7 @@ export function buildProject(config: string, inputs: Set<string>, notes: string[
 
     const written = readdirSync(folder, { recursive: true, encoding: 'utf8' });
     const names = written.filter((name) => /\.(?:[cm]?js|json)$/u.test(name) && isFile(join(folder, name))).sort();
-    const mistake = names.length === 0 ? printed.trim().split('\n')[0] : syntaxErrorPattern.exec(printed)?.[0];
+    const mistake = names.length === 0 ? printed.trim().split('\n')[0] : fatalErrorPattern.exec(printed)?.[0];
     if (mistake !== undefined) throw new ProgramRefused(`cannot be compiled: ${mistake || 'tsc has written nothing'}`);
 
     const outputFolder = findOutputFolder(config);
@@ -134,10 +129,10 @@ type Format = 'cjs' | 'esm';
 
 function compileWithSwc(path: string, format: Format): Output {
   type Swc = { transformFileSync(path: string, options: object): { code: string; map: string } };
-  const config = findAbove(dirname(path), 'tsconfig.json');
-  const option = (name: string): string | undefined => config && findOption(config, name)?.value;
-  const isModern = /^es(?:next|202[2-9]|20[3-9]\d)$/iu.test(option('target') ?? '');
-  const useDefineForClassFields = (option('useDefineForClassFields') ?? String(isModern)) === 'true';
+  const config = findMetadataConfig(path);
+  const option = (name: string): unknown => config && findOption(config, name)?.value;
+  const isModern = /^es(?:next|202[2-9]|20[3-9]\d)$/iu.test(String(option('target')));
+  const useDefineForClassFields = option('useDefineForClassFields') ?? isModern;
   const jsc = {
     target: 'es2022',
     keepClassNames: true,
@@ -147,7 +142,7 @@ function compileWithSwc(path: string, format: Format): Output {
 
   try {
     const { code, map } = (createRequire(path)('@swc/core') as Swc).transformFileSync(path, {
-      ...(!isOptionSet(path, '.swcrc', 'decoratorMetadata') && { jsc }),
+      ...(!hasSwcMetadata(path) && { jsc }),
       module: { type: format === 'esm' ? 'es6' : 'commonjs' },
       sourceMaps: true,
     });
@@ -191,36 +186,36 @@ export class Compiler {
 
   /** `text` is that of the file, without lines of comment. */
   async compile(path: string, text: string): Promise<Output> {
-    const hasCompiler = findPackage(dirname(path), 'typescript') !== undefined && hasMetadataOption(path);
-    const built = hasCompiler ? this.#findBuilt(path) : undefined;
+    const config = findPackage(dirname(path), 'typescript') && findMetadataConfig(path);
+    const built = config ? this.#buildOnce(config).get(path) : undefined;
     if (built !== undefined) return built;
-    if (!needsMetadata(path, text)) return compileWithBundler(path, this.#formatOf(path));
+    if (!needsMetadata(path, text)) return compileWithBundler(path, this.#formatOf(path, text));
 
     const swc = findPackage(dirname(path), '@swc/core');
     if (swc !== undefined) {
-      this.#inputs.add(join(swc, 'package.json')).add(findAbove(dirname(path), '.swcrc') ?? path);
-      return compileWithSwc(path, this.#formatOf(path));
+      this.#inputs.add(join(swc, 'package.json'));
+      return compileWithSwc(path, this.#formatOf(path, text));
     }
-    const advice = hasCompiler
-      ? 'add the file to `include` of its tsconfig.json'
+    const advice = config
+      ? `add the file to \`include\` of its ${basename(config)}`
       : 'run "npm install --save-dev typescript", or install @swc/core';
     const name = relative(this.#root, path);
     throw new ProgramRefused(`needs the project's compiler for emitDecoratorMetadata in ${name}: ${advice}`);
   }
 
-  #findBuilt(path: string): Output | undefined {
-    const config = findAbove(dirname(path), 'tsconfig.json')!;
+  #buildOnce(config: string): ReadonlyMap<string, Output> {
     if (!this.#builds.has(config)) {
       const outputs = [...buildProject(config, this.#inputs).values()];
       this.#builds.set(config, new Map(outputs.map((output) => [output.source, output])));
     }
-    return this.#builds.get(config)!.get(path);
+    return this.#builds.get(config)!;
   }
 
-  #formatOf(path: string): Format {
+  #formatOf(path: string, text: string): Format {
     const { type } = readManifest(dirname(findAbove(dirname(path), 'package.json') ?? path));
     if (path.endsWith('.cts')) return 'cjs';
     if (path.endsWith('.mts') || type === 'module') return 'esm';
-    return type === 'commonjs' ? 'cjs' : this.#usualFormat;
+    if (type === 'commonjs') return 'cjs';
+    return needsModuleFormat(text) ? 'esm' : this.#usualFormat;
   }
 }

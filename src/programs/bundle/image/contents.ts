@@ -12,7 +12,7 @@ const packagesMark = '/node_modules/';
 const inOrder = <Value>(entries: ReadonlyMap<string, Value>): Record<string, Value> =>
   Object.fromEntries([...entries].sort(([a], [b]) => (a < b ? -1 : 1)));
 
-/** Its methods take paths of the real disk. */
+/** What an image holds so far. Its methods take paths of the real disk. */
 export class Contents {
   readonly #root: string;
   /** Where the project's node_modules really is, which may be a link. */

@@ -1,13 +1,14 @@
 /** Makes the image of a program: its project's modules, and what they may load of its packages. */
 import { readFileSync, realpathSync } from 'node:fs';
-import { join, relative, resolve, sep } from 'node:path';
+import { dirname, join, relative, resolve, sep } from 'node:path';
 import { grouped } from '../../../kernel/plain-words.ts';
 import { programLimits } from '../../limits.ts';
 import type { Image } from '../../program.ts';
 import { listDataFiles, namesPackage } from '../data-files.ts';
 import { isOfPackage } from '../stamps.ts';
+import { findOutputFolder } from '../tsconfig.ts';
 import { Collector, listPackageFiles } from './collect.ts';
-import { buildProject, Compiler, findOutputFolder, type Output } from './compile.ts';
+import { buildProject, Compiler, needsModuleFormat, type Output } from './compile.ts';
 import { packageOfName, withoutComments } from './names.ts';
 import {
   findAbove,
@@ -34,10 +35,17 @@ function findMain({ root, main }: StartPlan, outputs: ReadonlyMap<string, Output
   throw new ProgramRefused(`starts ${name}, which does not exist: build the project, or name a file as \`program\``);
 }
 
-/** Whether TypeScript has `import.meta` or a top-level `await`, which CommonJS lacks. */
-function needsModuleFormat(path: string): boolean {
-  if (!/\.tsx?$/u.test(path) || !isFile(path)) return false;
-  return /\bimport\.meta\b|^(?!\s)(?:(?!\basync\b).)*\bawait\b/mu.test(withoutComments(readFileSync(path, 'utf8')));
+/** The format for the TypeScript among these files, if package.json has no `type`. */
+function chooseFormat(paths: readonly string[]): 'cjs' | 'esm' {
+  const typed = paths.filter((path) => /\.tsx?$/u.test(path) && isFile(path));
+  return typed.some((path) => needsModuleFormat(withoutComments(readFileSync(path, 'utf8')))) ? 'esm' : 'cjs';
+}
+
+/** The modules in the top folder of the first file, such as `src`. Scripts and settings of tools lie outside of it. */
+function listNeighbours(root: string, first: string, modules: readonly string[]): string[] {
+  const [top = ''] = relative(root, dirname(first)).split(sep);
+  const isInPackage = isOfPackage(first);
+  return [first, ...modules.filter((path) => isInPackage || path.startsWith(join(root, top, sep)))];
 }
 
 /** Takes a file or folder below node_modules that `files` names. */
@@ -72,8 +80,8 @@ export async function makeImage(program: string, dataFiles: readonly string[], i
   const notes = modules === undefined ? [tooLargeNote] : [];
   const outputs = build === undefined ? new Map<string, Output>() : buildProject(build, inputs, notes);
   const first = findMain(plan, outputs);
-  const isModular = (known.length > 0 ? known : (modules ?? [first])).some(needsModuleFormat);
-  const compiler = new Compiler(root, inputs, isModular ? 'esm' : 'cjs');
+  const format = chooseFormat(known.length > 0 ? known : listNeighbours(root, first, modules ?? []));
+  const compiler = new Compiler(root, inputs, format);
   const collector = new Collector({ root, outputs, compiler, inputs });
   const main = collector.findBuilt(first);
 
@@ -81,11 +89,11 @@ export async function makeImage(program: string, dataFiles: readonly string[], i
   await collector.collectNames([...requires, ...imports]);
   for (const written of dataFiles.filter(namesPackage)) await collectNamedPackage(collector, root, written);
 
-  collector.isGuessing = true;
+  collector.isOptional = true;
   const named = listDataFiles(root, dataFiles).filter(isModuleName);
   await collector.collect([...outputs.keys(), ...withoutReplaced(modules ?? [], plan, main), ...named]);
   const dependencies = modules === undefined ? [] : Object.keys(readManifest(root).dependencies ?? {});
-  await collector.collectNames(dependencies.filter((name) => !collector.named.has(name) && name !== 'orrery'));
+  await collector.collectNames(dependencies.filter((name) => !collector.namedPackages.has(name) && name !== 'orrery'));
 
   return {
     main: collector.contents.locate(main),

@@ -10,6 +10,7 @@ type Table = Readonly<Record<string, string>>;
 
 /** What is read of a package.json. */
 export interface Manifest {
+  readonly name?: string;
   readonly version?: string;
   readonly type?: string;
   readonly main?: string;
@@ -81,6 +82,8 @@ export function listPackages(folder: string): string[] {
 const unloadedFolders = new Set(['runs', 'coverage', 'test', 'tests']);
 /** A folder with one of these is a run, or another project. */
 const foreignMarks = new Set(['scenario.resolved.yaml', 'verdict.json', 'node_modules', 'pyvenv.cfg']);
+/** The settings of PM2, which no program loads, and which often hold the variables of production. */
+const deploymentPattern = /^(?:ecosystem|pm2)\.(?:\w+\.)?config\./u;
 
 /** The modules of a project outside of its packages; undefined if there are too many. */
 export function listOwnModules(root: string): string[] | undefined {
@@ -94,7 +97,7 @@ export function listOwnModules(root: string): string[] | undefined {
       const path = join(folder, entry.name);
       if (entry.name === 'node_modules' || (folder === root && unloadedFolders.has(entry.name))) continue;
       if (entry.isDirectory()) folders.push(path);
-      else if (isModuleName(entry.name) && isFile(path)) modules.push(path);
+      else if (isModuleName(entry.name) && !deploymentPattern.test(entry.name) && isFile(path)) modules.push(path);
     }
     if (modules.length > programLimits.ownModulesMax || folders.length > programLimits.ownFoldersMax) return undefined;
   }

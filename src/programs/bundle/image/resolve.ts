@@ -7,7 +7,7 @@ import { realModule } from '../../runtime/internals.ts';
 
 type Resolver = { defaultResolve(name: string, context: { parentURL: string }): { url: string } };
 
-/** By the rules of Node. */
+/** Resolves a name by the rules of Node; undefined if they find nothing. */
 export function resolveAsNode(importer: string, name: string, use: 'import' | 'require'): string | undefined {
   // The warnings of an outdated package.json are not about Orrery's own process.
   const noDeprecation: unknown = Reflect.get(process, 'noDeprecation');
@@ -23,7 +23,7 @@ export function resolveAsNode(importer: string, name: string, use: 'import' | 'r
   }
 }
 
-/** By the rules of TypeScript: without an extension, with `.js` for `.ts`, or by `paths` of tsconfig.json. */
+/** Resolves a name as TypeScript does: without an extension, with `.js` for `.ts`, or by `paths` of tsconfig.json. */
 export async function resolveAsTypeScript(importer: string, name: string): Promise<string | undefined> {
   const resolveDir = dirname(importer);
   let path = '';

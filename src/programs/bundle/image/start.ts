@@ -46,14 +46,14 @@ function findCommand(folder: string, name: string): string | undefined {
 const wordPattern = /&&|(?:"[^"]*"|'[^']*'|[^\s"'&]|&(?!&))+/gu;
 const quotedPattern = /"([^"]*)"|'([^']*)'/gu;
 
-/** The words of each command in a list that `&&` joins. */
-function splitCommands(script: string): string[][] {
+/** The words of each command in a list that `&&` joins. Errors do not quote the script, which may hold secrets. */
+function splitCommands(name: string, script: string): string[][] {
   if (script.trim().includes('\n')) refuse('a script of several lines');
   const commands: string[][] = [[]];
   for (const word of script.match(wordPattern) ?? []) {
-    const needsShell = /[$`]/u.test(word) || /[|;&<>()*\\]/u.test(word.replaceAll(quotedPattern, ''));
+    const [sign] = /[$`]/u.exec(word) ?? /[|;&<>()*\\]|^#/u.exec(word.replaceAll(quotedPattern, '')) ?? [];
     if (word === '&&') commands.push([]);
-    else if (needsShell) refuse(`${word} in the script "${script}"`);
+    else if (sign !== undefined) refuse(`${sign} in the script "${name}"`);
     else commands.at(-1)!.push(word.replaceAll(quotedPattern, '$1$2'));
   }
   return commands;
@@ -90,10 +90,22 @@ function followNode(plan: StartPlan, words: string[]): void {
   plan.args.push(...words);
 }
 
+/** The options of nodemon that have a value, and only say when it restarts the program. */
+const watchOptionPattern = /^(?:-[wied]|--(?:watch|ignore|ext|delay))$/u;
+
+/** The words of nodemon that it passes to Node. Its own options may also follow the first file. */
+const withoutWatchOptions = (words: readonly string[]): string[] =>
+  words.filter((word, index) => ![word, words[index - 1] ?? ''].some((one) => watchOptionPattern.test(one)));
+
+function planBuild(plan: StartPlan, config: string): void {
+  if (plan.build !== undefined && plan.build !== config) refuse('a start script that builds two projects');
+  plan.build = config;
+}
+
 function followCompiler(plan: StartPlan, words: readonly string[]): void {
   const [option = '-p', config = '.', ...rest] = words;
   if (!/^(?:-p|--project|-b|--build)$/u.test(option) || rest.length > 0) refuse(`"tsc ${words.join(' ')}"`);
-  plan.build = resolve(plan.root, config, config.endsWith('.json') ? '' : 'tsconfig.json');
+  planBuild(plan, resolve(plan.root, config, config.endsWith('.json') ? '' : 'tsconfig.json'));
 }
 
 interface NestConfig {
@@ -113,23 +125,46 @@ function followNest(plan: StartPlan, words: readonly string[]): void {
   }
 
   const usual = isFile(join(plan.root, 'tsconfig.build.json')) ? 'tsconfig.build.json' : 'tsconfig.json';
-  plan.build = resolve(plan.root, compilerOptions.tsConfigPath ?? usual);
+  planBuild(plan, resolve(plan.root, compilerOptions.tsConfigPath ?? usual));
   if (command === 'start') plan.main = resolve(plan.root, sourceRoot, `${entryFile}.ts`);
 }
 
-function followCommand(plan: StartPlan, [name = '', ...words]: string[], callers: readonly string[]): void {
-  if (plan.main !== undefined) refuse(`a start script that runs a second program, ${name}`);
-  const [, variable, value = ''] = /^(\w+)=(.*)/u.exec(name) ?? [];
-  if (variable !== undefined) plan.env[variable] = value;
-  if (variable === 'NODE_OPTIONS') takeOptions(plan, value.split(' '));
-  if (variable !== undefined || /^(?:cross-env|npx|exec)$/u.test(name)) return followCommand(plan, words, callers);
+/** Gives the program a variable that stands before a command, if that command has started it. An inner one prevails. */
+function setVariable(plan: StartPlan, name: string, value: string): void {
+  if (plan.main === undefined || name in plan.env) return;
+  plan.env[name] = value;
+  if (name !== 'NODE_OPTIONS') return;
 
-  if (/^(?:npm|pnpm|yarn)$/u.test(name)) return followScript(plan, words.join(' ').replace(/^run /u, ''), callers);
-  if (/^(?:node|nodemon|tsx|ts-node)$/u.test(name)) return followNode(plan, words);
+  // Node preloads the modules of NODE_OPTIONS before those of its command line.
+  const [requires, imports] = [plan.requires.splice(0), plan.imports.splice(0)];
+  takeOptions(plan, value.trim().split(/\s+/u));
+  plan.requires.push(...requires);
+  plan.imports.push(...imports);
+}
+
+/** `callers` are the names of the scripts that have led to this command. */
+function followCommand(plan: StartPlan, [name = '', ...words]: string[], callers: readonly string[]): void {
+  if (plan.main !== undefined) refuse('a start script that runs a second program');
+  const [, variable, value = ''] = /^(\w+)=(.*)/u.exec(name) ?? [];
+  if (variable !== undefined) {
+    followCommand(plan, words, callers);
+    return setVariable(plan, variable, value);
+  }
+  if (/^(?:cross-env|env|npx|exec)$/u.test(name)) return followCommand(plan, words, callers);
+  if (/^(?:cd|export|set|sh|bash)$/u.test(name)) refuse(`the command ${name} of the shell`);
+
+  if (/^(?:npm|pnpm|yarn)$/u.test(name)) {
+    const [script = '', ...rest] = words[0] === 'run' ? words.slice(1) : words;
+    if (rest.length > 0) refuse(`the words after "${script}" in a command of ${name}`);
+    return followScript(plan, script, callers);
+  }
+  if (name === 'nodemon') return followNode(plan, withoutWatchOptions(words));
+  if (name === 'tsx' && words[0] === 'watch') return followNode(plan, words.slice(1));
+  if (/^(?:node|tsx|ts-node)$/u.test(name)) return followNode(plan, words);
   if (name === 'tsc') return followCompiler(plan, words);
   if (name === 'nest') return followNest(plan, words);
   // The build of an image begins with nothing, and follows the `paths` of tsconfig.json.
-  if (/^(?:rm|rimraf|tsc-alias)$/u.test(name)) return;
+  if (/^(?:rm|rimraf|tsc-alias)$/u.test(name) || name === 'echo') return;
 
   plan.main =
     findCommand(plan.root, name) ?? refuse(`"${name}", which no installed package offers (run "npm install")`);
@@ -138,13 +173,19 @@ function followCommand(plan: StartPlan, [name = '', ...words]: string[], callers
 
 function followScript(plan: StartPlan, name: string, callers: readonly string[]): void {
   if (name === 'clean') return;
-  const { scripts = {} } = readManifest(plan.root);
+  const manifest = readManifest(plan.root);
+  const { scripts = {} } = manifest;
   if (typeof scripts[name] !== 'string') refuse(`the script "${name}", which package.json lacks`);
   if (callers.includes(name)) refuse(`the script "${name}", which calls itself`);
 
   const ordered = [scripts[`pre${name}`], scripts[name], name === 'start' ? '' : scripts[`post${name}`]];
-  for (const words of splitCommands(ordered.filter(Boolean).join(' && '))) {
+  for (const words of splitCommands(name, ordered.filter(Boolean).join(' && '))) {
     followCommand(plan, words, [...callers, name]);
+  }
+
+  for (const key of ['name', 'version'] as const) {
+    const value = manifest[key];
+    if (value !== undefined) setVariable(plan, `npm_package_${key}`, value);
   }
 }
 
