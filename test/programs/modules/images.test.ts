@@ -136,7 +136,10 @@ test.each<Files>([
   { 'vitest.config.ts': 'export default import.meta.url;' },
   { 'public/page.js': '', 'public/page.js.map': '{ "version": 3, "sour' },
 ])('the unused files %j change nothing', async (unused) => {
-  const files = { 'package.json': '{ "main": "src/main.ts" }', 'src/main.ts': 'console.log(__dirname); export {};' };
+  const files = {
+    'package.json': '{ "main": "src/main.ts" }',
+    'src/main.ts': 'export default console.log(__dirname);',
+  };
   expect(await printedBy(folderWith({ ...files, ...unused }))).toBe('/app/src');
 });
 

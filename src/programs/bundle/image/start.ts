@@ -185,7 +185,7 @@ function followScript(plan: StartPlan, name: string, callers: readonly string[])
 
   for (const key of ['name', 'version'] as const) {
     const value = manifest[key];
-    if (value !== undefined) setVariable(plan, `npm_package_${key}`, value);
+    if (typeof value === 'string') setVariable(plan, `npm_package_${key}`, value);
   }
 }
 
