@@ -175,3 +175,10 @@ test('the log says that an answer lacks the field of its result', async () => {
     'orrery: an answer to GET /echo/a has no field "jobId", so its result is null',
   ]);
 });
+
+test('`recovers` does not advise to ignore an operation at a port where nothing listens', async () => {
+  const roles = { app: { program: './app.mjs', http: { port: 80, operations: { get: 'GET /who' } } } };
+  const words = { workload: { until: '1s' }, expect: [{ eventually: 'recovers' }], limits: { virtualTime: '5m' } };
+  const { findings } = await run({}, { roles, ...words });
+  expect(findings[0]!.message).toMatch(/does not serve get after the faults: \d+ tries failed$/u);
+});

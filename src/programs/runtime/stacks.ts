@@ -121,12 +121,20 @@ const frameInText = /^ +at (?:.*\()?(?!node:)([^\s()]+:\d+:\d+)\)?$/gmu;
 const missingFilePattern = /ENOENT: no such file or directory, \w+ '(?:\/app\/|[^/])|Cannot find module '.*\.json'/u;
 const missingFileAdvice = 'A program finds only those files of its project that its role names under `files`.';
 
+/** Some libraries, such as Sequelize, give an error the stack of an empty one, so Node prints no message for it. */
+function withLostMessage(printed: string, error: unknown): string {
+  return printed.replace(/^\w*Error:? ?(?=\n)/u, (heading) => {
+    const { name, message } = error as Partial<Error>;
+    return message ? `${name}: ${message}` : heading;
+  });
+}
+
 /** An uncaught error, as Node would print it. Its first line, by which hunts tell crashes apart, names its place. */
 export function wordsOfUncaught({ library }: Runtime, error: unknown): string {
   try {
     const { inspect } = library.require<{ inspect(value: unknown, options?: object): string }>('internal/util/inspect');
     // A report leaves out frames, so the brace that opens an error's properties gets a line of its own.
-    const parted = inspect(error)
+    const parted = withLostMessage(inspect(error), error)
       .replaceAll(/^( *) {4}(at .*) \{$/gmu, '$1    $2\n$1{')
       .replace(/^\[(.*)\] \{\n/u, '$1\n{\n');
     // The first line of an object that is no error would say nothing.

@@ -39,7 +39,7 @@ type State = {
   /** The open final call or probe, as in `put({"key":"a"})`. */
   callText: string;
   /** The latest final call or probe that was not answered. */
-  lastFailure: { readonly name: string; readonly isDeclined: boolean; readonly fact: Readonly<Fact> } | null;
+  lastFailure: { readonly name: string; readonly hasResponded: boolean; readonly fact: Readonly<Fact> } | null;
   /** The operations that some node has answered at some time. */
   answeredNames: string[];
   /** By line and node, the final calls whose last try got no response. */
@@ -182,10 +182,10 @@ function noteCallEnd(state: State, observation: Observation, end: WorldData['wor
   if (outcome === 'answered' || !isFinalCall(call)) return;
   const isDeclined = outcome === 'declined';
   const words = printable(`${state.callText} was ${isDeclined ? 'declined' : 'left open'} (${abridged(reason, 200)})`);
-  state.lastFailure = { name, isDeclined, fact: factOf(observation, words) };
 
   // The client of a program that does not listen declines the call itself.
   const hasResponded = isDeclined && !reason.startsWith('ECONNREFUSED');
+  state.lastFailure = { name, hasResponded, fact: factOf(observation, words) };
   if (!hasResponded && !isProbe(call)) state.ignoredCalls[lineAtNode] = state.lastFailure;
 }
 
@@ -203,9 +203,9 @@ function judgeProbes(state: State, { answered, failed }: WorldData['world-probed
   state.hasWorked ||= answered.length > 0;
   if (failed === undefined) return undefined;
 
-  const { name, isDeclined, fact } = present(state.lastFailure ?? undefined, 'the probe that failed');
+  const { name, hasResponded, fact } = present(state.lastFailure ?? undefined, 'the probe that failed');
   const option = answered.includes(name) ? 'declines: [REASON]' : `ignore: [${name}]`;
-  const advice = isDeclined ? `; if a sound node may decline that input, add \`with: { ${option} }\`` : '';
+  const advice = hasResponded ? `; if a sound node may decline that input, add \`with: { ${option} }\`` : '';
   const because = `${fact.node} does not serve ${name} after the faults: ${failed.tries} tries failed${advice}`;
   return failureAt(fact, because);
 }

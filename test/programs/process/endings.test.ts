@@ -59,6 +59,8 @@ test.each([
 test.each([
   ['process.exitCode = 3', 'the program exited with code 3'],
   [`process.kill(process.pid, 'SIGKILL')`, 'the program was ended by SIGKILL, which app.mjs:1:9 sent'],
+  [`throw Object.assign(Error('lost'), { name: 'DbError', stack: Error().stack })`, 'uncaught DbError: lost at app'],
+  ['throw Error()', 'uncaught Error at app'],
   ['process.abort()', 'the program was ended by SIGABRT, which app.mjs:1:9 sent'],
   ['(function f() { f(); })()', 'uncaught RangeError: Maximum call stack size exceeded at app.mjs:1:'],
 ])('%s is a crash', async (code, words) => {

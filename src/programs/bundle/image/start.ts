@@ -26,8 +26,12 @@ export interface StartPlan {
   readonly envFiles: string[];
 }
 
-function refuse(what: string): never {
-  const advice = 'build the project if it needs that, and name its first file as `program`, with `args`';
+const buildAdvice = 'build the project if it needs that, and name its first file as `program`, with `args`';
+const migrationAdvice =
+  "name the server's first file as `program`. Give a step before it, such as a migration, a role of its own " +
+  'with `restart: on-failure`, or give the role postgres a dump of the migrated tables';
+
+function refuse(what: string, advice = buildAdvice): never {
   throw new ProgramRefused(`cannot be started, because Orrery does not follow ${what}: ${advice}`);
 }
 
@@ -144,7 +148,7 @@ function setVariable(plan: StartPlan, name: string, value: string): void {
 
 /** `callers` are the names of the scripts that have led to this command. */
 function followCommand(plan: StartPlan, [name = '', ...words]: string[], callers: readonly string[]): void {
-  if (plan.main !== undefined) refuse('a start script that runs a second program');
+  if (plan.main !== undefined) refuse('a start script that runs a second program', migrationAdvice);
   const [, variable, value = ''] = /^(\w+)=(.*)/u.exec(name) ?? [];
   if (variable !== undefined) {
     followCommand(plan, words, callers);
