@@ -9,11 +9,11 @@ export const refusals = {
   ],
   children: [
     'child processes',
-    'import the other program and call it, or make it a role of the scenario and reach it over a socket',
+    'import the other program and call it, or make it a role of the scenario and reach it over a socket. In place of a tool such as git, pass its answer in `env`',
   ],
   cluster: [
     'child processes',
-    "in place of `cluster`, start the worker's code directly, and give its role one node for each worker",
+    "in place of `cluster`, start the worker's code directly, and give its role one node for each worker; one node in all if the workers share files",
   ],
   http2: [
     'HTTP/2',
