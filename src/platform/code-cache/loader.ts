@@ -136,10 +136,14 @@ function importerOf(url: string): unknown {
 /** Does what `import(url)` does, without the facade. */
 export async function importModule(url: string): Promise<Exports> {
   if (!isCached(url)) return import(url) as Promise<Exports>;
-  if (!modules.has(url)) shareTranslation(url);
-  const module = link(url);
-  for (const needed of neededFromNode(module)) needed.exports = (await import(needed.url)) as Exports;
-  return exportsOf(url);
+  shareTranslation(url);
+  try {
+    const module = link(url);
+    for (const needed of neededFromNode(module)) needed.exports = (await import(needed.url)) as Exports;
+    return exportsOf(url);
+  } finally {
+    shareTranslation(undefined);
+  }
 }
 
 /** Evaluates a linked module. Facades call this, with what Node has loaded for them. */

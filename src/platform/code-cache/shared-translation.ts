@@ -9,19 +9,19 @@ import type { Worker } from 'node:worker_threads';
 const strippedFilesBeforeThread = 16;
 
 let strippedFiles = 0;
-let latestUrl: string | undefined;
+let importedUrl: string | undefined;
 let thread: Worker | undefined;
 
-/** Names the module that the loader is about to link, so that the thread can translate its imports. */
-export function shareTranslation(url: string): void {
-  latestUrl = url;
+/** Tells the thread which module the loader is importing: undefined when it has finished. */
+export function shareTranslation(url: string | undefined): void {
+  importedUrl = url;
   thread?.postMessage(url, []);
 }
 
 /** Counts a TypeScript file that the store lacked. Starts the thread when they become many, once in a process. */
 export function countStrippedFile(): void {
   strippedFiles += 1;
-  if (strippedFiles !== strippedFilesBeforeThread || latestUrl === undefined) return;
+  if (strippedFiles !== strippedFilesBeforeThread || importedUrl === undefined) return;
 
   const threads = process.getBuiltinModule('node:worker_threads');
   // Threads and forked processes belong to pools, which leave no core idle.
@@ -32,7 +32,7 @@ export function countStrippedFile(): void {
     const withoutPreloads = { execArgv: [], env: { ...process.env, NODE_OPTIONS: '' } };
     thread = new threads.Worker(new URL('./translation-thread.ts', import.meta.url), withoutPreloads);
     thread.on('error', () => {}).unref();
-    thread.postMessage(latestUrl, []);
+    thread.postMessage(importedUrl, []);
   } catch {
     // This process may not start threads, and translates alone.
   }

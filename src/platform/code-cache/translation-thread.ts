@@ -3,8 +3,8 @@ import { parentPort } from 'node:worker_threads';
 import { isCached, resolve } from './loader.ts';
 import { loadTranslation } from './translations.ts';
 
-/** The thread ends after this long without work, so that a run has its memory. */
-const idleMs = 1_500;
+/** The thread ends this long after the loader's last import, to free its memory for the run. */
+const idleMs = 1_000;
 
 const visited = new Set<string>();
 
@@ -18,8 +18,8 @@ function translateWithImports(url: string): void {
 
 let idleTimer: NodeJS.Timeout | undefined;
 
-parentPort?.on('message', (url: string) => {
+parentPort?.on('message', (url: string | undefined) => {
   clearTimeout(idleTimer);
-  translateWithImports(url);
-  idleTimer = setTimeout(() => parentPort?.close(), idleMs);
+  if (url === undefined) idleTimer = setTimeout(() => parentPort?.close(), idleMs);
+  else translateWithImports(url);
 });

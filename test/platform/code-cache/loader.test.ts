@@ -108,7 +108,8 @@ test('the translation thread stores imports past a cycle and a wrong file, and e
     'src/b.ts': "import './a.ts'; console.log('module b');",
     'src/wrong.ts': 'export const = ;',
     'user.js': `import { Worker } from 'node:worker_threads';
-      new Worker('./src/platform/code-cache/translation-thread.ts').postMessage(import.meta.resolve('./src/a.ts'));`,
+      const thread = new Worker('./src/platform/code-cache/translation-thread.ts');
+      for (const url of [import.meta.resolve('./src/a.ts'), undefined]) thread.postMessage(url);`,
   });
   expect(run()).toBe('');
   const stored = entries().map((path) => /module \w/u.exec(readFileSync(path, 'latin1'))?.[0]);
