@@ -3,6 +3,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, type TestContext } from 'vitest';
+import { bytesOfFloats, floatsOfBytes } from '../../src/ml/floats.ts';
+import { ProgramProcess } from '../../src/platform/subprocesses/program-process.ts';
 import { TrainerProject } from '../support/learning/trainer-project.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -75,6 +77,46 @@ test.for([
     expect(await project.run()).toMatchObject({ verdict: 'pass', findings: [] });
   }
   expect([...weightsOf(own)]).toEqual(Array.from(weightsOf(builtIn), (weight) => expect.closeTo(weight, 4)));
+});
+
+const usesOfRequest = `from orrery_trainer.serving import answer_requests
+import os
+kept = []
+class Server:
+    def answer(self, head, arrays):
+        values, use = arrays["values"], head["use"]
+        if use == "forks":
+            if os.fork() == 0:
+                values += 100
+                os._exit(0)
+            os.wait()
+        values += 1
+        if use == "keeps":
+            kept.append(values[-1:])
+        parts = {"swaps": [values[1:], values[:1]], "copies": [values.copy()]}.get(use, [values[:1], values[1:]])
+        return {"kept": [float(part[0]) for part in kept]}, [part.data for part in parts]
+answer_requests(Server())`;
+
+test.for(['keeps', 'forks'])('a large request behaves as a copy, also for a trainer that %s', async (last, context) => {
+  needs(context, 'numpy');
+  const project = new TrainerProject();
+  project.write('train.py', usesOfRequest);
+  const child = new ProgramProcess(trainer, project.folder);
+  context.onTestFinished(() => child.stop());
+  const kept: number[] = [];
+  for (const [call, use] of ['changes', 'swaps', 'copies', 'changes', last, 'changes', last].entries()) {
+    const values = new Float32Array(300_000 + 5_000 * (call % 2)).fill(call).fill(-9, 0, 1);
+    const head = { use, arrays: [{ name: 'values', dtype: 'float32', shape: [values.length] }] };
+    const answer = await child.call({ head, body: [bytesOfFloats(values)] }, { timeoutMs: 60_000 });
+    if ('fault' in answer) throw new Error(answer.fault);
+
+    if (use === 'keeps') kept.push(call + 1);
+    const expected = values.map((value) => value + 1);
+    if (use === 'swaps') expected.reverse();
+    expect(answer.head).toEqual({ kept });
+    const returned = floatsOfBytes(answer.body);
+    expect(expected.findIndex((value, index) => value !== returned[index])).toBe(-1);
+  }
 });
 
 test('prints do no harm, mistakes are named, and imported files count as the trainer', async (context) => {

@@ -21,10 +21,14 @@ class Channel:
         self._request, self._reply = (os.path.join(folder, name) for name in ("request", "reply"))
         # In a container or on another machine the files are out of reach.
         self._shares = bool(folder) and os.access(self._request, os.R_OK)
+        self._mapped = None
 
-    def greet(self):
+    def greet(self, map_file=None):
+        """With `map_file`, the class MappedFile, large requests are not copied out of the shared file."""
+        if map_file and self._shares:
+            self._mapped = map_file(self._request)
         self._output.write(b"\n")  # Ends a line that earlier output may have begun.
-        self._write({"orrery": VERSION, "shared": self._shares})
+        self._write({"orrery": VERSION, "shared": self._shares, "inPlace": self._mapped is not None})
 
     def receive(self, allocate):
         """The head and body of the next request, or None at the end. `allocate(size)` makes the body's buffer."""
@@ -32,6 +36,8 @@ class Channel:
         if not line.endswith(b"\n"):
             return None
         head = json.loads(line)
+        if head.pop("inPlace", False) and (body := self._mapped.lend(head["bytes"])) is not None:
+            return head, body
         body = allocate(head["bytes"])
         if head["shared"]:
             with open(self._request, "rb") as file:
@@ -41,9 +47,24 @@ class Channel:
         return (head, body) if size == head["bytes"] else None
 
     def send(self, head, parts=()):
+        self.send_framed(*self.frame(head, parts))
+
+    def frame(self, head, parts):
+        """Puts a large body into a shared file. Returns the line and the parts that are left for the pipe."""
         size = sum(part.nbytes for part in parts)
-        shared = self._shares and size > PIPED_BYTES_MAX and self._share(parts)
-        self._write({**head, "bytes": size, "shared": shared}, () if shared else parts)
+        if size <= PIPED_BYTES_MAX:
+            shared, parts = False, [b"".join(parts)]  # The copy holds no view of the request.
+        elif self._mapped and self._mapped.begins_with(parts):
+            shared = "request"
+        else:
+            shared = self._shares and self._share(parts)
+        return {**head, "bytes": size, "shared": shared}, () if shared else parts
+
+    def send_framed(self, head, parts):
+        """Ends a call. A mapped request is copied now if anything still refers to it."""
+        if self._mapped:
+            self._mapped.take_back()
+        self._write(head, parts)
 
     def _share(self, parts):
         try:

@@ -11,6 +11,7 @@ import numpy as np
 from .base import with_array_base
 from .channel import open_channel
 from .job import Job, split
+from .mapped_file import MappedFile
 from .metrics import reported
 from .seeding import seed_all
 
@@ -86,7 +87,7 @@ class Server:
 
 def answer_requests(server):
     channel = open_channel()
-    channel.greet()
+    channel.greet(MappedFile)
     memory = _Memory()
     while (request := channel.receive(memory.take)) is not None:
         head, body = request
@@ -95,8 +96,10 @@ def answer_requests(server):
         except Exception as error:
             traceback.print_exc()
             reply, parts = {"error": _words(error)}, []
-        channel.send({"id": head["id"], **reply}, parts)
+        framed = channel.frame({"id": head["id"], **reply}, parts)
         del request, body, parts
+        channel.send_framed(*framed)
+        del framed
 
 
 class _Memory:

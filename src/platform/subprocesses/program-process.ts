@@ -132,9 +132,10 @@ export class ProgramProcess {
     this.#output = '';
     const bytes = body.reduce((sum, part) => sum + part.length, 0);
     const shared = bytes > pipedBytesMax && this.#hello?.['shared'] === true && this.#files.write(body, bytes);
+    const offer = shared && this.#hello?.['inPlace'] === true ? { inPlace: true } : {};
     const { stdin } = this.#child;
     stdin.cork();
-    for (const part of [headLine({ ...head, id: this.#calls, bytes, shared }), ...(shared ? [] : body)]) {
+    for (const part of [headLine({ ...head, id: this.#calls, bytes, shared, ...offer }), ...(shared ? [] : body)]) {
       stdin.write(part);
     }
     stdin.uncork();
@@ -227,8 +228,9 @@ export class ProgramProcess {
       return this.#fail(`answered with "bytes" that is not a whole number from 0 to ${bodyBytesMax}`);
     }
     const reply = { head, body: allocateReply(bytes) };
-    if (shared !== true && bytes > 0) this.#coming = { reply, filled: 0 };
-    else if (bytes === 0 || this.#files.read(reply.body)) this.#waiting(reply);
+    const isInPlace = shared === 'request';
+    if (shared !== true && !isInPlace && bytes > 0) this.#coming = { reply, filled: 0 };
+    else if (bytes === 0 || this.#files.read(reply.body, isInPlace)) this.#waiting(reply);
     else this.#fail(`announced ${bytes} bytes in the shared file, which has fewer`);
   }
 

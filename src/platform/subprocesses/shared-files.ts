@@ -20,7 +20,7 @@ function sharedPlace(): TemporaryPlace {
 
 export class SharedFiles {
   readonly #place: TemporaryPlace = sharedPlace();
-  readonly #request: number = openSync(join(this.folder, 'request'), 'w', 0o600);
+  readonly #request: number = openSync(join(this.folder, 'request'), 'w+', 0o600);
   readonly #reply: number = openSync(join(this.folder, 'reply'), 'w+', 0o600);
 
   get folder(): string {
@@ -36,12 +36,13 @@ export class SharedFiles {
     }
   }
 
-  /** False where the file is shorter than `body`. */
-  read(body: Uint8Array): boolean {
+  /** Reads a reply, which the process may have left in place of the request. False where the file is too short. */
+  read(body: Uint8Array, isInPlace: boolean): boolean {
+    const [file, other] = isInPlace ? [this.#request, this.#reply] : [this.#reply, this.#request];
     const isLarge = body.length > reusedBytesMax;
-    if (isLarge) ftruncateSync(this.#request);
-    const isWhole = readSync(this.#reply, body, 0, body.length, 0) === body.length;
-    if (isLarge) ftruncateSync(this.#reply);
+    if (isLarge || isInPlace) ftruncateSync(other);
+    const isWhole = readSync(file, body, 0, body.length, 0) === body.length;
+    if (isLarge) ftruncateSync(file);
     return isWhole;
   }
 

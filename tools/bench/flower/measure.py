@@ -1,7 +1,7 @@
 """Runs a command, and prints the processor time and peak memory of all its processes with its output, as JSON. Linux only.
 
 Memory is the sum of proportional set sizes, so pages that processes share count once. The files in shared memory
-through which Orrery calls a trainer are not mapped, and are added.
+through which Orrery calls a trainer are added, so the one that a trainer maps counts twice.
 """
 import contextlib
 import ctypes
