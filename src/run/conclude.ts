@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { toHex } from '../kernel/bytes.ts';
 import { abridged, counted, printable, shellWord } from '../kernel/plain-words.ts';
-import { addVersion } from '../platform/model-version.ts';
+import { addVersion, addVersionInPieces } from '../platform/model-version.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { answersFolder } from '../platform/subprocesses/kept-answers.ts';
 import { version } from '../platform/version.ts';
@@ -55,13 +55,13 @@ export async function concludeRun(
   let shown = options.shownFolder ?? options.folder ?? null;
   let notes: readonly string[] = [];
   let verdict = verdictFileOf(scenario, execution, naming);
-  const modelFile = execution.outcome.modelFile && addVersion(execution.outcome.modelFile);
-  const artifact = artifactOf(scenario, execution, modelFile, verdict.virtualSeconds);
+  const { modelFile } = execution.outcome;
+  const artifact = artifactOf(scenario, execution, verdict.virtualSeconds);
   const { statistics, jobs = [] } = execution.outcome;
   let outputNotes: readonly string[] = [];
   let reportLines: readonly string[] = [];
   if (folder !== undefined) {
-    if (modelFile !== null) folder.writeModel(modelFile);
+    if (modelFile !== null) folder.writeModel(...addVersionInPieces(modelFile));
     if (artifact !== undefined) folder.writeArtifact(artifact.document);
     if (statistics !== undefined) folder.writeStatistics(statistics);
     writeJobs(folder, scenario, jobs, verdict.virtualSeconds);
@@ -142,7 +142,7 @@ function writeJobs(folder: RunFolder, scenario: ResolvedScenario, jobs: readonly
     const model = outcome.modelFile && addVersion(outcome.modelFile);
     if (model !== null) folder.writeInput(`${modelsFolder}/${name}/${runFiles.model}`, model);
 
-    const artifact = artifactOf({ ...scenario, name }, { outcome }, model, virtualSeconds);
+    const artifact = artifactOf({ ...scenario, name }, { outcome }, virtualSeconds);
     const documents = { [runFiles.artifact]: artifact?.document, [runFiles.statistics]: outcome.statistics?.document };
     for (const [file, document] of Object.entries(documents)) {
       if (document === undefined) continue;
@@ -162,14 +162,13 @@ function describeJob({ name, words, outcome }: Job, isStored: boolean): string {
 function artifactOf(
   { name, seed, world }: ResolvedScenario,
   { outcome }: Pick<FinishedRun, 'outcome'>,
-  modelFile: Uint8Array | null,
   virtualSeconds: number,
 ): RunArtifact | undefined {
-  if (modelFile === null) return undefined;
+  if (outcome.modelFile === null) return undefined;
   const isSimulated = world === 'sim';
   return outcome.artifact?.({
     job: `${name}/${seed}`,
-    modelDigest: toHex(sha256Node(modelFile)),
+    modelDigest: toHex(sha256Node(addVersion(outcome.modelFile))),
     orrery: version(),
     isSimulated,
     atUs: isSimulated ? virtualSeconds * 1_000_000 : Date.now() * 1_000,

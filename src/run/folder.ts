@@ -5,7 +5,7 @@
  * while the run goes on, with bounded memory, and is moved into place when the verdict is written. The caller that
  * opens one must end it by `finish` or `abandon`. Reading is in folder/open.ts.
  */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { MeasureSource } from '../judge/measures.ts';
 import type { ChainName } from '../judge/trace-format.ts';
@@ -160,8 +160,10 @@ export class RunFolder implements RunRecorder {
     this.#write(runFiles.recording, bytes);
   }
 
-  writeModel(bytes: Uint8Array): void {
-    this.#write(runFiles.model, bytes);
+  writeModel(...pieces: Uint8Array[]): void {
+    const path = this.#place.pathOf(runFiles.model);
+    this.#write(runFiles.model, '');
+    for (const piece of pieces) orRefuse('write', path, () => appendFileSync(path, piece));
   }
 
   writeArtifact(document: object): void {
