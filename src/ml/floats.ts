@@ -26,3 +26,16 @@ export function floatsOfBytes(bytes: Uint8Array): Float32Array {
   if (bytes.byteOffset % 4 === 0) return new Float32Array(bytes.buffer, bytes.byteOffset, bytes.byteLength / 4);
   return new Float32Array(new Uint8Array(bytes).buffer); // Not `slice`, which does not copy a Buffer.
 }
+
+type Fill = (this: Uint8Array, pattern: Uint8Array, begin: number, end: number) => unknown;
+
+/** Node fills a buffer with a pattern by `memcpy`. Undefined in a web page. */
+const nativeFill = (globalThis as unknown as { Buffer?: { prototype: { fill: Fill } } }).Buffer?.prototype.fill;
+const nativeCopyLengthMin = 4_096;
+
+/** `target.set(source)` for arrays that do not overlap. Faster for shared memory, which V8 copies word by word. */
+export function copyFloats(target: Float32Array, source: Float32Array): void {
+  assert(source.length <= target.length, 'a copy fits into its target');
+  if (nativeFill === undefined || source.length < nativeCopyLengthMin) target.set(source);
+  else nativeFill.call(bytesOfFloats(target), bytesOfFloats(source), 0, source.byteLength);
+}

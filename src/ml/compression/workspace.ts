@@ -3,9 +3,12 @@
  * stay in the cache.
  */
 import { loadWasm } from '../../kernel/web-assembly.ts';
+import { copyFloats } from '../floats.ts';
 import { compressionKernels } from './compression-kernels.ts';
 
 export const blockLength = 1_024;
+/** Passes that do little with each number take longer blocks, so that calls do not outweigh the work. */
+const stripLength = 16_384;
 
 /** Addresses count bytes. */
 type Kernels = {
@@ -25,13 +28,15 @@ interface Workspace {
   readonly indices: Int32Array;
   readonly words: Int32Array;
   readonly levels: Uint8Array;
+  /** Room for two strips, behind the blocks. */
+  readonly strips: readonly [Float32Array, Float32Array];
 }
 
 let kept: Workspace | undefined;
 
 export function workspace(): Workspace {
   if (kept !== undefined) return kept;
-  const memory = new WebAssembly.Memory({ initial: 1, maximum: 1 });
+  const memory = new WebAssembly.Memory({ initial: 3, maximum: 3 });
   const [{ buffer }, blockBytes] = [memory, 4 * blockLength];
   kept = {
     kernels: loadWasm<Kernels>(compressionKernels, memory),
@@ -40,6 +45,10 @@ export function workspace(): Workspace {
     indices: new Int32Array(buffer, 2 * blockBytes, blockLength),
     words: new Int32Array(buffer, 3 * blockBytes, blockLength),
     levels: new Uint8Array(buffer, 4 * blockBytes, blockLength),
+    strips: [
+      new Float32Array(buffer, 5 * blockBytes, stripLength),
+      new Float32Array(buffer, 5 * blockBytes + 4 * stripLength, stripLength),
+    ],
   };
   return kept;
 }
@@ -52,17 +61,25 @@ export const differenceOf = (a: Float32Array, b: Float32Array): Float32Array => 
 
 /** Writes a − b into `result`, and returns its greatest magnitude, in one pass over the memory. */
 export function subtractInto(result: Float32Array, a: Float32Array, b: Float32Array): number {
-  const { kernels, values, others } = workspace();
+  const { kernels, strips } = workspace();
+  const [values, others] = strips;
   let bits = 0;
-  for (let first = 0; first < a.length; first += blockLength) {
-    values.set(a.subarray(first, first + blockLength));
-    others.set(b.subarray(first, first + blockLength));
-    kernels.subtract(0, others.byteOffset, blockLength);
-    values.fill(0, a.length - first);
-    bits = Math.max(bits, kernels.greatestMagnitudeBits(0, blockLength));
-    result.set(values.subarray(0, a.length - first), first);
+  for (let first = 0; first < a.length; first += stripLength) {
+    const count = loadStrip(values, a, first);
+    loadStrip(others, b, first);
+    kernels.subtract(values.byteOffset, others.byteOffset, count);
+    bits = Math.max(bits, kernels.greatestMagnitudeBits(values.byteOffset, count));
+    copyFloats(result.subarray(first), values.subarray(0, a.length - first));
   }
   return floatOfBits(bits);
+}
+
+/** Copies a vector's strip from `first` on, pads it with zeros to a multiple of 16 numbers, and returns that length. */
+function loadStrip(strip: Float32Array, vector: Float32Array, first: number): number {
+  const part = vector.subarray(first, first + stripLength);
+  const count = 16 * Math.ceil(part.length / 16);
+  copyFloats(strip.fill(0, part.length, count), part);
+  return count;
 }
 
 const floatOfBits = (bits: number): number => new Float32Array(Int32Array.of(bits).buffer)[0]!;
@@ -81,11 +98,12 @@ function combined(operation: 'add' | 'subtract', a: Float32Array, b: Float32Arra
 
 /** The greatest magnitude in a vector; NaN if it holds one. */
 export function greatestMagnitudeOf(vector: Float32Array): number {
-  const { kernels, values } = workspace();
+  const { kernels, strips } = workspace();
+  const [values] = strips;
   let bits = 0;
-  for (let first = 0; first < vector.length; first += blockLength) {
-    values.fill(0, vector.length - first).set(vector.subarray(first, first + blockLength));
-    bits = Math.max(bits, kernels.greatestMagnitudeBits(0, blockLength));
+  for (let first = 0; first < vector.length; first += stripLength) {
+    const count = loadStrip(values, vector, first);
+    bits = Math.max(bits, kernels.greatestMagnitudeBits(values.byteOffset, count));
   }
   return floatOfBits(bits);
 }

@@ -10,6 +10,7 @@
  * for 2^17 units. Each update then moves the mean by at most samplesUnit / 2^31 / all samples from its true value.
  */
 import { assert } from '../../kernel/assert.ts';
+import { addQuotients, suitsKernels, sumRounded, type RoundedTerm } from './merging-workspace.ts';
 
 const scale = 1_073_741_824; // 2^30
 /** Largest accepted magnitude of a coordinate, exclusive; honest updates stay far below. */
@@ -96,18 +97,28 @@ export function sumUpdates(
     }
     samples = addedSamples(samples, update.samples, samplesUnit);
   }
-  const sums = room?.fill(0) ?? new Float64Array(dimensions);
+  const sums = room ?? new Float64Array(dimensions);
+  if (suitsKernels(dimensions)) {
+    const terms = all.map((update) => termOf(update, samplesUnit));
+    if (!sumRounded(sums, terms, coordinateMax)) all.forEach(requireMergeable);
+  } else addWithoutSimd(sums.fill(0), all, samplesUnit);
+  return samplesUnit === undefined ? { sums, samples } : { sums, samples, samplesUnit };
+}
+
+function termOf({ delta, samples }: WeightedUpdate, samplesUnit: number | undefined): RoundedTerm {
+  if (samplesUnit === undefined) return { delta, factor: scale, weight: samples };
+  return { delta, factor: (scale * samples) / samplesUnit, weight: 1 };
+}
+
+/** Throws `UpdateRefused`. */
+function addWithoutSimd(sums: Float64Array, updates: readonly WeightedUpdate[], samplesUnit: number | undefined): void {
   if (samplesUnit !== undefined) {
-    for (const update of all) addScaled(sums, update, (scale * update.samples) / samplesUnit);
-    return { sums, samples, samplesUnit };
+    for (const update of updates) addScaled(sums, update, termOf(update, samplesUnit).factor);
+    return;
   }
-  for (let begin = 0; begin < dimensions; begin += stripLength) {
-    const end = Math.min(begin + stripLength, dimensions);
-    for (let first = 0; first < all.length; first += 4) {
-      if (!addFourInto(sums, all, first, begin, end)) for (const update of all) requireMergeable(update);
-    }
+  for (let first = 0; first < updates.length; first += 4) {
+    if (!addFourInto(sums, updates, first)) updates.forEach(requireMergeable);
   }
-  return { sums, samples };
 }
 
 /** sums += round(delta · factor). Throws `UpdateRefused`. */
@@ -120,27 +131,15 @@ function addScaled(sums: Float64Array, { worker, delta }: WeightedUpdate, factor
   }
 }
 
-/**
- * Coordinates per strip. All updates are added over one strip before the next, so that its 8 kB of sums stay in the
- * cache.
- */
-const stripLength = 1_024;
-
 /** The samples of four updates, and the constants of `addFourInto`. */
 const factors = Float64Array.of(0, 0, 0, 0, scale, coordinateMax);
 
 /**
- * Adds the coordinates from `begin` to `end` of the updates `first` to `first + 3`, as far as they exist;
+ * Adds the updates `first` to `first + 3`, as far as they exist;
  * false as soon as one is not mergeable. With samples below the limit no sum of these integers reaches 2^53, so
  * each is exact. floor(x + 1/2) is round(x) for every x derived from a float32, and faster.
  */
-function addFourInto(
-  sums: Float64Array,
-  updates: readonly WeightedUpdate[],
-  first: number,
-  begin: number,
-  end: number,
-): boolean {
+function addFourInto(sums: Float64Array, updates: readonly WeightedUpdate[], first: number): boolean {
   const delta0 = updates[first]!.delta;
   const delta1 = updates[first + 1]?.delta ?? delta0;
   const delta2 = updates[first + 2]?.delta ?? delta0;
@@ -153,8 +152,7 @@ function addFourInto(
   const samples3 = factors[3]!;
   const unit = factors[4]!;
   const limit = factors[5]!;
-  const stop = end | 0;
-  for (let index = begin | 0; index < stop; index += 1) {
+  for (let index = 0, count = sums.length | 0; index < count; index += 1) {
     const coordinate0 = delta0[index]!;
     const coordinate1 = delta1[index]!;
     const coordinate2 = delta2[index]!;
@@ -227,6 +225,10 @@ export function applySum(
   assert(samples > 0, 'a merge holds at least one update');
   assert(sums.length === weights.length, `${sums.length} sums do not fit ${weights.length} weights`);
   const divisor = (scale * samples) / samplesUnit; // Exact, because scale and unit are powers of two.
+  if (suitsKernels(merged.length)) {
+    addQuotients(merged, weights, sums, divisor);
+    return merged;
+  }
   for (let index = 0, count = merged.length | 0; index < count; index += 1) {
     merged[index] = weights[index]! + sums[index]! / divisor;
   }

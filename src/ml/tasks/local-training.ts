@@ -242,7 +242,7 @@ export function finishTraining(
   const ofTrainer = trained.attached?.['kept'];
   const sent: Pick<TrainResult, 'update' | 'kept'> =
     strategy === undefined
-      ? { update: context.write(bytesOfFloats(changeSince(input, begun.weights, trained.weights))) }
+      ? { update: context.write(bytesOfFloats(trained.update ?? changeSince(input, begun.weights, trained.weights))) }
       : updateByStrategy(strategy, input, begun, trained, context);
   const optimizerState =
     carried === undefined ? null : { moments: writeVectors(carried.moments, context), steps: carried.steps };

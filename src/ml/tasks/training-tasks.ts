@@ -70,7 +70,9 @@ export const trainTask = defineLearningTask({
       return { update: context.write(bytesOfFloats(update)), samples: quadraticSamplesPerWorker, loss };
     }
     const begun = beginTraining(input, context);
-    return finishTraining(input, begun, trainLocally(model, begun.weights, begun.data, begun.options), context);
+    const wantsUpdate = model.name === 'process' && input.strategy === undefined;
+    const options = wantsUpdate ? { ...begun.options, wantsUpdate } : begun.options;
+    return finishTraining(input, begun, trainLocally(model, begun.weights, begun.data, options), context);
   },
 });
 

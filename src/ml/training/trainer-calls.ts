@@ -9,8 +9,11 @@ import { printable } from '../../kernel/plain-words.ts';
 import { askProgram, type ProgramReply, type ProgramRequest } from '../../kernel/programs.ts';
 import { allocateBlob } from '../../kernel/shared-bytes.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
+import { greatestMagnitudeOf, subtractInto } from '../compression/workspace.ts';
 import { featuresPerSample, normalisedPixels, type Dataset } from '../data/dataset.ts';
 import { floatsOfBytes } from '../floats.ts';
+import { isMergeable } from '../merging/merge.ts';
+import { suitsKernels } from '../merging/merging-workspace.ts';
 import { sizeOf } from '../models/layers.ts';
 import { parameterCount, ProcessModel, tensorsOf } from '../models/models.ts';
 import { faultOfTensors, untrainedTensorsOf } from '../models/tensor-kinds.ts';
@@ -132,8 +135,26 @@ export function trainByProcess(
       `${who} did not apply the strategy's term "${ignored}": in Python, job.step and job.adjust do`,
     );
   }
-  const given = finiteWeightsOf(reply, model, who);
+  const trained = checkTrained(model, weights, weightsOf(reply, model, who), options, who);
+  return { ...report, ...trained, lossRms, steps, ...(attached && { attached }) };
+}
+
+/** Checks the weights that a trainer has `given` for `weights`, and limits the change of their statistics. */
+function checkTrained(
+  model: ProcessModel,
+  weights: Float32Array,
+  given: Float32Array,
+  { wantsUpdate = false }: TrainingOptions,
+  who: string,
+): Pick<TrainingResult, 'weights' | 'update'> {
   const untrained = untrainedTensorsOf(model);
+  if (wantsUpdate && untrained.length === 0 && suitsKernels(given.length)) {
+    // A mergeable difference shows that all given weights are finite, which saves a pass over them.
+    const update = floatsOfBytes(allocateBlob(given.byteLength));
+    if (isMergeable(subtractInto(update, given, weights))) return { weights: given, update };
+  }
+
+  finite(given, model, who);
   const thawed = untrained.find(
     ({ kind, offset, length }) =>
       kind === 'frozen' && given.subarray(offset, offset + length).some((value, at) => value !== weights[offset + at]),
@@ -145,7 +166,7 @@ export function trainByProcess(
   }
   const trained = untrained.length > 0 ? given.slice() : given;
   limitStatistics(untrained, weights, trained);
-  return { ...report, weights: trained, lossRms, steps, ...(attached && { attached }) };
+  return { weights: trained };
 }
 
 /** A new process builds its model from the training's `seed`. */
@@ -274,16 +295,11 @@ function weightsOf({ body }: ProgramReply, model: ProcessModel, who: string): Fl
 }
 
 function finite(weights: Float32Array, model: ProcessModel, who: string): Float32Array {
-  const at = firstNotFinite(weights);
+  if (suitsKernels(weights.length) && Number.isFinite(greatestMagnitudeOf(weights))) return weights;
+  const at = weights.findIndex((weight) => !Number.isFinite(weight));
   if (at < 0) return weights;
   const { name } = tensorsOf(model).findLast(({ offset }) => offset <= at)!;
   throw new TaskRefused(
     `${who} answered with ${weights[at]} in ${printable(name)}; if training diverged, lower the learning rate`,
   );
-}
-
-function firstNotFinite({ buffer, byteOffset, length }: Float32Array): number {
-  const [bits, exponent] = [new Int32Array(buffer, byteOffset, length), 0x7f80_0000];
-  for (let at = 0, count = length | 0; at < count; at += 1) if ((bits[at]! & exponent) === exponent) return at;
-  return -1;
 }

@@ -35,11 +35,15 @@ export interface TrainingOptions extends DescentOptions, OptimizerOptions {
   readonly attached?: Attachments;
   /** For a trainer process, which then trains by DP-SGD. */
   readonly privacy?: TrainerPrivacy;
+  /** For a trainer process: the caller has a use for `update`. */
+  readonly wantsUpdate?: boolean;
 }
 
 /** Loss and accuracy are those of the last epoch's samples, each measured before its own step. */
 export interface TrainingResult extends PassResult {
   readonly weights: Float32Array;
+  /** The mergeable change of the weights, where checking a trainer's reply has computed it already. */
+  readonly update?: Float32Array;
   /** Steps of the optimiser in all epochs. */
   readonly steps: number;
   /** Where the options have it too. A trainer process gives none. */

@@ -7,7 +7,6 @@
  */
 import { appendFileSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
 import { limits } from '../../kernel/limits.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import {
@@ -18,6 +17,7 @@ import {
   type ProgramReply,
 } from '../../kernel/programs.ts';
 import { FolderRefused, orRefuse } from '../refused.ts';
+import { crc32 } from './crc32.ts';
 
 export const answersFolder = 'answers';
 export const openingKey = 'opening';

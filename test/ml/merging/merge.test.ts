@@ -135,3 +135,33 @@ describe('limits', () => {
     expect(sums[0]).toBeGreaterThan(2 ** 52);
   });
 });
+
+describe.each([undefined, 4])('long vectors, with the unit %s', (unit) => {
+  const repeat = (values: Float32Array, length: number): Float32Array =>
+    new Float32Array(length).map((_, index) => values[index % dimensions]!);
+  const ties = { worker: 'ties', samples: 4, delta: Float32Array.of(1, -1, 3, -3, -0).map((odd) => odd / 2 ** 31) };
+
+  test.each([257, 16_387])('of %i coordinates merge to the bits of short ones', (length) => {
+    const property = fc.property(fc.array(update, { maxLength: 5 }), (drawn) => {
+      const updates = [ties, ...drawn];
+      const short = sumUpdates(updates, dimensions, unit);
+      const long = sumUpdates(
+        updates.map((one) => ({ ...one, delta: repeat(one.delta, length) })),
+        length,
+        unit,
+      );
+      expect(long.sums.findIndex((sum, index) => !Object.is(sum, short.sums[index % dimensions]))).toBe(-1);
+      const expected = applySum(weights, short);
+      const merged = applySum(repeat(weights, length), long);
+      expect(merged.findIndex((value, index) => !Object.is(value, expected[index % dimensions]))).toBe(-1);
+    });
+    fc.assert(property, { numRuns: 10 });
+  });
+
+  test.each([64, -64, Infinity, NaN])('are refused for %d in any place', (value) => {
+    for (const index of [0, 16_383, 16_385, 16_386]) {
+      const delta = new Float32Array(16_387).fill(value, index, index + 1);
+      expect(() => sumUpdates([{ ...ties, delta }], delta.length, unit)).toThrow(`coordinate ${index} is ${value}`);
+    }
+  });
+});
