@@ -1,5 +1,7 @@
 /** Starts the kernels and the accelerator that the systems bring, in a process or thread of Node. */
+import { useByteCopy } from '../kernel/shared-bytes.ts';
 import { BackendUnavailable, type Placement } from '../kernel/tasks.ts';
+import { copyNatively } from '../platform/byte-copy.ts';
 import { compileWide } from '../platform/wide-vectors.ts';
 import type { Accelerator } from '../scenario/services.ts';
 import { systemServices } from '../scenario/system-services.ts';
@@ -18,6 +20,7 @@ export function wideModules(): WideModules {
 /** Rejects with `BackendUnavailable` where this machine cannot run the kernels. */
 export async function startBackends(modules: WideModules = []): Promise<void> {
   await Promise.all(backends.map(({ start }, index) => start(modules[index])));
+  useByteCopy(copyNatively);
 }
 
 /** An accelerator that has no device yet. Rejects with `BackendUnavailable` if no system has one. */

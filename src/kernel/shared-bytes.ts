@@ -15,3 +15,16 @@ export function allocateBlob(bytes: number): Uint8Array {
 
 /** Whether this thread got these bytes from `allocateBlob`, in shared memory. */
 export const isSharedBlob = ({ buffer }: Uint8Array): boolean => allocated.has(buffer);
+
+/** Copies `source` to the start of `target`, which is at least as long and does not overlap it. */
+export type ByteCopy = (target: Uint8Array, source: Uint8Array) => void;
+
+let byteCopy: ByteCopy = (target, source) => target.set(source);
+
+/** Gives this thread the platform's way to copy. V8's own copies shared memory one word at a time. */
+export function useByteCopy(copy: ByteCopy): void {
+  byteCopy = copy;
+}
+
+/** Copies bytes that may lie in shared memory. */
+export const copyBytes: ByteCopy = (target, source) => byteCopy(target, source);

@@ -5,6 +5,7 @@
  * little-endian; on any other the assertion below fails, so that it cannot compute different hashes.
  */
 import { assert } from '../kernel/assert.ts';
+import { copyBytes } from '../kernel/shared-bytes.ts';
 
 const littleEndian = new Uint8Array(new Uint32Array([1]).buffer)[0] === 1;
 
@@ -27,15 +28,12 @@ export function floatsOfBytes(bytes: Uint8Array): Float32Array {
   return new Float32Array(new Uint8Array(bytes).buffer); // Not `slice`, which does not copy a Buffer.
 }
 
-type Fill = (this: Uint8Array, pattern: Uint8Array, begin: number, end: number) => unknown;
-
-/** Node fills a buffer with a pattern by `memcpy`. Undefined in a web page. */
-const nativeFill = (globalThis as unknown as { Buffer?: { prototype: { fill: Fill } } }).Buffer?.prototype.fill;
+/** Shorter vectors are not worth a call of the platform. */
 const nativeCopyLengthMin = 4_096;
 
-/** `target.set(source)` for arrays that do not overlap. Faster for shared memory, which V8 copies word by word. */
+/** `target.set(source)` for arrays that do not overlap. Faster for shared memory. */
 export function copyFloats(target: Float32Array, source: Float32Array): void {
   assert(source.length <= target.length, 'a copy fits into its target');
-  if (nativeFill === undefined || source.length < nativeCopyLengthMin) target.set(source);
-  else nativeFill.call(bytesOfFloats(target), bytesOfFloats(source), 0, source.byteLength);
+  if (source.length < nativeCopyLengthMin) target.set(source);
+  else copyBytes(bytesOfFloats(target), bytesOfFloats(source));
 }
