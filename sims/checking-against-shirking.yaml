@@ -1,3 +1,5 @@
+# Findings: An auditor that confirms without checking is punished only if cheaters reveal false work. One that copies
+# gains in every setting studied.
 name: checking-against-shirking
 about: >-
   Whether an auditor of the market gains by not checking, by how many of sixteen workers are lazy. Of eight auditors, one confirms all

@@ -1,3 +1,6 @@
+# Findings: Dropping leases and disputing without cause cost the attacker more than they cost the honest in sum. A
+# silent sponsor, however, keeps the workers' stakes locked, and costs honest participants about eight times what it
+# loses.
 name: griefing-factors
 about: >-
   What a griefer costs the honest participants of the market for each token that it loses itself. The baseline is the same run in which

@@ -1,3 +1,5 @@
+# Findings: Cheating is shown to pay only where the formula of deterrence predicts it, and a network refuses those
+# parameters. At 75 % audits honest work becomes a loss, and no check of the scenario warns of that.
 name: honesty-against-cheating
 about: >-
   Where honest training pays in the market, by stake, audit rate, decay of reputation and share of cheaters. The cheaters are lazy,

@@ -1,3 +1,5 @@
+# Findings: Splitting a stake does not help an honest worker, because each identity needs a ticket and a probation. A
+# cheater loses less with four identities, but still loses.
 name: identities-against-one
 about: >-
   Whether a worker of the market gains by spreading one stake over several identities, if it works honestly and if it skips all steps.

@@ -175,7 +175,8 @@ async function lonelyValidator(): Promise<string> {
 }
 
 function exampleIn(language: string, address: string): string {
-  const page = textIn('docs/operate/node-api.md').replaceAll('http://127.0.0.1:4002', address);
+  const path = ['go', 'c'].includes(language) ? `sdk/${language}/README.md` : 'docs/operate/node-api.md';
+  const page = textIn(path).replaceAll('http://127.0.0.1:4002', address);
   return page.split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
 }
 

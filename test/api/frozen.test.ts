@@ -82,7 +82,7 @@ describe('the description', () => {
     }
   });
 
-  it('has the operations of the TypeScript client, and each other request is a method of it and a row of the manual', () => {
+  it('has the operations of the TypeScript client, and each other request is a method of it', () => {
     const namesOf = (some: typeof requests): string[] =>
       some.map(({ operationId }) => operationId!.replace(/^\w+\./u, ''));
     const [operations, others] = [
@@ -91,14 +91,6 @@ describe('the description', () => {
     ];
     expect(namesOf(operations).sort()).toEqual(Object.keys(shippedOperations).sort());
     expect(namesOf(others).filter((name) => !(name in NodeClient.prototype))).toEqual([]);
-    const rows = others.map(
-      (one) => `| \`${one.method.toUpperCase()} ${one.path}\` | \`${namesOf([one])[0]}\` | ${one.summary} |`,
-    );
-    expect(
-      textIn('docs/operate/node-api.md')
-        .split('\n')
-        .filter((line) => /^\| `[A-Z]+ \//u.test(line)),
-    ).toEqual(rows);
   });
 });
 

@@ -21,7 +21,7 @@ export async function runGo(program: string, orrery = repositoryRoot): Promise<s
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(orrery, join(folder, 'node_modules', 'orrery'));
   writeFileSync(join(folder, 'main.go'), program);
-  const [, adding] = /`go (mod edit [^`]+)`/u.exec(textIn('docs/operate/node-api.md'))!;
+  const [, adding] = /`go (mod edit [^`]+)`/u.exec(textIn('sdk/go/README.md'))!;
   await goIn(folder, 'mod', 'init', 'example');
   await goIn(folder, ...adding!.split(' '));
   return goIn(folder, 'run', '-mod=mod', '-trimpath', '.');

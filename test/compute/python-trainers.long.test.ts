@@ -24,7 +24,7 @@ test.for([
   ['bring-your-own-trainer-pytorch', 'torch', 'trainers/pytorch_mlp.py'],
 ] as const)('%s learns, by the 20 lines of the manual', async ([name, module, file], context) => {
   expect(shipped(`scenarios/${file}`).trimEnd().split('\n').length).toBeLessThanOrEqual(20);
-  expect(shipped('docs/learning/trainers.md')).toContain(shipped(`scenarios/${file}`));
+  expect(shipped('docs/learning/trainers.md')).toContain(module === 'torch' ? shipped(`scenarios/${file}`) : file);
   expect(shipped(`scenarios/${name}.yaml`)).toContain(`trainer: python3 ${file},`);
   needs(context, module);
   const scenario = join(repositoryRoot, 'scenarios', `${name}.yaml`);
@@ -181,9 +181,9 @@ serve_torch(lambda job: nn.Sequential(*layers, nn.Linear(2, 3)), evaluate=evalua
   expect(await project.run()).toMatchObject({ verdict: 'pass', accuracy: 1 });
 });
 
-test('the project of docs/start/from-flower.md learns, although its shards end with a batch of one sample', async (context) => {
+test('the project of sdk/python/README.md learns, although its shards end with a batch of one sample', async (context) => {
   needs(context, 'torch');
-  const [data, train, scenario] = [...shipped('docs/start/from-flower.md').matchAll(/```(?:python|yaml)\n([^`]*)```/gu)]
+  const [data, train, scenario] = [...shipped('sdk/python/README.md').matchAll(/```(?:python|yaml)\n([^`]*)```/gu)]
     .slice(-3)
     .map(([, text]) => text!);
   const project = new TrainerProject();

@@ -4,6 +4,7 @@ import { scenarioJsonSchemaText } from '../../src/scenario/json-schema.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { cliReference } from './cli-reference.ts';
 import { combinationsPage } from './combinations-page.ts';
+import { metricsPage } from './metrics-page.ts';
 import { scenarioPages } from './scenario-reference.ts';
 import { readThreats, threatsPage } from './threat-table.ts';
 
@@ -13,6 +14,7 @@ export function generatedPages(): Map<string, string> {
     ['scenario.schema.json', scenarioJsonSchemaText(createRegistry(systems))],
     ['docs/reference/cli.md', cliReference()],
     ['docs/reference/combinations.md', combinationsPage()],
+    ['docs/reference/metrics.md', metricsPage()],
     ['docs/reference/threats.md', threatsPage(readThreats())],
     ...scenarioPages(systems),
   ]);

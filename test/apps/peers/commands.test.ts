@@ -30,9 +30,9 @@ it('has a command for every operation, with every field of its input', () => {
 });
 
 it('the manual names every command', () => {
-  const manual = readFileSync(new URL('../../../docs/systems/peers/operations.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../../docs/reference/cli.md', import.meta.url), 'utf8');
   for (const [area, , verbs] of areas) {
-    for (const [, usage] of verbs) expect(manual).toContain(`\`${`${area} ${usage.split(' ')[0]}`.trim()}`);
+    for (const [, usage] of verbs) expect(manual).toContain(`# orrery peer ${`${area} ${usage.split(' ')[0]}`.trim()}`);
   }
 });
 

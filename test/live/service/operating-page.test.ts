@@ -1,5 +1,5 @@
 /**
- * The tables of docs/operate/operating.md say what the program does, and the dashboard asks for metrics that there are.
+ * The exit codes in docs/operate/operating.md are the real ones, and the dashboard asks for metrics that there are.
  */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -29,10 +29,7 @@ const gauges = [
 ];
 const metrics = Object.entries(metricTable) as [MetricName, MetricRow][];
 
-it('every metric has its row, and a name as Prometheus wants it', () => {
-  const rows = metrics.map(([name, { type, label = '', about }]) => `| \`${name}\` | ${type} | ${label} | ${about} |`);
-  const ofWork = gauges.map(({ name, about }) => `| \`${name}\` | gauge |  | ${about} |`);
-  expect(tableOf('metric')).toEqual([...rows, ...ofWork]);
+it('every metric has a name as Prometheus wants it', () => {
   for (const [name, { type }] of metrics) expect(name.endsWith('_total'), name).toBe(type === 'counter');
 });
 

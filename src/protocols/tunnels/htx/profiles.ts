@@ -1,6 +1,15 @@
 /**
  * The three dialects of HTX, as data: Betanet 1.1 (§5), the draft of Betanet 1.2 (§8), and AIVillage's, which has eight
- * frame types. docs/systems/tunnels/htx.md says what was decided where their texts are silent.
+ * frame types. Where their texts are silent, Orrery has decided this:
+ *
+ * - The handshake has messages of 48, 64 and 80 bytes. The last two carry their sender's limits.
+ * - Payloads are sealed with ChaCha20-Poly1305. Of the 64 bytes that 1.1 derives in a key update, the first 32 are
+ *   the next key.
+ * - Credit goes back when half a window is used.
+ * - Using a stream also opens the lower ones of that end. A stream frees its place when both ends have ended it.
+ * - The first byte of a PING is 1 if the client asks and 2 if the server does. An end echoes every PING but its own.
+ * - The id of a ticket key is the first 8 bytes of its SHA-256.
+ * - frames.ts defines the remaining payloads.
  */
 import { assert } from '../../../kernel/assert.ts';
 import { microsPerSecond, type Micros } from '../../../kernel/time.ts';

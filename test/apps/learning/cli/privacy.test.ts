@@ -7,7 +7,7 @@ const plan = (flags: string) => orrery(['privacy', 'plan', ...flags.split(' ')])
 test('the examples of the manual print what it shows', async () => {
   const manual = readFileSync(new URL('../../../../docs/learning/privacy.md', import.meta.url), 'utf8');
   const examples = [...manual.matchAll(/^\$ orrery privacy plan (.*)\n([^`]*)\n```/gmu)];
-  expect(examples).toHaveLength(2);
+  expect(examples).toHaveLength(1);
   for (const [, flags, output] of examples) {
     expect(await plan(flags!)).toMatchObject({ exitCode: 0, results: output!.split('\n') });
   }

@@ -23,7 +23,7 @@ test('the examples of the manual print what it shows', async () => {
   const { vm } = project();
   const manual = readFileSync(new URL('../../../../docs/systems/market/vm.md', import.meta.url), 'utf8');
   const shown = [...manual.matchAll(/^\$ orrery vm (.*)\n((?:(?!\$ |```).*\n)*)/gmu)];
-  expect(shown).toHaveLength(7);
+  expect(shown).toHaveLength(5);
   for (const [, words, lines] of shown) {
     const { stdout, stderr } = await vm(words!);
     const pattern = lines!.replaceAll(/[.[\]]/gu, String.raw`\$&`).replaceAll('…', String.raw`[\da-f]+`);
