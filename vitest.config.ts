@@ -23,6 +23,7 @@ const mocking = new Set([
   'test/apps/peers/seed-links.test.ts',
   'test/apps/tunnels/carrying/first-contact.test.ts',
   'test/live/node/storage/journal.test.ts',
+  'test/platform/wide-vectors.test.ts',
   'test/protocols/chain/ledger/state-tree.test.ts',
   'test/scenarios/stolen-device.long.test.ts',
 ]);

@@ -2,7 +2,7 @@
 import { useByteCopy } from '../kernel/shared-bytes.ts';
 import { BackendUnavailable, type Placement } from '../kernel/tasks.ts';
 import { copyNatively } from '../platform/byte-copy.ts';
-import { compileWide } from '../platform/wide-vectors.ts';
+import { compileWide, enableWideVectors } from '../platform/wide-vectors.ts';
 import type { Accelerator } from '../scenario/services.ts';
 import { systemServices } from '../scenario/system-services.ts';
 import type { WideModules } from './thread-messages.ts';
@@ -19,6 +19,7 @@ export function wideModules(): WideModules {
 
 /** Rejects with `BackendUnavailable` where this machine cannot run the kernels. */
 export async function startBackends(modules: WideModules = []): Promise<void> {
+  enableWideVectors();
   await Promise.all(backends.map(({ start }, index) => start(modules[index])));
   useByteCopy(copyNatively);
 }

@@ -7,6 +7,7 @@
  * `node --no-experimental-wasm-revectorize bin/orrery.mjs …` turns the pass off.
  */
 import { setFlagsFromString } from 'node:v8';
+import { setWideCompiler } from '../kernel/web-assembly.ts';
 
 const testedV8 = '13.6.';
 
@@ -29,4 +30,9 @@ export function compileWide(base64: string): WebAssembly.Module | undefined {
   } finally {
     setFlagsFromString(defaultFlags);
   }
+}
+
+/** Gives wide vectors to the kernels that this thread has not used yet. Each module is compiled at its first use. */
+export function enableWideVectors(): void {
+  setWideCompiler(compileWide);
 }

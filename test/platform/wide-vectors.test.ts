@@ -1,10 +1,12 @@
-/** The dense kernels give the same bits with wide vectors as without. */
+/** The dense kernels and those of transformers give the same bits with wide vectors as without. */
 import { cachedDataVersionTag } from 'node:v8';
 import * as fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { denseKernels } from '../../src/ml/training/dense-kernels.ts';
 import type { Kernels } from '../../src/ml/training/kernel-memory.ts';
+import { precisions, type TransformerShape } from '../../src/ml/transformer/shape.ts';
 import { compileWide } from '../../src/platform/wide-vectors.ts';
+import { randomLayer } from '../support/inference/random-transformer.ts';
 
 const tagBefore = cachedDataVersionTag();
 const wide = compileWide(denseKernels);
@@ -42,6 +44,36 @@ test('kernels of any shape leave the same memory', ({ skip }) => {
     }),
     { numRuns: 50 },
   );
+});
+
+/** A head of 40 fills one tile of attention, and leaves a rest. */
+const sizes = { blocks: 2, width: 80, heads: 2, keyValueHeads: 2, headWidth: 40, hiddenWidth: 136, vocabulary: 70 };
+const common = { ...sizes, contextTokens: 64, normEpsilon: 1e-5, isHeadTied: true };
+const shapes: readonly TransformerShape[] = [
+  { ...common, family: 'gpt2', rotaryFrequencies: [] },
+  { ...common, family: 'llama', rotaryFrequencies: Array.from({ length: 20 }, (_, at) => 1 / (at + 1)) },
+];
+
+/** Logits in every family and precision, from kernels that are compiled anew by `compiler`. */
+async function computeLogits(compiler: typeof compileWide): Promise<Float32Array[]> {
+  vi.resetModules();
+  const { setWideCompiler } = await import('../../src/kernel/web-assembly.ts');
+  const { Transformer } = await import('../../src/ml/transformer/transformer.ts');
+  setWideCompiler(compiler);
+  return shapes.flatMap((shape) =>
+    precisions.flatMap((precision) => {
+      const model = new Transformer(shape, precision, (layer) => randomLayer(shape, precision, layer, layer));
+      const sequence = model.newSequence();
+      return [1, 2, 3, 4, 37, 1].map((length) => sequence.feed(Array.from({ length }, (_, token) => token)));
+    }),
+  );
+}
+
+test('transformers give the same logits', async ({ skip }) => {
+  if (wide === undefined) return skip('wide vectors need Node 24 on x86-64');
+  const compiler = vi.fn<typeof compileWide>(compileWide);
+  expect(await computeLogits(compiler)).toEqual(await computeLogits(() => undefined));
+  expect(compiler).toHaveReturnedWith(expect.any(WebAssembly.Module));
 });
 
 test('the flags are as before, so that cached code stays valid', () => {

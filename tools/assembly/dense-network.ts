@@ -3,22 +3,25 @@
  *
  * `npm run assembly` compiles it into src/ml/training/dense-kernels.ts. Matrices are 32-bit floats, row by row.
  * Every sum adds its products in the order of the inner side, one rounding an operation, as a plain loop would:
- * so the bits are those of any other kernel that does the same, whatever the size of the tiles. Four rows by
- * eight columns are what sixteen registers hold without spilling.
+ * so the bits are those of any other kernel that does the same, whatever the size of the tiles. The largest tiles
+ * have 64 sums, in eight 256-bit registers (vectors.ts).
  *
  * `line` is the length of a matrix's rows in bytes. Where a row holds a batch it is a multiple of `tileBytes`;
  * what stands behind the last sample is of no account.
  */
+import { addProduct, storeEight, storeSixteen } from './vectors';
 
 /** Eight floats. */
 const tileBytes: usize = 32;
+/** A row of the panel of `multiplyRows`: one input of sixteen samples. */
+const panelLine: usize = 64;
 /** So many rows of a batch of 32 stay in the nearest cache while all outputs pass over them. */
 const innerAtOnce: i32 = 192;
-/** The weights that `descendListWide` moves at once: 32 floats. */
-const wideTileBytes: usize = 128;
+/** The weights that `descendListWide` moves at once: 64 floats. */
+const wideTileBytes: usize = 256;
 /** A strip of this size stays in the nearest cache. */
 const cachedBytes: usize = 24_576;
-/** An entry of a list of gradients: the offset of a sample in the strip (u32), and its gradient (f32). */
+/** An entry of a list of gradients: the gradient of a sample (f32), and its offset in the strip (u32). */
 const entryBytes: usize = 8;
 
 /**
@@ -61,16 +64,31 @@ export function multiplyRows(
 ): void {
   const width = (<usize>inputs) << 2;
   memory.fill(into, 0, <usize>outputs * line);
+  const tiled = <usize>(outputs & ~3);
   let column: usize = 0;
-  for (; column + 2 * tileBytes <= line; column += 2 * tileBytes, samples += 16 * width) {
+  for (; column + panelLine <= line; column += panelLine, samples += 16 * width) {
     turn(samples, 16, inputs, panel);
-    let row: usize = 0;
-    for (; row + 2 <= <usize>outputs; row += 2) {
+    for (let row: usize = 0; row < tiled; row += 4) {
       multiplyWide(weights + row * width, width, panel, into + row * line + column, line);
     }
-    if (row === <usize>outputs) continue;
-    for (let half: usize = 0; half < 2 * tileBytes; half += tileBytes) {
-      multiplyOne(weights + row * width, 4, panel + half, 2 * tileBytes, into + row * line + column + half, inputs);
+    // The tiles leave out the last of an odd number of inputs, and up to three outputs.
+    for (let half: usize = 0; half < panelLine; half += tileBytes) {
+      const from = panel + half;
+      const to = into + column + half;
+      if ((inputs & 1) === 1) {
+        multiplyColumns(
+          weights + width - 4,
+          width,
+          4,
+          from + <usize>(inputs - 1) * panelLine,
+          panelLine,
+          to,
+          line,
+          <i32>tiled,
+          1,
+        );
+      }
+      multiplyColumns(weights + tiled * width, width, 4, from, panelLine, to + tiled * line, line, outputs & 3, inputs);
     }
   }
   for (; column < line; column += tileBytes, samples += 8 * width) {
@@ -79,40 +97,69 @@ export function multiplyRows(
   }
 }
 
-/** Two outputs of sixteen samples. Constant offsets save instructions: about 1.15 × the pace of `multiplyFour`. */
+/** Four outputs, `a` to `d`, of sixteen samples. It takes two inputs at a time, which saves address arithmetic. */
 function multiplyWide(weights: usize, width: usize, panel: usize, into: usize, line: usize): void {
-  let a0 = f32x4.splat(0);
-  let a1 = a0;
-  let a2 = a0;
-  let a3 = a0;
-  let b0 = a0;
-  let b1 = a0;
-  let b2 = a0;
-  let b3 = a0;
-  for (const end = weights + width; weights < end; weights += 4, panel += 2 * tileBytes) {
-    const upper = v128.load32_splat(weights);
-    const lower = v128.load32_splat(weights + width);
-    let x = v128.load(panel);
-    a0 = f32x4.add(a0, f32x4.mul(upper, x));
-    b0 = f32x4.add(b0, f32x4.mul(lower, x));
-    x = v128.load(panel, 16);
-    a1 = f32x4.add(a1, f32x4.mul(upper, x));
-    b1 = f32x4.add(b1, f32x4.mul(lower, x));
-    x = v128.load(panel, 32);
-    a2 = f32x4.add(a2, f32x4.mul(upper, x));
-    b2 = f32x4.add(b2, f32x4.mul(lower, x));
-    x = v128.load(panel, 48);
-    a3 = f32x4.add(a3, f32x4.mul(upper, x));
-    b3 = f32x4.add(b3, f32x4.mul(lower, x));
+  // prettier-ignore
+  let a0 = f32x4.splat(0), a1 = a0, a2 = a0, a3 = a0, b0 = a0, b1 = a0, b2 = a0, b3 = a0,
+    c0 = a0, c1 = a0, c2 = a0, c3 = a0, d0 = a0, d1 = a0, d2 = a0, d3 = a0;
+  for (const end = weights + (width & ~7); weights < end; weights += 8, panel += 2 * panelLine) {
+    const second = weights + width;
+    const third = second + width;
+    const fourth = third + width;
+    let x0 = v128.load(panel);
+    let x1 = v128.load(panel, 16);
+    let x2 = v128.load(panel, 32);
+    let x3 = v128.load(panel, 48);
+    let factor = v128.load32_splat(weights);
+    a0 = addProduct(a0, factor, x0);
+    a1 = addProduct(a1, factor, x1);
+    a2 = addProduct(a2, factor, x2);
+    a3 = addProduct(a3, factor, x3);
+    factor = v128.load32_splat(second);
+    b0 = addProduct(b0, factor, x0);
+    b1 = addProduct(b1, factor, x1);
+    b2 = addProduct(b2, factor, x2);
+    b3 = addProduct(b3, factor, x3);
+    factor = v128.load32_splat(third);
+    c0 = addProduct(c0, factor, x0);
+    c1 = addProduct(c1, factor, x1);
+    c2 = addProduct(c2, factor, x2);
+    c3 = addProduct(c3, factor, x3);
+    factor = v128.load32_splat(fourth);
+    d0 = addProduct(d0, factor, x0);
+    d1 = addProduct(d1, factor, x1);
+    d2 = addProduct(d2, factor, x2);
+    d3 = addProduct(d3, factor, x3);
+
+    x0 = v128.load(panel, 64);
+    x1 = v128.load(panel, 80);
+    x2 = v128.load(panel, 96);
+    x3 = v128.load(panel, 112);
+    factor = v128.load32_splat(weights, 4);
+    a0 = addProduct(a0, factor, x0);
+    a1 = addProduct(a1, factor, x1);
+    a2 = addProduct(a2, factor, x2);
+    a3 = addProduct(a3, factor, x3);
+    factor = v128.load32_splat(second, 4);
+    b0 = addProduct(b0, factor, x0);
+    b1 = addProduct(b1, factor, x1);
+    b2 = addProduct(b2, factor, x2);
+    b3 = addProduct(b3, factor, x3);
+    factor = v128.load32_splat(third, 4);
+    c0 = addProduct(c0, factor, x0);
+    c1 = addProduct(c1, factor, x1);
+    c2 = addProduct(c2, factor, x2);
+    c3 = addProduct(c3, factor, x3);
+    factor = v128.load32_splat(fourth, 4);
+    d0 = addProduct(d0, factor, x0);
+    d1 = addProduct(d1, factor, x1);
+    d2 = addProduct(d2, factor, x2);
+    d3 = addProduct(d3, factor, x3);
   }
-  v128.store(into, a0);
-  v128.store(into, a1, 16);
-  v128.store(into, a2, 32);
-  v128.store(into, a3, 48);
-  v128.store(into + line, b0);
-  v128.store(into + line, b1, 16);
-  v128.store(into + line, b2, 32);
-  v128.store(into + line, b3, 48);
+  storeSixteen(into, a0, a1, a2, a3);
+  storeSixteen(into + line, b0, b1, b2, b3);
+  storeSixteen(into + 2 * line, c0, c1, c2, c3);
+  storeSixteen(into + 3 * line, d0, d1, d2, d3);
 }
 
 /** Adds `count` products to eight columns of every row. */
@@ -190,14 +237,10 @@ function multiplyFour(
     left3 += leftStep;
     right += rightLine;
   }
-  v128.store(into, a0);
-  v128.store(into, b0, 16);
-  v128.store(into1, a1);
-  v128.store(into1, b1, 16);
-  v128.store(into2, a2);
-  v128.store(into2, b2, 16);
-  v128.store(into3, a3);
-  v128.store(into3, b3, 16);
+  storeEight(into, a0, b0);
+  storeEight(into1, a1, b1);
+  storeEight(into2, a2, b2);
+  storeEight(into3, a3, b3);
 }
 
 function multiplyOne(left: usize, leftStep: usize, right: usize, rightLine: usize, into: usize, count: i32): void {
@@ -210,8 +253,7 @@ function multiplyOne(left: usize, leftStep: usize, right: usize, rightLine: usiz
     left += leftStep;
     right += rightLine;
   }
-  v128.store(into, a);
-  v128.store(into, b, 16);
+  storeEight(into, a, b);
 }
 
 /** Adds to each row its own number, and raises what is below `least` to it. */
@@ -416,8 +458,7 @@ function copyStrip(from: usize, width: usize, count: i32, bytes: usize, into: us
     for (let at: usize = 0; at < bytes; at += tileBytes) {
       const low = v128.load(from + at);
       const high = v128.load(from + at, 16);
-      v128.store(into + at, low);
-      v128.store(into + at, high, 16);
+      storeEight(into + at, low, high);
     }
   }
 }
@@ -428,8 +469,8 @@ function listGradients(gradient: usize, line: usize, count: i32, outputs: i32, l
     let entry = list + entryBytes;
     for (let sample: usize = 0; sample < <usize>count; sample += 1) {
       const bits = load<u32>(gradient + (sample << 2));
-      store<u32>(entry, <u32>(sample * stripBytes));
-      store<u32>(entry, bits, 4);
+      store<u32>(entry, <u32>(sample * stripBytes), 4);
+      store<u32>(entry, bits);
       entry += <usize>(bits << 1 !== 0) * entryBytes; // The shift drops the sign; a branch here could not be predicted.
     }
     store<u32>(list, <u32>entry);
@@ -437,7 +478,7 @@ function listGradients(gradient: usize, line: usize, count: i32, outputs: i32, l
   }
 }
 
-/** Moves 32 weights of one output. */
+/** Moves 64 weights of one output. */
 function descendListWide(
   entry: usize,
   end: usize,
@@ -446,30 +487,37 @@ function descendListWide(
   velocity: usize,
   momentum: f32,
 ): void {
-  let sum0 = f32x4.splat(0);
-  let sum1 = sum0;
-  let sum2 = sum0;
-  let sum3 = sum0;
-  let sum4 = sum0;
-  let sum5 = sum0;
-  let sum6 = sum0;
-  let sum7 = sum0;
+  // prettier-ignore
+  let a0 = f32x4.splat(0), a1 = a0, a2 = a0, a3 = a0, b0 = a0, b1 = a0, b2 = a0, b3 = a0,
+    c0 = a0, c1 = a0, c2 = a0, c3 = a0, d0 = a0, d1 = a0, d2 = a0, d3 = a0;
   for (; entry < end; entry += entryBytes) {
-    const row = samples + <usize>load<u32>(entry);
-    const factor = v128.load32_splat(entry, 4);
-    sum0 = f32x4.add(sum0, f32x4.mul(factor, v128.load(row)));
-    sum1 = f32x4.add(sum1, f32x4.mul(factor, v128.load(row, 16)));
-    sum2 = f32x4.add(sum2, f32x4.mul(factor, v128.load(row, 32)));
-    sum3 = f32x4.add(sum3, f32x4.mul(factor, v128.load(row, 48)));
-    sum4 = f32x4.add(sum4, f32x4.mul(factor, v128.load(row, 64)));
-    sum5 = f32x4.add(sum5, f32x4.mul(factor, v128.load(row, 80)));
-    sum6 = f32x4.add(sum6, f32x4.mul(factor, v128.load(row, 96)));
-    sum7 = f32x4.add(sum7, f32x4.mul(factor, v128.load(row, 112)));
+    const row = samples + <usize>load<u32>(entry, 4);
+    const factor = v128.load32_splat(entry);
+    a0 = addProduct(a0, factor, v128.load(row));
+    a1 = addProduct(a1, factor, v128.load(row, 16));
+    a2 = addProduct(a2, factor, v128.load(row, 32));
+    a3 = addProduct(a3, factor, v128.load(row, 48));
+    b0 = addProduct(b0, factor, v128.load(row, 64));
+    b1 = addProduct(b1, factor, v128.load(row, 80));
+    b2 = addProduct(b2, factor, v128.load(row, 96));
+    b3 = addProduct(b3, factor, v128.load(row, 112));
+    c0 = addProduct(c0, factor, v128.load(row, 128));
+    c1 = addProduct(c1, factor, v128.load(row, 144));
+    c2 = addProduct(c2, factor, v128.load(row, 160));
+    c3 = addProduct(c3, factor, v128.load(row, 176));
+    d0 = addProduct(d0, factor, v128.load(row, 192));
+    d1 = addProduct(d1, factor, v128.load(row, 208));
+    d2 = addProduct(d2, factor, v128.load(row, 224));
+    d3 = addProduct(d3, factor, v128.load(row, 240));
   }
-  inline.always(move(weight, velocity, momentum, sum0, sum1));
-  inline.always(move(weight + 32, velocity + 32, momentum, sum2, sum3));
-  inline.always(move(weight + 64, velocity + 64, momentum, sum4, sum5));
-  inline.always(move(weight + 96, velocity + 96, momentum, sum6, sum7));
+  inline.always(move(weight, velocity, momentum, a0, a1));
+  inline.always(move(weight + 32, velocity + 32, momentum, a2, a3));
+  inline.always(move(weight + 64, velocity + 64, momentum, b0, b1));
+  inline.always(move(weight + 96, velocity + 96, momentum, b2, b3));
+  inline.always(move(weight + 128, velocity + 128, momentum, c0, c1));
+  inline.always(move(weight + 160, velocity + 160, momentum, c2, c3));
+  inline.always(move(weight + 192, velocity + 192, momentum, d0, d1));
+  inline.always(move(weight + 224, velocity + 224, momentum, d2, d3));
 }
 
 /** Moves eight weights of one output. */
@@ -477,8 +525,8 @@ function descendList(entry: usize, end: usize, samples: usize, weight: usize, ve
   let a = f32x4.splat(0);
   let b = a;
   for (; entry < end; entry += entryBytes) {
-    const row = samples + <usize>load<u32>(entry);
-    const factor = v128.load32_splat(entry, 4);
+    const row = samples + <usize>load<u32>(entry, 4);
+    const factor = v128.load32_splat(entry);
     a = f32x4.add(a, f32x4.mul(factor, v128.load(row)));
     b = f32x4.add(b, f32x4.mul(factor, v128.load(row, 16)));
   }
@@ -492,10 +540,8 @@ function move(weight: usize, velocity: usize, momentum: f32, a: v128, b: v128): 
   const y = f32x4.add(f32x4.mul(v128.load(velocity, 16), factor), b);
   const low = f32x4.sub(v128.load(weight), x);
   const high = f32x4.sub(v128.load(weight, 16), y);
-  v128.store(velocity, x);
-  v128.store(velocity, y, 16);
-  v128.store(weight, low);
-  v128.store(weight, high, 16);
+  storeEight(velocity, x, y);
+  storeEight(weight, low, high);
 }
 
 /** The last weights of a row, from `input` on, which fill no tile. */

@@ -7,21 +7,11 @@
  * so it does not depend on the machine. A last pair or triple of tokens is computed as four, and the caller leaves room
  * for that. src/ml/transformer/packing.ts has the layouts.
  */
-
-/* inline */
-function addProduct(sum: v128, a: v128, b: v128): v128 {
-  return f32x4.add(sum, f32x4.mul(a, b));
-}
+import { addProduct, storeEight, storeSixteen } from './vectors';
 
 /* inline */
 function addPairs(sum: v128, a: v128, b: v128): v128 {
   return i32x4.add(sum, i32x4.dot_i16x8_s(a, b));
-}
-
-/* inline */
-function storeEight(at: usize, low: v128, high: v128): void {
-  v128.store(at, low);
-  v128.store(at, high, 16);
 }
 
 /* inline */
@@ -53,48 +43,59 @@ function floatsByOne(w: usize, columns: usize, x: usize, y: usize): void {
     g = addProduct(g, v128.load(w3), v);
     h = addProduct(h, v128.load(w3, 16), v);
   }
-  storeEight(y, a, b);
-  storeEight(y + 32, c, d);
-  storeEight(y + 64, e, f);
-  storeEight(y + 96, g, h);
+  storeSixteen(y, a, b, c, d);
+  storeSixteen(y + 64, e, f, g, h);
 }
 
-function floatsByFour(w: usize, columns: usize, x: usize, y: usize, yLine: usize): void {
-  let a = f32x4.splat(0),
-    b = a,
-    c = a,
-    d = a,
-    e = a,
-    f = a,
-    g = a,
-    h = a;
-  for (const end = w + (columns << 5); w < end; w += 32, x += 16) {
-    const low = v128.load(w),
-      high = v128.load(w, 16);
+/** Four tokens against the neighbouring panels at `w` and `next`. The sums of the tokens are `a` to `d`. */
+function floatsByFour(w: usize, next: usize, x: usize, y: usize, yLine: usize): void {
+  const end = next;
+  // prettier-ignore
+  let a0 = f32x4.splat(0), a1 = a0, a2 = a0, a3 = a0, b0 = a0, b1 = a0, b2 = a0, b3 = a0,
+    c0 = a0, c1 = a0, c2 = a0, c3 = a0, d0 = a0, d1 = a0, d2 = a0, d3 = a0;
+  do {
+    const w0 = v128.load(w),
+      w1 = v128.load(w, 16),
+      w2 = v128.load(next),
+      w3 = v128.load(next, 16);
     let v = v128.load32_splat(x);
-    a = addProduct(a, low, v);
-    b = addProduct(b, high, v);
+    a0 = addProduct(a0, w0, v);
+    a1 = addProduct(a1, w1, v);
+    a2 = addProduct(a2, w2, v);
+    a3 = addProduct(a3, w3, v);
     v = v128.load32_splat(x, 4);
-    c = addProduct(c, low, v);
-    d = addProduct(d, high, v);
+    b0 = addProduct(b0, w0, v);
+    b1 = addProduct(b1, w1, v);
+    b2 = addProduct(b2, w2, v);
+    b3 = addProduct(b3, w3, v);
     v = v128.load32_splat(x, 8);
-    e = addProduct(e, low, v);
-    f = addProduct(f, high, v);
+    c0 = addProduct(c0, w0, v);
+    c1 = addProduct(c1, w1, v);
+    c2 = addProduct(c2, w2, v);
+    c3 = addProduct(c3, w3, v);
     v = v128.load32_splat(x, 12);
-    g = addProduct(g, low, v);
-    h = addProduct(h, high, v);
-  }
-  storeEight(y, a, b);
-  storeEight(y + yLine, c, d);
-  storeEight(y + 2 * yLine, e, f);
-  storeEight(y + 3 * yLine, g, h);
+    d0 = addProduct(d0, w0, v);
+    d1 = addProduct(d1, w1, v);
+    d2 = addProduct(d2, w2, v);
+    d3 = addProduct(d3, w3, v);
+    w += 32;
+    next += 32;
+    x += 16;
+  } while (w < end);
+  storeSixteen(y, a0, a1, a2, a3);
+  storeSixteen(y + yLine, b0, b1, b2, b3);
+  storeSixteen(y + 2 * yLine, c0, c1, c2, c3);
+  storeSixteen(y + 3 * yLine, d0, d1, d2, d3);
 }
 
 /** Adds eight integer sums, times the scales of their rows, to the floats at `y`. */
 /* inline */
 function addScaled(y: usize, low: v128, high: v128, scales: usize): void {
-  v128.store(y, addProduct(v128.load(y), f32x4.convert_i32x4_s(low), v128.load(scales)));
-  v128.store(y, addProduct(v128.load(y, 16), f32x4.convert_i32x4_s(high), v128.load(scales, 16)), 16);
+  storeEight(
+    y,
+    addProduct(v128.load(y), f32x4.convert_i32x4_s(low), v128.load(scales)),
+    addProduct(v128.load(y, 16), f32x4.convert_i32x4_s(high), v128.load(scales, 16)),
+  );
 }
 
 const groupBytes: usize = 544;
@@ -131,37 +132,49 @@ function int8ByOne(w: usize, columns: usize, x: usize, y: usize): void {
   }
 }
 
-function int8ByFour(w: usize, columns: usize, x: usize, y: usize, yLine: usize): void {
-  for (const end = w + (columns >> 6) * groupBytes; w < end; w += 32) {
-    let a = i32x4.splat(0),
-      b = a,
-      c = a,
-      d = a,
-      e = a,
-      f = a,
-      g = a,
-      h = a;
-    for (const scales = w + 512; w < scales; w += 16, x += 16) {
-      const low = v128.load8x8_s(w),
-        high = v128.load8x8_s(w, 8);
-      let v = v128.load32_splat(x);
-      a = addPairs(a, low, v);
-      b = addPairs(b, high, v);
-      v = v128.load32_splat(x, 4);
-      c = addPairs(c, low, v);
-      d = addPairs(d, high, v);
-      v = v128.load32_splat(x, 8);
-      e = addPairs(e, low, v);
-      f = addPairs(f, high, v);
-      v = v128.load32_splat(x, 12);
-      g = addPairs(g, low, v);
-      h = addPairs(h, high, v);
-    }
-    addScaled(y, a, b, w);
-    addScaled(y + yLine, c, d, w);
-    addScaled(y + 2 * yLine, e, f, w);
-    addScaled(y + 3 * yLine, g, h, w);
-  }
+/** Four tokens against one group of each of two panels. The sums of the tokens are `a` to `d`. */
+function int8ByFour(w: usize, next: usize, x: usize, y: usize, yLine: usize): void {
+  const end = w + 512;
+  // prettier-ignore
+  let a0 = i32x4.splat(0), a1 = a0, a2 = a0, a3 = a0, b0 = a0, b1 = a0, b2 = a0, b3 = a0,
+    c0 = a0, c1 = a0, c2 = a0, c3 = a0, d0 = a0, d1 = a0, d2 = a0, d3 = a0;
+  do {
+    const w0 = v128.load8x8_s(w),
+      w1 = v128.load8x8_s(w, 8),
+      w2 = v128.load8x8_s(next),
+      w3 = v128.load8x8_s(next, 8);
+    let v = v128.load32_splat(x);
+    a0 = addPairs(a0, w0, v);
+    a1 = addPairs(a1, w1, v);
+    a2 = addPairs(a2, w2, v);
+    a3 = addPairs(a3, w3, v);
+    v = v128.load32_splat(x, 4);
+    b0 = addPairs(b0, w0, v);
+    b1 = addPairs(b1, w1, v);
+    b2 = addPairs(b2, w2, v);
+    b3 = addPairs(b3, w3, v);
+    v = v128.load32_splat(x, 8);
+    c0 = addPairs(c0, w0, v);
+    c1 = addPairs(c1, w1, v);
+    c2 = addPairs(c2, w2, v);
+    c3 = addPairs(c3, w3, v);
+    v = v128.load32_splat(x, 12);
+    d0 = addPairs(d0, w0, v);
+    d1 = addPairs(d1, w1, v);
+    d2 = addPairs(d2, w2, v);
+    d3 = addPairs(d3, w3, v);
+    w += 16;
+    next += 16;
+    x += 16;
+  } while (w < end);
+  addScaled(y, a0, a1, w);
+  addScaled(y + 32, a2, a3, next);
+  addScaled(y + yLine, b0, b1, w);
+  addScaled(y + yLine + 32, b2, b3, next);
+  addScaled(y + 2 * yLine, c0, c1, w);
+  addScaled(y + 2 * yLine + 32, c2, c3, next);
+  addScaled(y + 3 * yLine, d0, d1, w);
+  addScaled(y + 3 * yLine + 32, d2, d3, next);
 }
 
 /**
@@ -173,53 +186,80 @@ function digitSum(from: v128, fromNext: v128, inputs: v128): v128 {
   return f32x4.convert_i32x4_s(i32x4.sub(i32x4.sub(from, i32x4.shl(fromNext, 2)), inputs));
 }
 
-function ternaryByOne(w: usize, columns: usize, x: usize, inputSum: i32, y: usize): void {
-  let a = i32x4.splat(0),
-    b = a,
-    c = a,
-    d = a,
-    e = a,
-    f = a,
-    g = a,
-    h = a;
-  for (const end = w + (columns << 3); w < end; w += 16, x += 4) {
-    const v = v128.load32_splat(x),
-      words = v128.load(w);
-    a = addPairs(a, words, v);
-    b = addPairs(b, i16x8.shr_s(words, 2), v);
-    c = addPairs(c, i16x8.shr_s(words, 4), v);
-    d = addPairs(d, i16x8.shr_s(words, 6), v);
-    e = addPairs(e, i16x8.shr_s(words, 8), v);
-    f = addPairs(f, i16x8.shr_s(words, 10), v);
-    g = addPairs(g, i16x8.shr_s(words, 12), v);
-    h = addPairs(h, i16x8.shr_s(words, 14), v);
+/** Even and odd pairs of columns have sums of their own, the halves of a wide vector. Integers add up in any order. */
+function ternaryByOne(w: usize, columns: usize, x: usize, inputSum: i32, y: usize, scratch: usize): void {
+  // prettier-ignore
+  let a0 = i32x4.splat(0), a1 = a0, b0 = a0, b1 = a0, c0 = a0, c1 = a0, d0 = a0, d1 = a0,
+    e0 = a0, e1 = a0, f0 = a0, f1 = a0, g0 = a0, g1 = a0, h0 = a0, h1 = a0;
+  for (const end = w + (columns << 3); w < end; w += 32, x += 8) {
+    const v0 = v128.load32_splat(x),
+      v1 = v128.load32_splat(x, 4),
+      w0 = v128.load(w),
+      w1 = v128.load(w, 16);
+    a0 = addPairs(a0, w0, v0);
+    a1 = addPairs(a1, w1, v1);
+    b0 = addPairs(b0, i16x8.shr_s(w0, 2), v0);
+    b1 = addPairs(b1, i16x8.shr_s(w1, 2), v1);
+    c0 = addPairs(c0, i16x8.shr_s(w0, 4), v0);
+    c1 = addPairs(c1, i16x8.shr_s(w1, 4), v1);
+    d0 = addPairs(d0, i16x8.shr_s(w0, 6), v0);
+    d1 = addPairs(d1, i16x8.shr_s(w1, 6), v1);
+    e0 = addPairs(e0, i16x8.shr_s(w0, 8), v0);
+    e1 = addPairs(e1, i16x8.shr_s(w1, 8), v1);
+    f0 = addPairs(f0, i16x8.shr_s(w0, 10), v0);
+    f1 = addPairs(f1, i16x8.shr_s(w1, 10), v1);
+    g0 = addPairs(g0, i16x8.shr_s(w0, 12), v0);
+    g1 = addPairs(g1, i16x8.shr_s(w1, 12), v1);
+    h0 = addPairs(h0, i16x8.shr_s(w0, 14), v0);
+    h1 = addPairs(h1, i16x8.shr_s(w1, 14), v1);
+  }
+  // The halves are added from memory, because V8 would otherwise separate them in each turn of the loop.
+  storeSixteen(scratch, a0, a1, b0, b1);
+  storeSixteen(scratch + 64, c0, c1, d0, d1);
+  storeSixteen(scratch + 128, e0, e1, f0, f1);
+  storeSixteen(scratch + 192, g0, g1, h0, h1);
+  for (let digit: usize = 0; digit < 8; digit += 1, scratch += 32) {
+    v128.store(y + 16 * digit, i32x4.add(v128.load(scratch), v128.load(scratch, 16)));
   }
   const s = i32x4.splat(inputSum);
-  storeEight(y, digitSum(a, b, s), digitSum(b, c, s));
-  storeEight(y + 32, digitSum(c, d, s), digitSum(d, e, s));
-  storeEight(y + 64, digitSum(e, f, s), digitSum(f, g, s));
-  storeEight(y + 96, digitSum(g, h, s), f32x4.convert_i32x4_s(h));
+  for (const last = y + 112; y < last; y += 16) v128.store(y, digitSum(v128.load(y), v128.load(y, 16), s));
+  v128.store(y, f32x4.convert_i32x4_s(v128.load(y)));
+}
+
+/** The lowest digit of each word plus 2^14 times its third digit, less `offsets`. */
+/* inline */
+function joinDigits(words: v128, digitMask: v128, offsets: v128): v128 {
+  return i16x8.sub(i16x8.add(v128.and(words, digitMask), i16x8.shl(i16x8.shr_u(words, 4), 14)), offsets);
+}
+
+/** Adds eight integer sums to the floats at `y`. */
+/* inline */
+function addIntegers(y: usize, low: v128, high: v128): void {
+  storeEight(
+    y,
+    f32x4.add(v128.load(y), f32x4.convert_i32x4_s(low)),
+    f32x4.add(v128.load(y, 16), f32x4.convert_i32x4_s(high)),
+  );
 }
 
 /**
- * Spreads a ternary panel, so that each word is the weight of one row plus 2^14 times that of another: one product then
- * serves both.
+ * Spreads a ternary panel, so that each word is the weight of one row plus 2^14 times that of the eighth row after it:
+ * one product then serves both.
  */
 function spreadTernary(w: usize, columns: usize, into: usize): void {
   const none = <i16>(<i32>columns >> 31),
     one = i16x8.splat(none | 1),
     digit = i16x8.splat(none | 3),
-    top = i16x8.shl(one, 14);
+    top = i16x8.shl(one, 14),
+    offsets = v128.or(top, one);
   for (const end = w + (columns << 3); w < end; w += 16, into += 32) {
     const words = i16x8.add(v128.load(w), top);
-    for (let pair = 0; pair < 4; pair += 1) {
-      const low = v128.and(i16x8.shr_u(words, 4 * pair), digit),
-        high = i16x8.shl(i16x8.shr_u(words, 4 * pair + 2), 14);
-      v128.store(
-        into + <usize>(pair >> 1) * (columns << 4) + <usize>(pair & 1) * 16,
-        i16x8.sub(i16x8.add(low, high), v128.or(top, one)),
-      );
-    }
+    storeEight(into, joinDigits(words, digit, offsets), joinDigits(i16x8.shr_u(words, 2), digit, offsets));
+    storeEight(
+      into + (columns << 4),
+      joinDigits(i16x8.shr_u(words, 8), digit, offsets),
+      joinDigits(i16x8.shr_u(words, 10), digit, offsets),
+    );
   }
 }
 
@@ -228,50 +268,56 @@ function spreadTernary(w: usize, columns: usize, into: usize): void {
  * 2^24, so exact.
  */
 /* inline */
-function addBoth(y: usize, both: v128): void {
-  const low = i32x4.shr_s(i32x4.shl(both, 18), 18);
-  v128.store(y, f32x4.add(v128.load(y), f32x4.convert_i32x4_s(low)));
-  v128.store(y, f32x4.add(v128.load(y, 16), f32x4.convert_i32x4_s(i32x4.shr_s(i32x4.sub(both, low), 14))), 16);
+function addBoth(y: usize, a: v128, b: v128): void {
+  const lowA = i32x4.shr_s(i32x4.shl(a, 18), 18),
+    lowB = i32x4.shr_s(i32x4.shl(b, 18), 18);
+  addIntegers(y, lowA, lowB);
+  addIntegers(y + 32, i32x4.shr_s(i32x4.sub(a, lowA), 14), i32x4.shr_s(i32x4.sub(b, lowB), 14));
 }
 
-function ternaryByFour(w: usize, columns: usize, x: usize, y: usize, yLine: usize): void {
-  for (const end = w + (columns << 4); w < end;) {
-    let a = i32x4.splat(0),
-      b = a,
-      c = a,
-      d = a,
-      e = a,
-      f = a,
-      g = a,
-      h = a;
-    for (const next = w + 1_024; w < next; w += 32, x += 16) {
-      const low = v128.load(w),
-        high = v128.load(w, 16);
-      let v = v128.load32_splat(x);
-      a = addPairs(a, low, v);
-      b = addPairs(b, high, v);
-      v = v128.load32_splat(x, 4);
-      c = addPairs(c, low, v);
-      d = addPairs(d, high, v);
-      v = v128.load32_splat(x, 8);
-      e = addPairs(e, low, v);
-      f = addPairs(f, high, v);
-      v = v128.load32_splat(x, 12);
-      g = addPairs(g, low, v);
-      h = addPairs(h, high, v);
-    }
-    const y1 = y + yLine,
-      y2 = y1 + yLine,
-      y3 = y2 + yLine;
-    addBoth(y, a);
-    addBoth(y + 32, b);
-    addBoth(y1, c);
-    addBoth(y1 + 32, d);
-    addBoth(y2, e);
-    addBoth(y2 + 32, f);
-    addBoth(y3, g);
-    addBoth(y3 + 32, h);
-  }
+/** Four tokens against 64 columns of both halves of a spread panel. The sums of the tokens are `a` to `d`. */
+function ternaryByFour(w: usize, next: usize, x: usize, y: usize, yLine: usize): void {
+  const end = w + 1_024;
+  // prettier-ignore
+  let a0 = i32x4.splat(0), a1 = a0, a2 = a0, a3 = a0, b0 = a0, b1 = a0, b2 = a0, b3 = a0,
+    c0 = a0, c1 = a0, c2 = a0, c3 = a0, d0 = a0, d1 = a0, d2 = a0, d3 = a0;
+  do {
+    const w0 = v128.load(w),
+      w1 = v128.load(w, 16),
+      w2 = v128.load(next),
+      w3 = v128.load(next, 16);
+    let v = v128.load32_splat(x);
+    a0 = addPairs(a0, w0, v);
+    a1 = addPairs(a1, w1, v);
+    a2 = addPairs(a2, w2, v);
+    a3 = addPairs(a3, w3, v);
+    v = v128.load32_splat(x, 4);
+    b0 = addPairs(b0, w0, v);
+    b1 = addPairs(b1, w1, v);
+    b2 = addPairs(b2, w2, v);
+    b3 = addPairs(b3, w3, v);
+    v = v128.load32_splat(x, 8);
+    c0 = addPairs(c0, w0, v);
+    c1 = addPairs(c1, w1, v);
+    c2 = addPairs(c2, w2, v);
+    c3 = addPairs(c3, w3, v);
+    v = v128.load32_splat(x, 12);
+    d0 = addPairs(d0, w0, v);
+    d1 = addPairs(d1, w1, v);
+    d2 = addPairs(d2, w2, v);
+    d3 = addPairs(d3, w3, v);
+    w += 32;
+    next += 32;
+    x += 16;
+  } while (w < end);
+  addBoth(y, a0, a1);
+  addBoth(y + 64, a2, a3);
+  addBoth(y + yLine, b0, b1);
+  addBoth(y + yLine + 64, b2, b3);
+  addBoth(y + 2 * yLine, c0, c1);
+  addBoth(y + 2 * yLine + 64, c2, c3);
+  addBoth(y + 3 * yLine, d0, d1);
+  addBoth(y + 3 * yLine + 64, d2, d3);
 }
 
 /** How many of the tokens go through the loops for four. */
@@ -347,9 +393,9 @@ export function multiplyFloats(
   const fours = inFours(tokens),
     line = columns << 2,
     yLine = rows << 2;
-  for (let row: usize = 0; row < rows; row += 8, w += 8 * line) {
+  for (let row: usize = 0; row < rows; row += 16, w += 16 * line) {
     for (let at: usize = 0; at < fours; at += 4) {
-      floatsByFour(w, columns, x + at * line, y + at * yLine + 4 * row, yLine);
+      floatsByFour(w, w + 8 * line, x + at * line, y + at * yLine + 4 * row, yLine);
     }
     if (fours < tokens && (row & 31) === 0) floatsByOne(w, columns, x + fours * line, y + fours * yLine + 4 * row);
   }
@@ -369,8 +415,13 @@ export function multiplyInt8(
     line = columns << 1,
     yLine = rows << 2;
   memory.fill(y, 0, max(fours, tokens) * yLine);
-  for (let row: usize = 0; row < rows; row += 8, w += (columns >> 6) * groupBytes) {
-    for (let at: usize = 0; at < fours; at += 4) int8ByFour(w, columns, x + at * line, y + at * yLine + 4 * row, yLine);
+  const panel = (columns >> 6) * groupBytes;
+  for (let row: usize = 0; row < rows; row += 16, w += 2 * panel) {
+    for (let at: usize = 0; at < fours; at += 4) {
+      for (let group = w, inputs = x + at * line; group < w + panel; group += groupBytes, inputs += 512) {
+        int8ByFour(group, group + panel, inputs, y + at * yLine + 4 * row, yLine);
+      }
+    }
     if (fours < tokens && (row & 31) === 0) int8ByOne(w, columns, x + fours * line, y + fours * yLine + 4 * row);
   }
   finish(y, rows, tokens, notes, 1, w);
@@ -390,16 +441,17 @@ export function multiplyTernary(
   const fours = inFours(tokens),
     line = columns << 1,
     yLine = rows << 2;
+  const half = columns << 4;
   memory.fill(y, 0, fours * yLine);
   for (let row: usize = 0; row < rows; row += 32, w += columns << 3) {
     if (fours > 0) spreadTernary(w, columns, spread);
-    for (let half: usize = 0; half < 2; half += 1) {
-      const from = spread + half * (columns << 4),
-        to = y + 4 * row + 64 * half;
-      for (let at: usize = 0; at < fours; at += 4) ternaryByFour(from, columns, x + at * line, to + at * yLine, yLine);
+    for (let at: usize = 0; at < fours; at += 4) {
+      for (let group = spread, inputs = x + at * line; group < spread + half; group += 1_024, inputs += 512) {
+        ternaryByFour(group, group + half, inputs, y + at * yLine + 4 * row, yLine);
+      }
     }
     if (fours < tokens) {
-      ternaryByOne(w, columns, x + fours * line, load<i32>(notes + 8 * fours, 4), y + fours * yLine + 4 * row);
+      ternaryByOne(w, columns, x + fours * line, load<i32>(notes + 8 * fours, 4), y + fours * yLine + 4 * row, spread);
     }
   }
   finish(y, rows, tokens, notes, load<f32>(w, 60), w + 64);
@@ -459,25 +511,28 @@ function damped(x: v128, z: v128): v128 {
   return f32x4.div(x, f32x4.add(f32x4.splat(1), exponential(z)));
 }
 
-/** GELU by tanh (Hendrycks and Gimpel 2016), in place. 1.595… is twice the root of 2/π. */
-export function gelu(x: usize, count: usize): void {
-  for (const end = x + (count << 2); x < end; x += 16) {
-    const v = v128.load(x);
-    v128.store(
-      x,
-      damped(
-        v,
-        f32x4.mul(v, addProduct(f32x4.splat(-1.595_769_12), f32x4.mul(v, v), f32x4.splat(-1.595_769_12 * 0.044_715))),
-      ),
-    );
-  }
+/** GELU by tanh (Hendrycks and Gimpel 2016). 1.595… is twice the root of 2/π. */
+/* inline */
+function geluOf(v: v128): v128 {
+  const factor = addProduct(f32x4.splat(-1.595_769_12), f32x4.mul(v, v), f32x4.splat(-1.595_769_12 * 0.044_715));
+  return damped(v, f32x4.mul(v, factor));
 }
 
-/** SwiGLU (Shazeer 2020): x becomes x · SiLU(gate). */
+/** GELU in place. `count` is a multiple of 8. */
+export function gelu(x: usize, count: usize): void {
+  for (const end = x + (count << 2); x < end; x += 32) storeEight(x, geluOf(v128.load(x)), geluOf(v128.load(x, 16)));
+}
+
+/** SwiGLU (Shazeer 2020): x becomes x · SiLU(gate). `count` is a multiple of 8. */
 export function swiglu(x: usize, gate: usize, count: usize): void {
-  for (const end = x + (count << 2); x < end; x += 16, gate += 16) {
-    const v = v128.load(gate);
-    v128.store(x, f32x4.mul(v128.load(x), damped(v, f32x4.neg(v))));
+  for (const end = x + (count << 2); x < end; x += 32, gate += 32) {
+    const low = v128.load(gate),
+      high = v128.load(gate, 16);
+    storeEight(
+      x,
+      f32x4.mul(v128.load(x), damped(low, f32x4.neg(low))),
+      f32x4.mul(v128.load(x, 16), damped(high, f32x4.neg(high))),
+    );
   }
 }
 
@@ -538,10 +593,8 @@ function addLines(from: usize, line: usize, factors: usize, count: usize, y: usi
     g = addProduct(g, v128.load(from, 96), v);
     h = addProduct(h, v128.load(from, 112), v);
   }
-  storeEight(y, a, b);
-  storeEight(y + 32, c, d);
-  storeEight(y + 64, e, f);
-  storeEight(y + 96, g, h);
+  storeSixteen(y, a, b, c, d);
+  storeSixteen(y + 64, e, f, g, h);
 }
 
 /** The same for lines of 4 floats. */

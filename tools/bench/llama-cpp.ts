@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { precisions, type Precision, type TransformerShape } from '../../src/ml/transformer/shape.ts';
 import { Transformer } from '../../src/ml/transformer/transformer.ts';
+import { enableWideVectors } from '../../src/platform/wide-vectors.ts';
 import { randomLayer, randomTensors } from '../../test/support/inference/random-transformer.ts';
 import type { Figure } from './figure.ts';
 import { writeGguf } from './gguf.ts';
@@ -140,6 +141,7 @@ function requireVectorBuild(file: string): void {
 }
 
 export function besideLlamaCpp(repeat: number): readonly Figure[] {
+  enableWideVectors(); // As `orrery infer` and inference nodes do.
   const folder = mkdtempSync(join(tmpdir(), 'orrery-llama-cpp-'));
   try {
     return Object.entries(shapes).flatMap(([name, shape]) => {

@@ -16,6 +16,7 @@ import { firstWeights } from '../../src/ml/models/first-weights.ts';
 import type { NetworkModel } from '../../src/ml/models/models.ts';
 import { networkOf } from '../../src/ml/models/network.ts';
 import { sampleOrder, trainNetwork } from '../../src/ml/training/training.ts';
+import { enableWideVectors } from '../../src/platform/wide-vectors.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 
@@ -82,6 +83,7 @@ async function compare(
 
 /** No figures, and a line that says so, where PyTorch is not installed. */
 export async function besidePyTorch(repeat: number): Promise<readonly Figure[]> {
+  enableWideVectors(); // As simulations and live nodes do.
   const python = process.env['ORRERY_PYTHON'] ?? 'python3';
   const version = spawnSync(python, ['-c', 'import torch; print(torch.__version__)'], { encoding: 'utf8' });
   if (version.status !== 0) {

@@ -6,7 +6,7 @@
  * operation whose result WebAssembly leaves unspecified.
  */
 import { assert } from '../../kernel/assert.ts';
-import { canRunWasm, loadWasm } from '../../kernel/web-assembly.ts';
+import { canRunWasm, compileWideWasm, loadWasm } from '../../kernel/web-assembly.ts';
 import { clippingKernels } from './clipping-kernels.ts';
 import { convolutionKernels } from './convolution-kernels.ts';
 import { denseKernels } from './dense-kernels.ts';
@@ -178,7 +178,7 @@ export const doubleBytes = Float64Array.BYTES_PER_ELEMENT;
 /** Size of an entry in the lists in which kernels collect non-zero gradients. */
 export const entryBytes = 8;
 /** The room into which `descendSparse` copies a strip of all samples of a batch. */
-export const stripBytesFor = (batch: number): number => Math.max(24_576, 128 * batch);
+export const stripBytesFor = (batch: number): number => Math.max(24_576, 256 * batch);
 
 let instance: { readonly kernels: Kernels; readonly memory: WebAssembly.Memory } | undefined;
 let taken = false;
@@ -196,7 +196,8 @@ export function useDenseModule(module: WebAssembly.Module): void {
 
 function start(): NonNullable<typeof instance> {
   const memory = new WebAssembly.Memory({ initial: 1 });
-  const modules = [denseModule ?? denseKernels, convolutionKernels, optimizerKernels, layerKernels, clippingKernels];
+  const dense = denseModule ?? compileWideWasm(denseKernels);
+  const modules = [dense, convolutionKernels, optimizerKernels, layerKernels, clippingKernels];
   const parts = modules.map((module) => loadWasm<Partial<Kernels>>(module, memory));
   return { kernels: Object.assign({}, ...parts) as Kernels, memory };
 }

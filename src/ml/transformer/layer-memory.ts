@@ -3,7 +3,7 @@
  * layer.
  */
 import { assert, present } from '../../kernel/assert.ts';
-import { compileWasm, loadWasm } from '../../kernel/web-assembly.ts';
+import { compileWideWasm, loadWasm } from '../../kernel/web-assembly.ts';
 import { ModelRefused } from '../models/model-refused.ts';
 import {
   layerMemoryBytesMax,
@@ -122,7 +122,7 @@ export class LayerMemory {
     );
     this.floats = new Float32Array(this.#memory.buffer);
     this.words = new Uint32Array(this.#memory.buffer);
-    compiled ??= compileWasm(transformerKernels);
+    compiled ??= compileWideWasm(transformerKernels);
     this.kernels = loadWasm<Kernels>(compiled, this.#memory);
     const parts = sectionsOf(shape, precision, layer).flat();
     for (const part of parts) this.#parts.set(part.name, { part, address: this.allocate(partBytes(part)) });

@@ -132,6 +132,26 @@ export class Block {
 
   /** The outputs of each step, whose cache grows by its tokens. A refusal leaves all caches as they were. */
   forward(steps: readonly BlockStep[]): Float32Array[] {
+    this.#reserve(steps);
+    const copies = steps.map(({ cache, activations }) => ({ cache, activations: activations.slice() }));
+    for (const tokens of this.#batchesOf(copies)) this.#pass(tokens);
+    return copies.map(({ activations }) => activations);
+  }
+
+  /** The output of a step's last token, as `forward` gives it. Of the others only keys and values are computed. */
+  forwardLast({ cache, activations }: BlockStep): Float32Array {
+    const [at, { width }] = [this.#at, this.#shape];
+    this.#reserve([{ cache, activations }]);
+    for (const tokens of this.#batchesOf([{ cache, activations: activations.subarray(0, -width) }])) {
+      this.#loadNormalised(tokens);
+      this.#memory.multiply(at.narrow, tokens.length, ['key', at.keys], ['value', at.values]);
+      for (const index of tokens.keys()) this.#remember(index, cache);
+    }
+    return this.forward([{ cache, activations: activations.subarray(-width) }])[0]!;
+  }
+
+  /** Checks the steps, and takes the pages that their caches will need. */
+  #reserve(steps: readonly BlockStep[]): void {
     const { width } = this.#shape;
     assert(new Set(steps.map(({ cache }) => cache)).size === steps.length, 'each step of a batch has its own cache');
     for (const { cache, activations } of steps) {
@@ -142,17 +162,29 @@ export class Block {
       requireContext(this.#shape, cache.length + activations.length / width);
       cache.reserve(activations.length / width);
     }
-    const outputs = steps.map(({ activations }) => activations.slice());
-    const tokens = outputs.flatMap((output, step) =>
-      Array.from({ length: output.length / width }, (_, at): Token => ({
-        cache: steps[step]!.cache,
-        activations: output.subarray(at * width, (at + 1) * width),
+  }
+
+  /** The tokens of the steps, in groups that pass through the weights together. */
+  *#batchesOf(steps: readonly BlockStep[]): Generator<readonly Token[]> {
+    const { width } = this.#shape;
+    const tokens = steps.flatMap(({ cache, activations }) =>
+      Array.from({ length: activations.length / width }, (_, at): Token => ({
+        cache,
+        activations: activations.subarray(at * width, (at + 1) * width),
       })),
     );
     for (let first = 0; first < tokens.length; first += blockTokensMax) {
-      this.#pass(tokens.slice(first, first + blockTokensMax));
+      yield tokens.slice(first, first + blockTokensMax);
     }
-    return outputs;
+  }
+
+  /** Copies the tokens to `stream`, and normalises them for attention into `narrow`. */
+  #loadNormalised(tokens: readonly Token[]): void {
+    const [memory, at, line] = [this.#memory, this.#at, padded(this.#shape.width)];
+    for (const [index, { activations }] of tokens.entries()) {
+      memory.floats.set(activations, at.stream / 4 + index * line);
+    }
+    memory.normalise('attentionNorm', at.stream, tokens.length, at.narrow);
   }
 
   #pass(tokens: readonly Token[]): void {
@@ -160,9 +192,8 @@ export class Block {
     const { kernels, floats } = memory;
     const { width, hiddenWidth, family } = this.#shape;
     const [line, hiddenCount] = [padded(width), count * padded(hiddenWidth)];
-    for (const [index, { activations }] of tokens.entries()) floats.set(activations, at.stream / 4 + index * line);
 
-    memory.normalise('attentionNorm', at.stream, count, at.narrow);
+    this.#loadNormalised(tokens);
     memory.multiply(at.narrow, count, ['query', at.queries], ['key', at.keys], ['value', at.values]);
     for (const [index, { cache }] of tokens.entries()) this.#attend(index, cache);
     this.#addToStream('output', at.attended, count);
@@ -195,22 +226,31 @@ export class Block {
     }
   }
 
-  #attend(index: number, cache: KeyValueCache): void {
-    const [{ kernels, floats, words }, at, shape] = [this.#memory, this.#at, this.#shape];
-    const { heads, keyValueHeads, headWidth } = shape;
-    const [wide, narrow] = [4 * index * padded(heads * headWidth), 4 * index * padded(keyValueHeads * headWidth)];
+  /** Normalises and rotates the queries or keys of one token in place, as far as the model does so. */
+  #encodeHeads(norm: 'queryNorm' | 'keyNorm', address: number, heads: number, position: number): void {
+    const [memory, { turns }, shape] = [this.#memory, this.#at, this.#shape];
+    if (shape.normalisesHeads === true) memory.normaliseHeads(norm, address, heads);
+    if (!this.#rotates) return;
+    memory.floats.set(turnsAt(shape.rotaryFrequencies, position), turns / 4);
+    memory.kernels.rotate(address, heads, shape.headWidth, turns);
+  }
+
+  /** Appends the keys and values of a token to its cache, and returns its position. */
+  #remember(index: number, cache: KeyValueCache): number {
+    const [{ kernels }, at, { keyValueHeads, headWidth }] = [this.#memory, this.#at, this.#shape];
+    const offset = 4 * index * padded(keyValueHeads * headWidth);
     const position = cache.advance();
-    if (shape.normalisesHeads === true) {
-      this.#memory.normaliseHeads('queryNorm', at.queries + wide, heads);
-      this.#memory.normaliseHeads('keyNorm', at.keys + narrow, keyValueHeads);
-    }
-    if (this.#rotates) {
-      floats.set(turnsAt(shape.rotaryFrequencies, position), at.turns / 4);
-      kernels.rotate(at.queries + wide, heads, headWidth, at.turns);
-      kernels.rotate(at.keys + narrow, keyValueHeads, headWidth, at.turns);
-    }
+    this.#encodeHeads('keyNorm', at.keys + offset, keyValueHeads, position);
     const page = cache.pages[Math.floor(position / pageTokens)]!;
-    kernels.remember(at.keys + narrow, at.values + narrow, keyValueHeads, headWidth, page, position % pageTokens);
+    kernels.remember(at.keys + offset, at.values + offset, keyValueHeads, headWidth, page, position % pageTokens);
+    return position;
+  }
+
+  #attend(index: number, cache: KeyValueCache): void {
+    const [{ kernels, words }, at, { heads, keyValueHeads, headWidth }] = [this.#memory, this.#at, this.#shape];
+    const wide = 4 * index * padded(heads * headWidth);
+    const position = this.#remember(index, cache);
+    this.#encodeHeads('queryNorm', at.queries + wide, heads, position);
     words.set(cache.pages, at.pages / 4);
     kernels.attend(
       at.queries + wide,

@@ -40,10 +40,11 @@ export class Transformer {
         if (tokens.length === 0) throw new ModelRefused('a model needs at least one token to continue');
         let activations = this.#embedding.embed(tokens, caches[0]!.length);
         for (const cache of caches) cache.reserve(tokens.length);
-        for (const [at, block] of this.#blocks.entries()) {
+        for (const [at, block] of this.#blocks.slice(0, -1).entries()) {
           activations = block.forward([{ cache: caches[at]!, activations }])[0]!;
         }
-        return this.#head.logits([activations.subarray(-this.shape.width)])[0]!;
+        const last = this.#blocks.at(-1)!.forwardLast({ cache: caches.at(-1)!, activations });
+        return this.#head.logits([last])[0]!;
       },
       release: () => caches.forEach((cache) => cache.release()),
     };

@@ -1,5 +1,5 @@
 /** What is written in AssemblyScript, compiled from its source: what `npm run assembly` writes, and a test compares. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { main } from 'assemblyscript/asc';
 
@@ -56,7 +56,7 @@ const sourceOf = (name: string): string =>
 export async function compiledText({ source, constant }: AssemblyModule): Promise<string> {
   let bytes: Uint8Array | undefined;
   const { error, stderr } = await main([source, '--outFile', 'kernels.wasm', ...flags], {
-    readFile: (name) => (assemblyModules.some((one) => one.source === name) ? sourceOf(name) : null),
+    readFile: (name) => (existsSync(pathOf(`tools/assembly/${name}`)) ? sourceOf(name) : null),
     writeFile: (_name, contents) => void (bytes = contents as Uint8Array),
   });
   if (error !== null || bytes === undefined) {

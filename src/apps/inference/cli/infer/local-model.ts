@@ -5,6 +5,7 @@ import { ModelRefused } from '../../../../ml/models/model-refused.ts';
 import { layerBytes, layerCount, type Precision } from '../../../../ml/transformer/shape.ts';
 import { Transformer } from '../../../../ml/transformer/transformer.ts';
 import { DownloadInterrupted } from '../../../../platform/download/download.ts';
+import { enableWideVectors } from '../../../../platform/wide-vectors.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
@@ -43,5 +44,6 @@ export async function loadModel(
     throw new CommandRefused(`${sizes}: ${advice}`);
   }
   if (precision === 'ternary') terminal.words('Ternary rounding ruins a model that was not trained for it.');
+  enableWideVectors();
   return new Transformer(shape, precision, await weights(precision));
 }
