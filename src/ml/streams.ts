@@ -18,24 +18,30 @@ export function streamOf(key: DrawKey): Stream {
   return seedrandom.alea(seedOf(key));
 }
 
-const aleaState = new Float64Array(4);
+const aleaMultiplier = 2_091_639;
+const wordRange = 4_294_967_296;
 
-/** Fills `into` with the first numbers of `streamOf(key)`. Alea's state stays in registers, which is much faster. */
+/**
+ * Fills `into` with the first numbers of `streamOf(key)`, several times as fast.
+ *
+ * Alea multiplies with carry, on fractions of 32 bits. They are integers here, so that a step need not wait for the
+ * rounding of the one before.
+ */
 export function fillFromStream(key: DrawKey, into: Float64Array): void {
   const state = seedrandom.alea(seedOf(key), { state: true }).state();
-  // Values from a typed array let V8 keep the loop's variables unboxed.
-  aleaState.set([state.s0, state.s1, state.s2, state.c]);
-  let oldest = aleaState[0]!;
-  let middle = aleaState[1]!;
-  let newest = aleaState[2]!;
-  let carry = aleaState[3]!;
-  for (let index = 0; index < into.length; index += 1) {
-    const product = 2_091_639 * oldest + carry / 4_294_967_296;
-    carry = Math.floor(product);
+  let oldest = (state.s0 * wordRange) | 0;
+  let middle = (state.s1 * wordRange) | 0;
+  let newest = (state.s2 * wordRange) | 0;
+  let carry = state.c | 0;
+  for (let index = 0, count = into.length | 0; index < count; index += 1) {
+    const lowWord = Math.imul(aleaMultiplier, oldest);
+    const highWord = ((oldest >>> 0) * (aleaMultiplier / wordRange)) | 0;
     oldest = middle;
     middle = newest;
-    newest = product - carry;
-    into[index] = newest;
+    newest = (lowWord + carry) | 0;
+    // The carry is below 2^21, so the addition overflowed exactly if it cleared the top bit.
+    carry = (highWord + ((lowWord & ~newest) >>> 31)) | 0;
+    into[index] = (newest >>> 0) / wordRange;
   }
 }
 
