@@ -8,15 +8,11 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { present } from '../kernel/assert.ts';
 import { BlobStore, forEachBlobRef, type BlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
-import { isSharedBlob } from '../kernel/shared-bytes.ts';
+import { isSharedBlob, setSharedBytesMin } from '../kernel/shared-bytes.ts';
 import { BackendUnavailable } from '../kernel/tasks.ts';
 import { UserMistake } from '../kernel/user-calls.ts';
 import { availableMemoryBytes, collectGarbage } from '../platform/memory.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import { loadSystems } from '../scenario/needed-systems.ts';
-import { createRegistry, type Registry } from '../scenario/registry.ts';
-import { importKnownFiles } from '../scenario/roles/role-files.ts';
-import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
 import { startBackends } from './backends.ts';
 import { BlobGarbage, collectSoonAfter, computeThreadIntervals } from './blob-garbage.ts';
 import { demandBlob } from './blobs-on-demand.ts';
@@ -30,35 +26,33 @@ import {
   type ThreadData,
   type ToThread,
 } from './thread-messages.ts';
+import { ThreadTasks } from './thread-tasks.ts';
 
 const port = present(parentPort, 'the port of a compute thread');
 const { roleFiles, roleNames, servesOneNode = false, line, servesSimulations, modules } = workerData as ThreadData;
 const tell = (message: FromThread): void => port.postMessage(message);
 // Standard output is for results, so what a user's task prints goes to standard error.
 if (roleFiles.length > 0) Object.assign(console, new console.Console(process.stderr));
+const sharedBytesMin = sharedBytesMinFor(servesSimulations);
+setSharedBytesMin(sharedBytesMin);
 const garbage = new BlobGarbage(computeThreadIntervals);
+const tasks = new ThreadTasks({ roleFiles, roleNames });
 
-async function loadTasks(ofRoles?: readonly string[]): Promise<Registry['tasks']> {
-  await startBackends(modules);
-  const own = await importKnownFiles(roleFiles);
-  return createRegistry(await loadSystems(systems, ofRoles), own).tasks;
-}
-
-let started = loadTasks(roleNames);
+let started: Promise<unknown> = startBackends(modules);
 started.catch(() => {}); // The first task reports the rejection; until then it must not count as unhandled.
 
 /** Answers one task. Its blobs are in a store of their own, which is dropped afterwards. */
 async function serve({ number, task: name, input, blobs }: ToThread): Promise<FromThread> {
-  // A later run may take this thread over, with other systems. The chain keeps the tasks in their order.
-  started = started.then((known) => (known.has(name) ? known : loadTasks()));
-  let tasks;
+  // The chain keeps the tasks in their order.
+  const found = started.then(() => tasks.find(name));
+  started = found;
+  let task;
   try {
-    tasks = await started;
+    task = await found;
   } catch (error) {
     if (error instanceof BackendUnavailable) return { kind: 'unavailable', words: error.message };
     throw error;
   }
-  const task = present(tasks.get(name), `the task "${name}"`);
   const given = new Map(blobs.map(([ref, bytes]) => [ref.blob, guarded(bytes)]));
   const store = new BlobStore(sha256Node);
   const made: NamedBlob[] = [];
@@ -73,7 +67,7 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
       sha256: sha256Node,
       get: (ref) => present(given.get(ref.blob) ?? store.find(ref) ?? demand(ref), `the blob ${ref.blob.slice(0, 12)}`),
       put: (bytes) => {
-        const kept = isSharedBlob(bytes) ? bytes : copyForThread(bytes, sharedBytesMinFor(servesSimulations));
+        const kept = isSharedBlob(bytes) ? bytes : copyForThread(bytes, sharedBytesMin);
         const ref = store.put(kept);
         made.push([ref, kept]);
         return ref;

@@ -1,7 +1,12 @@
 /** Memory for a large blob that every thread can read without a copy. */
 
 /** Smaller blobs are cheap to copy, and V8 frees ordinary memory sooner. */
-const sharedBytesMin = 4 * 1024 * 1024;
+let sharedBytesMin = 4 * 1024 * 1024;
+
+/** Sets from which size this thread allocates shared memory, if it would otherwise copy such blobs into it later. */
+export function setSharedBytesMin(bytes: number): void {
+  sharedBytesMin = bytes;
+}
 
 const allocated = new WeakSet<ArrayBufferLike>();
 

@@ -8,7 +8,7 @@
 import type { TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
-import type { Placement } from '../kernel/tasks.ts';
+import type { Placement, TaskDefinition } from '../kernel/tasks.ts';
 import type { QueuedWork } from './invitations/stewardship.ts';
 import type { Registry } from './registry.ts';
 
@@ -17,6 +17,8 @@ export interface SystemServices {
   /** Recognises a name in a section's `files` that stands for something other than one file. */
   readonly dataSource?: (name: string) => FolderSource | ModelSource | undefined;
   readonly backend?: Backend;
+  /** Loads the most used tasks of the system's roles without those roles, if the task `wanted` may be among them. */
+  readonly commonTasks?: (wanted: string) => Promise<readonly TaskDefinition[]>;
   /** Loads the queue in which a scenario with `invite` runs the system's work. */
   readonly queue?: () => Promise<QueuedWork>;
   /** `changed` is called when a device was taken, or has failed. */

@@ -1,7 +1,6 @@
 /** The tasks of learning as roles offer them: their inputs are checked by closures, as messages are. */
 import type { TaskDefinition } from '../../kernel/tasks.ts';
 import { leakageTask } from '../../ml/tasks/leakage-task.ts';
-import { learningTasks } from '../../ml/tasks/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import {
   addMaskedTask,
@@ -11,8 +10,9 @@ import {
 } from '../../protocols/learning/private-training/tasks.ts';
 import { noteTrialsTask, selectTask } from '../../protocols/learning/round-commit/selection-tasks.ts';
 import { admittedLists, countedLists, selectedLists } from '../../protocols/learning/round-commit/worker-lists.ts';
+import { commonTasks } from './common-tasks.ts';
 
-export const roleTasks: readonly TaskDefinition[] = learningTasks.map((task) => task.checkedBy(acceptanceOf));
+export const roleTasks: readonly TaskDefinition[] = commonTasks;
 
 export const workerTasks: readonly TaskDefinition[] = [
   ...roleTasks,

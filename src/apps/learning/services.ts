@@ -43,6 +43,9 @@ export const services: LiveServices = {
       await startBackend(compiled);
     },
   },
+  async commonTasks(wanted) {
+    return wanted.startsWith('learning/') ? (await import('../../actors/learning/common-tasks.ts')).commonTasks : [];
+  },
   async accelerator(changed) {
     const { WebGpuAccelerator } = await import('./webgpu/accelerator.ts');
     const { DeviceProcess } = await import('./webgpu/device-process.ts');

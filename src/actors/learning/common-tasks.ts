@@ -1,0 +1,7 @@
+/** The tasks that every role with a model offers. A compute thread loads this file without the roles. */
+import type { TaskDefinition } from '../../kernel/tasks.ts';
+import { learningTasks } from '../../ml/tasks/tasks.ts';
+import { acceptanceOf } from '../../protocols/acceptance.ts';
+
+/** Training, merging and evaluation. Their inputs are checked by closures, as messages are. */
+export const commonTasks: readonly TaskDefinition[] = learningTasks.map((task) => task.checkedBy(acceptanceOf));
