@@ -16,7 +16,12 @@ function mapped(value: unknown, change: (part: unknown) => unknown): unknown {
   if (Array.isArray(value)) return value.map(change);
   if (!isObject(value) || !isPlainObject(value)) return value;
   const copy = { ...value };
-  for (const key in copy) if (typeof copy[key] === 'object') copy[key] = change(copy[key]);
+  for (const key in copy) {
+    const part = copy[key];
+    if (!isObject(part)) continue;
+    const changed = change(part);
+    if (changed !== part) copy[key] = changed;
+  }
   return copy;
 }
 
@@ -30,7 +35,7 @@ function copyAt<Given>(value: Given, depth: number): Given {
 
 /** A deep copy that shares the frozen parts. */
 export function copyOfUnfrozen<Given>(value: Given): Given {
-  return Object.isFrozen(value) ? value : mapped(value, copyOfUnfrozen);
+  return !isObject(value) || Object.isFrozen(value) ? value : mapped(value, copyOfUnfrozen);
 }
 
 /** An event with a copy of the data that its sender, a disk or a cache of results may hold too. */
@@ -48,7 +53,7 @@ export const handlerCharts = new WeakSet<object>();
 export function withOwnParts<Event extends { readonly type: string; readonly message?: unknown }>(event: Event): Event {
   const { message } = event;
   if (!isObject(message)) return withOwnData(event);
-  for (const key in message) if (isObject(message[key])) return withOwnData(event);
+  for (const key in message) if (isObject(message[key])) return { ...event, message: copyOf(message) };
   return event;
 }
 
@@ -98,6 +103,7 @@ export function frozen<Given>(value: Given, field: string): Given {
   let content = 0;
   if (Array.isArray(value)) {
     for (const part of Object.values(value)) {
+      if (typeof part === 'number' || typeof part === 'string') continue;
       if (!isObject(part) || knownConstant(part) === undefined) content |= contentOf(frozen(part, field));
     }
   } else if (isPlainObject(value) || value.constructor?.name === 'Object') {
@@ -106,7 +112,7 @@ export function frozen<Given>(value: Given, field: string): Given {
     // The engine reads fields fastest in a loop of this form.
     for (const key in value) {
       const part = value[key];
-      if (typeof part === 'number' || typeof part === 'string' || !Object.hasOwn(value, key)) continue;
+      if (typeof part === 'number' || typeof part === 'string' || part === null || !Object.hasOwn(value, key)) continue;
       content |= contentOf(frozen(part, isTagged ? field : key));
     }
   } else {

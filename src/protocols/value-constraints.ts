@@ -6,6 +6,7 @@
  */
 import type * as Schema from 'effect/Schema';
 import type * as SchemaAST from 'effect/SchemaAST';
+import { rememberedByIdentity } from './remembered.ts';
 
 /** The combined bounds of all checks of a schema; a key that no check sets is left out. */
 export type ValueConstraints = Schema.Annotations.ToArbitrary.GenerationConstraint;
@@ -13,14 +14,14 @@ export type ValueConstraints = Schema.Annotations.ToArbitrary.GenerationConstrai
 type Bound = number | bigint;
 
 /** The bounds that a schema's own checks set, without those of its parts. */
-export function constraintsOf(ast: SchemaAST.AST): ValueConstraints {
+export const constraintsOf: (ast: SchemaAST.AST) => ValueConstraints = rememberedByIdentity((ast: SchemaAST.AST) => {
   let merged: ValueConstraints = {};
   for (const check of leafChecks(ast.checks ?? [])) {
     const constraint = check.annotations?.['arbitraryConstraint'] as ValueConstraints | undefined;
     if (constraint !== undefined) merged = together(merged, constraint);
   }
   return merged;
-}
+});
 
 /** The single checks; a group is replaced by its members, unless it has constraints of its own. */
 function leafChecks(checks: readonly SchemaAST.Check<unknown>[]): readonly SchemaAST.Check<unknown>[] {

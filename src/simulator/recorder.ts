@@ -390,7 +390,8 @@ export class Recorder {
     const at = this.#clock.now;
     const record = this.#trace.open(this.#trace.kinds.observation, at, index);
     const { length: before } = record;
-    record.array(2).text(kind).value(data);
+    // The world's observations hold only what it has made, or what was encoded in a command.
+    if (!this.#discards || hash !== undefined || !kind.startsWith('world-')) record.array(2).text(kind).value(data);
     if (hash !== undefined) record.feed(hash, before);
     if (kind === 'world-operation-called') this.#hasCalls = true;
     if (kind === interruptedKind) this.counters.interruptions.set(`${id} was stopped ${String(data['where'])}`, at);

@@ -18,6 +18,7 @@ import { isCarrying } from '../carrier.ts';
 import { roleSetup, type RoleAction } from '../define.ts';
 import { stepActions } from '../step-actions.ts';
 import {
+  copyContext,
   without,
   type AnyEvent,
   type Handle,
@@ -147,7 +148,7 @@ function looksLikeNewState(returned: unknown): boolean {
 }
 
 const { action } = stepActions(
-  (context: HandlerContext, event: AnyEvent): HandlerStep => new Step({ ...context }, event),
+  (context: HandlerContext, event: AnyEvent): HandlerStep => new Step(copyContext(context), event),
 );
 
 function actionOf(facts: RoleFacts, handler: string, handle: Handle): RoleAction<HandlerContext, AnyEvent> {

@@ -14,12 +14,13 @@ import type { CheckedCommands, Kinds } from './protocol.ts';
 
 export type RunningTimer = { readonly payload?: Value; readonly periodUs?: Micros };
 
+/** A new field also needs its place in `copyContext`. */
 export interface HandlerContext {
   readonly self: NodeId;
   readonly incarnation: number;
   readonly known: Readonly<Record<string, readonly NodeId[]>>;
   readonly options: ValueMap;
-  readonly isCarrying?: true;
+  isCarrying?: true;
   state: object;
   /** Of the timers that repeat. */
   periods: Readonly<Record<string, Micros>>;
@@ -62,6 +63,19 @@ export type AnyEvent = Stamp & { readonly type: string } & ValueMap;
 export type Handle = (node: RoleNode<RoleTypes>, event: AnyEvent, step: HandlerStep) => unknown;
 /** What a type of event does while the node runs. `handler` is its name in errors. */
 export type Transition = readonly [type: string, handler: string, handle: Handle];
+
+/** A shallow copy. The optional fields give contexts so many shapes that a spread would take V8's slow path. */
+export function copyContext(context: HandlerContext): HandlerContext {
+  const { self, incarnation, known, options, state, periods, saving, finished } = context;
+  const { calls, isCarrying, $labels, timers, olderCalls } = context;
+  const copy: HandlerContext = { self, incarnation, known, options, state, periods, saving, finished };
+  if (calls !== undefined) copy.calls = calls;
+  if (isCarrying !== undefined) copy.isCarrying = isCarrying;
+  if ($labels !== undefined) copy.$labels = $labels;
+  if (timers !== undefined) copy.timers = timers;
+  if (olderCalls !== undefined) copy.olderCalls = olderCalls;
+  return copy;
+}
 
 export function without<Item>(table: Readonly<Record<string, Item>>, key: string): Record<string, Item> {
   const { [key]: _, ...others } = table;

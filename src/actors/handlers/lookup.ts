@@ -19,7 +19,7 @@ const levelsMax = 7;
 const placeOf = (hash: number, level: number): number => (hash >>> (level * bitsPerLevel)) % partsPerBranch;
 /** A list is searched without a hash. */
 const hashIn = (table: Lookup<unknown>, name: string): number => ('parts' in table ? hashOfText(name) : 0);
-const byName = ([a]: Entry<unknown>, [b]: Entry<unknown>): number => (a < b ? -1 : 1);
+const byName = (a: Entry<unknown>, b: Entry<unknown>): number => (a[0] < b[0] ? -1 : 1);
 
 export const sizeOf = (table: Lookup<unknown> = []): number => ('parts' in table ? table.size : table.length);
 
@@ -32,7 +32,7 @@ export function lookUp<Item>(table: Lookup<Item> | undefined, name: string): Ite
   const hash = hashIn(table, name);
   let part = table;
   for (let level = 0; 'parts' in part; level += 1) part = part.parts[placeOf(hash, level)]!;
-  return part.find(([other]) => other === name)?.[1];
+  return part.find((entry) => entry[0] === name)?.[1];
 }
 
 /** The table with an item under a name; undefined removes the name. */
@@ -40,7 +40,7 @@ export function withItem<Item>(table: Lookup<Item> | undefined, name: string, it
   const hash = hashIn(table ?? [], name);
   const change = (part: Lookup<Item>, level: number): Lookup<Item> => {
     if (!('parts' in part)) {
-      const entries = part.filter(([other]) => other !== name);
+      const entries = part.filter((entry) => entry[0] !== name);
       if (item !== undefined) entries.push([name, item]);
       return tableOf(entries, level);
     }
@@ -54,6 +54,7 @@ export function withItem<Item>(table: Lookup<Item> | undefined, name: string, it
 }
 
 function tableOf<Item>(entries: readonly Entry<Item>[], level: number): Lookup<Item> {
+  if (entries.length <= 1) return entries;
   if (entries.length <= listEntriesMax || level === levelsMax) return entries.toSorted(byName);
   const parts = Array.from({ length: partsPerBranch }, (): Entry<Item>[] => []);
   for (const entry of entries) parts[placeOf(hashOfText(entry[0]), level)]!.push(entry);

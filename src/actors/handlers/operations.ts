@@ -150,10 +150,14 @@ export function serving({ serve = {}, on, operations = {} }: AnyParts): Handle {
  * After a handler of a typed role: drops the endings of calls that are not open, and abandons those that stay behind.
  */
 export function settleCalls(step: HandlerStep): void {
-  for (const command of step.commands.splice(0)) {
+  const { commands } = step;
+  let kept = 0;
+  for (const command of commands) {
     const isEnding = command.type === 'answer' || command.type === 'decline';
-    if (!isEnding || closeCall(step, command.id)) step.issue(command);
+    if (!isEnding || closeCall(step, command.id)) commands[kept++] = command;
   }
+  if (kept < commands.length) commands.length = kept;
+
   const { finished, saving, calls, olderCalls } = step.state;
   if (!finished || Object.keys(saving).length > 0) return;
   for (const [call] of [...entriesOf(olderCalls), ...entriesOf(calls)]) step.decline(call, outcomeUnknown);

@@ -6,6 +6,7 @@
  * (drafts/).
  */
 import type { ValueMap } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import { copyOf, copyOfUnfrozen, holdsBytes, holdsCollections, holdsRich } from '../../kernel/plain-values.ts';
 import { frozenRich } from '../../kernel/read-only.ts';
 import { isRecord, toPlain } from '../../kernel/rich-values.ts';
@@ -19,6 +20,10 @@ import { frozen, unknownName } from './mistakes.ts';
 
 /** The state of the step that is being taken. Steps never nest. */
 let active: StepState | undefined;
+
+/** By node, the last state that was read as a view. The node's next step mostly begins with the same parts. */
+const lastViews = new Map<NodeId, ViewedState>();
+const lastViewsMax = 64;
 
 /** The state of a context, to which only this module writes. */
 function stored(state: object): ValueMap;
@@ -80,7 +85,7 @@ export class StepState implements DraftStep {
   read(): unknown {
     if (this.#readsPlain()) return withBigInts(this.#step.state.state);
     const state = this.#draft?.isOpen ? this.#draft.snapshot() : stored(this.#step.state.state);
-    this.#lastRead = viewState(state, this.#lastRead);
+    this.#lastRead = viewState(state, this.#lastRead ?? lastViews.get(this.#step.state.self));
     return this.#lastRead.view;
   }
 
@@ -130,6 +135,9 @@ export class StepState implements DraftStep {
   commit(): void {
     this.closeDraft();
     this.#loans?.checkUnchanged();
+    if (this.#lastRead === undefined) return;
+    if (lastViews.size >= lastViewsMax) lastViews.clear();
+    lastViews.set(this.#step.state.self, this.#lastRead);
   }
 }
 

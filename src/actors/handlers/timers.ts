@@ -47,7 +47,7 @@ const nameIn = (event: string, id: string): string =>
 function setRunning(step: HandlerStep, timer: string, running: RunningTimer | undefined): void {
   const timers = withItem(step.state.timers, timer, running);
   if (sizeOf(timers) === 0) delete step.state.timers;
-  else step.set({ timers });
+  else step.state.timers = timers;
 }
 
 /** Gives the id of the timer. */
@@ -108,7 +108,7 @@ export function startTimer(
         'give other data as its payload',
     );
   }
-  setRunning(step, timer, { ...running, ...(repeats && { periodUs: delayUs }) });
+  setRunning(step, timer, repeats ? { ...running, periodUs: delayUs } : (running ?? {}));
   if (sizeOf(step.state.timers) > limits.computedTimersPerNodeMax) {
     throw new Error(`more than ${limits.computedTimersPerNodeMax} timers run: cancel those that are no longer needed`);
   }

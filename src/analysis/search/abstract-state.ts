@@ -6,6 +6,7 @@
  * coverage of schedules: E. B. Gulcan et al., "Model-Guided Fuzzing of Distributed Systems", arXiv 2410.02307.
  */
 import type { NodeId } from '../../kernel/ids.ts';
+import type { Situation } from './archive.ts';
 import { hashOfName, mix } from './choices.ts';
 import { Echoes } from './echoes.ts';
 import { absent, agreed, conflict, Fields, fieldsMax, type Field, type Reading, type Readings } from './fields.ts';
@@ -15,11 +16,10 @@ export interface Column {
   readonly hash: number;
   readonly codeOf: (row: number) => number;
   /** The hashed code of each row. */
-  readonly codes: Int32Array;
+  readonly codes: number[];
+  /** The situation of each row's code, once it has been looked up. */
+  readonly facts: (Situation | undefined)[];
 }
-
-/** The hash of one difference between two nodes, and that of the same difference with the nodes swapped. */
-export type Contrast = { readonly forth: number; readonly back: number };
 
 /** Further nodes of a role are not compared. */
 export const rowsMax = 7;
@@ -29,6 +29,21 @@ const contrastsMax = 16;
 const meetingsMin = 12;
 /** A count that rises this many times as often as it falls is not meant to fall. */
 const risesPerFall = 6;
+
+/** The first differences between two nodes. */
+export class Contrasts {
+  /** The hash of each difference, and that of the same difference with the nodes swapped. */
+  readonly forth = new Int32Array(contrastsMax);
+  readonly back = new Int32Array(contrastsMax);
+  count = 0;
+
+  add(hash: number, ofA: number, ofB: number): void {
+    if (this.count === contrastsMax) return;
+    this.forth[this.count] = mix(mix(hash, ofA), ofB);
+    this.back[this.count] = mix(mix(hash, ofB), ofA);
+    this.count += 1;
+  }
+}
 
 const usuallyRises = ({ rises, falls, isOfNodes }: Field): boolean => !isOfNodes && (falls + 2) * risesPerFall < rises;
 
@@ -52,7 +67,7 @@ export class AbstractState {
   readonly #columnsOf: Column[][] = [];
   readonly #meetings = new Uint32Array(fieldsMax * fieldsMax);
   /** Pairs of fields that have one unit. */
-  readonly #covers: (readonly [Field, Field])[] = [];
+  readonly #covers: { readonly count: Field; readonly covering: Field }[] = [];
   readonly #compared = new Set<number>();
 
   constructor(role: string, ids: readonly NodeId[], all: ReadonlySet<NodeId>, conditionOf: (row: number) => number) {
@@ -66,7 +81,7 @@ export class AbstractState {
   }
 
   #addColumn(hash: number, fields: readonly Field[], codeOf: Column['codeOf']): Column {
-    const column = { hash, codeOf, codes: new Int32Array(this.#names.length) };
+    const column = { hash, codeOf, codes: this.rows.map(() => 0), facts: this.rows.map(() => undefined) };
     this.columns.push(column);
     for (const field of fields) this.columnsOf(field).push(column);
     refresh(column);
@@ -90,8 +105,9 @@ export class AbstractState {
   phaseOf(row: number): number {
     let hash = 0;
     for (const field of this.fields.all) {
+      if (!field.isPhase) continue;
       const { sort, number } = this.at(field, row);
-      if (sort === 'word' && field.words.size > 1) hash = mix(hash, number);
+      if (sort === 'word') hash = mix(hash, number);
     }
     return hash;
   }
@@ -101,16 +117,16 @@ export class AbstractState {
   }
 
   /** The lists among some fields, and those in which one of them is a mark. */
-  listsAround(fields: readonly Field[]): Set<Field> {
-    const lists = new Set(fields.filter((field) => field.isList && isMeantToRise(field)));
-    for (const { count, list } of this.marks.all) if (fields.includes(count)) lists.add(list);
+  listsAround(fields: readonly Field[]): Field[] {
+    const lists = fields.filter((field) => field.isList && isMeantToRise(field));
+    for (const { count, list } of this.marks.all) if (fields.includes(count) && !lists.includes(list)) lists.push(list);
     return lists;
   }
 
   /** Which of two nodes has the higher counts in the last item of a list. */
   orderOfEnds({ parts }: Field, rowA: number, rowB: number): number {
     let hash = 0;
-    for (const part of parts.values()) {
+    for (const part of parts) {
       if (usuallyRises(part)) hash = mix(hash, Math.sign(this.at(part, rowA).number - this.at(part, rowB).number));
     }
     return hash;
@@ -133,7 +149,8 @@ export class AbstractState {
 
   /** How far a node's count, such as a commit index, is covered by another field of all nodes, such as their logs. */
   #cover(count: Field, covering: Field, row: number): number {
-    const [needed, own] = [this.at(count, row).number, this.at(covering, row)];
+    const needed = this.at(count, row).number;
+    const own = this.at(covering, row);
     let code = Math.sign(own.number - needed);
     for (let other = 0; other < this.#names.length; other += 1) {
       const theirs = this.at(covering, other);
@@ -143,34 +160,33 @@ export class AbstractState {
     return code;
   }
 
-  /** How two nodes differ in their phases, and in the counts that usually rise. */
-  contrasts(rowA: number, rowB: number): Contrast[] {
-    const contrasts: Contrast[] = [];
-    const add = (hash: number, ofA: number, ofB: number): void => {
-      if (contrasts.length < contrastsMax) {
-        contrasts.push({ forth: mix(mix(hash, ofA), ofB), back: mix(mix(hash, ofB), ofA) });
-      }
-    };
-    for (const [count, covering] of this.#covers) {
-      const [a, b] = [this.at(covering, rowA), this.at(covering, rowB)];
+  /** Fills `contrasts` with how two nodes differ in their phases, and in the counts that usually rise. */
+  findContrasts(rowA: number, rowB: number, contrasts: Contrasts): void {
+    contrasts.count = 0;
+    for (const { count, covering } of this.#covers) {
+      const a = this.at(covering, rowA);
+      if (a.content === undefined) continue;
+      const b = this.at(covering, rowB);
       const shared = agreed(a, b);
       // The other node has all that this one counts, or too little, or something else.
-      const lack = (row: number, other: Reading): number =>
-        shared >= this.at(count, row).number ? 0 : 1 + Number(shared < other.number);
-      const [ofA, ofB] = [lack(rowA, b), lack(rowB, a)];
-      if (a.content !== undefined && ofA + ofB > 0) add(count.hash ^ covering.hash, ofA, ofB);
+      const ofA = shared >= this.at(count, rowA).number ? 0 : 1 + Number(shared < b.number);
+      const ofB = shared >= this.at(count, rowB).number ? 0 : 1 + Number(shared < a.number);
+      if (ofA + ofB > 0) contrasts.add(count.hash ^ covering.hash, ofA, ofB);
     }
+
     for (const field of this.fields.all) {
-      const [a, b] = [this.at(field, rowA), this.at(field, rowB)];
+      if (!field.isPhase && !usuallyRises(field)) continue;
+      const a = this.at(field, rowA);
+      const b = this.at(field, rowB);
       if (a.sort !== b.sort) continue;
-      if (a.sort === 'word' && field.words.size > 1) add(field.hash, a.number, b.number);
+      if (a.sort === 'word' && field.isPhase) contrasts.add(field.hash, a.number, b.number);
       if (a.sort !== 'count' || !usuallyRises(field)) continue;
-      add(field.hash, Number(a.number > b.number), Number(b.number > a.number));
-      if (Array.isArray(a.content) && conflict(a, b)) add(field.hash, 2, 2);
-      const [lostA, lostB] = [Number(a.number < a.highest), Number(b.number < b.highest)];
-      if (!field.isOfItem && lostA + lostB > 0) add(~field.hash, lostA, lostB);
+      contrasts.add(field.hash, a.number > b.number ? 1 : 0, b.number > a.number ? 1 : 0);
+      if (Array.isArray(a.content) && conflict(a, b)) contrasts.add(field.hash, 2, 2);
+      const lostA = a.number < a.highest ? 1 : 0;
+      const lostB = b.number < b.highest ? 1 : 0;
+      if (!field.isOfItem && lostA + lostB > 0) contrasts.add(~field.hash, lostA, lostB);
     }
-    return contrasts;
   }
 
   /** Learns from a changed count whether it usually rises, and to which other counts. */
@@ -189,18 +205,20 @@ export class AbstractState {
       if (this.#compared.has(pair)) continue;
       this.#compared.add(pair);
       const [count, covering] = this.at(field, row).content === undefined ? [field, other] : [other, field];
-      this.#covers.push([count, covering]);
+      this.#covers.push({ count, covering });
       this.#addColumn(mix(count.hash, covering.hash), [count, covering], (one) => this.#cover(count, covering, one));
     }
   }
 }
 
 /** Computes a column again, and returns whether it has changed. */
-export function refresh({ hash, codes, codeOf }: Column): boolean {
+export function refresh({ hash, codes, facts, codeOf }: Column): boolean {
   let hasChanged = false;
   for (let row = 0; row < codes.length; row += 1) {
     const code = mix(hash, codeOf(row));
-    hasChanged ||= code !== codes[row];
+    if (code === codes[row]) continue;
+    hasChanged = true;
+    facts[row] = undefined;
     codes[row] = code;
   }
   return hasChanged;

@@ -24,8 +24,10 @@ export interface Situation {
   recent: Point | undefined;
   /** Whether it has been added to the `sequels` of another. A corpus does not keep those. */
   isSequel: boolean;
+  /** Whether it has lost its place in the archive to another. */
+  isEvicted: boolean;
   /** Rare situations that arose while this one lasted. */
-  sequels?: Situation[];
+  sequels: Situation[] | undefined;
 }
 
 /** Beyond so many in one family, a new situation takes the place of an old one. */
@@ -34,6 +36,11 @@ const sequelsMax = 128;
 const seenMax = 4_000_000;
 /** Points are chosen in batches, because a choice looks at all situations of a family. */
 const situationsPerChoice = 300;
+
+/** A power of two. */
+const metKeySlots = 8_192;
+/** Keys have 31 bits. */
+const noKey = 0x7fff_ffff;
 
 export class Archive {
   readonly #choices: Choices;
@@ -49,6 +56,8 @@ export class Archive {
   /** What the run under way has met, and when. */
   #met: Situation[] = [];
   #times: Micros[] = [];
+  /** Most keys of `#met`, by their low bits. Unlike `#byKey`, this table fits into the processor's cache. */
+  readonly #metKeys = new Int32Array(metKeySlots).fill(noKey);
   /** The keys of all situations, also of those that have lost their place. */
   readonly seen = new Set<number>();
 
@@ -62,14 +71,28 @@ export class Archive {
     return this.#families.flat();
   }
 
+  /** How many situations only one run has met. */
+  countMetOnce(): number {
+    let count = 0;
+    for (const members of this.#families) for (const { runs } of members) if (runs === 1) count += 1;
+    return count;
+  }
+
   beginRun(): void {
     this.runs += 1;
     this.#met = [];
+    this.#metKeys.fill(noKey);
     this.#times = [];
   }
 
   find(family: number, hash: number): Situation | undefined {
     return this.#byKey.get(mix(hash, family) >> 1);
+  }
+
+  /** True only if the run under way has met a situation, so that `meet` would change nothing. */
+  isSurelyMet(family: number, hash: number): boolean {
+    const key = mix(hash, family) >> 1;
+    return this.#metKeys[key & (metKeySlots - 1)] === key;
   }
 
   /** Counts a situation, once for each run. It becomes a sequel of `within`. */
@@ -84,13 +107,16 @@ export class Archive {
     situation.lastRun = this.runs;
     situation.runs += 1;
     this.#met.push(situation);
+    this.#metKeys[situation.key & (metKeySlots - 1)] = situation.key;
     this.#times.push(atUs);
     return situation;
   }
 
   situationOf(family: number, key: number): Situation {
-    const known = this.#byKey.get(key);
-    if (known !== undefined) return known;
+    return this.#byKey.get(key) ?? this.#add(family, key);
+  }
+
+  #add(family: number, key: number): Situation {
     const situation: Situation = {
       key,
       family,
@@ -99,12 +125,19 @@ export class Archive {
       lastRun: 0,
       isFruitful: false,
       isSequel: false,
+      isEvicted: false,
+      sequels: undefined,
       earliest: undefined,
       recent: undefined,
     };
     const members = this.#families[family]!;
     const place = members.length < situationsPerFamilyMax ? members.length : this.#placeToFree(members);
-    if (place < members.length) this.#byKey.delete(members[place]!.key);
+    if (place < members.length) {
+      const evicted = members[place]!;
+      evicted.isEvicted = true;
+      this.#byKey.delete(evicted.key);
+      this.#metKeys[evicted.key & (metKeySlots - 1)] = noKey;
+    }
     members[place] = situation;
     this.#byKey.set(key, situation);
     if (this.seen.size < seenMax) this.seen.add(key);
@@ -122,7 +155,8 @@ export class Archive {
     this.#judgeAim(path, progressUs);
     let point = path.from;
     const lot = this.#choices.between(0, 0x7fff_ffff);
-    for (const [index, situation] of this.#met.entries()) {
+    for (let index = 0; index < this.#met.length; index += 1) {
+      const situation = this.#met[index]!;
       const atUs = this.#times[index]! - 1;
       if (atUs >= this.#untilUs) return;
       if (atUs > (point?.atUs ?? 0)) point = { path, atUs };

@@ -84,7 +84,7 @@ export function readCorpus(text: string): Corpus {
 }
 
 /** The situations of a corpus, with the points that lead to them. */
-export function situationsOf(corpus: Corpus): Omit<Situation, 'lastRun' | 'recent' | 'isFruitful' | 'isSequel'>[] {
+export function situationsOf(corpus: Corpus): Pick<Situation, 'family' | 'key' | 'runs' | 'tries' | 'earliest'>[] {
   const paths: Path[] = [];
   const points = new Map<string, Point>();
   const pointOf = (stored: StoredPoint): Point | undefined => {

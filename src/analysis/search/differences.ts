@@ -2,7 +2,16 @@
 import type { Value } from '../../kernel/codec.ts';
 import { isRecord } from '../../kernel/rich-values.ts';
 import { hashOfName, mix } from './choices.ts';
-import { collectionOf, depthMax, hashOf, isCount, isNumbered, lastDifference, type Reading } from './fields.ts';
+import {
+  collectionOf,
+  depthMax,
+  hashOf,
+  isCount,
+  isNumbered,
+  lastDifference,
+  type Reading,
+  type TableEntry,
+} from './fields.ts';
 
 const countsMax = 4;
 const comparedItemsMax = 8;
@@ -65,20 +74,35 @@ function hasTie(a: Value | undefined, b: Value | undefined, depth: number): bool
 /** The order among the counts in the entry of a table that a step wrote, such as a promise and an accepted ballot. */
 export function orderInEntry({ content: before }: Reading, { content: after }: Reading): number {
   if (!(after instanceof Map)) return 0;
-  const written = [...after].findLast(([key, { hash }]) => !(before instanceof Map) || before.get(key)?.hash !== hash);
-  const counts = countsIn(written?.[1].value, depthMax).slice(0, countsMax);
+  let written: TableEntry | undefined;
+  for (const entry of after.values()) {
+    if (!(before instanceof Map) || before.get(entry.key)?.hash !== entry.hash) written = entry;
+  }
+  if (written === undefined) return 0;
+
+  const counts: number[] = [];
+  collectCounts(written.value, depthMax, counts);
   // An entry often repeats its key.
-  if (counts[0] === written?.[0]) counts.shift();
+  if (counts[0] === written.key) counts.shift();
   return counts.reduce((hash, count) => mix(hash, counts.filter((other) => other < count).length), 0);
 }
 
-function countsIn(value: Value | undefined, depth: number): number[] {
-  if (isCount(value)) return [value];
-  return isRecord(value) && depth > 0 ? Object.values(value).flatMap((part) => countsIn(part, depth - 1)) : [];
+/** Adds the counts in a value to `counts`, until that has `countsMax`. */
+function collectCounts(value: Value | undefined, depth: number, counts: number[]): void {
+  if (counts.length === countsMax) return;
+  if (isCount(value)) counts.push(value);
+  else if (depth > 0 && isRecord(value)) for (const key in value) collectCounts(value[key], depth - 1, counts);
 }
 
-const itemsOf = ({ raw }: Reading, first: number, end: number): readonly Value[] =>
-  collectionOf(raw)?.items?.slice(first, Math.min(end, first + comparedItemsMax)) ?? [];
+function itemsOf({ raw }: Reading, first: number, end: number): readonly Value[] {
+  const all = collectionOf(raw)?.items ?? [];
+  // `slice` is slow on a frozen array.
+  const items: Value[] = [];
+  for (let index = first; index < Math.min(end, first + comparedItemsMax, all.length); index += 1) {
+    items.push(all[index]!);
+  }
+  return items;
+}
 
 /** Whether two lists differ by at most one count in each item, as when a command is repeated in a later term. */
 export function areAlike(a: Reading, b: Reading, first: number, end: number): boolean {

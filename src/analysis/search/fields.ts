@@ -1,5 +1,5 @@
 /** Reads the state of a node as a list of counts, words and collections, without knowing what they mean. */
-import type { Value } from '../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { isRecord } from '../../kernel/rich-values.ts';
 import { hashOfText } from '../../kernel/short-hash.ts';
@@ -19,7 +19,9 @@ export interface Reading {
   readonly content: readonly number[] | Table | undefined;
 }
 
-type Table = Map<number, { readonly value: Value; readonly hash: number }>;
+/** `key` and `hash` are the hashes of the entry's key and value. */
+export type TableEntry = { readonly key: number; readonly value: Value; readonly hash: number };
+type Table = Map<number, TableEntry>;
 
 /** By the index of each field. */
 export type Readings = readonly (Reading | undefined)[];
@@ -30,8 +32,10 @@ export interface Field {
   readonly key: string;
   readonly hash: number;
   readonly depth: number;
-  readonly parts: Map<string, Field>;
+  readonly parts: Field[];
   readonly words: Set<string>;
+  /** Whether it has held more than one word. */
+  isPhase: boolean;
   isList: boolean;
   /** Whether it is part of a list's last item. */
   isOfItem: boolean;
@@ -65,6 +69,7 @@ export const isNumbered = (text: string): boolean => /\d.*\d|\d$/u.test(text) &&
 export class Fields {
   readonly all: Field[] = [];
   readonly #root: Field;
+  readonly #topFields = new Map<string, Field>();
   readonly #nodes: ReadonlySet<NodeId>;
   #readings: (Reading | undefined)[] = [];
   #changed: Field[] = [];
@@ -80,8 +85,9 @@ export class Fields {
       key,
       hash,
       depth,
-      parts: new Map(),
+      parts: [],
       words: new Set(),
+      isPhase: false,
       isList: false,
       isOfItem: false,
       isOfNodes: false,
@@ -94,7 +100,7 @@ export class Fields {
 
   /** A field at the top of the state. */
   named(key: string): Field | undefined {
-    return this.#root.parts.get(key);
+    return this.#topFields.get(key);
   }
 
   /** Reads a state, and adds the fields that differ from `before` to `changed`. */
@@ -117,20 +123,12 @@ export class Fields {
   }
 
   #readingOf(field: Field, raw: Value | undefined, before: Reading): Reading {
-    const made = (sort: Reading['sort'], number: number, content?: Reading['content']): Reading => {
-      return {
-        raw,
-        sort,
-        number,
-        highest: sort === 'count' ? Math.max(before.highest, number) : before.highest,
-        content,
-      };
-    };
+    if (isCount(raw) && field.parts.length === 0) return createReading(raw, before, 'count', raw);
     const collection = field.depth === 0 ? undefined : collectionOf(raw);
     const items = collection?.items;
     this.#readParts(
       field,
-      collection === undefined ? raw : collection.isList ? items?.at(-1) : undefined,
+      collection === undefined ? raw : collection.isList ? items?.[Math.max(0, items.length - 1)] : undefined,
       items !== undefined,
     );
     if (collection !== undefined) {
@@ -139,43 +137,80 @@ export class Fields {
       const name = isList(first) ? first[0] : first;
       if (typeof name === 'string' && this.#nodes.has(name)) {
         field.isOfNodes = true;
-        return made('count', collection.size);
+        return createReading(raw, before, 'count', collection.size);
       }
       field.isList = collection.isList;
-      return made('count', collection.size, items && (collection.isList ? prefixesOf(items, before) : tableOf(items)));
+      return createReading(
+        raw,
+        before,
+        'count',
+        collection.size,
+        items && (collection.isList ? prefixesOf(items, before) : tableOf(items)),
+      );
     }
     const number = isRecord(raw) && raw['$rich'] === 'BigInt' ? Number(raw['digits']) : raw;
-    if (isCount(number)) return made('count', number);
-    if (typeof raw !== 'string') return made('word', raw === undefined || raw === null || raw === false ? 0 : 1);
+    if (isCount(number)) return createReading(raw, before, 'count', number);
+    if (typeof raw !== 'string') {
+      return createReading(raw, before, 'word', raw === undefined || raw === null || raw === false ? 0 : 1);
+    }
     const text = raw.slice(0, textLengthMax);
-    if (this.#nodes.has(text) || isNumbered(text)) return made('name', hashOfName(text));
+    if (this.#nodes.has(text) || isNumbered(text)) return createReading(raw, before, 'name', hashOfName(text));
     if (field.words.size <= wordsMax) field.words.add(text);
-    return made(field.words.size > wordsMax ? 'name' : 'word', hashOfName(text));
+    field.isPhase = field.words.size > 1;
+    return createReading(raw, before, field.words.size > wordsMax ? 'name' : 'word', hashOfName(text));
   }
 
   /** Reads the fields of an object. Of a list's last item only counts are read, such as the term of a log entry. */
   #readParts(field: Field, raw: Value | undefined, onlyCounts: boolean): void {
     const parts = isRecord(raw) && raw['$rich'] === undefined && field.depth < depthMax ? raw : undefined;
-    for (const key in parts) {
-      if (field.parts.has(key) || this.all.length >= fieldsMax) continue;
-      // A field that never changes, such as an option, takes no place once they get scarce.
-      if (
-        onlyCounts
-          ? !isCount(parts[key])
-          : this.all.length >= fieldsMax / 3 && this.#isUnchanged(field, key, parts[key])
-      ) {
-        continue;
-      }
-      field.parts.set(key, this.#add(key, mix(field.hash, hashOfName(key)), field.depth + 1));
-      field.parts.get(key)!.isOfItem = onlyCounts;
+    const known = field.parts;
+    if (parts !== undefined && hasKeysOf(known, parts)) {
+      // The engine reads fields fastest in a loop of this form.
+      let index = 0;
+      for (const key in parts) this.#read(known[index++]!, parts[key]);
+      return;
     }
-    if (field.parts.size > 0) for (const part of field.parts.values()) this.#read(part, parts?.[part.key]);
+    if (parts !== undefined) this.#addParts(field, parts, onlyCounts);
+    for (const part of known) this.#read(part, parts?.[part.key]);
+  }
+
+  #addParts(field: Field, parts: ValueMap, onlyCounts: boolean): void {
+    for (const key in parts) {
+      if (this.all.length >= fieldsMax) return;
+      // A field that never changes, such as an option, takes no place once they get scarce.
+      const isSkipped = onlyCounts
+        ? !isCount(parts[key])
+        : this.all.length >= fieldsMax / 3 && this.#isUnchanged(field, key, parts[key]);
+      if (isSkipped || field.parts.some((known) => known.key === key)) continue;
+
+      const part = this.#add(key, mix(field.hash, hashOfName(key)), field.depth + 1);
+      part.isOfItem = onlyCounts;
+      field.parts.push(part);
+      if (field === this.#root) this.#topFields.set(key, part);
+    }
   }
 
   #isUnchanged({ index }: Field, key: string, value: Value | undefined): boolean {
     const before = this.#readings[index]?.raw;
     return before === undefined || (isRecord(before) && before[key] === value);
   }
+}
+
+/** Whether an object has exactly the keys of some fields, in their order. */
+function hasKeysOf(fields: readonly Field[], parts: ValueMap): boolean {
+  let index = 0;
+  for (const key in parts) if (fields[index++]?.key !== key) return false;
+  return index === fields.length;
+}
+
+function createReading(
+  raw: Value | undefined,
+  before: Reading,
+  sort: Reading['sort'],
+  number: number,
+  content?: Reading['content'],
+): Reading {
+  return { raw, sort, number, highest: sort === 'count' ? Math.max(before.highest, number) : before.highest, content };
 }
 
 interface Collection {
@@ -196,12 +231,13 @@ export function collectionOf(raw: Value | undefined): Collection | undefined {
   if (typeof raw !== 'object') return undefined;
   if (isList(raw)) return flat(raw, true);
   if (!isRecord(raw)) return undefined;
-  const { $rich: tag, entries, items, height, root, start = 0, end, size } = raw;
+  const tag = raw['$rich'];
   if (tag === undefined) {
-    const [first = ''] = Object.keys(raw);
-    return /^[a-zA-Z]+$/u.test(first) ? undefined : flat(Object.entries(raw), false);
+    return /^[a-zA-Z]+$/u.test(Object.keys(raw)[0] ?? '') ? undefined : flat(Object.entries(raw), false);
   }
+  const { entries } = raw;
   if (isList(entries)) return flat(entries, false);
+  const { items, height, root, start = 0, end, size } = raw;
   if (isList(items)) return { isList: false, size: items.length, items: items.slice(0, 1) };
   if (!isList(root)) return undefined;
   const count = Number(size ?? Number(end) - Number(start));
@@ -223,8 +259,11 @@ function prefixesOf(items: readonly Value[], { raw, content }: Reading): number[
 
 function tableOf(entries: readonly Value[]): Table {
   const table: Table = new Map();
-  for (const entry of entries.slice(-entriesMax)) {
-    if (isList(entry)) table.set(hashOf(entry[0], 1), { value: entry[1]!, hash: hashOf(entry[1], depthMax) });
+  for (let index = Math.max(0, entries.length - entriesMax); index < entries.length; index += 1) {
+    const entry = entries[index];
+    if (!isList(entry)) continue;
+    const key = hashOf(entry[0], 1);
+    table.set(key, { key, value: entry[1]!, hash: hashOf(entry[1], depthMax) });
   }
   return table;
 }
@@ -238,8 +277,10 @@ export function hashOf(value: Value | undefined, depth: number): number {
   let hash = depth === depthMax ? hashes.get(value) : undefined;
   if (hash !== undefined) return hash;
   hash = 0;
-  if (isList(value)) for (const item of value.slice(0, fieldsMax)) hash = mix(hash, hashOf(item, depth - 1));
-  else for (const key in value) hash = (hash + mix(hashOfName(key), hashOf(value[key], depth - 1))) | 0;
+  if (isList(value)) {
+    const length = Math.min(value.length, fieldsMax);
+    for (let index = 0; index < length; index += 1) hash = mix(hash, hashOf(value[index], depth - 1));
+  } else for (const key in value) hash = (hash + mix(hashOfName(key), hashOf(value[key], depth - 1))) | 0;
   if (depth === depthMax) hashes.set(value, hash);
   return hash;
 }
@@ -263,9 +304,9 @@ type Difference = readonly [a: Value, b: Value, key: number];
 /** The latest entry that two tables dispute. */
 export function lastDifference(a: Table, b: Table): Difference | undefined {
   let last: Difference | undefined;
-  for (const [key, value] of a) {
+  for (const { key, value, hash } of a.values()) {
     const other = b.get(key);
-    if (other !== undefined && other !== value && other.hash !== value.hash) last = [value.value, other.value, key];
+    if (other !== undefined && other.hash !== hash) last = [value, other.value, key];
   }
   return last;
 }

@@ -72,8 +72,7 @@ const risesPerFallOfEpoch = 50;
 const isBehind = ({ number, highest }: Reading): boolean => number < highest;
 
 /** Whether the step observed something, or changed a phase. */
-const isNotable = ({ step, fields }: Change): boolean =>
-  step.observed !== 0 || fields.some(({ words }) => words.size > 1);
+const isNotable = ({ step, fields }: Change): boolean => step.observed !== 0 || fields.some(({ isPhase }) => isPhase);
 
 /** Whether a count is like a term or a ballot: hardly anything but a restart lowers it, and it follows no list. */
 const isEpoch = (role: AbstractState, field: Field): boolean =>
@@ -85,7 +84,11 @@ const keepersOf = (role: AbstractState, field: Field, reading: Reading, length: 
 
 /** A node has less of a count, list or table that usually grows. */
 function addLosses(change: Change, hazards: Hazard[]): void {
-  const losses = change.fields.filter(isMeantToRise).flatMap((field) => lossOf(change, field) ?? []);
+  const losses: Loss[] = [];
+  for (const field of change.fields) {
+    const loss = isMeantToRise(field) ? lossOf(change, field) : undefined;
+    if (loss !== undefined) losses.push(loss);
+  }
   if (losses.length === 0) return;
   const details = losses.map(({ field }) => field.hash);
   // Most of what a restart takes was never saved or promised, so all of that is one hazard.
@@ -110,7 +113,8 @@ interface Loss {
 }
 
 function lossOf({ role, row, before: readings }: Change, field: Field): Loss | undefined {
-  const [before, after] = [readings[field.index] ?? absent, role.at(field, row)];
+  const before = readings[field.index] ?? absent;
+  const after = role.at(field, row);
   if (before.sort !== 'count' || after.sort !== 'count') return undefined;
   const fallen = fallenEntry(before, after);
   if (fallen !== undefined) {
@@ -156,7 +160,8 @@ function addOutdated(change: Change, hazards: Hazard[]): void {
   for (const key in message) {
     const said = message[key];
     if (!isCount(said)) continue;
-    const [ownField, theirField] = [role.echoes.fieldOf(key), sender.role.echoes.fieldOf(key)];
+    const ownField = role.echoes.fieldOf(key);
+    const theirField = sender.role === role ? ownField : sender.role.echoes.fieldOf(key);
     const own = (ownField && before[ownField.index]) ?? absent;
     if (
       ownField !== undefined &&
@@ -180,7 +185,7 @@ function addTies({ role, row, fields }: Change, hazards: Hazard[]): void {
   for (const field of fields) {
     const own = role.at(field, row);
     if (!(own.content instanceof Map)) continue;
-    const rivals = role.rows.filter((other) => isTied(own, role.at(field, other)));
+    const rivals = role.rows.filter((other) => other !== row && isTied(own, role.at(field, other)));
     if (rivals.length > 0) hazards.push({ kind: 'tie', traits: [field.hash, rivals.length], keepers: [row] });
   }
 }

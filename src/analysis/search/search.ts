@@ -400,13 +400,18 @@ export class GuidedSearch {
     return this.#program.cancel();
   }
 
+  /** The runs that it has made. */
+  get runs(): number {
+    return this.#counts.runs;
+  }
+
   tally(): SearchTally {
     const inputs = [...this.#brancher.inputs].map(([role, counts]) => [role, Object.fromEntries(counts)] as const);
     return {
       ...this.#counts.tally(this.#archive.seen.size),
       events: this.#events,
       strategies: this.#mix.tally(),
-      situationsMetOnce: this.#archive.situations.filter(({ runs }) => runs === 1).length,
+      situationsMetOnce: this.#archive.countMetOnce(),
       inputs: Object.fromEntries(inputs),
       bounds: this.#bounds.text,
       areBoundsAssumed: this.#areBoundsAssumed,

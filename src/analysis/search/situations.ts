@@ -8,7 +8,7 @@ import { summaryIn } from '../../kernel/program-chart.ts';
 import { shapeOfPayload } from '../../kernel/program-payloads.ts';
 import { isRecord } from '../../kernel/rich-values.ts';
 import type { SimNode } from '../../simulator/sim-node.ts';
-import { AbstractState, hashOfColumns, refresh, rowsMax, type Column, type Contrast } from './abstract-state.ts';
+import { AbstractState, Contrasts, hashOfColumns, refresh, rowsMax, type Column } from './abstract-state.ts';
 import type { Archive, Situation } from './archive.ts';
 import { hashOfName, mix } from './choices.ts';
 import { orderInEntry, rewriteOf } from './differences.ts';
@@ -60,7 +60,7 @@ export class Situations {
   /** The rarest hazard with keepers that the run under way has met. */
   exposure: Exposure | undefined;
   readonly #meet: Meet;
-  readonly #archive: Pick<Archive, 'find'>;
+  readonly #archive: Pick<Archive, 'find' | 'isSurelyMet'>;
   readonly #roles: AbstractState[] = [];
   readonly #seats = new Map<NodeId, Seat>();
   /** For each node, the number of the step that began its incarnation. */
@@ -69,14 +69,16 @@ export class Situations {
   #timers: number[] = [];
   #story: Story = [];
   /** The lists of contrasts that this run has met. */
-  readonly #contrasts = new Set<number>();
+  readonly #metContrasts = new Set<number>();
+  /** Those of the latest comparison. */
+  readonly #contrasts = new Contrasts();
 
   /** `conditionOf` gives a code for what the world and its faults do to a node. */
   constructor(
     nodesByRole: ReadonlyMap<string, readonly NodeId[]>,
     conditionOf: (node: NodeId) => number,
     meet: Meet,
-    archive: Pick<Archive, 'find'>,
+    archive: Pick<Archive, 'find' | 'isSurelyMet'>,
   ) {
     this.#meet = meet;
     this.#archive = archive;
@@ -109,11 +111,15 @@ export class Situations {
     const after = role.readings[row]!;
     const type = hashOfName(step.event.type);
     const input = this.#hashOfInput(step, seat, before);
-    const changes = changed.map((field) => changeOf(field, before, after));
-    const hash = [...step.effects, ...changes].reduce((sum, part) => (sum + part) | 0, input);
-    for (const change of changes) this.#meet(families.fact, mix(type, change));
+    let hash = input;
+    for (const effect of step.effects) hash = (hash + effect) | 0;
+    for (const field of changed) {
+      const change = changeOf(field, before, after);
+      hash = (hash + change) | 0;
+      this.#meet(families.fact, mix(type, change));
+    }
     if (step.observed !== 0) this.#meet(families.fact, mix(input, step.observed));
-    this.#meet(families.step, hash);
+    this.#meetOnce(families.step, hash);
     if (isTold) this.#meet(families.story, hashOfStory(this.#story));
     if (row >= rowsMax || (changed.length === 0 && !isStart)) return hash;
     const isRestart = step.event.type === 'restored';
@@ -127,6 +133,11 @@ export class Situations {
       this.#meetHazard(hazard, step, seat);
     }
     return hash;
+  }
+
+  /** Not for facts, because a rare one makes its run longer each time that it is met. */
+  #meetOnce(family: number, hash: number): void {
+    if (!this.#archive.isSurelyMet(family, hash)) this.#meet(family, hash);
   }
 
   /** A hazard has variants, and each of those has one for every abstract state. */
@@ -188,46 +199,63 @@ export class Situations {
 
   /** Compares a node that has changed with the others of its role. */
   #compare({ role, row }: Seat, fields: readonly Field[], step: number): void {
-    const others = role.rows.filter((other) => other !== row);
     const changed: Column[] = refresh(role.conditions) ? [role.conditions] : [];
     for (const field of fields) {
-      changed.push(...role.columnsOf(field).filter(refresh));
-      const own = role.readings[row]![field.index]!;
-      if (!(own.content instanceof Map)) continue;
-      const rewrites = others.map((other) => mix(field.hash, rewriteOf(own, role.at(field, other))));
-      for (const rewrite of rewrites) this.#meet(families.fact, rewrite);
-      this.#meet(
-        families.contrast,
-        rewrites.reduce((sum, rewrite) => (sum + rewrite) | 0, step),
-      );
+      for (const column of role.columnsOf(field)) if (refresh(column)) changed.push(column);
+      if (role.at(field, row).content instanceof Map) this.#meetRewrites(role, row, field, step);
     }
     if (changed.length === 0) return;
+
     for (const column of changed) {
-      for (const code of column.codes) this.#meet(families.fact, code);
-      this.#meet(families.column, hashOfColumns([column]));
+      const { codes, facts } = column;
+      for (let at = 0; at < codes.length; at += 1) {
+        facts[at] = at > 0 && codes[at] === codes[at - 1] ? facts[at - 1] : this.#meet(families.fact, codes[at]!);
+      }
+      this.#meetOnce(families.column, hashOfColumns([column]));
     }
-    for (const other of others) this.#meetContrasts(role.contrasts(row, other));
+    for (const other of role.rows) if (other !== row) this.#meetContrasts(role, row, other);
     const rarest = this.#rarestFact(role);
     if (rarest !== undefined) this.#meet(families.sequel, mix(rarest.key, step), rarest);
   }
 
-  #meetContrasts(contrasts: readonly Contrast[]): void {
-    const whole = contrasts.reduce((hash, { forth }) => mix(hash, forth), 0) >> 1;
-    if (this.#contrasts.has(whole)) return;
-    this.#contrasts.add(whole);
-    for (const [index, a] of contrasts.entries()) {
-      for (const b of contrasts.slice(0, index)) {
-        this.#meet(families.contrast, (mix(a.forth + b.forth, 0) + mix(a.back + b.back, 0)) | 0);
+  /** Meets the ways in which a node's table differs from those of the others. */
+  #meetRewrites(role: AbstractState, row: number, field: Field, step: number): void {
+    let sum = step;
+    for (const other of role.rows) {
+      if (other === row) continue;
+      const rewrite = mix(field.hash, rewriteOf(role.at(field, row), role.at(field, other)));
+      this.#meet(families.fact, rewrite);
+      sum = (sum + rewrite) | 0;
+    }
+    this.#meetOnce(families.contrast, sum);
+  }
+
+  /** Meets each pair of differences between two nodes. */
+  #meetContrasts(role: AbstractState, row: number, other: number): void {
+    role.findContrasts(row, other, this.#contrasts);
+    const { forth, back, count } = this.#contrasts;
+    let whole = 0;
+    for (let index = 0; index < count; index += 1) whole = mix(whole, forth[index]!);
+    if (this.#metContrasts.has(whole >> 1)) return;
+    this.#metContrasts.add(whole >> 1);
+
+    for (let a = 1; a < count; a += 1) {
+      for (let b = 0; b < a; b += 1) {
+        this.#meetOnce(
+          families.contrast,
+          (mix((forth[a]! + forth[b]!) | 0, 0) + mix((back[a]! + back[b]!) | 0, 0)) | 0,
+        );
       }
     }
   }
 
   #rarestFact({ columns }: AbstractState): Situation | undefined {
     let rarest: Situation | undefined;
-    for (const { codes } of columns) {
-      for (const code of codes) {
-        const fact = this.#archive.find(families.fact, code);
-        if (fact !== undefined && fact.runs < (rarest?.runs ?? Infinity)) rarest = fact;
+    for (const { codes, facts } of columns) {
+      for (let row = 0; row < facts.length; row += 1) {
+        let fact = facts[row];
+        if (fact === undefined || fact.isEvicted) fact = facts[row] = this.#archive.find(families.fact, codes[row]!);
+        if (fact !== undefined && (rarest === undefined || fact.runs < rarest.runs)) rarest = fact;
       }
     }
     return rarest;
@@ -247,7 +275,7 @@ export class Situations {
     this.#starts = saved === undefined ? Array.from(this.#seats, () => 0) : [...saved.starts];
     this.#timers = saved === undefined ? Array.from(this.#seats, () => 0) : [...saved.timers];
     this.exposure = undefined;
-    this.#contrasts.clear();
+    this.#metContrasts.clear();
     this.#story = saved?.story ?? [];
     for (const [index, role] of this.#roles.entries()) {
       role.readings = role.readings.map((_, row) => saved?.readings[index]![row] ?? []);
@@ -282,7 +310,8 @@ function stateOf({ hosted }: SimNode): Value {
 
 /** Whether a field rose, fell, was overwritten, or which word it became. */
 function changeOf({ index, hash }: Field, earlier: Readings, later: Readings): number {
-  const [before, after] = [earlier[index] ?? absent, later[index]!];
+  const before = earlier[index] ?? absent;
+  const after = later[index]!;
   if (after.sort === 'name') return hash;
   if (after.sort === 'word') return mix(hash, after.number);
   return mix(

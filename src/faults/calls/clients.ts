@@ -116,9 +116,7 @@ export class Clients {
 
   #callable({ maker }: Client, nodes: readonly NodeId[]): readonly NodeId[] {
     if (maker instanceof Generator) return nodes;
-    const roles = new Set(nodes.map((node) => this.#world.roleOf(node)));
-    const callable = new Set([...roles].filter((role) => maker.canCall(role)));
-    return nodes.filter((node) => callable.has(this.#world.roleOf(node)));
+    return nodes.filter((node) => maker.canCall(this.#world.roleOf(node)));
   }
 
   #make(
@@ -139,7 +137,8 @@ export class Clients {
 
   ended(end: CallEnd): void {
     const client = this.#clients.get(clientOf(end.call))!;
-    const last = { ...client.state.last!, ...end };
+    // Fields that are added behind a spread give each object a shape of its own.
+    const last = Object.assign({}, client.state.last!, end);
     client.state = { ...client.state, last };
     if (client.maker instanceof DrawnCalls) client.maker.ended(this.#world.roleOf(last.node), last);
     this.#pause(client, this.#world.now);

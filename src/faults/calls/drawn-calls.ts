@@ -10,6 +10,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { toPlain } from '../../kernel/rich-values.ts';
 import { UserMistake } from '../../kernel/user-calls.ts';
 import { SectionRefused } from '../../protocols/define.ts';
+import { rememberedByIdentity } from '../../protocols/remembered.ts';
 import { drawValue, fits, NotDrawn, pickOf, type Drawing } from './drawn-values.ts';
 import { operationOf, operationsOf, type CallEnd, type FieldChoice, type Workload } from './plan.ts';
 import { admitted, readValue } from './written-values.ts';
@@ -83,13 +84,13 @@ export class DrawnCalls {
     }
   }
 
-  #mixOf(role: RoleDefinition): (readonly [name: string, weight: number])[] {
+  readonly #mixOf = rememberedByIdentity((role: RoleDefinition): (readonly [name: string, weight: number])[] => {
     const { mix } = this.#workload;
     return Object.keys(operationsOf(role))
       .sort()
       .map((name) => [name, mix === undefined ? 1 : (mix[name] ?? 0)] as const)
       .filter(([, weight]) => weight > 0);
-  }
+  });
 
   /** Whether a version of a role has an operation of the workload. */
   canCall(role: RoleDefinition): boolean {
@@ -114,7 +115,8 @@ export class DrawnCalls {
   }
 
   #choiceOf(operation: string, { name }: Field): FieldChoice | undefined {
-    const { fields: choices = {} } = this.#workload;
+    const { fields: choices } = this.#workload;
+    if (choices === undefined) return undefined;
     const chosen = [`${operation}.${name}`, name].find((key) => Object.hasOwn(choices, key));
     return chosen === undefined ? undefined : choices[chosen];
   }
@@ -128,7 +130,7 @@ export class DrawnCalls {
   drawInput(role: RoleDefinition, name: string, serial: number, random: () => number, keyIndex?: number): ValueMap {
     const definition = operationOf(role, name)!;
     const fields = this.#fieldsOf(role, definition);
-    const drawing = { random, number: serial, isKey: false, nodes: this.#among.nodes };
+    const drawing = { random, number: serial, isKey: false, nodes: this.#among.nodes, depth: 0 };
     // A constant in place of the random number picks the key of this index, unless the schema refuses that key.
     const keyShare = keyIndex === undefined ? undefined : (keyIndex + 0.5) / this.countKeys(role, name);
     let refusal: string | undefined;

@@ -67,6 +67,8 @@ export abstract class Draft<Slot = unknown, Stored extends Value = Value> implem
   private pending: Map<Slot, Value | undefined> | undefined;
   private parent: Draft | undefined;
   private slot: unknown;
+  /** The part that was opened last. Comparing with its proxy is quicker than `draftOf`, which goes through a trap. */
+  private lastChild: Draft | undefined;
   private isDirty = false;
   private isStoring = false;
 
@@ -108,7 +110,7 @@ export abstract class Draft<Slot = unknown, Stored extends Value = Value> implem
   private storeSlot(slot: Slot, before: Value | undefined): Value {
     const scope = this.access.scope!;
     const value = this.held!.get(slot);
-    const child = draftOf(value);
+    const child = value === this.lastChild?.proxy ? this.lastChild : draftOf(value);
     const isOwnChild = child !== undefined && child.parent === this && child.slot === slot;
     const seenBefore = scope.mutablesSeen;
     if (!isOwnChild && before !== undefined && scope.isUnchanged(value, before)) return before;
@@ -125,7 +127,7 @@ export abstract class Draft<Slot = unknown, Stored extends Value = Value> implem
   /** What a slot of `held` has. A read-only value, such as a part of a message, is replaced by a draft of it. */
   protected readHeld(slot: Slot): unknown {
     const value = this.held!.get(slot);
-    if (!isObject(value)) return value;
+    if (!isObject(value) || value === this.lastChild?.proxy) return value;
     const stored = this.access.scope!.storeIfReadOnly(value, this.fieldAt(slot));
     return stored === undefined ? value : this.readStored(slot, stored, value);
   }
@@ -137,6 +139,7 @@ export abstract class Draft<Slot = unknown, Stored extends Value = Value> implem
     (this.held ??= new Map()).set(slot, value);
     const child = draftOf(value);
     if (child !== undefined) {
+      this.lastChild = child;
       child.parent = this;
       child.slot = slot;
       child.origin = origin;

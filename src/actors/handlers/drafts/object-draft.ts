@@ -47,14 +47,18 @@ export class ObjectDraft extends Draft<string, ValueMap> implements ProxyHandler
   }
 
   protected edited(changes: Changes<string>): ValueMap {
-    for (const [key, value] of changes) this.ownFields()[key] = value;
+    for (const change of changes) this.ownFields()[change[0]] = change[1];
     if (!this.ownsFields) return this.current;
     this.ownsFields = false;
     return escaped(this.fields);
   }
 
+  protected copyFields(fields: ValueMap): Record<string, Value> {
+    return { ...fields };
+  }
+
   private ownFields(): Record<string, Value> {
-    if (!this.ownsFields) this.fields = { ...this.fields };
+    if (!this.ownsFields) this.fields = this.copyFields(this.fields);
     this.ownsFields = true;
     return this.fields;
   }

@@ -48,6 +48,11 @@ class RootDraft extends ObjectDraft {
     return super.set(target, key, value);
   }
 
+  /** V8 copies several times faster at a spread that has met few shapes, and no frozen object. */
+  protected override copyFields(fields: ValueMap): Record<string, Value> {
+    return fields === this.first && Object.isFrozen(fields) ? super.copyFields(fields) : { ...fields };
+  }
+
   override deleteProperty(_target: object, key: string | symbol): never {
     throw new Error(`the field "${String(key)}" of the state cannot be deleted: set it to null`);
   }
@@ -135,8 +140,9 @@ export class StateDraft implements Scope, Access {
   /** Covers the frequent values, and answers false for the others. */
   #matches(value: unknown, stored: Value | undefined): boolean {
     this.#partsStored += 1;
-    if (Object.is(value, stored)) return true;
-    if (!isObject(value) || typeof stored !== 'object' || stored === null) return false;
+    if (!isObject(value)) return Object.is(value, stored);
+    if (value === stored) return true;
+    if (typeof stored !== 'object' || stored === null) return false;
     const part = statePartOf(value);
     if (part !== undefined) return part.stored() === stored;
     if (value instanceof Uint8Array) {
@@ -146,15 +152,33 @@ export class StateDraft implements Scope, Access {
     }
     if (isList(stored)) {
       if (!Array.isArray(value) || value.length !== stored.length) return false;
-      return stored.every((item, index) => this.#matches(value[index], item));
+      for (let index = 0; index < stored.length; index += 1) {
+        if (!this.#matches(value[index], stored[index])) return false;
+      }
+      return true;
     }
     if (!isRecord(stored)) return false;
-    if (isMap(value)) return stored['$rich'] === 'Map' && this.#matches([...value], stored['entries']);
-    if (isSet(value)) return stored['$rich'] === 'Set' && this.#matches([...value], stored['items']);
-    if (!isRecord(value) || stored['$rich'] !== undefined) return false;
-    const [keys, storedKeys] = [Object.keys(value), Object.keys(stored)];
-    if (keys.length !== storedKeys.length) return false;
-    return keys.every((key, index) => key === storedKeys[index] && this.#matches(value[key], stored[key]));
+    const tag = stored['$rich'];
+    if (tag === undefined) return isRecord(value) && this.#matchesFields(value, stored);
+    if (tag === 'Map') return isMap(value) && this.#matchesEntries(value, stored['entries']);
+    return tag === 'Set' && isSet(value) && this.#matches([...value], stored['items']);
+  }
+
+  #matchesFields(value: Readonly<Record<string, unknown>>, stored: ValueMap): boolean {
+    const storedKeys = Object.keys(stored);
+    let index = 0;
+    for (const key in value) if (key !== storedKeys[index++] || !this.#matches(value[key], stored[key])) return false;
+    return index === storedKeys.length;
+  }
+
+  #matchesEntries(map: ReadonlyMap<unknown, unknown>, entries: Value | undefined): boolean {
+    if (!isList(entries) || entries.length !== map.size) return false;
+    let index = 0;
+    for (const pair of map) {
+      const entry = entries[index++];
+      if (!isList(entry) || !this.#matches(pair[0], entry[0]) || !this.#matches(pair[1], entry[1])) return false;
+    }
+    return true;
   }
 
   storeIfReadOnly(value: object, field: string): Value | undefined {
@@ -264,9 +288,14 @@ function isStoredAsItIs(value: unknown, depth: number): value is Value {
   if (isOwnView(value)) return true;
   if (statePartOf(value) !== undefined || !Object.isFrozen(value)) return false;
   checkDepth(depth);
-  const isStoredPart = (part: unknown): boolean => isStoredAsItIs(part, depth + 1);
-  if (Array.isArray(value)) return value.length <= flatItemsMax && [...value].every(isStoredPart);
-  return isRecord(value) && value['$rich'] === undefined && Object.values(value).every(isStoredPart);
+  if (Array.isArray(value)) {
+    if (value.length > flatItemsMax) return false;
+    for (let index = 0; index < value.length; index += 1) if (!isStoredAsItIs(value[index], depth + 1)) return false;
+    return true;
+  }
+  if (!isRecord(value) || value['$rich'] !== undefined) return false;
+  for (const key in value) if (!isStoredAsItIs(value[key], depth + 1)) return false;
+  return true;
 }
 
 type Container = unknown[] | Readonly<Record<string, unknown>> | RealTable;

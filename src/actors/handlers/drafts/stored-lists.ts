@@ -37,7 +37,7 @@ export function editedList(
 ): StoredList {
   if (isList(list) || from >= to) {
     const items = isList(list) ? [...list].slice(from, to) : [];
-    for (const [index, item] of changes) items[index] = item;
+    for (const change of changes) items[change[0]] = change[1];
     return listOf(items);
   }
   const start = list.start + from;

@@ -25,7 +25,7 @@ const tags: ReadonlySet<unknown> = new Set(['Map', 'Set', 'LargeMap', 'LargeSet'
 
 export const isStoredTable = (value: Value): value is StoredTable => isRecord(value) && tags.has(value['$rich']);
 export const kindOf = ({ $rich }: StoredTable): TableKind => ($rich === 'Map' || $rich === 'LargeMap' ? 'Map' : 'Set');
-const isLarge = (table: StoredTable): table is LargeTable => 'root' in table;
+const isLarge = (table: StoredTable): table is LargeTable => table.$rich !== 'Map' && table.$rich !== 'Set';
 
 /** The key as a Map holds it. Throws for one that a later step could not find again. */
 export function checkedKey(key: unknown): unknown {
@@ -76,9 +76,9 @@ export function nextEntry(table: StoredTable, from: number): number {
 export function positionOf(table: StoredTable, key: unknown): number {
   if (typeof key === 'object' && key !== null) return -1;
   if (isLarge(table)) return find(table, indexOf(table), key);
-  const size = sizeOf(table);
-  for (let position = 0; position < size; position += 1) if (isSameKey(keyAt(table, position), key)) return position;
-  return -1;
+  return table.$rich === 'Map'
+    ? table.entries.findIndex((entry) => isSameKey(richKey(entry[0]), key))
+    : table.items.findIndex((item) => isSameKey(richKey(item), key));
 }
 
 /** A persistent hash table. Each bucket lists positions of entries, some of which may have been removed. */

@@ -9,7 +9,7 @@
  * - An object or a short array is frozen in place. It is copied only if the view of a part differs from that part.
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { fromPlain, isRecord, statePart, statePartOf, type StatePart } from '../../../kernel/rich-values.ts';
+import { fromPlain, isRecord, statePart, type StatePart } from '../../../kernel/rich-values.ts';
 import { isList } from '../../../kernel/sparse-tree.ts';
 import { ArrayDraft } from './array-draft.ts';
 import type { Access } from './draft.ts';
@@ -30,31 +30,38 @@ export function lendTo(step: typeof currentStep): void {
   currentStep = step;
 }
 
-/** A whole state with its view. It seldom outlives its step, so it is not cached. */
+/** A whole state with its view. */
 export interface ViewedState {
   readonly state: ValueMap;
   readonly view: object;
+  /** The arrays, objects and nulls in the state's fields, and the view of each. */
+  readonly parts: readonly Value[];
+  readonly partViews: readonly unknown[];
 }
 
-/** Makes the view of a whole state. `earlier`, from the same step, saves looking up the fields that are unchanged. */
+/** Makes the view of a whole state. An `earlier` one saves looking up the parts that are unchanged. */
 export function viewState(state: ValueMap, earlier: ViewedState | undefined): ViewedState {
   if (earlier?.state === state) return earlier;
 
-  // A view that `freezeWithViews` has marked may have getters, and reading one would copy a typed array.
-  const reusable = earlier !== undefined && statePartOf(earlier.view) === undefined ? earlier : undefined;
   const fields = fieldsOf(state);
   const view: Record<string, unknown> = { ...fields };
+  const parts: Value[] = [];
+  const partViews: unknown[] = [];
 
   for (const key in fields) {
     const part = fields[key];
-    if (typeof part !== 'object' || part === null) continue;
+    if (typeof part !== 'object') continue;
 
-    const partView: unknown = reusable?.state[key] === part ? Reflect.get(reusable.view, key) : sharedViewOf(part);
+    const before = earlier?.parts[parts.length];
+    let partView = earlier?.partViews[parts.length];
+    if (part !== before) partView = part && sharedViewOf(part, before === partView ? before : undefined);
     const isTypedArray = partView === undefined;
-    if (isTypedArray) return { state, view: freezeWithViews(state, fields, Object.keys(fields)) };
-    view[key] = partView;
+    if (isTypedArray) return { state, view: freezeWithViews(state, fields, Object.keys(fields)), parts, partViews };
+    if (partView !== part) view[key] = partView;
+    parts.push(part);
+    partViews.push(partView);
   }
-  return { state, view: Object.freeze(view) };
+  return { state, view: Object.freeze(view), parts, partViews };
 }
 
 function viewOf(stored: Value): unknown {
@@ -66,16 +73,37 @@ function borrowTypedArray(stored: Value): unknown {
   return currentStep === undefined ? openedLeaf(stored) : currentStep.loans.lend(stored);
 }
 
-/** The view that all steps share, which is made at its first use; undefined for a typed array. */
-function sharedViewOf(stored: Value & object): unknown {
+/**
+ * The view that all steps share, which is made at its first use; undefined for a typed array.
+ * `predecessor` is a value that is its own view, and may have the same items.
+ */
+function sharedViewOf(stored: Value & object, predecessor?: Value): unknown {
   const cached = findCachedView(stored);
   if (cached !== undefined) return cached;
   if (isStoredTypedArray(stored)) return undefined;
 
-  const view = createView(stored);
+  const view = holdsOnlyOwnViews(stored, predecessor) ? Object.freeze(stored) : createView(stored);
   cacheView(stored, view);
   return view;
 }
+
+/** Whether a value is an untagged object or a short array, each of whose parts is its own view. Most values are. */
+function holdsOnlyOwnViews(stored: Value, predecessor: Value | undefined): boolean {
+  if (isList(stored)) {
+    if (stored.length > flatItemsMax) return false;
+    const known = isList(predecessor) ? predecessor : [];
+    for (let index = 0; index < stored.length; index += 1) {
+      const item = stored[index]!;
+      if ((index >= known.length || item !== known[index]) && !isItsOwnView(item)) return false;
+    }
+    return true;
+  }
+  if (!isRecord(stored) || stored['$rich'] !== undefined) return false;
+  for (const key in stored) if (!isItsOwnView(stored[key]!)) return false;
+  return true;
+}
+
+const isItsOwnView = (part: Value): boolean => typeof part !== 'object' || part === null || sharedViewOf(part) === part;
 
 function createView(stored: Value & object): unknown {
   if (isList(stored) && stored.length <= flatItemsMax) return freezeWithViews(stored, stored, stored.keys());

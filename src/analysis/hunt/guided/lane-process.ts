@@ -87,12 +87,10 @@ async function confirmed({ scenario, finding, verdict, shape, run }: Find, lane:
 async function advance(lane: OpenLane, request: Extract<ToLane, { kind: 'advance' }>): Promise<LaneReport> {
   const { search } = lane;
   const untilMs = performance.now() + request.timeMs;
-  let tally = search.tally();
-  const runsMax = tally.runs + request.runs;
+  const runsMax = search.runs + request.runs;
   let find: Find | undefined;
-  while (find === undefined && tally.runs < runsMax && !stop.signal.aborted) {
-    find = await search.advance(runsMax - tally.runs);
-    tally = search.tally();
+  while (find === undefined && search.runs < runsMax && !stop.signal.aborted) {
+    find = await search.advance(runsMax - search.runs);
     if (performance.now() >= untilMs) break;
   }
   const { reported } = lane;
@@ -100,7 +98,7 @@ async function advance(lane: OpenLane, request: Extract<ToLane, { kind: 'advance
   const situations = Array.from(lane.reported.filter((situation, index) => situation !== reported[index]));
   return {
     kind: 'report',
-    tally,
+    tally: search.tally(),
     situations,
     find: find === undefined ? null : await confirmed(find, lane),
     corpus: request.wantsCorpus ? search.corpus() : null,
