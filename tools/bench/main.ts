@@ -23,6 +23,7 @@ import {
 import type { Figure } from './figure.ts';
 import { figures } from './figures.ts';
 import { firstFailureNames, measureFirstFailures, type HuntPlan } from './first-failure.ts';
+import { guidedEventsName, measureGuidedEvents } from './guided-events.ts';
 import { huntRunName, measureHuntRun } from './hunt-run.ts';
 import { describeWorkload, measure, type WorkloadFigures } from './measure.ts';
 import { spreadText } from './spread.ts';
@@ -65,7 +66,9 @@ const groups = new Map([
   ['workloads', workloads.filter(({ byNameOnly }) => byNameOnly !== true).map(({ name }) => name)],
 ]);
 const listed = [...workloads, ...figures, ...coldCommands].map(({ name }) => name);
-const names = [...new Set([...listed, committeeName, huntRunName, ...firstFailureNames, ...groups.keys()])];
+const names = [
+  ...new Set([...listed, committeeName, huntRunName, guidedEventsName, ...firstFailureNames, ...groups.keys()]),
+];
 
 /** What `--compare` names, unless that is a file. */
 function revisionOf({ compare }: Flags): string | undefined {
@@ -230,6 +233,11 @@ async function main(): Promise<void> {
     const ofHunt = await measureHuntRun(root, repeat, flags.compare);
     print(ofHunt.map(describeFigure).join('\n'));
     taken.push(...ofHunt);
+  }
+  if (flags.only.includes(guidedEventsName)) {
+    const rates = await measureGuidedEvents(root, repeat, revisionOf(flags));
+    print(rates.map(describeFigure).join('\n'));
+    taken.push(...rates);
   }
   const committee = others && isWanted({ name: committeeName }) ? await measureCommittee() : undefined;
   if (committee !== undefined) print(describeCommittee(committee));
