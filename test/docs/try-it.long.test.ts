@@ -25,6 +25,6 @@ test('the role and the scenario of the README', async () => {
   const folder = temporaryFolder();
   const readme = pages.get('README.md')!;
   writeFileSync(join(folder, 'counter.mts'), blocksOf(readme, 'ts')[0]!);
-  writeFileSync(join(folder, 'counting.yaml'), blocksOf(readme, 'yaml')[0]!);
-  await expectThreeToPass(blocksOf(readme, 'sh')[2]!, folder);
+  writeFileSync(join(folder, 'counting.yaml'), blocksOf(readme, 'yaml')[1]!);
+  await expectThreeToPass(blocksOf(readme, 'sh')[3]!, folder);
 });

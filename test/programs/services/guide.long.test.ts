@@ -1,5 +1,6 @@
 /** The guide to services from the packed package, in the starters of Fastify and NestJS. */
 import { expect, test } from 'vitest';
+import { blocksOf, readPages } from '../../docs/pages.ts';
 import { installForFile } from '../../end-to-end/journeys/user.ts';
 import {
   addPayments,
@@ -8,6 +9,7 @@ import {
   installStarter,
   mendPayments,
 } from '../../support/programs/payments-guide.ts';
+import { repositoryRoot } from '../../tidy/sources.ts';
 
 const newUser = installForFile();
 
@@ -25,6 +27,17 @@ test('the commands of the guide print what it says', async () => {
     const { stdout, stderr } = await user.start(line.startsWith('hunt') ? `${line} --jobs 1` : line).ended;
     for (const part of [says, ...quoted]) expect(withoutNumbers(stdout + stderr)).toContain(withoutNumbers(part));
   }
+});
+
+test('the scenario of the README judges whether the service recovers', async () => {
+  const user = newUser();
+  installStarter(user, 'fastify');
+  addPayments(user.folder);
+  const readme = readPages(repositoryRoot).get('README.md')!;
+  user.write('shop.yaml', blocksOf(readme, 'yaml')[0]!);
+
+  const hunt = /hunt .*(?= {2}#)/u.exec(blocksOf(readme, 'sh')[2]!)![0];
+  expect(await user.run(`${hunt} --jobs 1`)).toMatch(/in 5 runs: .*eventually recovers/u);
 });
 
 const controller = `
