@@ -24,7 +24,7 @@ export class ThreadTasks {
   async find(name: string): Promise<TaskDefinition> {
     const { roleFiles, roleNames } = this.#setup;
     // A user's role may replace a built-in task.
-    if (this.#loaded.size === 0 && roleFiles.length === 0) this.#loaded = await loadCommonTasks(name);
+    if (this.#loaded.size === 0 && roleFiles.length === 0) this.#loaded = await loadFrequentTasks(name);
     if (!this.#loaded.has(name)) this.#loaded = await loadTasksOfRoles({ roleFiles, roleNames });
     // A later run may take this thread over, with other systems.
     if (!this.#loaded.has(name)) this.#loaded = await loadTasksOfRoles({ roleFiles });
@@ -32,8 +32,10 @@ export class ThreadTasks {
   }
 }
 
-async function loadCommonTasks(wanted: string): Promise<TasksByName> {
-  const lists = await Promise.all(systemServices.map(async ({ commonTasks }) => (await commonTasks?.(wanted)) ?? []));
+async function loadFrequentTasks(wanted: string): Promise<TasksByName> {
+  const lists = await Promise.all(
+    systemServices.map(async ({ frequentTasks }) => (await frequentTasks?.(wanted)) ?? []),
+  );
   return new Map(lists.flat().map((task) => [task.name, task]));
 }
 

@@ -1,5 +1,5 @@
 /** The lines that the programs of a run have logged. They are read from its observations once. */
-import { logKind } from '../kernel/program-lines.ts';
+import { logKind, withoutColours } from '../kernel/program-lines.ts';
 import { isMap } from '../report/run-tables/reading.ts';
 import type { ProgramLog } from './api.ts';
 import { maskForRun } from './program-masking.ts';
@@ -23,7 +23,7 @@ async function read(run: ShownRun): Promise<{ lines: Line[]; dropped: number }> 
     if (count % observationsPerBatch === 0) await new Promise((done) => setTimeout(done));
     const [kind, data] = Array.isArray(value) ? (value as readonly unknown[]) : [];
     if (kind !== logKind || !isMap(data)) continue;
-    const line = maskForRun(run, String(data['line']));
+    const line = maskForRun(run, withoutColours(String(data['line'])));
     lines.push({ event: sequence, atUs: at, node, isError: data['stream'] === 'stderr', line });
     characters += line.length + node.length;
     if (characters <= charactersMax) continue;

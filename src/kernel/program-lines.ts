@@ -8,6 +8,9 @@ export const limitedKind = 'program-limited';
 /** The property that forbids the crashes which a restart policy tolerates. */
 export const noCrashName = 'no program crashes';
 
+/** A logged line without a terminal's colour codes. NestJS prints them even into a pipe. */
+export const withoutColours = (line: string): string => line.replaceAll(/\p{Cc}\[[\d;]*m/gu, '');
+
 const shapeWordsMax = 6;
 const shapeLettersMax = 512;
 

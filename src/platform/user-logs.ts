@@ -4,6 +4,7 @@ import { Console } from 'node:console';
 import { Writable } from 'node:stream';
 import { outsideOfStep, stepUnderWay } from '../host/tripwires.ts';
 import { grouped, printableLines } from '../kernel/plain-words.ts';
+import { withoutColours } from '../kernel/program-lines.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import { writeWarningsTo } from '../kernel/user-calls.ts';
 
@@ -63,7 +64,7 @@ export function showProgramLog(lines: () => readonly string[]): void {
   if (programLinesLeft === 0 || stepUnderWay().clock === undefined) return;
   const shown = lines().slice(0, programLinesLeft);
   programLinesLeft -= shown.length;
-  for (const line of shown) writeLines(line);
+  for (const line of shown) writeLines(withoutColours(line));
   if (programLinesLeft > 0) return;
   const notice = `After ${grouped(programLinesMax)} lines of programs no more are shown: "orrery ui" has all.\n`;
   outsideOfStep(() => output(notice));

@@ -18,7 +18,7 @@ export interface SystemServices {
   readonly dataSource?: (name: string) => FolderSource | ModelSource | undefined;
   readonly backend?: Backend;
   /** Loads the most used tasks of the system's roles without those roles, if the task `wanted` may be among them. */
-  readonly commonTasks?: (wanted: string) => Promise<readonly TaskDefinition[]>;
+  readonly frequentTasks?: (wanted: string) => Promise<readonly TaskDefinition[]>;
   /** Loads the queue in which a scenario with `invite` runs the system's work. */
   readonly queue?: () => Promise<QueuedWork>;
   /** `changed` is called when a device was taken, or has failed. */

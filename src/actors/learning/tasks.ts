@@ -10,9 +10,9 @@ import {
 } from '../../protocols/learning/private-training/tasks.ts';
 import { noteTrialsTask, selectTask } from '../../protocols/learning/round-commit/selection-tasks.ts';
 import { admittedLists, countedLists, selectedLists } from '../../protocols/learning/round-commit/worker-lists.ts';
-import { commonTasks } from './common-tasks.ts';
+import { frequentTasks } from './frequent-tasks.ts';
 
-export const roleTasks: readonly TaskDefinition[] = commonTasks;
+export const roleTasks: readonly TaskDefinition[] = frequentTasks;
 
 export const workerTasks: readonly TaskDefinition[] = [
   ...roleTasks,

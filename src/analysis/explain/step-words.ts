@@ -10,7 +10,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import { abridged, printable } from '../../kernel/plain-words.ts';
 import { happeningOf } from '../../kernel/program-chart.ts';
-import { loggedFieldsIn, logKind, partedFields } from '../../kernel/program-lines.ts';
+import { loggedFieldsIn, logKind, partedFields, withoutColours } from '../../kernel/program-lines.ts';
 import { payloadOf, payloadWords } from '../../kernel/program-payloads.ts';
 import { computedTimerOf } from '../../kernel/timer-names.ts';
 import type { Traffic } from '../../programs/wire/traffic.ts';
@@ -153,11 +153,9 @@ export function observationWords(kind: string, data: Readonly<Record<string, Val
   return short(withFields(kind, partedFields(data).own));
 }
 
-const colourCodes = /\p{Cc}\[[\d;]*m/gu;
-
 function printWords(line: string): string {
   const logged = loggedFieldsIn(line);
-  if (logged === undefined) return `prints "${line.replaceAll(colourCodes, '')}"`;
+  if (logged === undefined) return `prints "${withoutColours(line)}"`;
   const { [Object.hasOwn(logged, 'msg') ? 'msg' : 'message']: text, ...rest } = logged;
   return typeof text === 'string' ? withFields(`prints "${text}"`, rest) : withFields('prints', logged);
 }

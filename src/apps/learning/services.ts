@@ -43,8 +43,10 @@ export const services: LiveServices = {
       await startBackend(compiled);
     },
   },
-  async commonTasks(wanted) {
-    return wanted.startsWith('learning/') ? (await import('../../actors/learning/common-tasks.ts')).commonTasks : [];
+  async frequentTasks(wanted) {
+    return wanted.startsWith('learning/')
+      ? (await import('../../actors/learning/frequent-tasks.ts')).frequentTasks
+      : [];
   },
   async accelerator(changed) {
     const { WebGpuAccelerator } = await import('./webgpu/accelerator.ts');

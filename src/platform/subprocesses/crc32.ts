@@ -3,6 +3,7 @@
  *
  * With y = x^128, y^300 + y^155 + y^117 + y^89 + 1 is a multiple of the CRC's polynomial. A message therefore has the CRC
  * of its remainder by that multiple, and this division takes only four XORs for 16 bytes.
+ * The method is Chorba (S. Russell, arXiv:2412.16398).
  */
 import { crc32 as zlibCrc32 } from 'node:zlib';
 import { canRunWasm, loadWasm } from '../../kernel/web-assembly.ts';

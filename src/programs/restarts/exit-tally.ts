@@ -5,6 +5,7 @@ import type { Finding } from '../../judge/verdict.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { counted } from '../../kernel/plain-words.ts';
 import type { RestartPolicy } from '../../kernel/program-chart.ts';
+import { withoutColours } from '../../kernel/program-lines.ts';
 import { observing, type Observation } from '../../kernel/properties.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { WorldData } from '../../kernel/world-kinds.ts';
@@ -87,7 +88,7 @@ export class ExitTally implements ExitJudge {
     if (node === undefined) return;
 
     if (kind === logKind) {
-      node.lastLines = [...node.lastLines, String(data['line'])].slice(-programLimits.crashLinesMax);
+      node.lastLines = [...node.lastLines, withoutColours(String(data['line']))].slice(-programLimits.crashLinesMax);
     } else if (kind === crashKind) {
       node.crashes += 1;
       node.hasCrashed = true;

@@ -2,7 +2,7 @@
 import type { SeenObservation } from '../../actors/system.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import { abridged } from '../../kernel/plain-words.ts';
-import { logKind } from '../../kernel/program-lines.ts';
+import { logKind, withoutColours } from '../../kernel/program-lines.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { RunReader } from './reading.ts';
 
@@ -30,7 +30,7 @@ export class ProgramLogs implements RunReader {
     const log = this.#logs.get(node) ?? { count: 0, lines: [] };
     this.#logs.set(node, log);
     log.count += 1;
-    log.lines.push({ at, line: abridged(String(data['line']), lineLengthMax) });
+    log.lines.push({ at, line: abridged(withoutColours(String(data['line'])), lineLengthMax) });
     if (log.lines.length > 2 * this.#linesOfNodeMax) log.lines = log.lines.slice(-this.#linesOfNodeMax);
   }
 

@@ -46,12 +46,12 @@ test('a run replays without its project, from an image that is made again elsewh
   };
   const sql = 'create table t as select 1 as n, now(), gen_random_uuid()';
   const folder = projectWith(code, { roles, nodes: { app: 1, postgres: 1, empty: 1 } }, sql);
-  const { stdout } = await orrery(['run', 'scenario.yaml'], { folder, report: true });
+  const { stdout, stderr } = await orrery(['run', 'scenario.yaml'], { folder, report: true });
   const other = temporaryFolder();
   const copy = join(other, 'run');
   cpSync(join(folder, 'runs', 'db', '1'), copy, { recursive: true });
   rmSync(join(folder, 'schema.sql'));
-  for (const text of [stdout, String(verdictIn(copy)['unexplored']), readFileSync(join(copy, 'report.html'), 'utf8')]) {
+  for (const text of [stderr, String(verdictIn(copy)['unexplored']), readFileSync(join(copy, 'report.html'), 'utf8')]) {
     expect(text.includes(unexplored)).toBe(true);
   }
 

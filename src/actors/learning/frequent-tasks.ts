@@ -4,4 +4,4 @@ import { learningTasks } from '../../ml/tasks/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 
 /** Training, merging and evaluation. Their inputs are checked by closures, as messages are. */
-export const commonTasks: readonly TaskDefinition[] = learningTasks.map((task) => task.checkedBy(acceptanceOf));
+export const frequentTasks: readonly TaskDefinition[] = learningTasks.map((task) => task.checkedBy(acceptanceOf));
