@@ -9,7 +9,6 @@
  * processes that Orrery starts use this one.
  */
 import { storeMissingBytecode } from './scripts.ts';
-import { shareTranslation } from './shared-translation.ts';
 import { hasStore } from './store.ts';
 import { libraries, translatedModule, type Exports, type TranslatedModule } from './translations.ts';
 
@@ -45,14 +44,12 @@ const exemptFolders = ['./', '../../node_modules/', '../../examples/', '../../co
   folderOf(path, import.meta.url),
 );
 
-/** Whether this loader is responsible for a module. */
-export function isCached(url: string): boolean {
+function isCached(url: string): boolean {
   const holds = (folder: string): boolean => url.startsWith(folder);
   return hasStore && /\.[jt]s$/u.test(url) && cachedFolders.some(holds) && !exemptFolders.some(holds);
 }
 
-/** The address of an imported module, or the specifier itself where Node resolves it. */
-export function resolve(specifier: string, parentUrl: string): string {
+function resolve(specifier: string, parentUrl: string): string {
   if (specifier.startsWith('.')) return resolvePath(specifier, parentUrl);
   if (!libraries.some((name) => specifier === name || specifier.startsWith(`${name}/`))) return specifier;
   let url = packageUrls.get(specifier);
@@ -136,14 +133,9 @@ function importerOf(url: string): unknown {
 /** Does what `import(url)` does, without the facade. */
 export async function importModule(url: string): Promise<Exports> {
   if (!isCached(url)) return import(url) as Promise<Exports>;
-  shareTranslation(url);
-  try {
-    const module = link(url);
-    for (const needed of neededFromNode(module)) needed.exports = (await import(needed.url)) as Exports;
-    return exportsOf(url);
-  } finally {
-    shareTranslation(undefined);
-  }
+  const module = link(url);
+  for (const needed of neededFromNode(module)) needed.exports = (await import(needed.url)) as Exports;
+  return exportsOf(url);
 }
 
 /** Evaluates a linked module. Facades call this, with what Node has loaded for them. */

@@ -1,6 +1,5 @@
 /** Reads the translation of a module from the store, or makes it from the module's file. */
 import { evaluateScript } from './scripts.ts';
-import { countStrippedFile } from './shared-translation.ts';
 import { remembered, stampOf } from './store.ts';
 import type * as Translator from './translate.ts';
 
@@ -22,29 +21,21 @@ export const libraries: readonly string[] = ['effect', 'commander', '@noble/ciph
 const translatorPath = join(import.meta.dirname, `translate${extname(import.meta.filename)}`);
 const translatorStamp = `${stampOf(translatorPath)} ${stampOf(import.meta.filename)}`;
 
-/** Compiles the translation of a module. */
 export function translatedModule(url: string): TranslatedModule {
-  const { outline, script, stamp } = loadTranslation(url);
-  try {
-    return { ...outline, body: evaluateScript(script, url, stamp) as TranslatedModule['body'] };
-  } catch {
-    // The module awaits at its top level, which Node can run; or it is wrong, which Node will report.
-    return { ...outline, body: undefined };
-  }
-}
-
-/** Reads a module's translation, or makes and stores it. */
-export function loadTranslation(url: string): Translator.Translation & { readonly stamp: string } {
+  let outline: Translator.ModuleOutline = { requests: [], exportNames: [], exportsVariables: false };
   try {
     const path = fileURLToPath(url);
     const stamp = `${stampOf(path)} ${translatorStamp}`;
     const entry = remembered(`script ${url}`, stamp, () => entryOf(path));
     const lineEnd = entry.indexOf(0x0a);
-    const outline = JSON.parse(entry.toString('utf8', 0, lineEnd)) as Translator.ModuleOutline;
-    return { outline, script: entry.toString('utf8', lineEnd + 1), stamp };
+    outline = JSON.parse(entry.toString('utf8', 0, lineEnd)) as Translator.ModuleOutline;
+    return {
+      ...outline,
+      body: evaluateScript(entry.toString('utf8', lineEnd + 1), url, stamp) as TranslatedModule['body'],
+    };
   } catch {
-    // The module is missing or wrong, which Node will report.
-    return { outline: { requests: [], exportNames: [], exportsVariables: false }, script: '', stamp: '' };
+    // The module awaits at its top level, which Node can run; or it is missing or wrong, which Node will report.
+    return { ...outline, body: undefined };
   }
 }
 
@@ -55,9 +46,7 @@ function entryOf(path: string): Buffer {
   translator ??= nodeModule.createRequire(import.meta.url)(translatorPath) as typeof Translator;
   const text = readFileSync(path, 'utf8');
   const source = isOfLibrary(path) ? withoutDocComments(text) : text;
-  const hasTypes = path.endsWith('.ts');
-  if (hasTypes) countStrippedFile();
-  const { outline, script } = translator.translate(hasTypes ? withoutTypes(source) : source);
+  const { outline, script } = translator.translate(path.endsWith('.ts') ? withoutTypes(source) : source);
   return Buffer.from(`${JSON.stringify(outline)}\n${script}`);
 }
 

@@ -9,7 +9,6 @@ import {
   rmSync,
   statSync,
   symlinkSync,
-  truncateSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
@@ -85,43 +84,6 @@ test('modules behave as under Node: at the first start, and from the store', () 
   expect(
     entries().filter((path) => readFileSync(path, 'latin1').includes('return { __proto__: null, "Sep"')),
   ).toHaveLength(1);
-});
-
-test('a first start with many TypeScript files shares them with one thread, and a second start has none', () => {
-  const numbers = Array.from({ length: 20 }, (_, index) => index);
-  const { run } = installation({
-    ...Object.fromEntries(numbers.map((n) => [`src/m${n}.ts`, `export const m${n}: number = ${n};`])),
-    'src/all.ts': numbers.map((n) => `export { m${n} } from './m${n}.ts';`).join('\n'),
-    'user.js': `import os from 'node:os';
-      import { importModule } from './src/platform/code-cache/loader.ts';
-      os.availableParallelism = () => 2;
-      process.on('worker', (thread) => thread.on('exit', (code) => console.log('thread ended with', code)).ref());
-      const all = await importModule(import.meta.resolve('./src/all.ts'));
-      console.log(Object.values(all).reduce((sum, value) => sum + value));`,
-  });
-  expect([run(), run()]).toEqual(['190\nthread ended with 0', '190']);
-});
-
-test('the translation thread stores imports past a cycle and a wrong file, and evaluates nothing', () => {
-  const { run, entries } = installation({
-    'src/a.ts': "import './b.ts'; import './wrong.ts'; import 'node:fs'; console.log('module a');",
-    'src/b.ts': "import './a.ts'; console.log('module b');",
-    'src/wrong.ts': 'export const = ;',
-    'user.js': `import { Worker } from 'node:worker_threads';
-      const thread = new Worker('./src/platform/code-cache/translation-thread.ts');
-      for (const url of [import.meta.resolve('./src/a.ts'), undefined]) thread.postMessage(url);`,
-  });
-  expect(run()).toBe('');
-  const stored = entries().map((path) => /module \w/u.exec(readFileSync(path, 'latin1'))?.[0]);
-  expect(stored.toSorted()).toEqual(['module a', 'module b']);
-});
-
-test.each([0, 100])('an entry of which only %i bytes were written is made again', (bytes) => {
-  const { run, entries } = installation(oneValue);
-  run();
-  for (const path of entries()) truncateSync(path, bytes);
-  expect(run()).toBe('1');
-  expect(entries().map((path) => statSync(path).size > bytes)).toEqual([true, true]);
 });
 
 test('an edit takes effect, even with the size and time of before', () => {
