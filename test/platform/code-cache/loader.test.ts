@@ -9,6 +9,7 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  truncateSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
@@ -84,6 +85,14 @@ test('modules behave as under Node: at the first start, and from the store', () 
   expect(
     entries().filter((path) => readFileSync(path, 'latin1').includes('return { __proto__: null, "Sep"')),
   ).toHaveLength(1);
+});
+
+test.each([0, 100])('an entry of which only %i bytes were written is made again', (bytes) => {
+  const { run, entries } = installation(oneValue);
+  run();
+  for (const path of entries()) truncateSync(path, bytes);
+  expect(run()).toBe('1');
+  expect(entries().map((path) => statSync(path).size > bytes)).toEqual([true, true]);
 });
 
 test('an edit takes effect, even with the size and time of before', () => {
