@@ -153,12 +153,12 @@ export function stepUnderWay(): { readonly node: string | undefined; readonly cl
   return { node: subject?.node, clock };
 }
 
-/** Runs Orrery's own output, which may read clocks, in the middle of a step. */
-export function outsideOfStep(write: () => void): void {
+/** Runs Orrery's own input or output, which may read clocks, in the middle of a step. */
+export function outsideOfStep<Result>(work: () => Result): Result {
   const interrupted = subject;
   subject = undefined;
   try {
-    write();
+    return work();
   } finally {
     subject = interrupted;
   }

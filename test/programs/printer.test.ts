@@ -51,5 +51,7 @@ test('a trace holds the deepest observation, and a crash shows the last lines', 
   const app = `console.log('${nested(24)}'); setTimeout(() => { console.error('no PORT'); process.exit(2); }, 5);`;
   const { observations, findings } = await runPrograms({ app });
   expect(observations.map(({ kind }) => kind)).toContain('a');
-  expect(JSON.stringify(findings)).toMatch(/exited with code 2\\nit printed last:\\n +no PORT/u);
+  expect(JSON.stringify(findings)).toMatch(
+    /exited with code 2\\n.*`restart: on-failure`.\\nit printed last:\\n +no PORT/u,
+  );
 });

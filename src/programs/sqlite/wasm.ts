@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { outsideOfStep } from '../../host/tripwires.ts';
 import { programLimits } from '../limits.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { TimeZone } from '../runtime/time-zone.ts';
@@ -54,7 +55,8 @@ export class Wasm {
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
     this.heap = Buffer.from(this.#memory.buffer);
-    sqliteModule ??= compileSqlite();
+    // Reading a real file may read the real clock: graceful-fs, which test runners load, does so in `closeSync`.
+    sqliteModule ??= outsideOfStep(compileSqlite);
     this.#exports = new WebAssembly.Instance(sqliteModule, this.#imports(sqliteModule)).exports;
     this.call('__wasm_call_ctors');
   }
