@@ -4,11 +4,14 @@ import { reportsOf, runNetwork, wordsOf } from './support.ts';
 
 const db = `net.createServer((socket) => socket.end('db')).listen(5432);`;
 
+/** TCP may deliver an answer in pieces, so `ask` reads to the end. */
+const ask = `const ask = async (host) => (await net.connect(5432, host).toArray()).join('');`;
+
 describe('a host alias', () => {
-  const app = `
+  const app = `${ask}
     await sleep(100);
     for (const host of ['DB.internal.', 'one.example', 'localhost', '::1', 'other.internal']) {
-      report(await once(net.connect(5432, host), 'data').catch(({ code }) => code));
+      report(await ask(host).catch(({ code }) => code));
     }`;
   const run = (hostAliases: object) =>
     runNetwork({ app, db }, { roles: { app: { program: './app.ts', hostAliases }, db: { program: './db.ts' } } });
@@ -66,7 +69,7 @@ describe('the fault dns', () => {
 });
 
 test('a name with several addresses leads to the next one if the first is silent', async () => {
-  const app = `await sleep(500); report(await once(net.connect(5432, 'db'), 'data'));`;
+  const app = `${ask} await sleep(500); report(await ask('db'));`;
   const faults = [{ id: 'off', at: '100ms', powerOff: { db: '0..0' } }];
   expect(wordsOf(await runNetwork({ app, db }, { nodes: { app: 1, db: 2 }, faults }), 'app-00')).toEqual(['db']);
 });
