@@ -119,6 +119,43 @@ test.for(['keeps', 'forks'])('a large request behaves as a copy, also for a trai
   }
 });
 
+const addingThread = `from orrery_trainer.serving import answer_requests
+import os, threading, numpy
+begun, ended = threading.Event(), threading.Event()
+class Server:
+    def add(self):
+        while not ended.is_set():
+            self.values += 1
+            self.additions += 1
+            begun.set()
+    def answer(self, head, arrays):
+        if head["use"] == "counts":
+            ended.set()
+            self.thread.join()
+            return {"wrong": int(numpy.sum(self.values != self.additions))}, []
+        self.values, self.additions = arrays["values"], 0
+        self.thread = threading.Thread(target=self.add)
+        self.thread.start()
+        begun.wait()
+        if head["use"] == "forks" and os.fork() == 0:
+            os._exit(0)
+        return {}, [self.values.data]
+answer_requests(Server())`;
+
+test.for(['keeps', 'forks'])('no write of another thread is lost when a trainer %s', async (use, context) => {
+  needs(context, 'numpy');
+  const project = new TrainerProject();
+  project.write('train.py', addingThread);
+  const child = new ProgramProcess(trainer, project.folder);
+  context.onTestFinished(() => child.stop());
+  const values = new Float32Array(4_000_000);
+  const arrays = [{ name: 'values', dtype: 'float32', shape: [values.length] }];
+  const [body, options] = [[bytesOfFloats(values)], { timeoutMs: 60_000 }];
+
+  await child.call({ head: { use, arrays }, body }, options);
+  expect(await child.call({ head: { use: 'counts', arrays }, body }, options)).toMatchObject({ head: { wrong: 0 } });
+});
+
 test('prints do no harm, mistakes are named, and imported files count as the trainer', async (context) => {
   needs(context, 'numpy');
   const project = new TrainerProject({ trainer: `"${python}" -m orrery_trainer train.py`, rounds: 3 });

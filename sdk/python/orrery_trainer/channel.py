@@ -61,9 +61,9 @@ class Channel:
         return {**head, "bytes": size, "shared": shared}, () if shared else parts
 
     def send_framed(self, head, parts):
-        """Ends a call. A mapped request is copied now if anything still refers to it."""
-        if self._mapped:
-            self._mapped.take_back()
+        """Ends a call. A mapped request keeps its file if anything still refers to it."""
+        if self._mapped and self._mapped.end_call():
+            head = {**head, "keepsRequest": True}
         self._write(head, parts)
 
     def _share(self, parts):

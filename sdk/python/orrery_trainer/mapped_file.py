@@ -3,27 +3,29 @@ import ctypes
 import mmap
 import os
 import sys
+import threading
 import weakref
 
 import numpy as np
 
-MREMAP_MAYMOVE, MREMAP_FIXED = 1, 2
-MAP_FAILED = ctypes.c_void_p(-1).value
+MAP_FIXED = 0x10
 
 
 class MappedFile:
     """Lends the file as an array that behaves like a copy. Linux only.
 
     The next request would overwrite a part that the user keeps, and a forked process would share its changes. In both
-    cases the array gets private memory, and the file is not lent again.
+    cases the array becomes copy-on-write and keeps the file. Later requests come in a new file, and are copied.
     """
 
     def __init__(self, path):
         self._path = path
         self._is_usable = sys.platform == "linux"
         self._mapping, self._lent = None, lambda: None
+        self._is_kept = False
+        self._renew_lock()
         if self._is_usable:
-            os.register_at_fork(before=self.take_back)
+            os.register_at_fork(before=self._detach, after_in_child=self._renew_lock)
 
     def lend(self, size):
         """The first `size` bytes of the file, or None if the caller must read them."""
@@ -51,28 +53,39 @@ class MappedFile:
             offset += part.nbytes
         return offset <= body.nbytes
 
-    def take_back(self):
-        """Separates the lent array from the file, if it is still in use."""
-        body = self._lent()
-        if body is not None:
-            _make_private(_address_of(body), body.nbytes)
-            self._is_usable, self._mapping, self._lent = False, None, lambda: None
+    def end_call(self):
+        """Returns True if the array of this call still needs the file, which Orrery must then leave as it is."""
+        self._detach()
+        is_kept, self._is_kept = self._is_kept, False
+        return is_kept
+
+    def _detach(self):
+        """Makes later changes of the lent array private, if it is still in use."""
+        with self._lock:  # Any thread may fork.
+            body = self._lent()
+            if body is not None:
+                _make_private(_address_of(body), body.nbytes, self._path)
+                self._is_usable, self._is_kept = False, True
+                self._mapping, self._lent = None, lambda: None
+
+    def _renew_lock(self):
+        self._lock = threading.Lock()
 
 
 def _address_of(buffer):
     return np.asarray(buffer).__array_interface__["data"][0]
 
 
-def _make_private(address, size):
-    """Replaces mapped pages by a private copy at the same address."""
-    libc = ctypes.CDLL(None)
-    pointer, length, integer = ctypes.c_void_p, ctypes.c_size_t, ctypes.c_int
-    libc.mmap.argtypes = pointer, length, integer, integer, integer, ctypes.c_long
-    libc.mremap.argtypes = pointer, length, length, integer, pointer
-    libc.mmap.restype = libc.mremap.restype = pointer
+def _make_private(address, size, path):
+    """Maps the file again at the same address, copy-on-write.
 
-    copy = libc.mmap(None, size, mmap.PROT_READ | mmap.PROT_WRITE, mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS, -1, 0)
-    if copy != MAP_FAILED:
-        ctypes.memmove(copy, address, size)
-    if copy == MAP_FAILED or libc.mremap(copy, size, size, MREMAP_MAYMOVE | MREMAP_FIXED, address) != address:
-        raise MemoryError(f"no memory for a copy of a request of {size} bytes")
+    This is one system call. Copying the pages first would lose what another thread writes meanwhile.
+    """
+    libc = ctypes.CDLL(None)
+    libc.mmap.argtypes = ctypes.c_void_p, ctypes.c_size_t, ctypes.c_int, ctypes.c_int, ctypes.c_int, ctypes.c_long
+    libc.mmap.restype = ctypes.c_void_p
+
+    access = mmap.PROT_READ | mmap.PROT_WRITE
+    with open(path, "rb") as file:
+        if libc.mmap(address, size, access, mmap.MAP_PRIVATE | MAP_FIXED, file.fileno(), 0) != address:
+            raise MemoryError(f"no memory for a copy of a request of {size} bytes")

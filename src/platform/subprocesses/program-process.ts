@@ -215,7 +215,7 @@ export class ProgramProcess {
   }
 
   #beginReply(line: Buffer): void {
-    const { id, bytes = 0, shared, ...head } = parseHead(line) ?? {};
+    const { id, bytes = 0, shared, keepsRequest, ...head } = parseHead(line) ?? {};
     if (id !== this.#calls || this.#waiting === undefined || !isShallow(head, 8)) {
       const wanted = 'a line of JSON with the id of the request was due; other output belongs on standard error';
       return this.#fail(`wrote "${quoted(line.toString('utf8', 0, 80))}" where ${wanted}`);
@@ -227,6 +227,7 @@ export class ProgramProcess {
     if (typeof bytes !== 'number' || !Number.isInteger(bytes) || bytes < 0) {
       return this.#fail(`answered with "bytes" that is not a whole number from 0 to ${bodyBytesMax}`);
     }
+    if (keepsRequest === true) this.#files.keepRequest();
     const reply = { head, body: allocateReply(bytes) };
     const isInPlace = shared === 'request';
     if (shared !== true && !isInPlace && bytes > 0) this.#coming = { reply, filled: 0 };

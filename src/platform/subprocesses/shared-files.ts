@@ -2,7 +2,7 @@
  * The two files in shared memory through which large bodies go to and from one process: a pipe takes several times as
  * long.
  */
-import { closeSync, ftruncateSync, openSync, readSync, writevSync } from 'node:fs';
+import { closeSync, ftruncateSync, openSync, readSync, rmSync, writevSync } from 'node:fs';
 import { join } from 'node:path';
 import { temporaryPlace, type TemporaryPlace } from '../guard.ts';
 import { reusedBytesMax } from './reply-memory.ts';
@@ -20,8 +20,9 @@ function sharedPlace(): TemporaryPlace {
 
 export class SharedFiles {
   readonly #place: TemporaryPlace = sharedPlace();
-  readonly #request: number = openSync(join(this.folder, 'request'), 'w+', 0o600);
-  readonly #reply: number = openSync(join(this.folder, 'reply'), 'w+', 0o600);
+  #request: number = this.#create('request');
+  readonly #reply: number = this.#create('reply');
+  #isRequestKept = false;
 
   get folder(): string {
     return this.#place.path;
@@ -30,6 +31,7 @@ export class SharedFiles {
   /** False where there is no room: containers have 64 MB of shared memory by default. */
   write(body: readonly Uint8Array[], bytes: number): boolean {
     try {
+      if (this.#isRequestKept) this.#replaceRequest();
       return writevSync(this.#request, [...body], 0) === bytes;
     } catch {
       return false;
@@ -40,15 +42,37 @@ export class SharedFiles {
   read(body: Uint8Array, isInPlace: boolean): boolean {
     const [file, other] = isInPlace ? [this.#request, this.#reply] : [this.#reply, this.#request];
     const isLarge = body.length > reusedBytesMax;
-    if (isLarge || isInPlace) ftruncateSync(other);
+    if (isLarge || isInPlace) this.#free(other);
     const isWhole = readSync(file, body, 0, body.length, 0) === body.length;
-    if (isLarge) ftruncateSync(file);
+    if (isLarge) this.#free(file);
     return isWhole;
+  }
+
+  /** Leaves the file of the latest request as it is, because the process goes on using it as memory. */
+  keepRequest(): void {
+    this.#isRequestKept = true;
   }
 
   remove(): void {
     closeSync(this.#request);
     closeSync(this.#reply);
     this.#place.remove();
+  }
+
+  #create(name: string): number {
+    return openSync(join(this.folder, name), 'w+', 0o600);
+  }
+
+  #replaceRequest(): void {
+    const kept = this.#request;
+    rmSync(join(this.folder, 'request'), { force: true });
+    this.#request = this.#create('request');
+    this.#isRequestKept = false;
+    closeSync(kept);
+  }
+
+  /** The process may still map a freed file, but touches it only after the next request has filled it. */
+  #free(file: number): void {
+    if (file !== this.#request || !this.#isRequestKept) ftruncateSync(file);
   }
 }
