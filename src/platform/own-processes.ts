@@ -20,6 +20,9 @@ export function forkOwn(entry: URL, parameters: readonly string[], options: Fork
   return fork(entry, parameters, { serialization: 'advanced', ...options, execArgv: [...preloads, ...flags] });
 }
 
+/** The flags by which the user has chosen how Node compiles WebAssembly. */
+export const wasmFlags: readonly string[] = process.execArgv.filter((flag) => /^--[\w-]*(?:wasm|liftoff)/u.test(flag));
+
 /** The thread has the path of `entry` in `process.argv[1]`, where users' modules look for the main module. */
 export function startOwnThread(entry: URL, options: WorkerOptions): Worker {
   const program = `${enableCompileCache};

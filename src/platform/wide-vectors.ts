@@ -7,7 +7,9 @@
  * `node --no-experimental-wasm-revectorize bin/orrery.mjs …` turns the pass off.
  */
 import { setFlagsFromString } from 'node:v8';
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { setWideCompiler } from '../kernel/web-assembly.ts';
+import { wasmFlags } from './own-processes.ts';
 
 const testedV8 = '13.6.';
 
@@ -18,17 +20,38 @@ const defaultFlags = '--no-experimental-wasm-revectorize --liftoff --wasm-lazy-c
 /** V8 reuses the code of a module with the same bytes, however that was compiled. */
 const emptyCustomSection = Uint8Array.of(0, 1, 0);
 
+/** Flags hold for the whole process, so threads take turns. Each inherits this lock from the one that started it. */
+const lockName = 'orrery: flags of V8';
+const lock = (getEnvironmentData(lockName) as Int32Array | undefined) ?? new Int32Array(new SharedArrayBuffer(4));
+setEnvironmentData(lockName, lock);
+
+/** A thread that is terminated while it compiles never frees the lock, so another takes it over after this time. */
+const lockWaitMsMax = 10_000;
+
+function takeLock(): void {
+  while (Atomics.exchange(lock, 0, 1) === 1) {
+    if (Atomics.wait(lock, 0, 1, lockWaitMsMax) === 'timed-out') return;
+  }
+}
+
+function freeLock(): void {
+  Atomics.store(lock, 0, 0);
+  Atomics.notify(lock, 0);
+}
+
 /** The compiled module; undefined on other engines, and where the user has chosen how WebAssembly is compiled. */
 export function compileWide(base64: string): WebAssembly.Module | undefined {
   if (process.arch !== 'x64' || !process.versions.v8.startsWith(testedV8)) return undefined;
-  if (process.execArgv.some((flag) => /^--.*(?:wasm|liftoff)/u.test(flag))) return undefined;
+  if (wasmFlags.length > 0) return undefined;
   const bytes = Buffer.concat([Buffer.from(base64, 'base64'), emptyCustomSection]);
   if (typeof WebAssembly !== 'object' || !WebAssembly.validate(bytes)) return undefined;
+  takeLock();
   setFlagsFromString(wideFlags);
   try {
     return new WebAssembly.Module(bytes);
   } finally {
     setFlagsFromString(defaultFlags);
+    freeLock();
   }
 }
 

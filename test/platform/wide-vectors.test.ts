@@ -1,5 +1,7 @@
 /** The dense kernels and those of transformers give the same bits with wide vectors as without. */
+import { once } from 'node:events';
 import { cachedDataVersionTag } from 'node:v8';
+import { Worker } from 'node:worker_threads';
 import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { denseKernels } from '../../src/ml/training/dense-kernels.ts';
@@ -74,6 +76,34 @@ test('transformers give the same logits', async ({ skip }) => {
   const compiler = vi.fn<typeof compileWide>(compileWide);
   expect(await computeLogits(compiler)).toEqual(await computeLogits(() => undefined));
   expect(compiler).toHaveReturnedWith(expect.any(WebAssembly.Module));
+});
+
+/** Waits for a second thread, and then compiles with a slow stand-in that reports how many others are in it. */
+const compilingThread = `
+  const { parentPort, workerData: { url, base64, counts } } = require('node:worker_threads');
+  const [arrived, inside] = [0, 1];
+  import(url).then(({ compileWide }) => {
+    WebAssembly.Module = function () {
+      parentPort.postMessage(Atomics.add(counts, inside, 1));
+      Atomics.wait(counts, inside, 1, 200);
+      Atomics.sub(counts, inside, 1);
+    };
+    Atomics.add(counts, arrived, 1);
+    Atomics.notify(counts, arrived);
+    Atomics.wait(counts, arrived, 1);
+    compileWide(base64);
+  });`;
+
+test('threads that compile at once take turns', async ({ skip }) => {
+  if (wide === undefined) return skip('wide vectors need Node 24 on x86-64');
+  const url = new URL('../../src/platform/wide-vectors.ts', import.meta.url).href;
+  const workerData = { url, base64: denseKernels, counts: new Int32Array(new SharedArrayBuffer(8)) };
+  const countOthersInside = async () => {
+    const thread = new Worker(compilingThread, { eval: true, workerData, execArgv: [] });
+    const [[others]] = await Promise.all([once(thread, 'message'), once(thread, 'exit')]);
+    return others;
+  };
+  expect(await Promise.all([countOthersInside(), countOthersInside()])).toEqual([0, 0]);
 });
 
 test('the flags are as before, so that cached code stays valid', () => {

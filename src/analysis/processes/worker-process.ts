@@ -2,7 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { finished } from 'node:stream';
 import { guardProcess } from '../../platform/guard.ts';
-import { forkOwn } from '../../platform/own-processes.ts';
+import { forkOwn, wasmFlags } from '../../platform/own-processes.ts';
 import { forwardLogs } from '../../platform/user-logs.ts';
 
 /** A run without a result, and why, as the end of a sentence that begins with "its process". */
@@ -69,7 +69,7 @@ function takeSpare(program: WorkerProgram): ChildProcess | undefined {
 
 function startProcess({ entry, memoryMebibytes }: WorkerProgram): ChildProcess {
   const child = forkOwn(entry, [], {
-    execArgv: [`--max-old-space-size=${memoryMebibytes}`, ...youngGenerationFlags],
+    execArgv: [`--max-old-space-size=${memoryMebibytes}`, ...youngGenerationFlags, ...wasmFlags],
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
   });
   child.on('exit', guardProcess(child.pid));
