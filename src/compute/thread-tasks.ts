@@ -1,8 +1,8 @@
 /**
  * Finds the tasks of a compute thread by name, and loads as few modules as that takes.
  *
- * Each thread evaluates its modules again, and marks them in every collection. The roles of a system have several times
- * as many as its tasks.
+ * Each thread evaluates its modules again, and its garbage collector scans them. The roles of a system have several
+ * times as many as its tasks.
  */
 import { present } from '../kernel/assert.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';

@@ -390,7 +390,7 @@ export class Recorder {
     const at = this.#clock.now;
     const record = this.#trace.open(this.#trace.kinds.observation, at, index);
     const { length: before } = record;
-    // The world's observations hold only what it has made, or what was encoded in a command.
+    // A discarded trace encodes data only to validate it, and that of the world's own observations is valid already.
     if (!this.#discards || hash !== undefined || !kind.startsWith('world-')) record.array(2).text(kind).value(data);
     if (hash !== undefined) record.feed(hash, before);
     if (kind === 'world-operation-called') this.#hasCalls = true;

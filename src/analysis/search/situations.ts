@@ -119,7 +119,7 @@ export class Situations {
       this.#meet(families.fact, mix(type, change));
     }
     if (step.observed !== 0) this.#meet(families.fact, mix(input, step.observed));
-    this.#meetOnce(families.step, hash);
+    this.#meetUnlessMet(families.step, hash);
     if (isTold) this.#meet(families.story, hashOfStory(this.#story));
     if (row >= rowsMax || (changed.length === 0 && !isStart)) return hash;
     const isRestart = step.event.type === 'restored';
@@ -135,8 +135,8 @@ export class Situations {
     return hash;
   }
 
-  /** Not for facts, because a rare one makes its run longer each time that it is met. */
-  #meetOnce(family: number, hash: number): void {
+  /** Skips a situation that this run has surely met. Facts are never skipped: each rare one extends the run. */
+  #meetUnlessMet(family: number, hash: number): void {
     if (!this.#archive.isSurelyMet(family, hash)) this.#meet(family, hash);
   }
 
@@ -211,7 +211,7 @@ export class Situations {
       for (let at = 0; at < codes.length; at += 1) {
         facts[at] = at > 0 && codes[at] === codes[at - 1] ? facts[at - 1] : this.#meet(families.fact, codes[at]!);
       }
-      this.#meetOnce(families.column, hashOfColumns([column]));
+      this.#meetUnlessMet(families.column, hashOfColumns([column]));
     }
     for (const other of role.rows) if (other !== row) this.#meetContrasts(role, row, other);
     const rarest = this.#rarestFact(role);
@@ -227,7 +227,7 @@ export class Situations {
       this.#meet(families.fact, rewrite);
       sum = (sum + rewrite) | 0;
     }
-    this.#meetOnce(families.contrast, sum);
+    this.#meetUnlessMet(families.contrast, sum);
   }
 
   /** Meets each pair of differences between two nodes. */
@@ -241,7 +241,7 @@ export class Situations {
 
     for (let a = 1; a < count; a += 1) {
       for (let b = 0; b < a; b += 1) {
-        this.#meetOnce(
+        this.#meetUnlessMet(
           families.contrast,
           (mix((forth[a]! + forth[b]!) | 0, 0) + mix((back[a]! + back[b]!) | 0, 0)) | 0,
         );

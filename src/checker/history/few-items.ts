@@ -34,6 +34,8 @@ interface History {
 export function findProjectedViolation(history: History, last: Call): JudgedPart | undefined {
   const { calls, items } = history;
   const added = calls.filter((call) => items.isAddedBy(call)).map(({ input }) => input);
+
+  // Two sample projections rule out an unfit model before any search.
   const halves = [0, 1].map((parity) => added.filter((_, index) => index % 2 === parity));
   if (!halves.every((half) => isClosedUnderProjection(history, half))) return undefined;
 

@@ -77,8 +77,8 @@ export class Blocking {
   }
 
   /**
-   * Holds back the commands of a run. The wake timer is returned instead, because its delay counts from this step. It
-   * replaces a firing that is still held.
+   * Holds back the commands of a run. The wake timer, the only one that a machine arms, is returned instead, because
+   * its delay counts from this step. It replaces a firing that is still held.
    */
   #hold(commands: readonly MachineCommand[]): StepCommand[] {
     assert(this.#commands.length === 0, 'a blocked process has run');

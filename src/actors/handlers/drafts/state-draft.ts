@@ -48,7 +48,10 @@ class RootDraft extends ObjectDraft {
     return super.set(target, key, value);
   }
 
-  /** V8 copies several times faster at a spread that has met few shapes, and no frozen object. */
+  /**
+   * Repeats the parent's spread on purpose. V8 keeps type feedback for each spread, and copies several times faster at
+   * one that has met few shapes and no frozen object.
+   */
   protected override copyFields(fields: ValueMap): Record<string, Value> {
     return fields === this.first && Object.isFrozen(fields) ? super.copyFields(fields) : { ...fields };
   }

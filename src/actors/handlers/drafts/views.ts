@@ -52,9 +52,9 @@ export function viewState(state: ValueMap, earlier: ViewedState | undefined): Vi
     const part = fields[key];
     if (typeof part !== 'object') continue;
 
-    const before = earlier?.parts[parts.length];
-    let partView = earlier?.partViews[parts.length];
-    if (part !== before) partView = part && sharedViewOf(part, before === partView ? before : undefined);
+    const partView = part === null ? null : viewOfPart(part, parts.length, earlier);
+
+    // A typed array has no shared view. The next state will find only the parts before it.
     const isTypedArray = partView === undefined;
     if (isTypedArray) return { state, view: freezeWithViews(state, fields, Object.keys(fields)), parts, partViews };
     if (partView !== part) view[key] = partView;
@@ -62,6 +62,16 @@ export function viewState(state: ValueMap, earlier: ViewedState | undefined): Vi
     partViews.push(partView);
   }
   return { state, view: Object.freeze(view), parts, partViews };
+}
+
+/** The shared view of a state's part with this index, taken from the earlier state if the part is unchanged. */
+function viewOfPart(part: Value & object, index: number, earlier: ViewedState | undefined): unknown {
+  const earlierPart = earlier?.parts[index];
+  const earlierView = earlier?.partViews[index];
+  if (part === earlierPart) return earlierView;
+
+  const wasOwnView = earlierPart === earlierView;
+  return sharedViewOf(part, wasOwnView ? earlierPart : undefined);
 }
 
 function viewOf(stored: Value): unknown {

@@ -17,7 +17,7 @@ import { without } from '../party/state.ts';
 import { storeCommonModel } from './joint.ts';
 import { answerRequest } from './requests.ts';
 import { finishCheck, hasLostDelivery } from './results.ts';
-import { runRound, storeResult, undoLastRound } from './rounds.ts';
+import { runRound, storeResult, refundInterruptedRound } from './rounds.ts';
 import { forgetLease, giveUp, provedLease, storeRun } from './runs.ts';
 import { idsOf, postpone, type Due, type State } from './state.ts';
 
@@ -35,7 +35,7 @@ function forgetOldLeases(own: Own<State>): void {
 }
 
 function cleanUpLease(step: Step, own: Own<State>, lease: DataLease): void {
-  undoLastRound(step, own, lease);
+  refundInterruptedRound(step, own, lease);
 
   // The lease's charges may have used up a budget, so the vault is surveyed again.
   if (lease.id in own.state.runs) own.set({ survey: null });

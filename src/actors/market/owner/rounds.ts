@@ -81,7 +81,7 @@ export function storeResult(step: Step, own: Own<State>, lease: Digest, run: Run
 }
 
 /** Takes back the budgets' charge for the round that the end of a lease interrupted, if nothing of it can have left. */
-export function undoLastRound(step: Step, { state }: Own<State>, lease: DataLease): void {
+export function refundInterruptedRound(step: Step, { state }: Own<State>, lease: DataLease): void {
   const { id, done, rounds, status, reason } = lease;
   const run = state.runs[id];
   if (!run?.plan || done === rounds || status === 'refused') return;

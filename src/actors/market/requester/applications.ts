@@ -152,25 +152,27 @@ function saveShardedJob(step: Step, own: Own<State>, job: Priced, sharding: Shar
   return id;
 }
 
-function awaitSave(own: Own<State>, job: Digest): void {
+function markSaving(own: Own<State>, job: Digest): void {
   updateCurrent(own, { job, entries: null });
   dropCurrentUpload(own);
 }
 
 function saveOrDecline(step: Step, own: Own<State>, prepared: Prepared, view: MarketView): void {
+  // `asked` is the digest of the application's input.
   const { name, asked } = currentOf(own.state);
   const { sharding } = prepared;
   const obstacle = findObstacle(step, own.state, prepared);
   if (obstacle !== undefined) return declineCurrent(step, own, obstacle);
 
+  // A job that is on the ledger already, but whose post was lost here, keeps the price that it has there.
   const lost = sharding === undefined ? findLostJob(own.state, prepared) : undefined;
-  if (lost !== undefined) return awaitSave(own, savePost(step, own, { ...prepared, name, asked, ...lost }));
+  if (lost !== undefined) return markSaving(own, savePost(step, own, { ...prepared, name, asked, ...lost }));
 
   const order = priceJob(own.state, prepared, view);
   if (isRefusal(order)) return declineCurrent(step, own, order);
 
   const job = { ...prepared, name, asked, number: own.state.sponsor!.drafted, order };
-  awaitSave(own, sharding === undefined ? saveWholeJob(step, own, job) : saveShardedJob(step, own, job, sharding));
+  markSaving(own, sharding === undefined ? saveWholeJob(step, own, job) : saveShardedJob(step, own, job, sharding));
 }
 
 function judgeCurrent(step: Step, own: Own<State>, prepared: Prepared): void {

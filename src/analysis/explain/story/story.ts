@@ -2,7 +2,12 @@
  * The story of a failure: its faults, and the steps that made the disputed values, in the order of time.
  *
  * It needs no knowledge of a protocol. Which faults matter is tested (needed-faults.ts); which steps matter is inferred
- * from equal values and from rarity.
+ * from equal values and from rarity. The terms of this folder:
+ *
+ * - The *facts* are the steps that the finding names. A single fact's *counterpart* is the earlier step that observed
+ *   most of the same values.
+ * - A *move* is a step in which a node creates, stores or loses a disputed value.
+ * - The *routine* counts what each node usually does, so that rare steps stand out.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Property } from '../../../kernel/properties.ts';
@@ -90,7 +95,7 @@ export function buildStory(sources: Sources): Story {
   const remarks = collectRemarks(sources, disputed, mainMoves, faults.main);
   const material = { ...sources, disputed, moves, routine, counterpart, remarks, mainFaults: faults.main };
   const stepMoments = describeSteps(material, mainMoves, messages);
-  const showsCarriers = isAbsence || stepMoments.some(({ mark, node }) => mark === '*' && carriers.has(node));
+  const showsCarriers = isAbsence || stepMoments.some(({ reason, node }) => reason === 'fact' && carriers.has(node));
 
   const moments = [
     ...sources.phases.map((end): Moment => ({ ...end, event: null, mark: ' ', reason: 'call', effects: [] })),
