@@ -185,6 +185,17 @@ test('the runs of a hunt share a process, and a study varies the command', async
   await expect.poll(() => project.leftBehind(), patiently).toEqual([]);
 });
 
+test.each([
+  { lossMax: 2, result: 'hunt=nondeterministic', advice: 'or trainer keeps between runs' },
+  { lossMax: 0, result: 'hunt=found', advice: 'orrery run small.yaml' },
+])('a hunt confirms a failure with a new process: $result', async ({ lossMax, result, advice }) => {
+  const expectations = [{ eventually: 'training finished' }, { eventually: { loss: `<= ${lossMax}` } }];
+  const project = new TrainerProject({ trainer: planted('4 stateful') }, { expect: expectations });
+  const { stdout, stderr } = await project.orrery('hunt', 'small.yaml', '--seeds', '1..2', '--jobs', '1');
+  expect(stdout).toContain(result);
+  expect(stdout + stderr).toContain(advice);
+});
+
 test.each([['memory'], ['tcp', '--pack', '5']])(
   'live nodes train in the world %s, and are replayed without it',
   async (...world) => {

@@ -83,10 +83,12 @@ function confirmed(first: LedgerEntry, full: LedgerEntry): LedgerEntry {
   // The full rerun is slower and may be lost for that reason alone; the original failure still counts.
   if (full.verdict === 'lost') return first;
   if (differing.length === 0) return full;
+  // The advice comes first, because a hunt's summary shortens the message.
   return asNondeterministic(
     full,
-    `the run ended as ${endWordsOf(first)}, but its full rerun ended as ${endWordsOf(full)} ` +
-      `(they differ in ${differing.join(', ')}): look for state that a role or property keeps between runs, with orrery run --twice`,
+    'look for state that a role, property or trainer keeps between runs: ' +
+      `the run ended as ${endWordsOf(first)}, but its full rerun ended as ${endWordsOf(full)} ` +
+      `(they differ in ${differing.join(', ')}); orrery run --twice may show where`,
   );
 }
 

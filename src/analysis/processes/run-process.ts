@@ -6,6 +6,8 @@
  */
 import { startBackends } from '../../compute/backends.ts';
 import { assert, present } from '../../kernel/assert.ts';
+import { stopIdlePrograms } from '../../platform/subprocesses/program-pool.ts';
+import { repeatablePoolOf } from '../../scenario/subprocesses/programs.ts';
 import { answerParent } from './answer-parent.ts';
 import { RunMaker } from './make-run.ts';
 import { PreparedSource } from './prepared-source.ts';
@@ -47,6 +49,8 @@ async function makeRun(order: RunOrder): Promise<FromProcess> {
   const files = await source.filesOf(resolved.scenario);
   const id = source.idOf(resolved.scenario, files);
   const registry = order.mutant === undefined ? source.registry : source.mutated(order.mutant);
+  // A trainer may remember earlier runs, so new processes confirm a failure.
+  if (order.inFull === true && repeatablePoolOf(files) === undefined) await stopIdlePrograms();
   // A mutant has a different chart, so its coverage says nothing about the role.
   const options = {
     registry,

@@ -66,7 +66,7 @@ describe('a hunt in processes', () => {
       { verdict: 'crash', trace, id },
       { verdict: 'nondeterministic' },
     ]);
-    expect(entries[2]!.findings[0]!.message).toMatch(/^the run ended as crash .* its full rerun ended as pass /u);
+    expect(entries[2]!.findings[0]!.message).toMatch(/: the run ended as crash .* its full rerun ended as pass /u);
   });
 });
 

@@ -1,7 +1,7 @@
 /**
  * A trainer written from docs/learning/trainers.md alone, which never repeats itself. Arguments: the number of weights,
  * and how worker-01 misbehaves in rounds 1, 2 and so on. Each start is noted in starts.txt. With `blind` among them,
- * its second evaluation fails.
+ * its second evaluation fails. With `stateful`, its loss counts the evaluations of its process.
  */
 import { appendFileSync, readFileSync, readSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -58,5 +58,5 @@ for (;;) {
       weights.map((weight) => weight + Math.random()),
     );
   } else if (++evaluations === 2 && misdeeds.includes('blind')) say({ id, error: 'no GPU' });
-  else say({ id, loss: weights.at(-1), accuracy: shared ? 1 : 0.5 });
+  else say({ id, loss: misdeeds.includes('stateful') ? evaluations : weights.at(-1), accuracy: shared ? 1 : 0.5 });
 }

@@ -80,7 +80,7 @@ async function confirmed({ scenario, finding, verdict, shape, run }: Find, lane:
   if (failures.length > 0) return find;
   const message =
     `a run ended as ${verdict} (${finding.message}), but its scenario file does not fail: ` +
-    'look for state that a role or property keeps between runs';
+    'look for state that a role, property or trainer keeps between runs';
   return { ...find, verdict: 'nondeterministic', finding: { ...finding, class: 'nondeterministic', message } };
 }
 
