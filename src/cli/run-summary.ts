@@ -67,7 +67,9 @@ function expectationLines({ expectations = [], verdict }: RunResult): StyledLine
       name: one.property,
       status: one.class === 'vacuous' ? 'unexercised' : 'failed',
     }));
-  const listed = [...expectations, ...implied];
+  // Several nodes may break the same property.
+  const distinct = new Map(implied.map((line) => [`${line.status} ${line.name}`, line]));
+  const listed = [...expectations, ...distinct.values()];
   for (const name of reasons.keys()) {
     if (listed.every((line) => line.name !== name)) listed.push({ kind: 'implied', name, status: 'unexercised' });
   }

@@ -12,6 +12,12 @@ import { failureTitle, type DigestFact, type DigestFailure, type DigestTable, ty
 
 const tones = { found: 'bad', clean: 'good', vacuous: 'alert', unfinished: 'alert' } as const;
 
+/** A longer line is folded, so that a list of hundreds of transitions does not push the failures out of sight. */
+const unfoldedLettersMax = 600;
+const previewLetters = 100;
+
+const isLong = (line: string): boolean => line.length > unfoldedLettersMax;
+
 /** Scenarios with failures come first. */
 export function huntPage(digests: readonly ScenarioDigest[]): string {
   const title = `Hunt in ${digests.map(({ name }) => name).join(', ')}`;
@@ -37,7 +43,7 @@ function scenarioPart(digest: ScenarioDigest, number: number): ComponentChildren
   const { name, source, verdict, headline, failures, facts, next, curve, tables } = digest;
   const lines: readonly DigestFact[] = failures.length === 0 ? [...facts, { label: 'next', parts: [next] }] : facts;
   const rows = lines.map(({ label, parts, isList }) => {
-    const content = isList === true ? parts.map((part) => html`<div>${part}</div>`) : parts.join('; ');
+    const content = isList === true || parts.some(isLong) ? parts.map(factLine) : parts.join('; ');
     return html`<tr><th>${label}</th><td class="wide">${content}</td></tr>`;
   });
   const findings = failures.map((failure, index) => failurePart(failure, `command-${number}-${index}`));
@@ -54,6 +60,11 @@ function scenarioPart(digest: ScenarioDigest, number: number): ComponentChildren
     ${findings.length === 0 ? null : html`<section><h2>Failures</h2>${findings}</section>`}
     ${curveFigure(curve)}
     ${tables.map(tablePart)}`;
+}
+
+function factLine(line: string): ComponentChildren {
+  if (!isLong(line)) return html`<div>${line}</div>`;
+  return html`<details><summary>${line.slice(0, previewLetters)}…</summary>${line}</details>`;
 }
 
 function failurePart(failure: DigestFailure, id: string): ComponentChildren {

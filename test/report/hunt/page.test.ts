@@ -1,0 +1,25 @@
+/** The summary at the top of a hunt's page. */
+import { expect, test } from 'vitest';
+import type { ScenarioDigest } from '../../../src/report/hunt/digest.ts';
+import { huntPage } from '../../../src/report/hunt/page.ts';
+
+const digest: Omit<ScenarioDigest, 'facts'> = {
+  name: 'ring',
+  source: { file: 'ring.yaml', root: {} } as ScenarioDigest['source'],
+  verdict: 'clean',
+  headline: 'no failure',
+  failures: [],
+  unmet: [],
+  next: 'hunt longer',
+  page: undefined,
+  tables: [],
+  curve: [],
+  wallSeconds: 1,
+};
+
+test.each([true, false])('a long line is folded whole, and its neighbour stays in sight (list: %s)', (isList) => {
+  const long = `taken: ${Array.from({ length: 300 }, (_, index) => `state ${index}`).join(', ')}`;
+  const page = huntPage([{ ...digest, facts: [{ label: 'never', parts: ['hit: kill', long], isList }] }]);
+  expect(page).toContain('<div>hit: kill</div><details><summary>taken: state 0');
+  expect(page).toContain(`</summary>${long}</details>`);
+});
