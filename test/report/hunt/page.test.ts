@@ -5,7 +5,7 @@ import { huntPage } from '../../../src/report/hunt/page.ts';
 
 const digest: Omit<ScenarioDigest, 'facts'> = {
   name: 'ring',
-  source: { file: 'ring.yaml', root: { kind: 'map', entries: new Map() } } as ScenarioDigest['source'],
+  source: { file: 'ring.yaml', root: { kind: 'map', entries: new Map(), at: { file: 'ring.yaml' } }, roleFiles: [] },
   verdict: 'clean',
   headline: 'no failure',
   failures: [],
