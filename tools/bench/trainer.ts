@@ -19,8 +19,10 @@ import { ProgramPool } from '../../src/platform/subprocesses/program-pool.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 
-const echo =
-  'import orrery_trainer, time; orrery_trainer.serve(None, lambda w, job: (w, dict(loss=time.process_time())), None)';
+const echo = `import numpy, orrery_trainer, time
+initialize = lambda job: dict(w=numpy.zeros(1))
+train = lambda weights, job: (weights, dict(loss=time.process_time()))
+orrery_trainer.serve(initialize, train, None)`;
 const data = {
   channels: 1,
   height: 1,
