@@ -2,7 +2,7 @@
 import { html } from 'htm/preact';
 import type { ComponentChildren } from 'preact';
 import { openWords } from '../../judge/failure-shape.ts';
-import { capitalized, grouped, truncated } from '../../kernel/plain-words.ts';
+import { abridged, capitalized, grouped } from '../../kernel/plain-words.ts';
 import { withTimerNames } from '../../kernel/timer-names.ts';
 import { maskerOfSource } from '../../scenario/programs/program-secrets.ts';
 import { behaviourScript } from '../page-behaviour.ts';
@@ -64,7 +64,7 @@ function scenarioPart(digest: ScenarioDigest, number: number): ComponentChildren
 
 function factLine(line: string): ComponentChildren {
   if (!isLong(line)) return html`<div>${line}</div>`;
-  return html`<details><summary>${truncated(line, previewLetters)}</summary>${line}</details>`;
+  return html`<details><summary>${abridged(line, previewLetters)}</summary>${line}</details>`;
 }
 
 function failurePart(failure: DigestFailure, id: string): ComponentChildren {

@@ -21,5 +21,5 @@ test.each([true, false])('a long line is folded whole, and its neighbour stays i
   const long = `taken: ${Array.from({ length: 300 }, (_, index) => `state ${index}`).join(', ')}`;
   const page = huntPage([{ ...digest, facts: [{ label: 'never', parts: ['hit: kill', long], isList }] }]);
   expect(page).toContain('<div>hit: kill</div><details><summary>taken: state 0');
-  expect(page).toContain(`</summary>${long}</details>`);
+  expect(page).toContain(`…</summary>${long}</details>`);
 });
