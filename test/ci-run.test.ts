@@ -302,10 +302,15 @@ describe('outside software', () => {
     );
   });
 
+  test('includes oasdiff, which Go builds outside of the home folder', () => {
+    const { stdout } = runWith(allWell, { ...needed, timeout: 'shift; "$@"', go: 'echo "go $* to $GOBIN"' }, '--all');
+    expect(stdout).toMatch(/^go install \S+oasdiff@v\S+ to .+\/oasdiff\napis: oasdiff was built$/mu);
+  });
+
   test('may be missing', () => {
     const failing = { 'apt-get': 'exit 100', micromamba: 'exit 1', go: 'exit 1' };
     const { status, stdout } = runWith(allWell, { ...others, ...failing, id: 'echo 0' }, '--all');
     expect(status).toBe(0);
-    expect(stdout.match(/^(?:outside|metrics|deployments|traces): .* skipped$/gmu)).toHaveLength(4);
+    expect(stdout.match(/^(?:outside|metrics|deployments|traces|apis): .* skipped$/gmu)).toHaveLength(5);
   });
 });
