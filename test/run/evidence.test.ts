@@ -90,3 +90,14 @@ test('a run and a hunt tell of an invariant that applied only before the first f
   expect(listGaps(stopping, stopping)).toEqual(['applied after a fault, in a run that reached its end: work is good']);
   expect(listGaps(stopping, sound)).toEqual([]);
 });
+
+test('a summary lists an invariant once, although two nodes broke it', async () => {
+  const roles = [{ ...register, invariants: [always('work is good', { on: { worked: () => false } })] }];
+  const words = { name: 'twice', nodes: { register: 2 }, operate: reads, expect: [{ always: 'linearizable' }] };
+  const run = await runScenario(words, { roles });
+  const findings = run.execution.summary.findings.map((finding) => ({ ...finding, node: 'another' }));
+  expect(findings).not.toEqual([]);
+
+  const summary = summarize({ ...run, execution: { ...run.execution, findings } });
+  expect(summary.match(/✗ .*/gu)).toEqual(['✗ implied: work is good']);
+});

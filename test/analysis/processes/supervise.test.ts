@@ -1,4 +1,5 @@
 /** How worker processes start, stop and are replaced. */
+import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -20,6 +21,7 @@ function writeWorker(): ProcessOptions<WorkerMessage> {
     process.on('message', ({ kind }) => {
       got.push(kind);
       if (kind === 'die') process.exit(3);
+      if (kind === 'flags') return process.send({ kind: process.execArgv.join(' ') });
       if (kind !== 'wait') process.send({ kind: got.join(' '), started: process.env.STARTED });
     });`;
   writeFileSync(path, code);
@@ -44,6 +46,20 @@ test('a worker takes a spare process unless that was ended, and sets up the succ
   await endSpare();
   expect(await ask('die')).toMatchObject({ lost: 'ended with code 3' });
   expect(await ask('run')).toEqual({ kind: 'setup run', started: 'on demand' });
+});
+
+test("a worker inherits its parent's flags for WebAssembly, and no others", () => {
+  const source = new URL('../../../src/analysis/processes/worker-process.ts', import.meta.url);
+  const parent = `const { WorkerProcess, startMsMax } = await import(process.argv[1]);
+    const program = { entry: new URL(process.argv[2]), memoryMebibytes: 64 };
+    const worker = new WorkerProcess({ program, setup: { kind: 'setup' }, signal: new AbortController().signal });
+    process.stdout.write((await worker.ask({ kind: 'flags' }, startMsMax)).kind);
+    await worker.end();`;
+  const flags = ['--no-liftoff', '--no-wasm-lazy-compilation', '--expose-gc'];
+  const args = [...flags, '--input-type=module', '-e', parent, source.href, writeWorker().program.entry.href];
+
+  const inherited = execFileSync(process.execPath, args, { encoding: 'utf8' }).split(' ');
+  expect(flags.filter((flag) => inherited.includes(flag))).toEqual(['--no-liftoff', '--no-wasm-lazy-compilation']);
 });
 
 test('the error of one task stops the others, and is thrown after their last answers', async () => {
