@@ -18,6 +18,8 @@ const unjudgedSeeds: Readonly<Record<string, number>> = {
   'scenarios/training-under-censorship.yaml': 13,
   // The registrar stops during the submission, so no second training runs.
   'scenarios/invited-hospital.yaml': 6,
+  // A drawn kill has already stopped the peer that the fault `crash` is to kill.
+  'scenarios/private-swarm.yaml': 11,
 };
 
 function seedsOf(file: string): readonly number[] {
