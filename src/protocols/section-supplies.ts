@@ -38,7 +38,12 @@ export interface ProgramDefinition {
   /** What a run folder keeps of its replies; by their size if left out. */
   readonly keeps?: KeptAnswers | undefined;
   /** Set where the program reads a site for each node of a role. In a run, `folder` has those sites. */
-  readonly sites?: { readonly role: string; readonly folder: string | undefined };
+  readonly sites?: {
+    readonly role: string;
+    readonly folder: string | undefined;
+    /** The field in which a request names its node; by default, the name of the role. */
+    readonly nodeField?: string;
+  };
   /**
    * The first request, from the files or from a section that was prepared elsewhere; undefined if only tasks know what to
    * ask. Throws `SectionRefused`.

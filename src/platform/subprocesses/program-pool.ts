@@ -13,8 +13,8 @@ import { ProgramProcess, type CallOptions } from './program-process.ts';
 
 /** The absolute paths of the files or folders that a program reads. */
 export interface ProgramSites {
-  /** A request names its node in the field with the name of this role, or else in `worker`. */
-  readonly role: string;
+  /** The field in which a request names its node. */
+  readonly nodeField: string;
   readonly byNode: ReadonlyMap<string, string>;
   /** For the request `initialize`, since a program may open its data as it starts. */
   readonly first: string | undefined;
@@ -96,7 +96,7 @@ export class ProgramPool {
 
   #siteOf({ head }: ProgramRequest): string | undefined {
     const { sites } = this.#options;
-    return head['call'] === 'initialize' ? sites?.first : sites?.byNode.get(String(head[sites.role] ?? head['worker']));
+    return head['call'] === 'initialize' ? sites?.first : sites?.byNode.get(String(head[sites.nodeField]));
   }
 
   #take(site: string | undefined): ProgramProcess {

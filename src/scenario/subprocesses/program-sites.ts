@@ -25,20 +25,20 @@ export function programSitesOf(
   { node, site }: DeployedAs,
 ): ProgramSites | undefined {
   if (sites === undefined) return undefined;
-  const { role } = sites;
+  const { role, nodeField = role } = sites;
   if (node !== undefined && site !== undefined) {
-    return { role, first: resolve(site), byNode: new Map([[node, resolve(site)]]) };
+    return { nodeField, first: resolve(site), byNode: new Map([[node, resolve(site)]]) };
   }
   if (sites.folder === undefined) return undefined;
   const root = resolve(programFolder, sites.folder);
   const paths = orRefuse('read', root, () => (isFolder(root) ? siteNamesIn(root) : [])).map((name) => join(root, name));
-  if (node !== undefined) return { role, first: paths[0], byNode: new Map() };
+  if (node !== undefined) return { nodeField, first: paths[0], byNode: new Map() };
   const lacking = nodes[role]?.find((index) => index >= paths.length);
   if (lacking !== undefined) {
     const found = `${root} has ${counted(paths.length, 'site')}, so ${makeNodeId(role, lacking)} has none`;
     throw new SectionRefused(`${found}: give it one folder for each ${role}`, ['sites', 'folder']);
   }
-  return { role, first: paths[0], byNode: new Map(paths.map((path, index) => [makeNodeId(role, index), path])) };
+  return { nodeField, first: paths[0], byNode: new Map(paths.map((path, index) => [makeNodeId(role, index), path])) };
 }
 
 /** Beyond so many bytes of a site, files count only by name and size. */

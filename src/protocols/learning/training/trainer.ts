@@ -157,7 +157,8 @@ export function trainerProgram(words: TrainerWords, role: string = 'worker'): Pr
       ...adviceOnTimeouts(words, head['tensors']),
       ...ownAdvice(head['advice']),
     ],
-    ...(hasSites(words) && formatOf(words.sites) === null && { sites: { role, folder: words.sites?.folder } }),
+    ...(hasSites(words) &&
+      formatOf(words.sites) === null && { sites: { role, folder: words.sites?.folder, nodeField: 'worker' } }),
     opening(input, prepared) {
       if (model !== 'mlp') {
         throw new SectionRefused('a trainer has its own model: leave out either model or trainer', ['model']);
