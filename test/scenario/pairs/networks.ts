@@ -1,6 +1,6 @@
 /** A small network of each system, with default time-outs, and how its result is read. */
 import type { SystemName } from '../../../tools/reference/features.ts';
-import { clinic, lease, offering } from '../../actors/market/clinic.ts';
+import { clinic, enrolment, lease } from '../../actors/market/clinic.ts';
 import { patients, tableSites } from '../../support/learning/site-project.ts';
 
 export interface Network {
@@ -158,7 +158,11 @@ export const networks: Readonly<Record<SystemName, Network>> = {
       simplex: clinic.simplex,
       ledger: clinic.ledger,
       market: clinic.market,
-      operate: [...offering(), lease({}, { observe: 'product-offered' })],
+      operate: [
+        { at: '200ms', name: 'market.enrol', input: enrolment },
+        { name: 'market.offer', input: { product: enrolment.product, price: 100, roundsMin: 1 } },
+        lease({}, { observe: 'product-offered' }),
+      ],
     },
     result: resultOf(2, 'data-round-paid', 'round'),
   },
