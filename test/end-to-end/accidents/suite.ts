@@ -125,7 +125,7 @@ class Trial {
     this.write(name, usersText);
     const isReplaced = this.#writer.replaces?.test(name) === true && isResult;
     const { output } = await this.run(`with the user's ${name}`, isReplaced ? [] : [2]);
-    const place = this.#findUsersText(output);
+    const place = this.#findUsersText(name, output);
     if (isReplaced) assert.notEqual(place, name, `the user's ${name} is replaced: ${output}`);
     if (place === name || this.#writer.movesAside === true) return;
     const kept = /[^/]+\.before/u.exec(place)?.[0];
@@ -138,13 +138,15 @@ class Trial {
     this.write(name, usersText);
     const situation = `a ${accident.kind} at change ${accident.change} with the user's ${name}`;
     await this.run(situation, exitCodesAfter[accident.kind], accident);
-    this.#findUsersText(situation);
+    this.#findUsersText(name, situation);
     await this.run(`after ${situation}`, []);
-    assert.notEqual(this.#findUsersText(`after ${situation}`), name, `it is replaced after ${situation}`);
+    assert.notEqual(this.#findUsersText(name, `after ${situation}`), name, `it is replaced after ${situation}`);
   }
 
-  #findUsersText(situation: string): string {
-    const found = [...this.files()].find(([name, text]) => !isDraft(name) && text.includes(usersText));
+  /** The file's own place comes first: a command may leave it there and also copy it, as `deploy` does with a token. */
+  #findUsersText(place: string, situation: string): string {
+    const copies = [...this.files()].filter(([name, text]) => !isDraft(name) && text.includes(usersText));
+    const found = copies.find(([name]) => name === place) ?? copies[0];
     assert.isDefined(found, `the user's file is kept: ${situation}`);
     return found[0];
   }
