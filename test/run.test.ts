@@ -24,6 +24,8 @@ beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'orrery-tests-'));
   for (const path of [...scripts, ...settings]) cpSync(join(repositoryRoot, path), join(folder, path));
   symlinkSync(join(repositoryRoot, 'node_modules'), join(folder, 'node_modules'));
+  // Other tests keep projects in node_modules/.cache, whose own settings would make the linter read them.
+  write('.gitignore', 'node_modules\ncoverage\n');
   write('package.json', '{ "type": "module" }');
   write('assets/operator/threats.yaml', 'boundaries: []');
   write('test/tiers/costs.json', '{}');
@@ -112,7 +114,6 @@ test('properties draw from the seed of the run, and --record notes what a file c
 });
 
 function commitAll(): void {
-  write('.gitignore', 'node_modules\ncoverage\n');
   const author = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
   for (const words of [
     ['init', '-q'],
