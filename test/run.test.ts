@@ -8,12 +8,14 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { repositoryRoot } from './tidy/sources.ts';
+import { ciSecondsMax } from './tiers/plan.ts';
 
 const scripts = [
   'test/run.ts',
   'test/support/seed.ts',
   'test/support/own-package.ts',
   'test/support/releases/entry-sources.ts',
+  ...['finding', 'import-graph', 'sources', 'syntax'].map((name) => `test/tidy/${name}.ts`),
   'tools/reference/threat-table.ts',
   ...globSync(['test/tiers/!(*.test).ts', 'src/platform/code-cache/*'], { cwd: repositoryRoot }),
 ];
@@ -169,7 +171,8 @@ test('--all resumes after a kill, repeats what failed, and starts anew after a c
 });
 
 test('--ci moves on to the next turn only when it is green, and takes what changed since then', () => {
-  writeNotingTests({ a: 250, b: 250, c: 250, d: 250, e: 250 });
+  const cost = ciSecondsMax / 2;
+  writeNotingTests({ a: cost, b: cost, c: cost, d: cost, e: cost });
   write('.git/fail-b', '');
   expect(runAndNote('--ci')).toMatchObject({ ran: 'bc', status: 1 });
   rmSync(join(folder, '.git/fail-b'));

@@ -15,9 +15,10 @@ import { testSeed } from './support/seed.ts';
 import { readCosts } from './tiers/costs.ts';
 import { root, testFiles } from './tiers/files.ts';
 import { openAttempts, readHistory, saveHistory } from './tiers/history.ts';
-import type { LongChoice } from './tiers/long-files.ts';
+import { readImports } from './tiers/imports.ts';
 import { planOf, type Plan } from './tiers/plan.ts';
 import { closingLines, completeResults, failureOf, hasFailures, type Results } from './tiers/results.ts';
+import type { Choice } from './tiers/rotation.ts';
 
 const given = process.argv.slice(2).flatMap((word) => (word.startsWith('--part=') ? word.split('=') : [word]));
 
@@ -34,7 +35,8 @@ const filters = given.splice(
   [...given, '-'].findIndex((word) => word.startsWith('-')),
 );
 const history = readHistory();
-const plan = planOf({ tier, part, filters }, { files: testFiles(), costs: readCosts(), history });
+const suite = { files: testFiles(), costs: readCosts(), history, importsOf: readImports };
+const plan = planOf({ tier, part, filters }, suite);
 
 // A file that is named is to run now, and an option of vitest may leave tests out.
 const resumes = tier === '--all' && !records && filters.length + given.length === 0;
@@ -91,15 +93,16 @@ async function runPlan({ checksTypes, lints, files, covered = [], choice }: Plan
   const earlierFailures = attempts?.earlier.flat().flatMap(({ failures }) => failures);
   for (const failure of new Set(earlierFailures)) say(`failed in an earlier attempt: ${failure}`);
   if (choice !== undefined && given.length === 0) saveHistory(history, choice, results);
-  if (choice?.leftOut.length) say(`${choice.leftOut.length} long files near a change were left for later runs`);
+  if (choice?.leftOut.length) say(`${choice.leftOut.length} files near a change were left for later runs`);
 }
 
-function sayChoice({ near, inTurn, leftOut }: LongChoice): void {
-  say(`Long files for ORRERY_TEST_BASE=${history.base.slice(0, 12)} ORRERY_TEST_TURN=${history.turn}`);
+function sayChoice({ near, inTurn, leftOut, unchangedProofs }: Choice): void {
+  say(`Rotating files for ORRERY_TEST_BASE=${history.base.slice(0, 12)} ORRERY_TEST_TURN=${history.turn}`);
   const groups = {
     'failed before, or near a change': near,
     'in turn': inTurn,
     'near a change, but left out for lack of time': leftOut,
+    'skipped as proofs whose imports are unchanged': unchangedProofs,
   };
   for (const [title, files] of Object.entries(groups)) {
     if (files.length > 0) say(`  ${files.length} ${title}: ${files.join(' ')}`);

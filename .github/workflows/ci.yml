@@ -23,7 +23,7 @@ jobs:
           persist-credentials: false
       - name: Own the checkout, as git requires
         run: chown -R root:root .
-      # The history says which long tests are next, and which commit was the last to pass.
+      # The history says which tests are next, and which commit was the last to pass.
       - uses: actions/cache/restore@v4
         with:
           path: ~/.cache/orrery-tests

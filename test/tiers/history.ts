@@ -10,8 +10,8 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { testSeed } from '../support/seed.ts';
 import { root } from './files.ts';
-import type { History, LongChoice } from './long-files.ts';
 import type { Results } from './results.ts';
+import type { History, Choice } from './rotation.ts';
 
 const folder = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'orrery-tests');
 const nextRunFile = join(folder, 'next-run.json');
@@ -56,11 +56,7 @@ export function readHistory(): DatedHistory {
 }
 
 /** Saves where the next run of CI begins. Only a green run moves the base and the turn on. */
-export function saveHistory(
-  before: DatedHistory,
-  { nextTurn, leftOut }: LongChoice,
-  results: readonly Results[],
-): void {
+export function saveHistory(before: DatedHistory, { nextTurn, leftOut }: Choice, results: readonly Results[]): void {
   const failed = results.filter(({ failures }) => failures.length > 0).map(({ subject }) => subject);
   const { base, turn } = failed.length > 0 ? before : { base: askGit('rev-parse', 'HEAD')[0] ?? '', turn: nextTurn };
   mkdirSync(folder, { recursive: true });

@@ -1,19 +1,25 @@
 import { expect, test } from 'vitest';
 import { readCosts } from './costs.ts';
 import { testFiles } from './files.ts';
-import { longSecondsMax, sharesOf } from './long-files.ts';
-import { planOf, type Request } from './plan.ts';
-import { isLong, isRotating, partsOf, sumSeconds } from './tiers.ts';
+import { readImports } from './imports.ts';
+import { ciSecondsMax, coverageSlowdown, planOf, type Plan, type Request } from './plan.ts';
+import { turnsOf } from './rotation.ts';
+import { isLong, isProof, isRotating, partsOf, sumSeconds } from './tiers.ts';
 
 const [files, costs] = [testFiles(), readCosts()];
-const rotates = (file: string): boolean => isRotating(file, costs);
+const rotating = files.filter((file) => isRotating(file, costs));
 
-function filesOf(request: Partial<Request>, turn = 0, changed: string[] = []): string[] {
+function makePlan(request: Partial<Request>, turn = 0, changed: string[] = []): Plan {
   const plan = planOf(
     { tier: undefined, part: undefined, filters: [], ...request },
-    { files, costs, history: { turn, changed } },
+    { files, costs, history: { turn, changed }, importsOf: () => [] },
   );
   if (typeof plan === 'string') throw new Error(plan);
+  return plan;
+}
+
+function filesOf(request: Partial<Request>): string[] {
+  const plan = makePlan(request);
   return [...plan.files, ...(plan.covered ?? [])];
 }
 
@@ -21,32 +27,33 @@ test('the record of costs names only files that exist', () => {
   expect(Object.keys(costs).filter((file) => !files.includes(file))).toEqual([]);
 });
 
-test('every long file has a recorded cost that fits into a run of CI', () => {
-  const advice = 'run npm test -- --record FILE, and split a file that costs too much';
-  expect(
-    files.filter((file) => isLong(file) && !(costs[file]! <= longSecondsMax)),
-    advice,
-  ).toEqual([]);
+test('every long file has a recorded cost', () => {
+  const unrecorded = files.filter((file) => isLong(file) && costs[file] === undefined);
+  expect(unrecorded, 'run npm test -- --record FILE').toEqual([]);
 });
 
-test.each([[[]], [['src/actors/learning/worker.ts', 'src/live/a.ts', 'package.json']]])(
-  'after changes to %j, runs of CI keep their budget, and take every file in turn',
-  (changed) => {
-    const quick = filesOf({});
-    const turns = sharesOf(files.filter(rotates), costs).map((_, turn) => filesOf({ tier: '--ci' }, turn, changed));
-    const runs = turns.map((added) => new Set([...quick, ...added]));
-    const sometimes = files.filter((file) => !runs.every((run) => run.has(file)));
-    expect(
-      sometimes.filter(
-        (file) =>
-          (!isLong(file) && !(costs[file]! > 10)) ||
-          /^test\/scenarios\.|tour\/|compatibility|journeys\/(?!three-owners|invited-swarm)|\/package\./u.test(file),
-      ),
-    ).toEqual([]);
-    expect(files.filter((file) => !runs.some((run) => run.has(file)))).toEqual([]);
-    for (const added of turns) expect(sumSeconds(added.filter(rotates), costs)).toBeLessThanOrEqual(longSecondsMax);
-  },
-);
+test.each([
+  [[], rotating.filter(isProof)],
+  [['src/actors/learning/worker.ts', 'src/live/a.ts', 'package-lock.json'], []],
+])('after changes to %j, whole runs of CI keep their budget, and take each due file in turn', (changed, skipped) => {
+  const quick = filesOf({});
+  const promises = files.filter((file) => /^test\/(?:scenarios\.|compatibility\/)/u.test(file));
+  const runs = turnsOf(rotating, costs).map((_, turn) => {
+    const { files: added, covered = [] } = makePlan({ tier: '--ci' }, turn, changed);
+    const seconds = sumSeconds([...quick, ...added], costs) + coverageSlowdown * sumSeconds(covered, costs);
+    const advice = `split the costliest file of turn ${turn}, or let more files rotate (tiers.ts)`;
+    expect(Math.round(seconds), advice).toBeLessThanOrEqual(ciSecondsMax);
+    return new Set([...quick, ...added, ...covered]);
+  });
+  expect(promises.filter((file) => !runs.every((run) => run.has(file)))).toEqual([]);
+  expect(files.filter((file) => !runs.some((run) => run.has(file)))).toEqual(skipped);
+});
+
+test('imports are followed by path and by entry point, without types and packages', () => {
+  expect(readImports('examples/simplex.ts')).toEqual(['src/checker.ts']);
+  expect(readImports('test/tiers/history.ts')).toEqual(['test/support/seed.ts', 'test/tiers/files.ts']);
+  expect(readImports('src/deleted.ts')).toEqual([]);
+});
 
 test.each([1, 3])('%i parts of --all have every file once', (count) => {
   const parts = Array.from({ length: count }, (_, index) => filesOf({ tier: '--all', part: `${index + 1}/${count}` }));

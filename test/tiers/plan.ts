@@ -1,21 +1,24 @@
 /** Turns the arguments of `npm test` into what is to be run. */
-import { chooseLongFiles, type History, type LongChoice } from './long-files.ts';
-import { isCovering, isLong, isRotating, partsOf, tierOf, type Costs } from './tiers.ts';
+import { chooseFiles, type Choice, type Suite } from './rotation.ts';
+import { isCovering, isLong, isRotating, partsOf, sumSeconds, tierOf } from './tiers.ts';
+
+/**
+ * The recorded processor seconds of all tests of `.ci/run`, those of `npm test` included. The rest of its 30 minutes
+ * on 2 cores goes to installing, the type check, packing, loading modules, and tests that wait.
+ */
+export const ciSecondsMax = 2_200;
+
+/** How many times as long a file takes while coverage is measured. */
+export const coverageSlowdown = 1.5;
 
 export interface Plan {
   readonly checksTypes?: boolean;
   readonly lints?: boolean;
   readonly files: readonly string[];
-  /** Files that run apart, with coverage, which makes them half as slow again. */
+  /** Files that run apart, with coverage. */
   readonly covered?: readonly string[];
   /** Why `--ci` has its rotating files. */
-  readonly choice?: LongChoice;
-}
-
-export interface Suite {
-  readonly files: readonly string[];
-  readonly costs: Costs;
-  readonly history: History;
+  readonly choice?: Choice;
 }
 
 export interface Request {
@@ -42,19 +45,18 @@ export function planOf({ tier, part, filters }: Request, suite: Suite): Plan | s
   return { lints: true, files: files.filter((file) => tierOf(file, costs) === 'quick') };
 }
 
-/** What `.ci/run` adds to `npm test`. */
-function planOfCi({ files, costs, history }: Suite): Plan {
+/** What `.ci/run` adds to `npm test`. The rotating files get what the others leave of the budget. */
+function planOfCi(suite: Suite): Plan {
+  const { files, costs } = suite;
+  const quick = files.filter((file) => tierOf(file, costs) === 'quick');
+  const covered = files.filter(isCovering);
   const rotating = files.filter((file) => isRotating(file, costs));
-  const always = files.filter(
-    (file) => tierOf(file, costs) !== 'quick' && !rotating.includes(file) && !isCovering(file),
-  );
-  const choice = chooseLongFiles(rotating, costs, history);
-  return {
-    checksTypes: true,
-    files: [...always, ...choice.near, ...choice.inTurn],
-    covered: files.filter(isCovering),
-    choice,
-  };
+  const others = new Set([...quick, ...covered, ...rotating]);
+  const always = files.filter((file) => !others.has(file));
+
+  const fixedSeconds = sumSeconds([...quick, ...always], costs) + coverageSlowdown * sumSeconds(covered, costs);
+  const choice = chooseFiles({ ...suite, files: rotating }, ciSecondsMax - fixedSeconds);
+  return { checksTypes: true, files: [...always, ...choice.near, ...choice.inTurn], covered, choice };
 }
 
 /** Named files run whatever they cost. A folder brings its long files only with a flag. */

@@ -27,21 +27,28 @@ const alwaysQuick = [
 /** Creating its database takes a tenth of the time of all quick files. */
 const queueTour = 'test/end-to-end/tour/queue.test.ts';
 
-/** `.ci/run` chooses a slow file that costs more as it chooses long ones. */
-const alwaysSlowSecondsMax = 10;
-
-/** Files that every `.ci/run` has, at any cost. */
+/** Files that every `.ci/run` has: the promises to users, and the main journeys from the packed package. */
 const alwaysInCi = [
-  'test/end-to-end/journeys/',
-  queueTour,
-  'test/scenarios.test.ts',
   'test/compatibility/',
-  'test/package.long.test.ts',
-  'test/end-to-end/main-job.long.test.ts',
+  'test/scenarios.test.ts',
+  'test/end-to-end/journeys/flower.',
+  'test/end-to-end/journeys/service.',
+  'test/end-to-end/journeys/simulated.',
+  'test/end-to-end/journeys/sites.',
 ];
 
-/** Costly journeys that rotate as other long files do. Each of their systems has another one that always runs. */
-const rotatingJourneys = ['test/end-to-end/journeys/three-owners', 'test/end-to-end/journeys/invited-swarm'];
+/** Long files whose turn comes as often as that of slow ones. */
+const frequentLong = ['test/end-to-end/journeys/', 'test/end-to-end/main-job.', 'test/package.'];
+
+/** Exhaustive checks. They read no file and start no process, so only the code that they import decides them. */
+const proofs = [
+  'test/checker/actors/committee.long.',
+  'test/protocols/chain/simplex/proof.',
+  'test/protocols/learning/round-commit/change-proof.long.',
+  'test/protocols/learning/round-commit/echoes.',
+  'test/protocols/learning/round-commit/proof',
+  'test/protocols/swarm/all-reduce/every-order.long.',
+];
 
 /** The tests that cover the pure folders. Those that explore thousands of states add no line, and are left out. */
 const covering = [
@@ -77,12 +84,16 @@ const isAmong = (paths: readonly string[], file: string): boolean => paths.some(
 
 export const isLong = (file: string): boolean => file.endsWith('.long.test.ts');
 
-/** Whether `.ci/run` takes a file only after a change near it, or in its turn (long-files.ts). */
+/** Whether `.ci/run` takes a file only after a change near it, or in its turn (rotation.ts). */
 export function isRotating(file: string, costs: Costs): boolean {
-  if (isAmong(rotatingJourneys, file)) return true;
-  if (tierOf(file, costs) === 'quick' || isCovering(file) || isAmong(alwaysInCi, file)) return false;
-  return isLong(file) || secondsOf(file, costs) > alwaysSlowSecondsMax;
+  return tierOf(file, costs) !== 'quick' && !isCovering(file) && !isAmong(alwaysInCi, file);
 }
+
+/** Whether a rotating file belongs to the shorter of the two cycles. */
+export const isFrequent = (file: string): boolean => !isLong(file) || isAmong(frequentLong, file);
+
+/** Whether `.ci/run` may skip a file as long as its imports are unchanged. */
+export const isProof = (file: string): boolean => isAmong(proofs, file);
 
 export const isCovering = (file: string): boolean => !isLong(file) && isAmong(covering, file) && !exploring.test(file);
 
