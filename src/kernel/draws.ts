@@ -32,10 +32,10 @@ export interface DrawKey {
 /**
  * How the key of a frame follows from its identity: version 1 hashes the identity as one text, version 2 mixes it from
  * numbers (host/destinations). Version 3 has the keys of 2, and differs in what chaos draws and in when a blocked dial
- * goes on. Version 4 has those keys too; docs/guides/hunting.md lists what it changes. A version never changes, so that
- * a seed that has found a bug goes on finding it.
+ * goes on. Later versions have those keys too; docs/guides/hunting.md lists what they change. A released version never
+ * changes, so that a seed that has found a bug goes on finding it.
  */
-export type DrawsVersion = 1 | 2 | 3 | 4;
+export type DrawsVersion = 1 | 2 | 3 | 4 | 5;
 
 /** The opaque randomness of one input: 53 bits that only the functions below and kernel/buggify may read. */
 export type Dice = number & { readonly dice?: never };

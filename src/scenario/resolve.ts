@@ -161,7 +161,7 @@ class Resolver {
     const sections = this.#sections({ ...words, ...cast.sections }, vocabulary);
     const virtualTimeMaxUs = resolveVirtualTime(words, this.#report);
     const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words) };
-    this.#addDefaults(sections, environment.network.bandwidthBitsPerSecond);
+    this.#addDefaults(sections, environment.network.bandwidthBitsPerSecond, draws);
     const warm = this.#warm(words, seed, virtualTimeMaxUs);
     const unplaced: ResolveContext = {
       nodes: cast.placeable,
@@ -267,7 +267,7 @@ class Resolver {
 
   #draws(words: Readonly<Record<string, unknown>>): DrawsVersion {
     const version = words[youngerKey('draws', this.#registry)];
-    return version === 2 || version === 3 || version === 4 ? version : 1;
+    return version === 2 || version === 3 || version === 4 || version === 5 ? version : 1;
   }
 
   #radio(words: Readonly<Record<string, unknown>>): Pick<ResolvedScenario['weather'], 'radio'> {
@@ -405,9 +405,9 @@ class Resolver {
     return keys.length === 1 ? `${fitting.key}.${keys[0]}` : fitting.key;
   }
 
-  #addDefaults(sections: Record<string, ValueMap>, bandwidthBitsPerSecond: number): void {
+  #addDefaults(sections: Record<string, ValueMap>, bandwidthBitsPerSecond: number, draws: DrawsVersion): void {
     const isDeployed = this.#options.isDeployed === true;
-    const input = { isWritten: this.#isWritten, beside: sections, bandwidthBitsPerSecond, isDeployed };
+    const input = { isWritten: this.#isWritten, beside: sections, bandwidthBitsPerSecond, isDeployed, draws };
     for (const [key, section] of Object.entries(sections)) {
       sections[key] = this.#registry.sections.get(key)!.withDefaults?.(section, input) ?? section;
     }

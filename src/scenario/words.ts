@@ -160,8 +160,8 @@ const cryptographyWord = optional(
 );
 
 const drawsWord = optional(
-  Schema.Literals([1, 2, 3, 4]).annotate({
-    description: 'The version of random draws; 1 when left out. Write 4 in new scenarios.',
+  Schema.Literals([1, 2, 3, 4, 5]).annotate({
+    description: 'The version of random draws and defaults; 1 when left out. Write 5 in new scenarios.',
   }),
 );
 

@@ -16,7 +16,7 @@ test('version 1 is the scenario without the key, also for the ids of hunts and l
   ]);
 });
 
-test.each([1, 2, 3, 4])('version %i is written, read again, and given to every node', (version) => {
+test.each([1, 2, 3, 4, 5])('version %i is written, read again, and given to every node', (version) => {
   const scenario = resolved(baseText, [`draws=${version}`]);
   const text = toYaml(scenario, registry);
   expect(text).toContain(`\ndraws: ${version}\n`);
@@ -26,7 +26,7 @@ test.each([1, 2, 3, 4])('version %i is written, read again, and given to every n
 });
 
 test('an unknown version is refused at its place', () => {
-  expect(problemsOf(`${baseText}draws: 5\n`)).toEqual([expect.stringMatching(/^base\.yaml:12:1: draws: .*1.*2.*4/u)]);
+  expect(problemsOf(`${baseText}draws: 6\n`)).toEqual([expect.stringMatching(/^base\.yaml:12:1: draws: .*1.*2.*4/u)]);
 });
 
 test("a user's section of that name goes first", () => {
