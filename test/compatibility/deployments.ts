@@ -1,4 +1,4 @@
-/** What recording and testing both know of the deployments in stored/25e50ced. */
+/** What recording and testing both know of the deployments in stored/COMMIT. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
@@ -15,7 +15,11 @@ export const nodeFolders = {
   coordinator: ['bootstrap-00', 'aggregator-00', 'client-00'].map((id) => `federation/127.0.0.1/${id}`),
   sites: ['north', 'south'],
   founders: ['validator-00', 'requester-00', 'auditor-00', 'auditor-01'].map((id) => `market/127.0.0.1/${id}`),
+  swarm: ['swarm/127.0.0.1/swarm-peer-00', 'south'],
 } as const;
+
+/** The data folders of the swarm's two sites. */
+export const swarmData = { north: `${nodeFolders.swarm[0]}/data`, south: 'south/swarm-peer-01' } as const;
 
 /** The flags of the market's commands. */
 export const inMarket = '--net market --timeout 400';

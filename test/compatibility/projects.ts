@@ -1,5 +1,5 @@
 /** Copies of users' projects in which `orrery` is a given checkout. */
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const storedFolder = join(import.meta.dirname, 'stored');
@@ -13,6 +13,16 @@ function readExports(checkout: string): object {
   return { ...JSON.parse(sources), './*': './source/*.ts' };
 }
 
+/** Copies the packages that a manifest needs. A link would put the checkout's path into the image of a program. */
+function copyDependencies(manifest: string, folder: string, checkout: string): void {
+  const { dependencies = {} } = JSON.parse(readFileSync(manifest, 'utf8'));
+  for (const name of Object.keys(dependencies)) {
+    const copy = join(folder, 'node_modules', name);
+    cpSync(join(checkout, 'node_modules', name), copy, { recursive: true });
+    copyDependencies(join(copy, 'package.json'), folder, checkout);
+  }
+}
+
 export function copyProject(project: string, folder: string, checkout: string): void {
   cpSync(project, folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{ "name": "project", "type": "module" }\n');
@@ -23,5 +33,8 @@ export function copyProject(project: string, folder: string, checkout: string): 
   symlinkSync(join(checkout, 'src'), join(installed, 'source'), 'dir');
   for (const name of ['effect', 'fast-check']) {
     symlinkSync(join(checkout, 'node_modules', name), join(folder, 'node_modules', name), 'dir');
+  }
+  for (const manifest of globSync('*/package.json', { cwd: project })) {
+    copyDependencies(join(project, manifest), folder, checkout);
   }
 }

@@ -36,6 +36,7 @@ test('a list without one of its names is a broken promise, and an addition is no
     'verbs and flags: "orrery run --resume VALUE" is gone, and users of commit 1f64f5b0 rely on it',
     'pinned traces: gone altogether, and users of commit 1f64f5b0 rely on it',
     'pinned traces: gone altogether, and users of commit 25e50ced rely on it',
+    'pinned traces: gone altogether, and users of commit e45463cb rely on it',
   ]);
 });
 

@@ -1,7 +1,7 @@
 /** Deploys networks with a release, and lets them work until they have state. */
-import { existsSync, readFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import { askSums, callTally, inMarket, nodeFolders, portCount, postLine } from './deployments.ts';
+import { askSums, callTally, inMarket, nodeFolders, portCount, postLine, swarmData } from './deployments.ts';
 import { waitUntil, type Release } from './release.ts';
 
 async function startNodes(release: Release, folders: readonly string[]): Promise<void> {
@@ -54,4 +54,37 @@ export async function recordMarket(release: Release, firstPort: number): Promise
   ];
   const [job, ada, founder, block] = await Promise.all(lines.map((line) => release.ask(`${line} --net market`)));
   return { job, ada, founder, block };
+}
+
+/**
+ * Two sites with policies finish a private training without a server, and `south` is backed up. A second training is
+ * submitted, and the owner of `south` approves it while the registrar is stopped, so that it does not begin.
+ */
+export async function recordSwarm(release: Release, firstPort: number): Promise<object> {
+  const [north, south] = nodeFolders.swarm;
+  const waitForQuestion = (training: number): Promise<void> =>
+    waitUntil(async () =>
+      (await release.run('node training approve', south).catch(String)).includes(`Training ${training} `),
+    );
+
+  await release.run(`deploy scenarios/swarm.yaml --target systemd --out swarm --port ${firstPort}`);
+  appendFileSync(`${north}/node.yaml`, 'site: ../../../sites/north\n');
+  await startNodes(release, [north]);
+  mkdirSync(south);
+  const flags = `--site ../sites/south --listen /ip4/127.0.0.1/tcp/${firstPort + portCount - 1}`;
+  await release.run(`node join ../swarm/invitations/swarm-peer-01.invitation ${flags}`, south);
+  await startNodes(release, [south]);
+  await waitForQuestion(1);
+  await release.run('node training approve 1', south);
+  await release.run('node training wait --config swarm');
+  await waitUntil(() => Object.values(swarmData).every((data) => existsSync(`${data}/models/wards`)));
+  const training = await release.ask('node training list --config swarm');
+  await release.run('backup south/node.yaml --out backup');
+
+  await release.run('node training submit scenarios/swarm.yaml --config swarm');
+  await waitForQuestion(2);
+  const roster = await release.ask('node roster --config swarm');
+  await release.stop(north);
+  await release.run('node training approve 2', south);
+  return { roster, training };
 }

@@ -2,7 +2,7 @@
  * `node test/compatibility/record.ts CHECKOUT lists|files`: records a release by running the code of its checkout.
  *
  * `lists` writes what the release offers into promised.json. `files` runs the project stored/COMMIT, and packs what the
- * release wrote into an archive there.
+ * release wrote into an archive there. A Flower project needs `flwr` in the Python that ORRERY_PYTHON names.
  */
 import { execFileSync } from 'node:child_process';
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,6 +12,7 @@ import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import type * as Cli from '../../src/cli/main.ts';
 import { freeRange } from '../support/ports.ts';
+import { python } from '../support/python.ts';
 import type * as Answers from './answers.ts';
 import { portCount, projectMark } from './deployments.ts';
 import { jsonAnswers, type Printed } from './json-answers.ts';
@@ -41,7 +42,7 @@ async function orrery(words: readonly string[]): Promise<Printed> {
     bytes: () => Promise.reject(new Error('a recorded command must print text')),
     words: (line) => void (printed.stderr += `${line}\n`),
     nowMs: () => performance.now(),
-    environment: { PATH: process.env['PATH'] },
+    environment: { PATH: process.env['PATH'], ORRERY_PYTHON: python },
     interrupted: new AbortController().signal,
   });
   return printed;

@@ -1,5 +1,5 @@
 /** What each release does in its project, stored/COMMIT, and which of the files that it writes are kept. */
-import { recordFederation, recordMachine, recordMarket } from './record-deployments.ts';
+import { recordFederation, recordMachine, recordMarket, recordSwarm } from './record-deployments.ts';
 import type { Release } from './release.ts';
 
 /** The steps of `record.ts CHECKOUT files`. */
@@ -54,5 +54,15 @@ export const recordings: Readonly<Record<string, Recording>> = {
       'ada',
       'first.safetensors',
     ],
+  },
+  e45463cb: {
+    commands: [
+      ['run scenarios/payments.yaml --no-report --out runs/payments', 'verdict=pass'],
+      ['run scenarios/calm.yaml --no-report --out runs/calm', 'verdict=pass'],
+      ['run means --seed 1 --set chaos=true --set flower.timeout=30s --no-report --out runs/find', 'verdict=fail'],
+      ['hunt means --seeds 1..4 --jobs 1', 'hunt=found'],
+    ],
+    deployments: { swarm: recordSwarm },
+    archived: ['runs/{payments,calm,find}', 'hunts', 'swarm{,.json}', 'south', 'backup'],
   },
 };

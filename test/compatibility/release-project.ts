@@ -9,6 +9,7 @@ import { Ledger } from '../../src/analysis/results/ledger.ts';
 import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
 import type { Ended } from '../end-to-end/orrery-process.ts';
 import { orreryHere } from '../support/orrery-here.ts';
+import { python } from '../support/python.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { archiveName, copyProject, storedFolder } from './projects.ts';
@@ -16,6 +17,8 @@ import { archiveName, copyProject, storedFolder } from './projects.ts';
 /** It lasts until the end of the test. */
 export class ReleaseProject {
   readonly folder = temporaryFolder();
+  /** The environment of the commands. */
+  readonly environment: Record<string, string> = { PATH: process.env['PATH']!, ORRERY_PYTHON: python };
 
   constructor(commit: string) {
     copyProject(join(storedFolder, commit), this.folder, repositoryRoot);
@@ -35,7 +38,7 @@ export class ReleaseProject {
   }
 
   orrery(line: string): Promise<Ended> {
-    return orreryHere(line.split(' '), { folder: this.folder, environment: { PATH: process.env['PATH']! } });
+    return orreryHere(line.split(' '), { folder: this.folder, environment: this.environment });
   }
 
   /** Runs a command that must succeed, and gives its output. */
@@ -43,6 +46,11 @@ export class ReleaseProject {
     const { exitCode, stdout, stderr } = await this.orrery(line);
     assert.equal(exitCode, 0, `orrery ${line}: ${stdout}${stderr}`);
     return stdout;
+  }
+
+  /** Gives what a command that must succeed prints with `--json`. */
+  async ask(line: string) {
+    return JSON.parse(await this.run(`${line} --json`));
   }
 
   /** Runs the user's test files in one process, and gives what they print. */

@@ -36,9 +36,10 @@ export class Release {
     if (!this.#running.has(child)) throw new Error(`orrery ${line} has ended: ${output}`);
   }
 
-  /** Stops all that was started, as a service manager would. */
-  async stop(): Promise<void> {
-    await Promise.all([...this.#running].map((child) => (child.kill('SIGTERM'), once(child, 'exit'))));
+  /** Stops all that was started, or the commands that contain `text`, as a service manager would. */
+  async stop(text: string = ''): Promise<void> {
+    const children = [...this.#running].filter(({ spawnargs }) => spawnargs.join(' ').includes(text));
+    await Promise.all(children.map((child) => (child.kill('SIGTERM'), once(child, 'exit'))));
   }
 }
 

@@ -1,0 +1,1 @@
+CREATE TABLE payments (invoice text PRIMARY KEY, amount integer NOT NULL);
