@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { globSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished } from 'vitest';
+import { assert, onTestFinished } from 'vitest';
 import { NodeProcess } from '../end-to-end/node-process.ts';
 import { freeRange } from '../support/ports.ts';
 import { SocksServer } from '../support/tunnels/socks-server.ts';
@@ -41,7 +41,7 @@ export class DeployedProject extends ReleaseProject {
     const node = new NodeProcess(this.folder, `${folder}/node`, ['--log', 'json', '--log-level', 'info', ...flags]);
     onTestFinished(async () => void (await node.signal('SIGKILL')));
     const { message } = await node.says((line) => /^life \d+ begins/u.test(line.message));
-    expect(message, `${folder} has run before`).not.toMatch(/^life 0 /u);
+    assert.notMatch(message, /^life 0 /u, `${folder} has run before`);
     return node;
   }
 
