@@ -146,9 +146,7 @@ export function addHunt(program: Command, surroundings: Surroundings, end: (exit
       'repeat runs that are already in the ledger, and compare their traces; guided: ignore the corpus',
     )
     .addOption(
-      new Option('--run-seconds <s>', 'wall time after which a run counts as hung')
-        .argParser(parseRunSeconds)
-        .default(120),
+      new Option('--run-seconds <s>', 'wall time after which a run is aborted').argParser(parseRunSeconds).default(120),
     )
     .option('--out <dir>', 'folder for report.html and the results (default: none; guided: hunts/NAME)')
     .addOption(

@@ -28,7 +28,7 @@ export interface HuntSession {
 
 /** How a hunt has ended. */
 export interface HuntReport {
-  readonly result: 'clean' | 'found' | 'vacuous' | 'nondeterministic' | 'interrupted';
+  readonly result: 'clean' | 'found' | 'vacuous' | 'nondeterministic' | 'aborted' | 'interrupted';
   readonly digests: readonly ScenarioDigest[];
   readonly lines: () => readonly string[];
   readonly json: () => unknown;

@@ -50,7 +50,7 @@ export function addHuntWorker(program: Command, surroundings: Surroundings, end:
     )
     .option('--ledger <file>', 'where results are kept until the queue has them', 'hunts/ledger.sqlite')
     .addOption(
-      new Option('--run-seconds <s>', 'wall time after which a run counts as hung')
+      new Option('--run-seconds <s>', 'wall time after which a run is aborted')
         .argParser(parseAbove0('seconds', runSecondsMax, false))
         .default(120),
     )

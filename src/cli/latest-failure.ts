@@ -19,7 +19,7 @@ function latestRunFailed(): boolean {
   const path = join(followLink(latestPath('.')), runFiles.verdict);
   if (!existsSync(path)) return false;
   const parsed = parseVerdictFile(readFileSync(path, 'utf8'));
-  return !('verdict' in parsed) || !['pass', 'interrupted'].includes(parsed.verdict.verdict);
+  return !('verdict' in parsed) || !['pass', 'aborted', 'interrupted'].includes(parsed.verdict.verdict);
 }
 
 /**

@@ -62,7 +62,12 @@ function oneLine(text: string): string {
 }
 
 /** These errors are known by their names, because importing them would load more modules for --help. */
-const refusalNames: ReadonlySet<string> = new Set(['FolderRefused', 'LedgerRefused', 'GuidedHuntRefused']);
+const refusalNames: ReadonlySet<string> = new Set([
+  'FolderRefused',
+  'LedgerRefused',
+  'GuidedHuntRefused',
+  'RunAborted',
+]);
 
 /** Reports an error to the user and returns its exit code. */
 export function exitCodeOf(error: unknown, argv: readonly string[], terminal: Terminal): number {
@@ -77,8 +82,9 @@ export function exitCodeOf(error: unknown, argv: readonly string[], terminal: Te
   const reason = isRefusal ? error.message : diskErrorWords(error);
   if (reason === undefined) return internalError(error, terminal);
   terminal.words(`orrery: ${reason}`);
-  endUsage(argv, `orrery: ${reason}`, terminal);
-  return exitCodes.invalid;
+  const outcome = error.name === 'RunAborted' ? 'aborted' : 'invalid';
+  endUsage(argv, `orrery: ${reason}`, terminal, outcome);
+  return exitCodes[outcome];
 }
 
 function internalError(error: Error, terminal: Terminal): number {

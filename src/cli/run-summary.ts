@@ -136,7 +136,7 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
   if (stopReason !== undefined) lines.push(stopReason);
   lines.push(...(result.jobLines ?? []));
   lines.push(...artifactLines, ...(result.statisticsLines ?? []), ...reportLines, ...accelerationLines(verdict));
-  if (!findings.some((finding) => finding.class === 'nondeterministic' || finding.class === 'interrupted')) {
+  if (!findings.some((finding) => ['nondeterministic', 'aborted', 'interrupted'].includes(finding.class))) {
     if (twice === true) {
       lines.push('The two runs agreed: a fresh process gave the same trace, observations and results.');
     }

@@ -26,6 +26,10 @@ export function writeStyled({ screen, words }: Terminal, lines: readonly StyledL
 export function verdictStyle(verdict: VerdictClass): Style {
   return [
     'bold',
-    verdict === 'pass' ? 'green' : ['vacuous', 'bounded', 'interrupted'].includes(verdict) ? 'yellow' : 'red',
+    verdict === 'pass'
+      ? 'green'
+      : ['vacuous', 'bounded', 'aborted', 'interrupted'].includes(verdict)
+        ? 'yellow'
+        : 'red',
   ];
 }

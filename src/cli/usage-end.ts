@@ -45,49 +45,47 @@ const invalidWhyLine = 'why=invalid scenario=- property=- ancestors=0 shown=0 wa
 export const invalidHuntLine = 'hunt=invalid scenario=- runs=0 known=0 failed=0 distinct=0 virtual=0.000000 wall=0.000';
 const invalidWorkerLine = 'worker=invalid batches=0 runs=0 undelivered=0 wall=0.000';
 
+const invalidLines: ReadonlyMap<string, string> = new Map([
+  ['check', invalidCheckLine],
+  ['shrink', invalidShrinkLine],
+  ['why', invalidWhyLine],
+  ['hunt', invalidHuntLine],
+]);
+
 /** Removes user names and passwords from addresses, because nothing that is printed may contain a password. */
 export function withoutPasswords(text: string): string {
   return text.replaceAll(/:\/\/\S*@/gu, '://…@').replaceAll(/password=[^&\s]*/gu, 'password=…');
 }
 
-/** Prints the verdict of a command that could not be parsed; `message` is the reason. */
-export function endUsage(argv: readonly string[], message: string, terminal: Terminal): void {
+/** Prints the verdict of a command that could not be parsed or was aborted; `message` is the reason. */
+export function endUsage(
+  argv: readonly string[],
+  message: string,
+  terminal: Terminal,
+  outcome: 'invalid' | 'aborted' = 'invalid',
+): void {
   const [verb] = argv;
   if (verb === undefined || verb.startsWith('-') || otherVerbs.has(verb)) return;
   if (verb === 'verify' || Object.hasOwn(systemVerbs, verb)) {
     if (argv.includes('--json')) terminal.result(printableJson({ error: 'invalid', message }));
     return;
   }
-  if (verb === 'check') {
-    terminal.result(
-      argv.includes('--json') ? printableJson({ check: 'invalid', messages: [message] }) : invalidCheckLine,
-    );
-    return;
-  }
-  if (verb === 'shrink') {
-    terminal.result(
-      argv.includes('--json') ? printableJson({ shrink: 'invalid', messages: [message] }) : invalidShrinkLine,
-    );
-    return;
-  }
-  if (verb === 'why') {
-    terminal.result(argv.includes('--json') ? printableJson({ why: 'invalid', messages: [message] }) : invalidWhyLine);
-    return;
-  }
-  if (verb === 'hunt') {
-    terminal.result(
-      argv.includes('--json') ? printableJson({ hunt: 'invalid', messages: [message] }) : invalidHuntLine,
-    );
-    return;
+  const line = invalidLines.get(verb);
+  if (line !== undefined) {
+    const json = printableJson({ [verb]: outcome, messages: [message] });
+    return terminal.result(argv.includes('--json') ? json : line.replace('=invalid', `=${outcome}`));
   }
   if (verb === 'hunt-worker') return terminal.result(invalidWorkerLine);
-  const verdict = invalidVerdict({
-    scenario: '-',
-    seed: seedIn(argv),
-    world: 'sim',
-    replay: withoutPasswords(['npx', 'orrery', ...argv].map(shellWord).join(' ')),
-    messages: [message],
-  });
+  const verdict = invalidVerdict(
+    {
+      scenario: '-',
+      seed: seedIn(argv),
+      world: 'sim',
+      replay: withoutPasswords(['npx', 'orrery', ...argv].map(shellWord).join(' ')),
+      messages: [message],
+    },
+    outcome,
+  );
   terminal.result(argv.includes('--json') ? printableJson(verdict) : verdictLine(verdict));
 }
 

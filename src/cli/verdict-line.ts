@@ -30,12 +30,15 @@ export interface InvalidRun {
   readonly messages: readonly string[];
 }
 
-/** The verdict `invalid`: there was no run, and nothing was written. */
-export function invalidVerdict({ scenario, seed, world, replay, messages }: InvalidRun): VerdictFile {
+/** The verdict where there was no run, and nothing was written. */
+export function invalidVerdict(
+  { scenario, seed, world, replay, messages }: InvalidRun,
+  verdict: 'invalid' | 'aborted' = 'invalid',
+): VerdictFile {
   return {
     format: 1,
     orrery: version(),
-    verdict: 'invalid',
+    verdict,
     scenario,
     seed,
     world,
@@ -51,7 +54,7 @@ export function invalidVerdict({ scenario, seed, world, replay, messages }: Inva
     faultHits: {},
     sometimes: {},
     rejected: {},
-    findings: messages.map((message) => ({ class: 'invalid', property: '', at: 0, node: '', event: 0, message })),
+    findings: messages.map((message) => ({ class: verdict, property: '', at: 0, node: '', event: 0, message })),
     replay,
   };
 }

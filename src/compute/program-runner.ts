@@ -1,3 +1,4 @@
+import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 /**
  * Runs the tasks that call a user's program, beside the runner of all other tasks.
  *
@@ -5,7 +6,7 @@
  * input that comes again, from a node that restarted or in a replay, gets the same answer; a fault is an answer too.
  * The task's own arithmetic around the call is done on this thread.
  */
-import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
+import { createAbort, findAbort, RunAborted, type Abort } from '../kernel/aborts.ts';
 import { present } from '../kernel/assert.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/blobs.ts';
 import { toHex } from '../kernel/bytes.ts';
@@ -45,6 +46,7 @@ export class ProgramRunner {
   readonly #closing = new AbortController();
   readonly #named: string[] = [];
   #faults = 0;
+  #trouble: Abort | undefined;
   #backendsStarted: Promise<void> | undefined;
 
   /** Live nodes keep no `answers`: their journals have the results. */
@@ -71,6 +73,20 @@ export class ProgramRunner {
       ...this.#named.map((reason) => `A task failed: ${reason}`),
       ...(more > 0 ? [`${counted(more, 'more task')} failed.`] : []),
     ];
+  }
+
+  /** The first call that failed through no fault of the program. */
+  get trouble(): Abort | undefined {
+    return this.#trouble;
+  }
+
+  /** Throws `RunAborted` after such a call, and ends the others. Outside a hunt, it costs a trainer only its round. */
+  throwIfAborted(): void {
+    if (this.#trouble === undefined) return;
+    const { isHunt = false, definition } = this.#program!;
+    if (!isHunt && definition.isRepeatable !== true) return;
+    this.#closing.abort();
+    throw new RunAborted(this.#trouble);
   }
 
   /** Ends the calls that are under way. Idle processes stay for the next run. */
@@ -103,7 +119,7 @@ export class ProgramRunner {
         done
           .then(() => this.#awaitQueued())
           .catch((error: unknown) => {
-            if (!(error instanceof FolderRefused)) throw error;
+            if (!(error instanceof FolderRefused) || findAbort(error) !== undefined) throw error;
             throw new ThreadFailure('unavailable', error.message);
           }),
     };
@@ -144,7 +160,7 @@ export class ProgramRunner {
 
   async #answer(key: string, request: () => ProgramRequest): Promise<ProgramAnswer> {
     const known = this.#answers?.get(key);
-    if (known !== undefined) return known;
+    if (known !== undefined && !('abort' in known)) return known;
     const [{ definition, pool, stored }, { signal }] = [this.#program!, this.#closing];
     let answer = stored?.get(key);
     if (answer === undefined) {
@@ -158,6 +174,11 @@ export class ProgramRunner {
       const slow = slowWarning && setTimeout(() => warnOnce(slowWarning.words), slowWarning.afterMs);
       const log = (text: string): void => this.#answers?.log?.(text);
       answer = await pool.call(request, { timeoutMs, signal, log }).finally(() => clearTimeout(slow));
+      if ('fault' in answer && answer.abort !== undefined) {
+        const who = pool.python === undefined ? `the ${definition.key}` : 'Python';
+        this.#trouble ??= createAbort(answer.abort, `${who} ${answer.fault}`);
+      }
+      this.throwIfAborted();
       if (!signal.aborted) stored?.requireSame(key, answer);
     }
     if (!signal.aborted) this.#answers?.set(key, answer);

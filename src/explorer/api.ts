@@ -66,6 +66,7 @@ const verdicts = [
   'vacuous',
   'nondeterministic',
   'bounded',
+  'aborted',
   'interrupted',
 ] as const;
 const Verdict = Schema.Literals(verdicts);

@@ -137,6 +137,8 @@ export class Hunts {
       eachEntry((_, entry) => hunt.tallier.add(entry));
       storeHuntFailure(this.#root, { plan: hunt.plan, tallies: [hunt.tallier.tally()] });
       storeRecentHunt(this.#root, summaryOf(hunt));
+      const [aborted] = hunt.tallier.tally().aborted ?? [];
+      if (aborted !== undefined) throw new Error(`Seed ${aborted.firstSeed} was aborted: ${aborted.message}`);
       this.#current = undefined;
     } finally {
       ledger.close();

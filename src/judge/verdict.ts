@@ -18,17 +18,19 @@ export const exitCodes = Object.freeze({
   vacuous: 23,
   nondeterministic: 24,
   bounded: 25,
+  aborted: 26,
   interrupted: 130,
 } as const);
 
 export type VerdictClass = keyof typeof exitCodes;
 
 /**
- * Strongest class first. `invalid` comes early because the results of an invalid run do not count; `bounded`
+ * Strongest class first. `aborted` and `invalid` come early because their results do not count; `bounded`
  * (a search that reached its limits) comes last because it found nothing.
  */
 export const precedence: readonly VerdictClass[] = Object.freeze([
   'interrupted',
+  'aborted',
   'invalid',
   'crash',
   'nondeterministic',

@@ -6,6 +6,7 @@
  * (compute/program-runner) runs the task again from its beginning when the answer has come. A task is pure, so it makes
  * the same calls in the same order.
  */
+import type { AbortCode } from './aborts.ts';
 import type { ValueMap } from './codec.ts';
 import { TaskRefused } from './tasks.ts';
 
@@ -22,7 +23,10 @@ export interface ProgramReply {
 }
 
 /** A reply, or what the program did instead, as the end of a sentence about it: "ended with code 1". */
-export type ProgramAnswer = ProgramReply | { readonly fault: string };
+export type ProgramAnswer = ProgramReply | ProgramFault;
+
+/** `abort` is set where the fault says nothing about the program, such as after a full disk. */
+export type ProgramFault = { readonly fault: string; readonly abort?: AbortCode };
 
 /** What a run folder keeps of the replies that have a body. */
 export type KeptAnswers = 'whole' | 'checksums';

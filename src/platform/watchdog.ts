@@ -1,11 +1,12 @@
+import { Script } from 'node:vm';
+import { takeSubject } from '../host/tripwires.ts';
 /**
  * A watchdog for steps that never end: `while (true)` in a role would block the event loop forever.
  *
  * The loop runs synchronously, so only another thread can stop it; node:vm has one. A slice of the loop lasts
  * about 20 ms, so a slice that reaches this limit is stuck in one step.
  */
-import { Script } from 'node:vm';
-import { takeSubject } from '../host/tripwires.ts';
+import { createAbort, RunAborted } from '../kernel/aborts.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 
 /** The time after which a slice of the loop counts as stuck. */
@@ -23,6 +24,26 @@ interface StuckStep {
 
 export const stuckStep: StuckStep = { explain: undefined, secondsMax: 0 };
 
+/** The watchdog runs no `finally`, so this still names the task that it has stopped. */
+let largeTask: string | undefined;
+
+/** Computes a task that a single run would give to a thread. If the watchdog stops it, it was slow and not stuck. */
+export function computeLargeTask<T>(name: string, compute: () => T): T {
+  largeTask = name;
+  try {
+    return compute();
+  } finally {
+    largeTask = undefined;
+  }
+}
+
+const stuckWords = 'a step did not end within';
+
+/** Whether the watchdog has ended a run. Real time decides that, so another attempt may end otherwise. */
+export function wasStuck({ findings }: { readonly findings: readonly { readonly message: string }[] }): boolean {
+  return findings[0]?.message.startsWith(stuckWords) === true;
+}
+
 /** Runs `run` to its end, or throws an `InvariantViolation` that names the step in which it was stuck. */
 export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
   const outerSecondsMax = stuckStep.secondsMax;
@@ -32,11 +53,16 @@ export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
     return call.runInThisContext({ timeout: secondsMax * 1_000 }) as T;
   } catch (error) {
     if ((error as { code?: unknown }).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+    if (largeTask !== undefined) {
+      const abort = createAbort('slowTask', `the task ${largeTask} took more than ${secondsMax} s of real time`);
+      largeTask = undefined;
+      throw new RunAborted(abort);
+    }
     const { node, role, event } = takeSubject() ?? { node: '', role: '', event: '' };
     const who = node === '' ? 'the loop itself' : `${node} (role ${role}) on the event ${event}`;
     const { explain } = stuckStep;
     stuckStep.explain = undefined;
-    const words = `a step did not end within ${secondsMax} s: ${who}${explain?.() ?? ''}`;
+    const words = `${stuckWords} ${secondsMax} s: ${who}${explain?.() ?? ''}`;
     throw new InvariantViolation(words, { node, role, event, limit: 'time' });
   } finally {
     stuckStep.secondsMax = outerSecondsMax;

@@ -32,6 +32,7 @@ const verdictMeanings: Readonly<Record<VerdictClass, string>> = {
   vacuous: 'Nothing was broken, but something that the run should have shown never happened.',
   nondeterministic: 'Two executions of the same run differed.',
   bounded: 'The search ended at its bound.',
+  aborted: 'The real machine could not complete the run, which says nothing about the scenario.',
   interrupted: 'The run was cut short, so its results are incomplete.',
 };
 

@@ -21,7 +21,7 @@ import type { FinishedRun } from './judged-run.ts';
 import { withoutFinal, type Outcome } from './outcome.ts';
 import type { RunOptions, RunResult } from './result.ts';
 import { findingOfSecondRun } from './second-run.ts';
-import { reportOf, verdictFileOf, type Naming } from './verdict-of.ts';
+import { isCutShort, reportOf, verdictFileOf, type Naming } from './verdict-of.ts';
 
 const bestModelNote = `${runFiles.bestModel} has the model of the best round, and ${runFiles.model} that of the last.`;
 
@@ -82,7 +82,7 @@ export async function concludeRun(
       if (finding !== undefined) {
         verdict = verdictFileOf(scenario, execution, naming, [finding]);
         // The first run is complete however the second ended, so its folder is unchanged if nothing was compared.
-        if (finding.class !== 'interrupted') {
+        if (!isCutShort(finding)) {
           replaceVerdict(settled.path, verdict);
           await reportWhatCanBe(options, settled.path, registry);
         }

@@ -1,10 +1,3 @@
-/**
- * Executes a scenario in the simulator: scenario × seed → trace → findings.
- *
- * The only place that awaits between slices of the loop (for signals, progress, and results of
- * compute threads), and the only place that catches an `InvariantViolation`. It imports nothing of
- * Node: clock, yielding, hashing, threads and folder are ports, so it runs in a browser too.
- */
 import { sha256Pure } from '../crypto/digest.ts';
 import { ed25519Pure } from '../crypto/ed25519.ts';
 import type { SignatureScheme } from '../crypto/identity.ts';
@@ -18,6 +11,14 @@ import type { TaskRunner } from '../host/task-runner.ts';
 import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
 import { withRunClock } from '../host/tripwires.ts';
 import { calledWords, concludedWords, type Finding } from '../judge/verdict.ts';
+/**
+ * Executes a scenario in the simulator: scenario × seed → trace → findings.
+ *
+ * The only place that awaits between slices of the loop (for signals, progress, and results of
+ * compute threads), and the only place that catches an `InvariantViolation`. It imports nothing of
+ * Node: clock, yielding, hashing, threads and folder are ports, so it runs in a browser too.
+ */
+import { createAbort, findAbort, quotesFailedAllocation, type Abort } from '../kernel/aborts.ts';
 import { InvariantViolation, present } from '../kernel/assert.ts';
 import { BlobStore, diskBytesFor, largestBlobBytesIn, type Sha256 } from '../kernel/blobs.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../kernel/ids.ts';
@@ -62,6 +63,8 @@ export interface ExecutePorts extends Omit<Supplies, 'sha256' | 'publicKeyOf'> {
   readonly primitives?: Primitives;
   /** Creates the task runner that stores its results in `blobs`. */
   readonly runnerFor: (blobs: BlobStore) => TaskRunner;
+  /** Trouble of the real machine that has failed a task. A run that does not pass in spite of it is aborted. */
+  readonly taskTrouble?: () => Abort | undefined;
   /** Seconds of a monotonic clock. */
   readonly wallSeconds: () => number;
   /** How long the loop runs before it yields to the event loop; 0.02 by default. */
@@ -96,6 +99,8 @@ export interface Execution extends FinishedRun {
   readonly blobBytesPeak: number;
   /** The peak length of the event queue, sampled after each batch of events. */
   readonly pendingPeak: number;
+  /** Why the verdict is `aborted`. */
+  readonly abort?: Abort;
 }
 
 /** Runs a resolved scenario. Throws `SectionRefused` before anything has happened, and nothing after. */
@@ -200,6 +205,7 @@ class RunningScenario {
   readonly #began: number;
   readonly #findings: Finding[] = [];
   readonly #signer: SignerPort;
+  #abort: Abort | undefined;
   #pendingPeak = 0;
   #sliceEvents = 0;
   /** Set while the run is in a warm start that it will save. */
@@ -280,8 +286,17 @@ class RunningScenario {
       data: this.#prepared.data,
       ...(recreation === undefined ? {} : { recreation }),
     };
+    const abort = this.#abort ?? this.#findTroubleBehind([...execution.findings, ...execution.summary.findings]);
+    if (abort !== undefined && !this.#ports.signal.aborted) return asAborted(execution, abort);
     if (this.#judged.waitObservations.length === 0) return execution;
     return (await import('./unexplored.ts')).excuseDelays(execution, this.#judged.waitObservations);
+  }
+
+  /** Properties and programs that restart turn their errors into findings, and so does a task that fails. */
+  #findTroubleBehind(findings: readonly Finding[]): Abort | undefined {
+    if (findings.length === 0) return undefined;
+    const starved = findings.find(({ message }) => quotesFailedAllocation(message));
+    return starved === undefined ? this.#ports.taskTrouble?.() : createAbort('memory', starved.message);
   }
 
   /** Advances until the world is done; every way to end early becomes a finding. */
@@ -361,8 +376,10 @@ class RunningScenario {
     return { complete: false, because: 'it was interrupted' };
   }
 
-  /** Every error thrown during a run is a programming error: in a role, a task, or Orrery. */
+  /** An error during a run is trouble of the real machine, or a programming error in a role, a task, or Orrery. */
   #crashed(error: unknown): { complete: boolean; because: string } {
+    this.#abort = findAbort(error);
+    if (this.#abort !== undefined && this.#ports.signal.aborted) return this.#interrupted();
     const known = error instanceof InvariantViolation;
     const node = known ? String(error.context['node'] ?? '') : '';
     const unavailable = error instanceof Error && (error as { kind?: unknown }).kind === 'unavailable';
@@ -396,6 +413,13 @@ class RunningScenario {
     const standing = () => ({ nodesUp: this.#world.nodesUp(), activeFaults: this.#world.activeFaults() });
     this.#ports.onProgress({ virtualUs: this.#world.now, events: inputs, wallSeconds, standing, ...judged });
   }
+}
+
+/** Replaces the findings of a run, since the trouble may have caused each of them. */
+function asAborted(execution: Execution, abort: Abort): Execution {
+  const { virtualUs: at, lastEvent: event = 0, summary } = execution;
+  const finding: Finding = { class: 'aborted', property: '', at, node: '', event, message: abort.message, facts: [] };
+  return { ...execution, abort, complete: false, findings: [finding], summary: { ...summary, findings: [] } };
 }
 
 /** Waits for a promise, or for the signal if that comes first. */

@@ -58,6 +58,9 @@ export async function findingOfSecondRun(
     const isTrusted = files !== undefined && typeof programOf(files)?.pool === 'object';
     const env = { ...process.env, ...(isTrusted && { [trustVariable]: '1' }) };
     const verdict = await verdictOfProcess(arguments_, env, signal);
+    if (typeof verdict !== 'string' && verdict.verdict === 'aborted') {
+      return finding('aborted', `in the second run, ${verdict.findings[0]!.message}`);
+    }
     // A terminal's Ctrl-C may end the second process before this one has handled the signal.
     if (signal.aborted || (typeof verdict !== 'string' && verdict.partial === true)) return interrupted();
     if (typeof verdict === 'string') return finding('nondeterministic', `the second run gave no verdict: ${verdict}`);

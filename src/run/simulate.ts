@@ -56,6 +56,7 @@ export async function simulateScenario(
       signatures: ed25519Node,
       primitives: primitivesNode,
       runnerFor: program.beside(cachedRunners(pool, options.taskMemory)),
+      taskTrouble: () => program.trouble,
       wallSeconds: () => performance.now() / 1_000,
       yieldTurn: () => new Promise((done) => setImmediate(done)),
       signal: options.signal,

@@ -1,10 +1,3 @@
-/**
- * Executes scenarios in this process, one after another: no folder, no threads, nothing written.
- *
- * Studies and hunts run one such process per processor; `shrink` and `why` try out many small changes of one scenario.
- * Tasks are computed on this thread and their results cached from run to run, since such runs often train from the same
- * initial model.
- */
 import { InlineRunner } from '../compute/inline-runner.ts';
 import { ProgramRunner } from '../compute/program-runner.ts';
 import { TaskCache } from '../compute/task-cache.ts';
@@ -12,13 +5,21 @@ import type { IntentWatch } from '../host/intent.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
 import { failureShape, shapeDepth, type FailureShape } from '../judge/failure-shape.ts';
 import { inOrderOfWeight, verdictOf, type Finding, type VerdictClass } from '../judge/verdict.ts';
+/**
+ * Executes scenarios in this process, one after another: no folder, no threads, nothing written.
+ *
+ * Studies and hunts run one such process per processor; `shrink` and `why` try out many small changes of one scenario.
+ * Tasks are computed on this thread and their results cached from run to run, since such runs often train from the same
+ * initial model.
+ */
+import { RunAborted } from '../kernel/aborts.ts';
 import { blobBytesIn, type BlobStore } from '../kernel/blobs.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
 import { gunzipData } from '../platform/gunzip.ts';
 import { primitivesNode } from '../platform/primitives.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { AnswersInMemory } from '../platform/subprocesses/kept-answers.ts';
-import { watched } from '../platform/watchdog.ts';
+import { computeLargeTask, watched } from '../platform/watchdog.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { SectionCache } from '../scenario/section-cache.ts';
@@ -75,16 +76,17 @@ export class TrialRunner {
   /** By registry, of which each scenario of a hunt and each mutant has its own. */
   readonly #starts = new WeakMap<Registry, WarmStarts>();
 
-  /** Executes a scenario. Throws `SectionRefused`, and any error of Orrery's own outside of the run itself. */
-  execute(scenario: ResolvedScenario, options: TrialOptions): Promise<Execution> {
+  /** Executes a scenario. Throws `SectionRefused`, `RunAborted`, and any error of Orrery's own outside the run. */
+  async execute(scenario: ResolvedScenario, options: TrialOptions): Promise<Execution> {
     const { registry, files, watch, witness, recorder, signal, intent, quick = false, onProgress = () => {} } = options;
     const restores = quick && (watch ?? witness ?? recorder) === undefined;
     const program = new ProgramRunner(
       programOf(files),
       options.asksAgain === true ? new AnswersInMemory() : this.#answers,
     );
-    return execute(scenario, registry, {
+    const execution = await execute(scenario, registry, {
       ...this.machineFor(files, program),
+      taskTrouble: () => program.trouble,
       wallSeconds: () => performance.now() / 1_000,
       sliceSecondsMax,
       yieldTurn: () => new Promise((done) => setImmediate(done)),
@@ -99,6 +101,9 @@ export class TrialRunner {
       watched,
       pure: false,
     }).finally(() => program.cancel());
+    if (execution.abort !== undefined) throw new RunAborted(execution.abort);
+    program.throwIfAborted();
+    return execution;
   }
 
   /** What runs take from this process: data, cryptography and the computing of tasks. */
@@ -125,8 +130,11 @@ export class TrialRunner {
     const cached = this.#cache.over(inline, blobs);
     return {
       begin(task, input) {
-        const isCheap = task.small(input) && blobBytesIn(input) < cachedInputBytesMin;
-        return (isCheap ? inline : cached).begin(task, input);
+        const isSmall = task.small(input);
+        const isCheap = isSmall && blobBytesIn(input) < cachedInputBytesMin;
+        const job = (isCheap ? inline : cached).begin(task, input);
+        if (isSmall) return job;
+        return { ready: () => job.ready(), answer: () => computeLargeTask(task.name, () => job.answer()) };
       },
     };
   }

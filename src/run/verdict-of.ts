@@ -57,9 +57,12 @@ export function verdictFileOf(
     ...(recreation === undefined ? {} : { recreation }),
     ...execution.acceleration,
     ...(programsAmong(scenario.roles).length > 0 && { node: process.version }),
-    ...(findings.some((finding) => finding.class === 'interrupted') ? { partial: true as const } : {}),
+    ...(findings.some(isCutShort) ? { partial: true as const } : {}),
   };
 }
+
+/** Whether a finding says that its run has no end to judge. */
+export const isCutShort = (finding: Finding): boolean => finding.class === 'interrupted' || finding.class === 'aborted';
 
 const ancestorsMax = 7;
 

@@ -82,12 +82,12 @@ test('a find whose failure is gone counts only if it fails as a run of the searc
 test.for([
   ['die', '', 'was ended by SIGKILL'],
   ['hang', ' --run-seconds 1', 'did not end within'],
-])('a lane that is lost (%s) is a failure', async ([deed, flags, message]) => {
+])('a lane that is lost (%s) aborts the hunt', async ([deed, flags, message]) => {
   const folder = temporaryFolder();
   writeScenario(folder, { ...mischief, mischief: { deed } });
   const { exitCode, json } = await guidedHunt(folder, `mischief.yaml --runs 10${flags}`);
-  expect(exitCode).toBe(20);
-  expect(json.scenarios).toMatchObject([{ ended: 'lost', lost: [{ message: expect.stringContaining(message!) }] }]);
+  expect(exitCode).toBe(26);
+  expect(json.scenarios).toMatchObject([{ ended: 'aborted', lost: [], aborted: expect.stringContaining(message!) }]);
 });
 
 test('a failure that does not repeat is nondeterministic', async () => {

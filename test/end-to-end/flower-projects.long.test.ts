@@ -150,12 +150,13 @@ describe.each([
   });
 
   test.each([
-    ['while True: rows = rows', /still running.*client_app\.py:11.*flower\.timeout/su],
-    ['import os; os.kill(os.getpid(), 9)', /Python was ended by SIGKILL.*memory/su],
-  ])('with %s', async (statement, message) => {
+    ['while True: rows = rows', /still running.*client_app\.py:11.*flower\.timeout/su, exitCodeOfCrash],
+    ['import os; os.kill(os.getpid(), 9)', /Python was ended by SIGKILL.*memory/su, 26],
+    ['bytearray(2**60)', /MemoryError at wards.client_app\.py:11.*lacks\s+memory.*=aborted/su, 26],
+  ])('with %s', async (statement, message, exitCode) => {
     plantInClient(statement);
     const small = '--set flower.timeout=3s --set nodes.supernode=2 --set flower.config.num-server-rounds=1';
-    expect(await run(`${line} ${small}`, exitCodeOfCrash)).toMatch(message);
+    expect(await run(`${line} ${small}`, exitCode)).toMatch(message);
     await expect.poll(listRunning, patiently).toEqual([]);
   });
 
@@ -183,4 +184,12 @@ test('a hunt is clean once a failed download works, and with --again after the d
   await run(hunt, 0);
   writeFileSync(data, '2');
   await run(`${hunt} --again`, 0);
+});
+
+test('a hunt and shrinking are aborted while the disk is full, and the same hunt is clean afterwards', async () => {
+  plantInClient('import os\n    if "FULL" in os.environ: raise OSError(28, "")');
+  const hunt = 'hunt . --seeds 1..3 --jobs 1';
+  expect(await run(hunt, 26, { FULL: '1' })).toMatch(/free some space.*hunt=aborted .* runs=1 known=0 failed=0/su);
+  expect(await run('shrink pyproject.toml', 26, { FULL: '1' })).toContain('shrink=aborted');
+  expect(await run(hunt, 0)).toContain('runs=3 known=0');
 });

@@ -35,6 +35,7 @@ describe('a verdict', () => {
       vacuous: 23,
       nondeterministic: 24,
       bounded: 25,
+      aborted: 26,
       interrupted: 130,
     });
   });

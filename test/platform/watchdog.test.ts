@@ -1,6 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { guarded, installTripwires } from '../../src/host/tripwires.ts';
-import { watched } from '../../src/platform/watchdog.ts';
+import { computeLargeTask, watched } from '../../src/platform/watchdog.ts';
+
+function endless(): never {
+  for (;;);
+}
 
 describe('the watchdog', () => {
   test('gives back what the slice gave, and lets its errors through', () => {
@@ -12,11 +16,13 @@ describe('the watchdog', () => {
     ).toThrow(RangeError);
   });
 
+  test('a large task that takes too long aborts its run, and a later endless step is still stuck', () => {
+    expect(() => computeLargeTask('train', () => watched(endless, 0.05))).toThrow(/task train took more.*smaller/u);
+    expect(() => watched(endless, 0.05)).toThrow('did not end within');
+  });
+
   test('a step that never ends is named by node, role and event, and the wires are free again', () => {
     installTripwires();
-    const endless = (): never => {
-      for (;;);
-    };
     const stuck = (): unknown => guarded({ node: 'worker-03', role: 'worker', event: 'RoundOpened' }, endless);
     expect(() => watched(stuck, 0.05)).toThrow(
       /did not end within 0.05 s: worker-03 \(role worker\) on the event RoundOpened/u,

@@ -7,7 +7,7 @@ from .base import base_digest
 from .job import Job
 from .pytorch import serve_torch
 from .seeding import seed_imports
-from .serving import serve
+from .serving import enter_copy, serve
 from .torch_state import load_weights, weights_of
 from .trained_model import TrainedModel
 
@@ -15,3 +15,4 @@ __all__ = ["Job", "TrainedModel", "base_digest", "load_weights", "serve", "serve
 
 if channel.is_under_orrery:
     seed_imports()
+    enter_copy()

@@ -13,10 +13,7 @@ import flwr.client
 import flwr.server
 from flwr.common.config import flatten_dict
 
-try:
-    import tomllib
-except ImportError:  # Before Python 3.11.
-    import tomli as tomllib
+from .toml_file import load_toml
 
 FOLDER = Path(os.environ.get("ORRERY_TRAINER_FOLDER", ".")).resolve()
 RUN_ID = 1
@@ -55,7 +52,7 @@ def partition_of(worker):
 
 def read_toml(path):
     try:
-        return tomllib.loads(path.read_text("utf-8-sig")) if path.is_file() else {}
+        return load_toml(path) if path.is_file() else {}
     except ValueError as error:
         raise ValueError(f"{path.name} is not TOML: {error}") from None
 

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 
 import numpy as np
 
+from .aborts import Abort, find_trouble
 from .base import with_array_base
 from .channel import open_channel
 from .job import Job, split
@@ -17,6 +18,17 @@ from .seeding import seed_all
 
 DTYPES = {"float32": "<f4", "int32": "<i4", "uint8": "u1"}
 KINDS = ("trained", "frozen", "statistic", "variance", "counter")
+
+_copy = None
+
+
+def enter_copy():
+    """Keeps the writes of a hunted trainer from the user's files."""
+    global _copy
+    if os.environ.get("ORRERY_PROTECT_FILES") == "trainer":
+        from .trainer_copy import TrainerCopy
+
+        _copy = TrainerCopy()
 
 
 def serve(initialize, train, evaluate, *, predict=None, normalisation=(), fixed=(), kinds=None, base=None, operations=None):
@@ -92,14 +104,25 @@ def answer_requests(server):
     while (request := channel.receive(memory.take)) is not None:
         head, body = request
         try:
-            reply, parts = server.answer(head, _arrays(head, body))
-        except Exception as error:
-            traceback.print_exc()
-            reply, parts = {"error": _words(error)}, []
+            reply, parts = _answer(server, head, body)
+            if _copy is not None:
+                _copy.check_real_files(is_forced=False)
+        except Abort as abort:
+            reply, parts = abort.head, []
         framed = channel.frame({"id": head["id"], **reply}, parts)
         del request, body, parts
         channel.send_framed(*framed)
         del framed
+
+
+def _answer(server, head, body):
+    try:
+        return server.answer(head, _arrays(head, body))
+    except Exception as error:
+        traceback.print_exc()
+        if code := find_trouble(error):
+            raise Abort(code, _words(error)) from None
+        return {"error": _words(error)}, []
 
 
 class _Memory:
@@ -201,6 +224,11 @@ def _is_own(path):
 
 def _words(error):
     """One line: the exception, and the last line of the user's code that it passed."""
-    frames = [frame for frame in traceback.extract_tb(error.__traceback__) if _is_own(frame.filename)]
+    frames, message = traceback.extract_tb(error.__traceback__), str(error)
+    if _copy is not None:  # A hunt must get the words that a single run gets.
+        message = message.replace(_copy.top, "")
+        for frame in frames:
+            frame.filename = _copy.move(frame.filename)
+    frames = [frame for frame in frames if _is_own(frame.filename)]
     place = f" ({os.path.relpath(frames[-1].filename, _folder())}:{frames[-1].lineno})" if frames else ""
-    return f"{type(error).__name__}: {' '.join(str(error).split())[:10_000]}{place}"
+    return f"{type(error).__name__}: {' '.join(message.split())[:10_000]}{place}"

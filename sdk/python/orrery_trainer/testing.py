@@ -20,7 +20,7 @@ class HuntFailed(AssertionError):
 
 
 class HuntNotRun(RuntimeError):
-    """Orrery is missing, or has refused the project or an argument."""
+    """Orrery is missing, has refused the project or an argument, or has aborted a run."""
 
 
 def hunt(project=".", *, runs=200, seed=1, nodes=None, config=None, settings=None, out=None):
@@ -45,6 +45,8 @@ def hunt(project=".", *, runs=200, seed=1, nodes=None, config=None, settings=Non
 
     code, output, errors = _run([*command, "hunt", str(project), *flags, "--json", "--quiet"])
     result = _parse_result(output)
+    if result.get("hunt") == "aborted" and "scenarios" in result:
+        raise HuntNotRun(result["scenarios"][0]["aborted"])
     if "scenarios" not in result:
         raise HuntNotRun(errors.strip() or f"orrery ended with code {code}")
     if code == 0:

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 /**
  * Executes the runs of a hunt in processes of this machine: work in, ledger entries out.
  *
@@ -5,8 +6,8 @@
  * Calls on behalf of one process never overlap, but the sink may be called for several processes concurrently. A run
  * yields only a fingerprint; a failing run is repeated in full before the sink receives it.
  */
-import { isDeepStrictEqual } from 'node:util';
-import { lostFigures } from '../processes/lost.ts';
+import { wasStuck } from '../../platform/watchdog.ts';
+import { abortedFigures, abortShape, lostFigures } from '../processes/lost.ts';
 import { makeRuns, type LostRun, type MadeRun, type OrderedRun } from '../processes/worker-pool.ts';
 import { asNondeterministic, endWordsOf, type LedgerEntry } from '../results/entry.ts';
 import type { HuntSettings } from './conduct.ts';
@@ -55,14 +56,22 @@ export async function makeWork(
   const entryOf = (scenario: number, seed: number, outcome: MadeRun | LostRun): LedgerEntry => ({
     ...huntKey(plan, scenario, seed),
     attempts: 1,
-    ...('lost' in outcome ? { id: noId, ...lostFigures(outcome) } : { id: outcome.id ?? noId, ...outcome.figures }),
+    ...('lost' in outcome ? { id: noId, ...figuresOfLost(outcome) } : { id: outcome.id ?? noId, ...outcome.figures }),
   });
   // Full reruns are separate orders, so that each gets the whole time limit of a run.
   const inFull: OrderedRun[] = [];
-  const take = oneByOne(source, ({ scenario, seed }): OrderedRun => ({
+  /** By scenario, the run that has written to a file of the user's. The rest of a queue's batch must not run. */
+  const harmful = new Map<number, LedgerEntry>();
+  const skips = async ({ scenario, seed }: OneSeed): Promise<boolean> => {
+    const entry = harmful.get(scenario);
+    if (entry !== undefined) await sink.ended({ ...entry, seed });
+    return entry !== undefined;
+  };
+  const take = oneByOne(source, skips, ({ scenario, seed }): OrderedRun => ({
     order: { kind: 'seed', source: scenario, seed },
     ended: async (outcome) => {
       const entry = entryOf(scenario, seed, outcome);
+      if (entry.shape === abortShape('userFile')) harmful.set(scenario, entry);
       if (entry.trace === null || !isFailedRun(entry)) return sink.ended(entry);
       inFull.push({
         order: { kind: 'seed', source: scenario, seed, inFull: true },
@@ -74,14 +83,21 @@ export async function makeWork(
   await makeRuns(() => inFull.shift() ?? take(), { jobs, setup, timeMsMax, memoryMebibytes, signal });
 }
 
+function figuresOfLost(run: LostRun): MadeRun['figures'] {
+  return run.abort === undefined ? lostFigures(run) : abortedFigures(run.abort, run.wallSeconds);
+}
+
 /** Fields that must match between two runs of one seed, regardless of their kind of digest. */
 const repeatedFields = ['verdict', 'events', 'virtualUs', 'shape', 'faultHits', 'sometimes'] as const;
 
 /** The entry of a failed run after its full rerun: the rerun's entry, marked nondeterministic if the two differ. */
 function confirmed(first: LedgerEntry, full: LedgerEntry): LedgerEntry {
   const differing = repeatedFields.filter((field) => !isDeepStrictEqual(first[field], full[field]));
+  if (full.shape === abortShape('userFile')) return full;
   // The full rerun is slower and may be lost for that reason alone; the original failure still counts.
   if (full.verdict === 'lost') return first;
+  // An endless step is stuck both times. Otherwise the machine was slow once.
+  if (wasStuck(first) !== wasStuck(full)) return wasStuck(first) ? full : first;
   if (differing.length === 0) return full;
   // The advice comes first, because a hunt's summary shortens the message.
   return asNondeterministic(
@@ -97,7 +113,11 @@ type OneSeed = { readonly scenario: number; readonly seed: number };
 /**
  * Seeds of a source one by one. Several processes may ask at a time; the source is asked for one piece after another.
  */
-function oneByOne(source: WorkSource, ordered: (one: OneSeed) => OrderedRun): () => Promise<OrderedRun | undefined> {
+function oneByOne(
+  source: WorkSource,
+  skips: (one: OneSeed) => Promise<boolean>,
+  ordered: (one: OneSeed) => OrderedRun,
+): () => Promise<OrderedRun | undefined> {
   let work: HuntWork | undefined = { scenario: 0, seeds: [] };
   let place = 0;
   let last: Promise<unknown> = Promise.resolve();
@@ -108,7 +128,8 @@ function oneByOne(source: WorkSource, ordered: (one: OneSeed) => OrderedRun): ()
     }
     if (work === undefined) return undefined;
     place += 1;
-    return ordered({ scenario: work.scenario, seed: work.seeds[place - 1]! });
+    const one = { scenario: work.scenario, seed: work.seeds[place - 1]! };
+    return (await skips(one)) ? next() : ordered(one);
   };
   return () => {
     const answer = last.then(next);

@@ -61,6 +61,8 @@ export interface Planned {
   readonly scenario: HuntScenario;
   /** What this process has loaded of it, and how it resolves with the first seed. */
   readonly subject: SearchSubject & { readonly scenario: ResolvedScenario };
+  /** The values that name the finds and corpora of a project, in place of the subject's. */
+  readonly keyedRoot?: SourceNode;
   readonly notes: readonly string[];
 }
 type Refused = { readonly kind: 'refused'; readonly problems: readonly Problem[] };
@@ -99,14 +101,15 @@ export async function planScenario(
   request: Omit<HuntRequest, 'files'>,
   text?: string,
 ): Promise<Planned | Refused> {
-  const { systems, dataFolder, seeds, refuseModule, variables } = request;
+  const { systems, dataFolder, seeds, refuseModule, variables, isForeign = false } = request;
   const changes = [plainChange('seed', seeds[0]!, { file })];
   const read = text === undefined ? await readScenarioText(file) : { kind: 'read' as const, text };
   if (read.kind === 'refused') return read;
   const written = openScenario(read.text, file, request.overrides);
   if (written.kind === 'refused') return written;
   const kind = findProjectSystem(written.root, systems)?.projectKind;
-  const assumed = kind === undefined ? [] : assumeForProject(written.root, kind, request);
+  const assume = (share: number): string[] => (kind ? assumeForProject(written.root, kind, request, share) : []);
+  const assumed = assume(callShare);
   const loaded = await loadScenario({
     file,
     text: read.text,
@@ -128,9 +131,9 @@ export async function planScenario(
     const message = 'a re-created live run has no other seeds, so it cannot be hunted';
     return { kind: 'refused', problems: [{ ...place(['recording']), message }] };
   }
-  const foreign = request.isForeign === true ? await foreignCommand(loaded, { file, systems }) : undefined;
+  const foreign = isForeign ? await foreignCommand(loaded, { file, systems }) : undefined;
   if (foreign !== undefined) return { kind: 'refused', problems: [{ ...place([]), message: foreign }] };
-  const data = await readDataFiles(scenario, registry, place, dataFolder, { isForeign: request.isForeign === true });
+  const data = await readDataFiles(scenario, registry, place, dataFolder, { isHunt: true, isForeign });
   if (data.kind === 'refused') return data;
   // Nor do those processes read what a project states.
   const stated = { name: scenario.name, nodes: loaded.words['nodes']! };
@@ -138,6 +141,8 @@ export async function planScenario(
   const opened = openScenario(wholeText, file, overrides);
   if (opened.kind === 'refused') return opened;
   const root = withProjectDefaults(opened.root, registry);
+  const keyedOverrides = overrides.toSpliced(request.overrides.length, assumed.length, ...assume(keyedCallShare));
+  const keyed = kind && openScenario(wholeText, file, keyedOverrides);
   const digests = Object.fromEntries([...data.files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
   const roleFiles = roleFilesOf(scenario, file);
   return {
@@ -154,6 +159,7 @@ export async function planScenario(
       namesSeed: nodeAt(opened.root, ['seed']) !== undefined,
       ...(kind && { isProject: true }),
     },
+    ...(keyed?.kind === 'opened' && { keyedRoot: withProjectDefaults(keyed.root, registry) }),
     subject: { root, registry, files: data.files, scenario },
     notes: [...loaded.notes, ...data.notes, ...describeDefaultChaos(opened.root, root)],
   };
@@ -166,14 +172,24 @@ function describeDefaultChaos(written: SourceNode, completed: SourceNode): strin
   return [`Faults end after ${until.value} of virtual time. To reach later rounds, add --set chaos.until=20m or more.`];
 }
 
+/** The share of a run's time that one call of a project may take. */
+const callShare = 3 / 4;
+/** The share that the keys of stored finds and corpora contain. */
+const keyedCallShare = 1 / 4;
+
 /**
  * What a hunt sets for a project whose scenario does not: faults, and a time limit that names an endless loop before its
  * run counts as hung. They are overrides, so each printed command has them.
  */
-function assumeForProject(root: SourceNode, { section }: ProjectKind, { runSeconds }: Partial<HuntRequest>): string[] {
+function assumeForProject(
+  root: SourceNode,
+  { section }: ProjectKind,
+  { runSeconds }: Partial<HuntRequest>,
+  share: number,
+): string[] {
   const assumed = nodeAt(root, ['chaos']) === undefined ? ['chaos=true'] : [];
   if (runSeconds === undefined || nodeAt(root, [section, 'timeout']) !== undefined) return assumed;
-  return [...assumed, `${section}.timeout=${Math.ceil(runSeconds / 4)}s`];
+  return [...assumed, `${section}.timeout=${Math.ceil(runSeconds * share)}s`];
 }
 
 /** The text of a valid scenario with further keys. */

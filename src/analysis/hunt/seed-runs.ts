@@ -1,3 +1,5 @@
+import { programFileName } from '../../kernel/programs.ts';
+import { wasStuck } from '../../platform/watchdog.ts';
 /**
  * Runs the seeds of a hunt: looks up known runs in the ledger, executes and records the rest, and repeats some runs
  * to check that they are deterministic.
@@ -5,7 +7,7 @@
  * A run is written to the ledger as soon as it ends, so a stopped hunt resumes where it left off. The outcome does not
  * depend on the order of execution or the number of processes.
  */
-import { programFileName } from '../../kernel/programs.ts';
+import { abortShape, isAborted } from '../processes/lost.ts';
 import type { LedgerEntry } from '../results/entry.ts';
 import type { Ledger } from '../results/ledger.ts';
 import { HuntControl, type HuntSettings } from './conduct.ts';
@@ -63,6 +65,8 @@ export async function runSeeds(plan: HuntPlan, options: HuntOptions): Promise<Co
 const seedsInTurn = 64;
 /** A busy machine may lose a run of a sound project, so its hunt ends only at this many. */
 const lostRunsMax = 3;
+/** These aborts may concern only one seed. Any other ends the hunt of its scenario. */
+const passingAborts: ReadonlySet<string | null> = new Set((['slowRun', 'heap', 'killed'] as const).map(abortShape));
 
 class SeedRuns {
   readonly #plan: HuntPlan;
@@ -75,7 +79,7 @@ class SeedRuns {
   /** Runs lost in this hunt. They are reported as lost even if an earlier attempt has a result. */
   readonly #lost = new Map<string, LedgerEntry>();
   readonly #failed = new Map<LedgerEntry['verdict'], number>();
-  /** The digests of the projects that get no further runs. */
+  /** The digests of the scenarios that get no further runs. */
   readonly #broken = new Set<string>();
   #known = 0;
   #repeated = 0;
@@ -158,11 +162,11 @@ class SeedRuns {
     return stop !== undefined;
   }
 
-  /** Earlier results are reused; lost runs are retried, as are crashes of a project, such as a failed download. */
+  /** Results are reused, but for lost and stuck runs, and for crashes of a project, such as a failed download. */
   #isKnown(scenario: number, seed: number): boolean {
     if (this.#options.again) return false;
     const entry = this.#options.ledger.find(huntKey(this.#plan, scenario, seed));
-    if (entry === undefined || entry.verdict === 'lost') return false;
+    if (entry === undefined || entry.verdict === 'lost' || wasStuck(entry)) return false;
     if (entry.verdict === 'crash' && this.#plan.scenarios[scenario]!.isProject) return false;
     this.#known += 1;
     this.#count(entry);
@@ -205,9 +209,11 @@ class SeedRuns {
 
   #count(entry: LedgerEntry): void {
     if (!isFailedRun(entry)) return;
-    if (this.#showsBrokenProject(entry)) this.#broken.add(entry.scenario);
+    const endsScenario = isAborted(entry) && !passingAborts.has(entry.shape);
+    if (endsScenario || this.#showsBrokenProject(entry)) this.#broken.add(entry.scenario);
     this.#control.noteFailure({ isFatal: this.#broken.size === this.#plan.scenarios.length });
-    this.#failed.set(entry.verdict, (this.#failed.get(entry.verdict) ?? 0) + 1);
+    const verdict = isAborted(entry) ? 'aborted' : entry.verdict;
+    this.#failed.set(verdict, (this.#failed.get(verdict) ?? 0) + 1);
   }
 
   /** A project that hangs or kills its process would do so for most seeds, and each would take long. */

@@ -1,10 +1,11 @@
+import { compareText } from '../../kernel/ids.ts';
 /**
  * Aggregates the runs of one scenario: verdict classes, failures by shape, and what was never exercised.
  *
  * A single run of a hunt need not satisfy every `sometimes`, trigger every fault or fire every antecedent, but all runs
  * together must. Entries may be added in any order; one example is kept per failure.
  */
-import { compareText } from '../../kernel/ids.ts';
+import { isAborted } from '../processes/lost.ts';
 import type { LedgerEntry } from '../results/entry.ts';
 import { findUnjudged, noEvidence, sumEvidence, type Evidence } from '../results/evidence.ts';
 import { estimateOfCount, type Estimate } from '../study/statistics.ts';
@@ -43,6 +44,8 @@ export interface HuntTally {
   readonly copies: number;
   /** The most frequent first. */
   readonly failures: readonly DistinctFailure[];
+  /** The aborted runs by their cause, which are no failures. Missing if there are none. */
+  readonly aborted?: readonly DistinctFailure[];
   /** By name. */
   readonly sometimes: readonly SometimesRate[];
   readonly kinds: readonly KindUse[];
@@ -110,7 +113,8 @@ export class HuntTallier {
     this.#kinds = kinds;
   }
 
-  add(entry: LedgerEntry): void {
+  add(stored: LedgerEntry): void {
+    const entry: LedgerEntry = isAborted(stored) ? { ...stored, verdict: 'aborted' } : stored;
     this.#runs += 1;
     this.#virtualUs += entry.virtualUs;
     this.#events += entry.events;
@@ -156,7 +160,8 @@ export class HuntTallier {
   tally(): HuntTally {
     const whole = this.#whole;
     const names = this.#held.names;
-    const failures = [...this.#failures.values()];
+    const failures = [...this.#failures.values()].filter(({ verdict }) => verdict !== 'aborted');
+    const aborted = [...this.#failures.values()].filter(({ verdict }) => verdict === 'aborted');
     const kinds = [...new Set([...this.#kinds, ...this.#kindsThere.names])].sort(compareText);
     const never = new Set([
       ...names.filter((name) => this.#held.of(name) === 0),
@@ -169,6 +174,7 @@ export class HuntTallier {
       verdicts: this.#verdicts,
       failed: failures.reduce((sum, { runs }) => sum + runs, 0),
       failures: failures.sort((a, b) => b.runs - a.runs || a.firstSeed - b.firstSeed || compareText(a.shape, b.shape)),
+      ...(aborted.length > 0 && { aborted: aborted.sort((a, b) => a.firstSeed - b.firstSeed) }),
       sometimes: names.map((name) => ({ name, rate: estimateOfCount(this.#held.of(name), whole) })),
       kinds: kinds.map((kind) => ({ kind, runsWith: this.#kindsThere.of(kind), runsHit: this.#kindsHit.of(kind) })),
       never: [...never],

@@ -1,11 +1,13 @@
+import { findAbort } from '../../kernel/aborts.ts';
+import { installNodeTripwires } from '../../platform/tripwires.ts';
+import { logToParent } from '../../platform/user-logs.ts';
 /**
  * The child's side of a worker process: it answers each message of its parent, until the parent disconnects.
  *
  * A terminal sends SIGINT and SIGHUP to the whole process group, and `timeout` does the same with SIGTERM. This process
  * ignores them: the parent decides how to react, and would count a worker that exits by itself as a lost run.
  */
-import { installNodeTripwires } from '../../platform/tripwires.ts';
-import { logToParent } from '../../platform/user-logs.ts';
+import type { AbortedAnswer } from './worker-process.ts';
 
 /** Prepares this process for users' code. `answer` gives undefined for a message that needs none. */
 export function answerParent<Question>(answer: (message: Question) => Promise<object | undefined>): void {
@@ -14,7 +16,13 @@ export function answerParent<Question>(answer: (message: Question) => Promise<ob
 
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
   process.on('disconnect', () => process.exit(0));
-  process.on('message', (message: Question) => void answer(message).then(reply).catch(exitWith));
+  process.on('message', (message: Question) => void answer(message).catch(answerAborted).then(reply).catch(exitWith));
+}
+
+function answerAborted(error: unknown): AbortedAnswer {
+  const abort = findAbort(error);
+  if (abort === undefined) throw error;
+  return { abort };
 }
 
 function reply(message: object | undefined): void {

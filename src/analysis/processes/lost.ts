@@ -1,4 +1,5 @@
 /** The figures of runs without a result: refused before they began, or lost with their process. */
+import type { Abort, AbortCode } from '../../kernel/aborts.ts';
 import { truncated } from '../../kernel/plain-words.ts';
 import type { RunFigures } from './process-messages.ts';
 import type { LostRun } from './worker-pool.ts';
@@ -22,9 +23,23 @@ export function refusedFigures(message: string, wallSeconds: number): RunFigures
   return { ...nothing, verdict: 'invalid', wallSeconds, findings, shape: `invalid ${message}` };
 }
 
-/** A run whose process died, hung or ran out of memory: an ordinary failure, whose shape says how the process ended. */
+/** A run whose process died, hung or ran out of memory. Its shape says how the process ended. */
 export function lostFigures({ lost, wallSeconds }: LostRun): RunFigures {
   const message = `its process ${lost}`;
   const shape = `lost ${truncated(message.replaceAll(/\d+(?:\.\d+)?/gu, '…'), 160)}`;
   return { ...nothing, verdict: 'lost', wallSeconds, findings: [{ class: 'crash', property: '', message }], shape };
+}
+
+/** The shape of an aborted run. */
+export const abortShape = (code: AbortCode): string => `aborted ${code}`;
+
+/** An aborted run of a hunt. It is stored as `lost`, which no ledger and no queue reuses. */
+export function abortedFigures({ code, message }: Abort, wallSeconds: number): RunFigures {
+  const findings = [{ class: 'aborted', property: '', message }] as const;
+  return { ...nothing, verdict: 'lost', wallSeconds, findings, shape: abortShape(code) };
+}
+
+/** Whether a run of a hunt was aborted. */
+export function isAborted({ findings }: Pick<RunFigures, 'findings'>): boolean {
+  return findings[0]?.class === 'aborted';
 }

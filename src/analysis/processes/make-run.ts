@@ -35,7 +35,7 @@ export class RunMaker {
   readonly #trials = new TrialRunner();
   readonly #intent = new IntentWatch();
 
-  /** Executes a run. Throws only for bugs of Orrery outside of the run itself. */
+  /** Executes a run. Throws `RunAborted`, and for bugs of Orrery outside of the run itself. */
   async make(scenario: ResolvedScenario, options: MakeRunOptions): Promise<RunFigures> {
     const { registry, files, measures, watchIntent = false, quick = false } = options;
     const watches = measures.map((chosen) => startWatch(chosen, registry, scenario));

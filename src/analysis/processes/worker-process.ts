@@ -1,6 +1,7 @@
-/** The parent's side of a worker process: it asks one question at a time, and says why no answer came. */
 import type { ChildProcess } from 'node:child_process';
 import { finished } from 'node:stream';
+/** The parent's side of a worker process: it asks one question at a time, and says why no answer came. */
+import { createAbort, findTroubleInOutput, type Abort, type AbortCode } from '../../kernel/aborts.ts';
 import { guardProcess } from '../../platform/guard.ts';
 import { forkOwn, wasmFlags } from '../../platform/own-processes.ts';
 import { forwardLogs } from '../../platform/user-logs.ts';
@@ -9,6 +10,13 @@ import { forwardLogs } from '../../platform/user-logs.ts';
 export interface LostRun {
   readonly lost: string;
   readonly wallSeconds: number;
+  /** Set where the loss says nothing about the scenario. */
+  readonly abort?: Abort;
+}
+
+/** What a process answers to any question once a run was aborted. */
+export interface AbortedAnswer {
+  readonly abort: Abort;
 }
 
 /** A message to or from a worker process. */
@@ -129,8 +137,10 @@ export class WorkerProcess<Question extends WorkerMessage, Answer extends Worker
     const from = performance.now();
     let clean = (): void => {};
     const outcome = await new Promise<Answer | LostRun | 'aborted'>((settle) => {
-      const lose = (lost: string): void => settle({ lost, wallSeconds: (performance.now() - from) / 1_000 });
-      const hung = setTimeout(() => lose(`did not end within ${timeMsMax / 1_000} s`), timeMsMax);
+      const wallSeconds = (): number => (performance.now() - from) / 1_000;
+      const lose = (lost: string, code?: AbortCode): void =>
+        settle({ lost, wallSeconds: wallSeconds(), ...(code && { abort: createAbort(code, `its process ${lost}`) }) });
+      const hung = setTimeout(() => lose(`did not end within ${timeMsMax / 1_000} s`, 'slowRun'), timeMsMax);
       let stopping: NodeJS.Timeout | undefined;
       const aborted = (): void => {
         if (stop === undefined) return settle('aborted');
@@ -138,10 +148,13 @@ export class WorkerProcess<Question extends WorkerMessage, Answer extends Worker
         this.#killAtMs ??= performance.now() + stopMsMax;
         stopping = setTimeout(() => settle('aborted'), Math.max(0, this.#killAtMs - performance.now()));
       };
-      const answered = (answer: Answer): void => settle(answer);
+      const answered = (answer: Answer | AbortedAnswer): void => {
+        if ('kind' in answer) return settle(answer);
+        settle({ lost: `aborted the run: ${answer.abort.message}`, wallSeconds: wallSeconds(), abort: answer.abort });
+      };
       const exited = (code: number | null, by: NodeJS.Signals | null): void => {
         // Its last output may not have been read yet.
-        finished(child.stderr!, () => lose(this.#deathWords(code, by)));
+        finished(child.stderr!, () => lose(this.#deathWords(code, by), this.#troubleBehindDeath(by)));
       };
       const failed = (error: Error): void => lose(`could not be reached: ${error.message}`);
       child.once('message', answered).once('exit', exited).once('error', failed);
@@ -171,6 +184,11 @@ export class WorkerProcess<Question extends WorkerMessage, Answer extends Worker
       .stderr!.setEncoding('utf8')
       .on('data', (text: string) => (this.#words = (this.#words + text).slice(-wordsMax)));
     return child;
+  }
+
+  #troubleBehindDeath(by: NodeJS.Signals | null): AbortCode | undefined {
+    if (by === 'SIGKILL') return 'killed';
+    return this.#words.includes('heap out of memory') ? 'heap' : findTroubleInOutput(this.#words);
   }
 
   #deathWords(code: number | null, by: NodeJS.Signals | null): string {

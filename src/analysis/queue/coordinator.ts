@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 /**
  * The coordinator: puts the work of a hunt into a queue and collects the workers' results.
  *
@@ -5,10 +6,10 @@
  * batches in flight, so that a stopped hunt leaves few behind. The results do not depend on which worker executed a run
  * or how often the run was started.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { createAbort } from '../../kernel/aborts.ts';
 import { noId } from '../hunt/make-work.ts';
 import type { HuntPlan, RunSink, WorkSource } from '../hunt/work.ts';
-import { lostFigures } from '../processes/lost.ts';
+import { abortedFigures, lostFigures } from '../processes/lost.ts';
 import type { LedgerEntry } from '../results/entry.ts';
 import type { BatchQueue, BatchState } from './batch-queue.ts';
 import { batchId, batchesOf, type Batch, type QueuedWork } from './batch.ts';
@@ -234,8 +235,12 @@ export class Coordinator {
     } = batch;
     const lost =
       state === 'failed' ? 'died with every worker that had its batch' : 'had a batch that no worker could read';
+    const figures =
+      state === 'failed'
+        ? abortedFigures(createAbort('killed', `its process ${lost}`), 0)
+        : lostFigures({ lost, wallSeconds: 0 });
     for (const seed of batch.seeds.filter((one) => missing.has(one))) {
-      await this.fold({ code, scenario, seed, attempts: 1, id: noId, ...lostFigures({ lost, wallSeconds: 0 }) });
+      await this.fold({ code, scenario, seed, attempts: 1, id: noId, ...figures });
     }
   }
 

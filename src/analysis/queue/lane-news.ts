@@ -71,6 +71,7 @@ const QueuedNews = Schema.Union([
     processorSeconds: Schema.Finite,
   }),
   Schema.Struct({ kind: Schema.Literal('refused'), message: Schema.String }),
+  Schema.Struct({ kind: Schema.Literal('aborted'), message: Schema.String }),
   Schema.Struct({ kind: Schema.Literal('lost'), lost: Schema.String }),
 ]);
 export type QueuedNews = typeof QueuedNews.Type;

@@ -1,3 +1,4 @@
+import type { DatabaseSync, StatementSync } from 'node:sqlite';
 /**
  * The ledger: which runs were executed, how they ended, and their results.
  *
@@ -5,7 +6,7 @@
  * key must have the same trace; otherwise it is marked nondeterministic. Several processes may share a ledger. It runs
  * nothing itself and stores no run folders.
  */
-import type { DatabaseSync, StatementSync } from 'node:sqlite';
+import { wasStuck } from '../../platform/watchdog.ts';
 import { asNondeterministic, endWordsOf, entryOfRow, rowOfEntry, type LedgerEntry, type RunKey } from './entry.ts';
 import { LedgerRefused, openDatabase } from './sqlite.ts';
 
@@ -107,6 +108,7 @@ function mergedWith(earlier: LedgerEntry, entry: LedgerEntry): LedgerEntry {
   if (earlier.verdict === 'nondeterministic' || (entry.verdict === 'lost' && earlier.verdict !== 'lost')) {
     return { ...earlier, attempts };
   }
+  if (wasStuck(earlier) || wasStuck(entry)) return { ...entry, attempts };
   const difference = differenceOf(earlier, entry);
   if (difference !== undefined) return asNondeterministic({ ...earlier, attempts }, difference);
   return { ...entry, attempts, measures: { ...earlier.measures, ...entry.measures } };

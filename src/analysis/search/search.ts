@@ -1,13 +1,14 @@
+import { ProgramRunner } from '../../compute/program-runner.ts';
+import type { Fault } from '../../faults/faults.ts';
+import { wordsOfThrown } from '../../host/thrown-words.ts';
+import type { Finding } from '../../judge/verdict.ts';
 /**
  * A guided search: mixes whole runs with branches from rare situations. strategies.ts divides the work among them.
  *
  * A run that stops in the middle is judged by safety alone, and one that reaches the scenario's end by liveness too. A
  * failure counts once it has been repeated from a cold start. Work is measured in events, so no choice reads a clock.
  */
-import { ProgramRunner } from '../../compute/program-runner.ts';
-import type { Fault } from '../../faults/faults.ts';
-import { wordsOfThrown } from '../../host/thrown-words.ts';
-import type { Finding } from '../../judge/verdict.ts';
+import { findAbort, RunAborted } from '../../kernel/aborts.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import { AnswersInMemory } from '../../platform/subprocesses/kept-answers.ts';
 import { watched } from '../../platform/watchdog.ts';
@@ -153,6 +154,7 @@ export class GuidedSearch {
       const awaited = this.#slice(isOver);
       await (awaited ?? new Promise((done) => setImmediate(done)));
     } while (!isOver() && this.#options.signal?.aborted !== true);
+    if (this.#finds.length === 0) this.#program.throwIfAborted();
     return this.#finds.shift();
   }
 
@@ -181,6 +183,8 @@ export class GuidedSearch {
   }
 
   async #crashed(error: unknown): Promise<void> {
+    const abort = findAbort(error);
+    if (abort !== undefined) throw new RunAborted(abort);
     const { point } = this.#brancher;
     if (point === undefined) throw error;
     // Restoring programs takes all their inputs again, which may exceed a limit that the run itself stays within.

@@ -96,7 +96,7 @@ async function openFile(
   if (scenario.world !== 'sim') {
     return refused(`orrery: only runs of the simulator can be shrunk, and this one ran in ${scenario.world}`);
   }
-  const data = await readDataFiles(scenario, registry, place, dataFolder);
+  const data = await readDataFiles(scenario, registry, place, dataFolder, { isHunt: true });
   if (data.kind === 'refused') return refused(...data.problems.map(problemText));
   const refusal = refusalOfVariants(data.files);
   if (refusal !== undefined) return refused(`orrery: ${refusal}`);

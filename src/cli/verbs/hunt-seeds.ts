@@ -100,7 +100,8 @@ async function writeResults(
   const result = resultOf(results);
   const areProjects = results.plan.scenarios.every(({ isProject }) => isProject);
   const showsAll = digests.every(({ failures }) => failures.length <= shownFailuresMax);
-  const isBrief = (result === 'clean' || (areProjects && showsAll)) && flags.coverage === undefined;
+  const isBrief =
+    (result === 'clean' || result === 'aborted' || (areProjects && showsAll)) && flags.coverage === undefined;
   const lines = (): string[] => [...(isBrief ? digestLines(digests) : huntLines(results)), huntLastLine(results)];
   return { result, digests, lines, json: () => huntJson(results) };
 }

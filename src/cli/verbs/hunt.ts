@@ -3,7 +3,8 @@
  *
  * Standard output has the findings and, as its last line, the counts; with `--json` one line of JSON instead. Exit
  * codes: 0 when there was no failure; 20 when there was one; 24 when a run did not repeat; 23 when there was no failure,
- * but something required never happened; 2 when the command is not valid; 130 when it was interrupted.
+ * but something required never happened; 26 when there was no failure, but a run was aborted; 2 when the command is not
+ * valid; 130 when it was interrupted.
  */
 import { availableParallelism } from 'node:os';
 import { planHunt } from '../../analysis/hunt/plan.ts';
@@ -22,6 +23,7 @@ const exitCodeOf: Readonly<Record<HuntReport['result'], number>> = {
   found: exitCodes.fail,
   vacuous: exitCodes.vacuous,
   nondeterministic: exitCodes.nondeterministic,
+  aborted: exitCodes.aborted,
   interrupted: exitCodes.interrupted,
 };
 
@@ -76,7 +78,6 @@ async function planAndConduct(
   for (const note of planned.notes) tell(note);
   if (planned.plan.scenarios.some(({ isProject }) => isProject)) {
     tell(`A run may take ${runSeconds} s. For a slower project, use less data or raise --run-seconds.`);
-    tell('Runs use a copy of the project, but can overwrite files outside it and in linked folders.');
   }
 
   const settings = {

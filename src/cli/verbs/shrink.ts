@@ -3,8 +3,8 @@
  * file.
  *
  * Exit codes: 0 when it is 1-minimal; 25 when the time was up before that was certain; 2 when there is no
- * failing run; 24 when the recorded failure does not repeat; 130 when it was interrupted, with the smallest
- * scenario so far.
+ * failing run; 24 when the recorded failure does not repeat; 26 when a run was aborted; 130 when it was
+ * interrupted, with the smallest scenario so far.
  */
 import { basename, resolve } from 'node:path';
 import { openFailingRun, type OpenedRun } from '../../analysis/shrink/failing-run.ts';

@@ -35,7 +35,9 @@ export interface Answers {
 
 function lineOf(answer: ProgramAnswer): Uint8Array {
   const head =
-    'fault' in answer ? answer : { reply: answer.head, bytes: answer.body.length, crc32: crc32(answer.body) };
+    'fault' in answer
+      ? { fault: answer.fault }
+      : { reply: answer.head, bytes: answer.body.length, crc32: crc32(answer.body) };
   return headLine({ format: answersFormat, ...head });
 }
 

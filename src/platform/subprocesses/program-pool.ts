@@ -26,6 +26,8 @@ const idleSitesMax = 16;
 export interface PoolOptions {
   /** Whether it serves live nodes. Their requests say so, since their draws need not repeat. */
   readonly isLive?: boolean;
+  /** See `OpenOptions` of scenario/subprocesses/programs.ts. */
+  readonly isHunt?: boolean;
   readonly sites?: ProgramSites | undefined;
   readonly command: string;
   readonly folder: string;
@@ -106,6 +108,6 @@ export class ProgramPool {
       if (child.isUsable) return child;
       retire(child);
     }
-    return new ProgramProcess(this.#options.command, this.folder, site, this.python);
+    return new ProgramProcess(this.#options.command, this.folder, site, this.python, this.#options.isHunt);
   }
 }

@@ -1,22 +1,25 @@
-/**
- * One process of a user's program, and the framing of its protocol (docs/learning/trainers.md).
- *
- * The process leads a group of its own, so that its children end with it. Every way in which it fails becomes the
- * answer of the call under way, and ends the process: after a broken frame nothing that it writes can be placed.
- */
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { delimiter } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { abortCodes, findTroubleInOutput, type AbortCode } from '../../kernel/aborts.ts';
 import { limits } from '../../kernel/limits.ts';
 import {
   headLine,
   lineEnd,
   parseHead,
   type ProgramAnswer,
+  type ProgramFault,
   type ProgramReply,
   type ProgramRequest,
 } from '../../kernel/programs.ts';
+/**
+ * One process of a user's program, and the framing of its protocol (docs/learning/trainers.md).
+ *
+ * The process leads a group of its own, so that its children end with it. Every way in which it fails becomes the
+ * answer of the call under way, and ends the process: after a broken frame nothing that it writes can be placed.
+ */
+import { warnOnce } from '../../kernel/user-calls.ts';
 import { guardProcess } from '../guard.ts';
 import { programEnvironment } from './program-environment.ts';
 import { adviceOnModule, linesOf, splitAtCrash } from './program-output.ts';
@@ -35,6 +38,8 @@ const lastWordsMax = 2_048;
 const startMsMin = 60_000;
 /** How long a process may take to end by itself when its input has ended. */
 const graceMs = 2_000;
+/** How a shell or a container reports that its child got SIGKILL. */
+const killedExitCode = 137;
 
 /** Python finds the package that ships with Orrery, whether it is installed or not. */
 const pythonPackage = fileURLToPath(new URL('../../../sdk/python', import.meta.url));
@@ -60,8 +65,9 @@ export class ProgramProcess {
   readonly #files: SharedFiles = new SharedFiles();
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #ended: Promise<void>;
+  readonly #isProject: boolean;
   #hello: ProgramReply['head'] | undefined;
-  #fault: string | undefined;
+  #fault: ProgramFault | undefined;
   #waiting: ((answer: ProgramAnswer) => void) | undefined;
   #log: CallOptions['log'];
   #calls = 0;
@@ -70,7 +76,9 @@ export class ProgramProcess {
   #coming: { readonly reply: ProgramReply; filled: number } | undefined;
   #hasExited = false;
 
-  constructor(command: string, folder: string, site?: string, python?: string) {
+  constructor(command: string, folder: string, site?: string, python?: string, isHunt = false) {
+    this.#isProject = python !== undefined;
+    const protectsFiles = isHunt && process.env['ORRERY_ALLOW_WRITES'] !== '1';
     this.site = site;
     const launch = site === undefined ? { command, folder, variables: {} } : launchAt(site, command, folder);
     const modulePaths = [site === undefined ? '' : folder, process.env['PYTHONPATH'] ?? '', pythonPackage];
@@ -84,6 +92,7 @@ export class ProgramProcess {
       ...programEnvironment(process.env),
       ...launch.variables,
       ...(python && { ORRERY_PYTHON: python }),
+      ...(protectsFiles && { ORRERY_PROTECT_FILES: this.#isProject ? 'project' : 'trainer' }),
       PYTHONPATH,
       ORRERY_TRAINER_SHARED: this.#files.folder,
     };
@@ -108,7 +117,9 @@ export class ProgramProcess {
         const last = quoted(linesOf(output).at(-1) ?? '') + adviceOnModule(output.slice(-lastWordsMax));
         const how = signal === null ? `ended with code ${code}` : `was ended by ${signal}`;
         const where = crash?.place === undefined ? '' : ` at ${crash.place}`;
-        this.#fail(`${how}${where}${last === '' ? '' : `: ${last}`}`);
+        const isKilled = signal === 'SIGKILL' || code === killedExitCode;
+        const abort = isKilled ? 'killed' : findTroubleInOutput(last);
+        this.#fail(`${how}${where}${last === '' ? '' : `: ${last}`}`, abort);
         this.#files.remove();
         resolve();
       }),
@@ -127,7 +138,7 @@ export class ProgramProcess {
     if (this.#hello === undefined) {
       await this.#next({ ...options, timeoutMs: Math.max(startMsMin, options.timeoutMs) }, 'did not greet');
     }
-    if (this.#fault !== undefined) return { fault: this.#fault };
+    if (this.#fault !== undefined) return this.#fault;
     this.#calls += 1;
     this.#output = '';
     const bytes = body.reduce((sum, part) => sum + part.length, 0);
@@ -140,13 +151,22 @@ export class ProgramProcess {
     }
     stdin.uncork();
     const answer = await this.#next(options, 'gave no answer');
-    const error = 'head' in answer ? answer.head['error'] : undefined;
-    return typeof error === 'string' ? { fault: `failed: ${quoted(error)}${adviceOnModule(error)}` } : answer;
+    return 'head' in answer ? (this.#faultIn(answer.head) ?? answer) : answer;
+  }
+
+  #faultIn({ error, abort: code }: ProgramReply['head']): ProgramFault | undefined {
+    if (typeof error !== 'string') return undefined;
+    const abort = abortCodes.find((known) => known === code) ?? findTroubleInOutput(error);
+    if (abort === undefined) return { fault: `failed: ${quoted(error)}${adviceOnModule(error)}` };
+    if (!this.#isProject) return { fault: `failed: ${quoted(error)}`, abort };
+    // Its copy of the project may be incomplete now.
+    this.#fail(`stopped: ${quoted(error)}`, abort);
+    return this.#fault;
   }
 
   /** Closes the process's input, and kills it if it does not exit. */
   async stop(): Promise<void> {
-    this.#fault ??= 'was stopped';
+    this.#fault ??= { fault: 'was stopped' };
     this.#child.stdin.end();
     const timer = setInterval(() => this.#kill(), graceMs);
     await this.#ended;
@@ -156,9 +176,10 @@ export class ProgramProcess {
   #next({ timeoutMs, signal }: CallOptions, silence: string): Promise<ProgramAnswer> {
     return new Promise((resolve) => {
       const interrupt = (): void => this.#fail('was interrupted');
+      const slow = this.#isProject ? 'slowApp' : 'slowTrainer';
       // This thread may have been busy for the whole time, so the pipe is read for a moment longer.
       let timer = setTimeout(() => {
-        timer = setTimeout(() => this.#fail(`${silence} within its time limit of ${timeoutMs / 1_000} s`), 100);
+        timer = setTimeout(() => this.#fail(`${silence} within its time limit of ${timeoutMs / 1_000} s`, slow), 100);
       }, timeoutMs);
       signal?.addEventListener('abort', interrupt);
       this.#waiting = (answer) => {
@@ -215,7 +236,7 @@ export class ProgramProcess {
   }
 
   #beginReply(line: Buffer): void {
-    const { id, bytes = 0, shared, keepsRequest, ...head } = parseHead(line) ?? {};
+    const { id, bytes = 0, shared, keepsRequest, fileWarning, ...head } = parseHead(line) ?? {};
     if (id !== this.#calls || this.#waiting === undefined || !isShallow(head, 8)) {
       const wanted = 'a line of JSON with the id of the request was due; other output belongs on standard error';
       return this.#fail(`wrote "${quoted(line.toString('utf8', 0, 80))}" where ${wanted}`);
@@ -227,6 +248,7 @@ export class ProgramProcess {
     if (typeof bytes !== 'number' || !Number.isInteger(bytes) || bytes < 0) {
       return this.#fail(`answered with "bytes" that is not a whole number from 0 to ${bodyBytesMax}`);
     }
+    if (typeof fileWarning === 'string') warnOnce(quoted(fileWarning));
     if (keepsRequest === true) this.#files.keepRequest();
     const reply = { head, body: allocateReply(bytes) };
     const isInPlace = shared === 'request';
@@ -240,10 +262,10 @@ export class ProgramProcess {
     this.#log?.(text);
   }
 
-  #fail(fault: string): void {
-    this.#fault ??= fault;
+  #fail(fault: string, abort?: AbortCode): void {
+    this.#fault ??= { fault, ...(abort && { abort }) };
     this.#kill();
-    this.#waiting?.({ fault: this.#fault });
+    this.#waiting?.(this.#fault);
   }
 
   #kill(): void {

@@ -23,8 +23,11 @@ interface ProjectTexts {
 /** Flower's strategies wait for so many nodes by default. */
 const stockMinimum = 2;
 
-/** Strings of several lines, other strings, comments, bare words, and punctuation. */
-const tokenPattern = /"""[^]*?"""|'''[^]*?'''|"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|#.*|[\w+-]+|[[\]{}=,\n]/gu;
+/** A longer dotted key is none of Flower's. */
+const keyLengthMax = 300;
+
+/** Strings of several lines, other strings, comments, bare words, and punctuation. An open string is read only once. */
+const tokenPattern = /"""[^]*?"""|'''[^]*?'''|"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?|#.*|[\w+-]+|[[\]{}=,\n]/gu;
 const federations = 'tool.flwr.federations.';
 const runConfig = 'tool.flwr.app.config.';
 
@@ -39,9 +42,9 @@ export function readProjectFile(text: string): StatedProject {
   const values = readScalars(text);
   const keys = [...values.keys()].filter((key) => key.startsWith(federations) && key.endsWith('.num-supernodes'));
   const chosen = `${federations}${values.get(`${federations}default`)}.`;
-  const key = keys.find((one) => one.startsWith(chosen)) ?? keys[0] ?? '';
+  const key = keys.find((one) => one.startsWith(chosen)) ?? keys[0];
 
-  const count = Number(values.get(key)?.replaceAll('_', ''));
+  const count = key === undefined ? NaN : Number(values.get(key)?.replaceAll('_', ''));
   const serverModule = /^\w[\w.]*(?=:)/u.exec(values.get('tool.flwr.app.components.serverapp') ?? '')?.[0];
   return {
     name: values.get('project.name'),
@@ -71,12 +74,16 @@ function largestOf(texts: readonly (string | undefined)[]): number {
   return counts.reduce((most, count) => Math.max(most, count), 0);
 }
 
+function extendKey(key: string, rest: string): string {
+  return key + rest.slice(0, keyLengthMax - key.length);
+}
+
 /** The strings and integers of a TOML text by their dotted keys, but for those in arrays. */
 function readScalars(text: string): Map<string, string> {
   const values = new Map<string, string>();
-  // The current table, and then each inline table that is open.
-  let tables: string[][] = [];
-  let key: string[] = [];
+  // The paths of the current table, and then of each inline table that is open. Each part follows a dot.
+  let tables: string[] = [];
+  let key = '';
   let isValue = false;
   let arrayDepth = 0;
 
@@ -86,14 +93,14 @@ function readScalars(text: string): Map<string, string> {
     else if (arrayDepth > 0 || token === '[' || token.startsWith('#')) continue;
     else if (token === '=') isValue = true;
     else if (/^[\w+"'-]/u.test(token)) {
-      const word = token.replaceAll(/^["']+|["']+$/gu, '');
-      if (isValue) values.set([...tables.flat(), ...key].join('.'), word);
-      else key.push(word);
+      const word = token.replaceAll(/^["']{1,3}|["']{1,3}$/gu, '');
+      if (isValue) values.set(extendKey(tables.at(-1) ?? '', key).slice(1), word);
+      else key = extendKey(key, `.${word}`);
     } else {
       if (token === ']' && key.length > 0) tables = [key];
-      if (token === '{') tables.push(key);
+      if (token === '{') tables.push(extendKey(tables.at(-1) ?? '', key));
       if (token === '}') tables.pop();
-      [key, isValue] = [[], false];
+      [key, isValue] = ['', false];
     }
   }
   return values;

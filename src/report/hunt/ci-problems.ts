@@ -31,7 +31,7 @@ interface CodeFile {
 
 /** Failures lie at the line that threw or that defines the property, if the user wrote it; the rest in the scenario. */
 export function ciProblems(digest: ScenarioDigest, repository: string): CiProblem[] {
-  const { source, verdict, failures, unmet, headline, next } = digest;
+  const { source, verdict, failures, aborted = [], unmet, headline, next } = digest;
   const inScenario = (name: string): Place => ({ file: pathIn(repository, source.file), line: lineOf(source, name) });
   if (verdict === 'vacuous') {
     return (unmet.length === 0 ? ['a run'] : unmet).map((name) => ({
@@ -44,7 +44,15 @@ export function ciProblems(digest: ScenarioDigest, repository: string): CiProble
     }));
   }
   const code = failures.length === 0 ? [] : ownCode(source, repository);
-  return failures.map((failure) => ({
+  const aborts = aborted.map(({ origin, message, commands }, index) => ({
+    verdict: 'aborted',
+    name: `aborted ${index + 1}`,
+    title: 'aborted',
+    message,
+    details: [origin, ...commands],
+    ...inScenario(''),
+  }));
+  const found = failures.map((failure) => ({
     verdict: failure.verdict,
     name: withTimerNames(failure.shape),
     title: failureTitle(failure),
@@ -52,6 +60,7 @@ export function ciProblems(digest: ScenarioDigest, repository: string): CiProble
     details: [failure.origin, ...failure.commands],
     ...(placeNamedIn(failure.message, code) ?? definitionOf(failure.property, code) ?? inScenario(failure.property)),
   }));
+  return [...found, ...aborts];
 }
 
 const pathIn = (repository: string, path: string): string => relative(repository, resolve(path)).replaceAll(sep, '/');

@@ -1,7 +1,7 @@
 /** The digest of a hunt on a terminal. */
 import { abridged, printable, printableJson } from '../../kernel/plain-words.ts';
 import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
-import { failureTitle, type DigestFact, type DigestFailure, type ScenarioDigest } from './digest.ts';
+import { failureTitle, type DigestAbort, type DigestFact, type DigestFailure, type ScenarioDigest } from './digest.ts';
 
 /** The page has all failures, and all parts of each line. */
 export const shownFailuresMax = 3;
@@ -15,11 +15,12 @@ export function digestLines(digests: readonly ScenarioDigest[]): string[] {
   return digests.flatMap(scenarioLines).map(inertLine);
 }
 
-function scenarioLines({ name, headline, failures, facts, next, page }: ScenarioDigest): string[] {
+function scenarioLines({ name, headline, failures, aborted = [], facts, next, page }: ScenarioDigest): string[] {
   const hidden = failures.length - shownFailuresMax;
   const lines = [`${name}: ${headline}`, ...failures.slice(0, shownFailuresMax).flatMap(failureLines)];
   if (hidden > 0) lines.push(`  … and ${hidden} more`);
-  if (failures.length === 0) {
+  lines.push(...aborted.flatMap(abortLines));
+  if (failures.length + aborted.length === 0) {
     lines.push(...facts.flatMap(factLines), labelled('next', next));
   } else {
     const assumed = facts.filter(({ isAssumed }) => isAssumed);
@@ -43,6 +44,14 @@ function factText(parts: readonly string[]): string {
   if (whole.length <= factLengthMax) return whole;
   const lengthMax = Math.floor(factLengthMax / Math.min(parts.length, shownPartsMin)) - 2;
   return abridged(parts.map((part) => abridged(part, lengthMax)).join('; '), factLengthMax);
+}
+
+/** The lines about aborted runs. Their message is whole, since it ends with the remedy. */
+export function abortLines({ origin, message, commands }: DigestAbort): string[] {
+  return [
+    `  aborted, which is no find (${origin})`,
+    ...[...message.split('\n'), ...commands].map((line) => `    ${line}`),
+  ];
 }
 
 function failureLines(failure: DigestFailure): string[] {

@@ -8,10 +8,12 @@ export interface ScenarioDigest {
   readonly name: string;
   readonly source: ScenarioSource;
   /** A hunt is `unfinished` if it found nothing before it was interrupted, or before `--first` ended it. */
-  readonly verdict: 'found' | 'clean' | 'vacuous' | 'unfinished';
+  readonly verdict: 'found' | 'clean' | 'vacuous' | 'unfinished' | 'aborted';
   /** One sentence on the result and the effort. */
   readonly headline: string;
   readonly failures: readonly DigestFailure[];
+  /** The runs that were aborted, by cause. Each message ends with a remedy. */
+  readonly aborted?: readonly DigestAbort[];
   /** What makes the hunt vacuous: what never held, never hit, or was never judged. */
   readonly unmet: readonly string[];
   /** Few, so that the text of a hunt without a failure fits on one screen. */
@@ -42,6 +44,9 @@ export interface DigestFailure {
   readonly origin: string;
   readonly commands: readonly string[];
 }
+
+/** The aborted runs of one cause. */
+export type DigestAbort = Pick<DigestFailure, 'origin' | 'message' | 'commands'>;
 
 /** One line of text, which has as many of the parts as fit; the most important come first. */
 export interface DigestFact {

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { situationsMax } from '../../analysis/hunt/guided/merged-tally.ts';
 import {
   distinctFailures,
+  guidedClass,
   isUnconfirmed,
   neverMet,
-  searchClass,
   unconfirmedWords,
   type SearchEnd,
   type SearchOutcome,
@@ -39,6 +39,7 @@ const endWords: Readonly<Record<SearchEnd, string>> = {
   first: ', ended at a failure',
   finds: ', ended at the limit of distinct failures',
   interrupted: ', interrupted',
+  aborted: ', aborted',
   lost: ', ended because its processes were lost',
 };
 
@@ -54,6 +55,8 @@ export function guidedDigest(outcomes: readonly SearchOutcome[]): ScenarioDigest
       verdict,
       headline: headlineOf(outcome, wallSeconds),
       failures: failuresOf(outcome),
+      aborted:
+        outcome.aborted === undefined ? [] : [{ origin: 'a guided run', message: outcome.aborted, commands: [] }],
       unmet: neverMet(tally),
       facts: lanes === 0 ? [] : [...factsOf(outcome), { label: 'novelty', parts: [growth.words] }],
       next: verdict === 'vacuous' ? vacuousAdvice : adviceOf(outcome, growth, wallSeconds),
@@ -66,7 +69,7 @@ export function guidedDigest(outcomes: readonly SearchOutcome[]): ScenarioDigest
 }
 
 function verdictOf(outcome: SearchOutcome): ScenarioDigest['verdict'] {
-  const verdict = searchClass([outcome]);
+  const verdict = guidedClass([outcome]);
   return verdict !== 'found' && ['interrupted', 'first'].includes(outcome.ended) ? 'unfinished' : verdict;
 }
 

@@ -3,7 +3,7 @@ import {
   distinctFailures,
   isUnconfirmed,
   neverMet,
-  searchClass,
+  guidedClass,
   type SearchOutcome,
   type SpentTime,
 } from '../../analysis/hunt/guided/outcome.ts';
@@ -12,7 +12,7 @@ import { jsonKind } from '../file-kinds.ts';
 
 export const guidedJsonKind = jsonKind('summary of a guided hunt', 'hunt', 'search');
 
-export type GuidedResult = ReturnType<typeof searchClass> | 'interrupted' | 'nondeterministic';
+export type GuidedResult = ReturnType<typeof guidedClass> | 'interrupted' | 'nondeterministic';
 
 /** The result that decides the exit code. An interruption, and runs that do not repeat, go before failures. */
 export function guidedResult(outcomes: readonly SearchOutcome[]): GuidedResult {
@@ -20,7 +20,7 @@ export function guidedResult(outcomes: readonly SearchOutcome[]): GuidedResult {
   const verdicts = outcomes.flatMap(({ finds }) => finds.map(({ verdict }) => verdict));
   return verdicts.includes('nondeterministic') || outcomes.some(isUnconfirmed)
     ? 'nondeterministic'
-    : searchClass(outcomes);
+    : guidedClass(outcomes);
 }
 
 /** The failed runs of a shape. The file of an earlier search has failed once. */
@@ -68,7 +68,7 @@ export function guidedJson(outcomes: readonly SearchOutcome[], code: string): Re
   const { seed, spent } = outcomes.at(-1)!;
   const [first] = outcomes.flatMap(({ untilFirstFailure }) => untilFirstFailure ?? []);
   return {
-    hunt: searchClass(outcomes),
+    hunt: guidedClass(outcomes),
     search: 'guided',
     seed,
     code,
@@ -81,7 +81,7 @@ export function guidedJson(outcomes: readonly SearchOutcome[], code: string): Re
 }
 
 function scenarioJson(outcome: SearchOutcome): Record<string, unknown> {
-  const { name, file, overrides, folder, lanes, ended, tally, finds, lost } = outcome;
+  const { name, file, overrides, folder, lanes, ended, tally, finds, lost, aborted } = outcome;
   const failures = finds.map(({ path, shape, verdict, finding, faults, run }) => ({
     path,
     shape,
@@ -94,5 +94,17 @@ function scenarioJson(outcome: SearchOutcome): Record<string, unknown> {
     replay: `npx orrery run ${shellWord(path)}`,
     shrink: `npx orrery shrink ${shellWord(path)}`,
   }));
-  return { name, file, set: overrides, folder, lanes, ended, ...tally, failures, lost, never: neverMet(tally) };
+  return {
+    name,
+    file,
+    set: overrides,
+    folder,
+    lanes,
+    ended,
+    ...tally,
+    failures,
+    lost,
+    aborted,
+    never: neverMet(tally),
+  };
 }

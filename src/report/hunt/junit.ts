@@ -14,7 +14,7 @@ export interface JunitSuite {
 type Attributes = Readonly<Record<string, string | number>>;
 
 /** These say that the hunt did not work, and nothing about the protocol. */
-const isError = ({ verdict }: CiProblem): boolean => verdict === 'lost' || verdict === 'invalid';
+const isError = ({ verdict }: CiProblem): boolean => ['lost', 'invalid', 'aborted'].includes(verdict);
 
 export function junitText(suites: readonly JunitSuite[]): string {
   const root = element('testsuites', { name: 'orrery hunt', ...countsOf(suites) }, suites.flatMap(suiteLines));

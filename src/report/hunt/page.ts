@@ -10,7 +10,7 @@ import { documentOf } from '../page-document.ts';
 import { curveFigure } from './curve.ts';
 import { failureTitle, type DigestFact, type DigestFailure, type DigestTable, type ScenarioDigest } from './digest.ts';
 
-const tones = { found: 'bad', clean: 'good', vacuous: 'alert', unfinished: 'alert' } as const;
+const tones = { found: 'bad', clean: 'good', vacuous: 'alert', unfinished: 'alert', aborted: 'alert' } as const;
 
 /** A longer line is folded, so that a list of hundreds of transitions does not push the failures out of sight. */
 const unfoldedLettersMax = 600;
@@ -35,13 +35,14 @@ function maskDigest(digest: ScenarioDigest): ScenarioDigest {
     ...failure,
     shape: failure.shape.replace(openWords(failure.message), () => openWords(masker.maskText(failure.message))),
   }));
-  const { facts, next, tables } = digest;
-  return { ...digest, ...masker.maskValue({ failures, facts, next, tables }) };
+  const { aborted = [], facts, next, tables } = digest;
+  return { ...digest, ...masker.maskValue({ failures, aborted, facts, next, tables }) };
 }
 
 function scenarioPart(digest: ScenarioDigest, number: number): ComponentChildren {
-  const { name, source, verdict, headline, failures, facts, next, curve, tables } = digest;
-  const lines: readonly DigestFact[] = failures.length === 0 ? [...facts, { label: 'next', parts: [next] }] : facts;
+  const { name, source, verdict, headline, failures, aborted = [], facts, next, curve, tables } = digest;
+  const lines: DigestFact[] = [...aborted.map(({ message }) => ({ label: 'aborted', parts: [message] })), ...facts];
+  if (failures.length + aborted.length === 0) lines.push({ label: 'next', parts: [next] });
   const rows = lines.map(({ label, parts, isList }) => {
     const content = isList === true || parts.some(isLong) ? parts.map(factLine) : parts.join('; ');
     return html`<tr><th>${label}</th><td class="wide">${content}</td></tr>`;

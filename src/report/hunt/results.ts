@@ -9,9 +9,10 @@ import type { HuntPlan, HuntScenario } from '../../analysis/hunt/work.ts';
 import type { RoleTally } from '../../host/intent.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { coverageJson } from './coverage.ts';
+import { amount, type DigestAbort } from './digest.ts';
 
-/** The class of a hunt: there was a failure, there was none, or something expected was never shown. */
-export type HuntClass = 'found' | 'clean' | 'vacuous';
+/** The class of a hunt: a run failed, none did, a run was aborted, or something expected was never shown. */
+export type HuntClass = 'found' | 'clean' | 'aborted' | 'vacuous';
 
 /** The commands to paste for one run of a scenario. */
 export type PasteLines = (
@@ -36,12 +37,22 @@ export interface HuntResults {
 /** The class of a hunt. One without runs is vacuous. */
 export function huntClass({ tallies }: Pick<HuntResults, 'tallies'>): HuntClass {
   if (tallies.some(({ failed }) => failed > 0)) return 'found';
+  if (tallies.some(({ aborted }) => aborted !== undefined)) return 'aborted';
   return tallies.some(({ never, runs }) => never.length > 0 || runs === 0) ? 'vacuous' : 'clean';
 }
 
 /** The number of runs of a hunt with a verdict. */
 export function runsOfClass({ tallies }: Pick<HuntResults, 'tallies'>, verdict: RunVerdict): number {
   return tallies.reduce((sum, { verdicts }) => sum + (verdicts.get(verdict) ?? 0), 0);
+}
+
+/** The aborted runs of a scenario, each cause with the command that tries one again. */
+export function listAborts(scenario: HuntScenario, { aborted = [] }: HuntTally, pasteLines: PasteLines): DigestAbort[] {
+  return aborted.map(({ runs, firstSeed, message }) => ({
+    origin: `${amount(runs, 'run')}, first with seed ${firstSeed}`,
+    message,
+    commands: [pasteLines(scenario, firstSeed).replay],
+  }));
 }
 
 /** The counts of the last line. */
@@ -83,6 +94,7 @@ function scenarioJson(scenario: HuntScenario, tally: HuntTally, pasteLines: Past
     runs: tally.runs,
     verdicts: Object.fromEntries(tally.verdicts),
     failures: tally.failures.map((failure) => ({ ...failure, ...pasteLines(scenario, failure.firstSeed) })),
+    ...(tally.aborted && { aborted: tally.aborted }),
     sometimes: tally.sometimes.map(({ name, rate }) => ({
       name,
       runs: rate.n,

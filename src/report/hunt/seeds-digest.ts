@@ -20,7 +20,7 @@ import {
   type ScenarioDigest,
 } from './digest.ts';
 import { listEvidenceFacts, listEvidenceTables, listGapFacts } from './evidence.ts';
-import { huntClass, huntCounts, type HuntResults } from './results.ts';
+import { huntClass, huntCounts, listAborts, type HuntResults } from './results.ts';
 
 /** `folder` is that of `--out`. */
 export function seedsDigest(results: HuntResults, folder: string | undefined): ScenarioDigest[] {
@@ -47,6 +47,7 @@ export function seedsDigest(results: HuntResults, folder: string | undefined): S
         origin: `${amount(failure.runs, 'run')}, first with seed ${failure.firstSeed}`,
         commands: Object.values(pasteLines(scenario, failure.firstSeed)),
       })),
+      aborted: listAborts(scenario, tally, pasteLines),
       unmet: tally.never,
       facts: factsOf(opened.root, tally, scenario.isProject ? [] : coverage),
       next: verdict === 'vacuous' ? vacuousAdvice : `search for bugs that need several faults: ${guided}`,
@@ -62,12 +63,13 @@ export function seedsDigest(results: HuntResults, folder: string | undefined): S
 function verdictOf(results: HuntResults, tally: HuntTally): ScenarioDigest['verdict'] {
   const verdict = huntClass({ tallies: [tally] });
   const isCutShort = results.interrupted || (tally.runs < results.plan.seeds.length && !results.timeIsUp);
-  return verdict !== 'found' && isCutShort ? 'unfinished' : verdict;
+  return verdict !== 'found' && verdict !== 'aborted' && isCutShort ? 'unfinished' : verdict;
 }
 
-function headlineOf({ plan: { seeds }, interrupted }: HuntResults, { runs, failures }: HuntTally): string {
+function headlineOf({ plan: { seeds }, interrupted }: HuntResults, { runs, failures, aborted }: HuntTally): string {
   const part = runs < seeds.length ? `${grouped(runs)} of ` : '';
   const effort = `${part}${amount(seeds.length, 'run')} (seeds ${huntSeedsText(seeds)})${interrupted ? ', interrupted' : ''}`;
+  if (failures.length === 0 && aborted !== undefined) return `no verdict after ${effort}`;
   if (failures.length === 0) return `no failure in ${effort}; that is no proof`;
   return `${amount(failures.length, 'distinct failure')} in ${effort}`;
 }

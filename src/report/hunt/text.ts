@@ -5,9 +5,9 @@ import { explainUnjudged } from '../../analysis/results/evidence.ts';
 import { counted, printable, truncated } from '../../kernel/plain-words.ts';
 import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
 import { coverageLines } from './coverage.ts';
-import { inertLine } from './digest-text.ts';
+import { abortLines, inertLine } from './digest-text.ts';
 import { listEvidenceFacts } from './evidence.ts';
-import { huntClass, huntCounts, runsOfClass, type HuntResults, type PasteLines } from './results.ts';
+import { huntClass, huntCounts, listAborts, runsOfClass, type HuntResults, type PasteLines } from './results.ts';
 
 /** Maximum number of distinct failures that are shown; hunt.json has all of them. */
 const toldFailuresMax = 20;
@@ -31,6 +31,7 @@ function scenarioLines(scenario: HuntScenario, tally: HuntTally, pasteLines: Pas
       ? []
       : [`  ${counted(tally.copies, 'run')} only repeated another seed: set warm.until before the end of runs`]),
     ...failureLines(scenario, tally, pasteLines),
+    ...listAborts(scenario, tally, pasteLines).flatMap(abortLines),
     ...listEvidenceFacts(tally.evidence).flatMap(({ label, parts }) => section(label, parts)),
     ...section('sometimes', tally.sometimes.map(rateLine)),
     ...section('kinds of faults', tally.kinds.map(kindLine)),

@@ -1,3 +1,5 @@
+import { readFileSync, statSync } from 'node:fs';
+import { basename, dirname, relative, resolve, sep } from 'node:path';
 /**
  * Opens the program that a section of a scenario names, and decides whether its command may be started.
  *
@@ -7,8 +9,7 @@
  *
  * A command in a run folder is untrusted until the user says otherwise: such a run is served by its kept answers.
  */
-import { readFileSync, statSync } from 'node:fs';
-import { basename, dirname, relative, resolve, sep } from 'node:path';
+import { createAbort, RunAborted } from '../../kernel/aborts.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
 import { printable } from '../../kernel/plain-words.ts';
@@ -43,6 +44,8 @@ export interface Program {
   readonly stored?: AnswersInFolder;
   /** Whether that run may come from someone else. */
   readonly isForeign?: boolean;
+  /** See `OpenOptions`. */
+  readonly isHunt?: boolean;
 }
 
 export interface OpenOptions extends DeployedAs {
@@ -51,6 +54,8 @@ export interface OpenOptions extends DeployedAs {
    * read.
    */
   readonly fresh?: boolean;
+  /** The runs of a hunt or of shrinking must change no file of the user's, and end at any trouble of the machine. */
+  readonly isHunt?: boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -156,13 +161,13 @@ export function programOfNodes(
   return { definition, digest: '', pool: new ProgramPool({ ...definition, folder, sites, isLive: true }) };
 }
 
-/** Adds the first reply of the scenario's program to `files`, or says what is wrong. */
+/** Adds the first reply of the scenario's program to `files`, or says what is wrong. Throws `RunAborted`. */
 export async function openProgram(
   scenario: ResolvedScenario,
   registry: Registry,
   file: string,
   files: Map<string, Uint8Array>,
-  { fresh = false, signal, ...deployed }: OpenOptions,
+  { fresh = false, isHunt = false, signal, ...deployed }: OpenOptions,
 ): Promise<({ readonly path: KeyPath } & Pick<Problem, 'message' | 'output'>) | undefined> {
   const definition = namedProgram(scenario, registry);
   if (definition === undefined) return undefined;
@@ -171,9 +176,9 @@ export async function openProgram(
     const isStored = !fresh && isStoredScenario(file);
     const findSites = (): ProgramSites | undefined => programSitesOf(definition, scenario, folder, deployed);
     const parts = isStored
-      ? await fromRunFolder(definition, folder, file, findSites)
+      ? await fromRunFolder({ ...definition, isHunt }, folder, file, findSites)
       : await started(
-          { ...definition, isLive: deployed.node !== undefined },
+          { ...definition, isHunt, isLive: deployed.node !== undefined },
           folder,
           definition.opening({ files, gunzip: gunzipData, counts: countsOf(scenario) }),
           findSites(),
@@ -186,7 +191,7 @@ export async function openProgram(
     bytes.set(body, line.length);
     // The first weights stay in memory once.
     const opening = { ...parts.opening, reply: { head, body: bytes.subarray(line.length) } };
-    opened.set(bytes, { ...parts, opening, definition, digest: digestOfFile(bytes, sha256Node) });
+    opened.set(bytes, { ...parts, opening, definition, isHunt, digest: digestOfFile(bytes, sha256Node) });
     files.set(programFileName, bytes);
     return undefined;
   } catch (error) {
@@ -206,7 +211,7 @@ type Parts = Pick<Program, 'pool' | 'stored' | 'isForeign'> & Required<Pick<Prog
 const noReply: ProgramReply = { head: {}, body: new Uint8Array(0) };
 
 async function started(
-  definition: ProgramDefinition & { readonly isLive: boolean },
+  definition: ProgramDefinition & { readonly isLive: boolean; readonly isHunt: boolean },
   folder: string,
   request: ProgramRequest | undefined,
   sites: ProgramSites | undefined,
@@ -237,6 +242,9 @@ async function started(
       ? `. A ${key} must keep running and answer requests: docs/learning/trainers.md shows how`
       : '';
     const title = pool.python === undefined ? `"${command}"` : `Python (${pool.python})`;
+    if (answer.abort !== undefined && (definition.isHunt || pool.python !== undefined)) {
+      throw new RunAborted(createAbort(answer.abort, `${title} ${answer.fault}`));
+    }
     throw new StartFailed(`${title} ${answer.fault}${advice}`, lines.length > 1 ? lines : []);
   }
 
@@ -259,7 +267,7 @@ async function started(
 }
 
 async function fromRunFolder(
-  definition: ProgramDefinition,
+  definition: ProgramDefinition & { readonly isHunt: boolean },
   folder: string,
   file: string,
   findSites: () => ProgramSites | undefined,

@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { huntIn, mischief, planOf, writeScenario } from './hunts.ts';
 
 describe('a hunt in processes', () => {
-  it('records what dies, hangs or throws as one failure each, told apart by its shape, and goes on', async () => {
+  it('records what dies, hangs or throws, told apart by its shape, and goes on', async () => {
     const folder = temporaryFolder();
     const files = ['die', 'hang', 'throw', 'none'].map((deed) =>
       writeScenario(folder, { ...mischief, name: `deed-${deed}`, mischief: { deed } }, `${deed}.yaml`),
@@ -25,15 +25,15 @@ describe('a hunt in processes', () => {
       'pass',
     ]);
     expect(entries.map(({ shape }) => shape)).toEqual([
-      ...Array.from({ length: 2 }, () => 'lost its process was ended by SIGKILL'),
-      ...Array.from({ length: 2 }, () => 'lost its process did not end within … s'),
+      ...Array.from({ length: 2 }, () => 'aborted killed'),
+      ...Array.from({ length: 2 }, () => 'aborted slowRun'),
       ...Array.from({ length: 2 }, () => expect.stringMatching(/^crash .*mischief was asked for.* at mischief/u)),
       null,
       null,
     ]);
     // What was lost is tried again the next time; what was made is known.
     const again = await huntIn(folder, await planOf(files[0]!, '1..2'));
-    expect(again).toMatchObject({ made: 2, known: 0, tally: { failed: 2 } });
+    expect(again).toMatchObject({ made: 2, known: 0, tally: { failed: 0, aborted: [{ runs: 2 }] } });
     expect(await huntIn(folder, await planOf(files[2]!, '1..2'))).toMatchObject({ made: 0, known: 2 });
   });
 

@@ -47,6 +47,16 @@ describe('a run that is made a second time', () => {
     expect(next).toMatchObject({ made: 0, known: 3, tally: { failed: 0 } });
   });
 
+  it('replaces one whose step took too much real time', async () => {
+    const folder = temporaryFolder();
+    const plan = await planOf(writeScenario(folder), '1');
+    const findings = [{ class: 'crash', property: '', message: 'a step did not end within 30 s' }] as const;
+    const stuck = { ...passed, verdict: 'crash', trace: 'b'.repeat(64), findings } as const;
+    expect((await huntIn(folder, plan, { makeWork: maker(() => stuck) })).tally.failed).toBe(1);
+    const next = await huntIn(folder, plan, { makeWork: maker(() => passed) });
+    expect(next).toMatchObject({ made: 1, tally: { failed: 0 } });
+  });
+
   it('is made by the next hunt where this one was stopped before', async () => {
     const folder = temporaryFolder();
     const plan = await planOf(writeScenario(folder), '1..300');

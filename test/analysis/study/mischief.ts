@@ -5,7 +5,7 @@ import { satisfied, type Property } from '../../../src/kernel/properties.ts';
 import { defineProtocol } from '../../../src/protocols/define.ts';
 import { withDefault } from '../../../src/protocols/quantities.ts';
 
-const deeds = ['none', 'throw', 'die', 'hang', 'memory', 'throw-once'] as const;
+const deeds = ['none', 'throw', 'die', 'hang', 'memory', 'throw-once', 'allocate', 'fill'] as const;
 type Deed = (typeof deeds)[number];
 
 const ticked: Property<null> = {
@@ -49,6 +49,8 @@ function doDeed(deed: Deed): void {
     throw new Error('mischief was asked for, once a process');
   }
   if (deed === 'throw') throw new Error('mischief was asked for');
+  if (deed === 'allocate') new Uint8Array(2 ** 52).at(0);
+  if (deed === 'fill') throw Object.assign(new Error('full'), { code: 'ENOSPC', syscall: 'write' });
   if (deed === 'die') process.kill(process.pid, 'SIGKILL');
   // Waits for what nobody will ever say, without taking the processor from other tests.
   if (deed === 'hang') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);

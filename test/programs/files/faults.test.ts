@@ -83,6 +83,7 @@ describe.each(['fs.appendFileSync', 'await fsp.appendFile'])('%s', (append) => {
     ];
     const { findings, faultHits } = await run(program, faults);
     expect(findings[0]!.message).toContain('uncaught Error: ENOSPC');
+    expect(findings[0]!.class).toBe('crash');
     expect(faultHits).toMatchObject({ met: 1, missed: 0 });
   });
 

@@ -61,3 +61,12 @@ test.each(['wards/server.py', 'src/wards/server.py'])('the minimum of a ServerAp
   const texts = defaults.listFiles(project).map((path) => (path === file ? 'FedAvg(min_fit_clients=7)' : ''));
   expect(defaults.read(project, texts).nodes).toMatchObject({ supernode: 7 });
 });
+
+test.each([
+  ['nested tables', `x = ${'{ b = 1, a = '.repeat(70_000)}1${'}'.repeat(70_000)}`],
+  ['a long header', `[${'a.'.repeat(200_000)}a]\n${'b = 1\n'.repeat(100_000)}`],
+  ['an open string', `x = ${'"\\'.repeat(500_000)}`],
+  ['quotes in a string', `x = "a${"'".repeat(1_000_000)}a"`],
+])('a megabyte of %s does not keep the name from being read', (_, text) => {
+  expect(readProjectFile(`${text}\n[project]\nname = "deep"`).name).toBe('deep');
+});

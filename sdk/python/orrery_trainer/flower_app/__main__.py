@@ -1,14 +1,38 @@
 """Checks that Flower is there, and serves the calls of `host.py` until the input ends."""
+import contextlib
 import faulthandler
 import gc
 import importlib
 import os
 import sys
 import traceback
+from pathlib import Path
 
+from ..aborts import Abort
 from ..channel import open_channel
 from ..flower_version import require_flower
-from .problems import Problem
+from .problems import Problem, abort_on_trouble
+
+
+def _read_project_file(folder: str) -> dict:
+    from ..toml_file import load_toml  # Before Python 3.11, its parser comes with Flower.
+
+    try:
+        return load_toml(Path(folder, "pyproject.toml"))
+    except OSError as error:
+        raise Problem("setup", f"pyproject.toml cannot be read: {error.strerror}. Name the folder of a Flower project")
+    except ValueError as error:
+        raise Problem("setup", f"pyproject.toml is not valid TOML: {error}. Correct it there")
+
+
+@contextlib.contextmanager
+def _aborting_on_trouble():
+    """The host's own work, such as copying the project, needs disk and memory too."""
+    try:
+        yield
+    except (Exception, Problem) as error:
+        abort_on_trouble(error)
+        raise
 
 
 def _start_host(folder: str):
@@ -16,6 +40,7 @@ def _start_host(folder: str):
         version = require_flower()
     except ImportError as error:
         raise Problem("setup", str(error))
+    toml = _read_project_file(folder)
 
     os.environ.update(FLWR_TELEMETRY_ENABLED="0", FLWR_DISABLE_UPDATE_CHECK="1", WANDB_MODE="disabled")
     os.environ.setdefault("MPLBACKEND", "Agg")  # `pyplot.show` would wait for a window to be closed.
@@ -33,7 +58,7 @@ def _start_host(folder: str):
         raise Problem("setup", f"flwr {version} cannot be used: {error}. Install it again with its dependencies")
 
     sys.dont_write_bytecode = False
-    return Host(folder)
+    return Host(folder, toml)
 
 
 def _serve(folder: str) -> None:
@@ -43,9 +68,10 @@ def _serve(folder: str) -> None:
         request, body = received
         number = request.pop("id")
         try:
-            host = host or _start_host(folder)
-            head, parts = host.answer(request, bytes(body))
-        except Problem as problem:
+            with _aborting_on_trouble():
+                host = host or _start_host(folder)
+                head, parts = host.answer(request, bytes(body))
+        except (Problem, Abort) as problem:
             head, parts = problem.head, []
         sys.stderr.flush()
         channel.send({**head, "id": number}, [memoryview(part) for part in parts])

@@ -4,6 +4,7 @@ import math
 from flwr.app import Context, Message
 from flwr.common.constant import ErrorCode
 
+from ..aborts import Abort, find_trouble_in_text
 from .grid import make_metadata
 from .problems import describe, portable
 from .process import VirtualProcess
@@ -59,6 +60,8 @@ def _describe_reply(reply: Message, message: Message) -> "tuple[dict, Blob]":
     left_s = message.metadata.created_at + message.metadata.ttl - reply.metadata.created_at
     head = {"ttlUs": round(reply.metadata.ttl * 1e6)} if reply.metadata.ttl < left_s - TTL_TOLERANCE_S else {}
     if reply.has_error():
+        if code := find_trouble_in_text(reply.error.reason or ""):
+            raise Abort(code, f"the ClientApp replied with the error {portable(reply.error.reason)}")
         return {**head, "error": {"code": reply.error.code, "reason": portable(reply.error.reason or "")}}, Blob(b"")
     return head, encode(reply.content)
 

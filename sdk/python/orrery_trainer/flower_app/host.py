@@ -15,6 +15,7 @@ from pathlib import Path
 import flwr
 from flwr.server.client_proxy import ClientProxy
 
+from ..aborts import Abort
 from .client import handle_message
 from .hub import load_hub_data_once
 from .libraries import number_keras_objects
@@ -40,9 +41,9 @@ def _unrepeatable(what: str) -> Problem:
 
 
 class Host:
-    def __init__(self, folder: str):
+    def __init__(self, folder: str, toml: dict):
         self._folder = os.path.relpath(folder)
-        self.project = Project(Path(folder).resolve())
+        self.project = Project(Path(folder).resolve(), toml)
         self._is_imported = False
         self._server: "ServerRun | None" = None
         self._steps: list[dict] = []
@@ -57,6 +58,11 @@ class Host:
         seed_hashes(ClientProxy)
 
     def answer(self, request: dict, body: bytes) -> Answer:
+        head, parts = self._answer(request, body)
+        ends_first_run = self._runs == 1 and ("end" in head or "exception" in head)
+        return {**head, **self.project.workspace.check_real_files(is_forced=ends_first_run)}, parts
+
+    def _answer(self, request: dict, body: bytes) -> Answer:
         limit_s = request.pop("limitMs", LIMIT_MS) / 1000
         config = self.project.configure(request["config"])
         if not self._is_imported:
@@ -72,7 +78,7 @@ class Host:
             return self._call_client(request, body, limit_s)
         try:
             return self._call_server(request, config, io.BytesIO(body), limit_s)
-        except Problem:
+        except (Problem, Abort):
             self._end_server()
             raise
 

@@ -8,7 +8,7 @@ import os
 import random
 from typing import Callable
 
-from .libraries import wrap_on_import
+from ..import_hooks import wrap_on_import
 from .scheduler import unscheduled
 from .workspace import Workspace
 

@@ -8,6 +8,8 @@ import sys
 import sysconfig
 import traceback
 
+from ..aborts import Abort, find_trouble
+
 OWN_FOLDER = os.path.dirname(os.path.dirname(__file__)) + os.sep
 STANDARD_FOLDER = sysconfig.get_path("stdlib") + os.sep
 # The folders of installed packages. With `pip install --target` they have any name. The first path is the current folder.
@@ -28,14 +30,17 @@ class Problem(BaseException):
         self.head = {"problem": message, "kind": kind, **({"traceback": lines} if lines else {})}
 
 
-def without_copy(text: str) -> str:
+def without_copy(text: str, top_pattern: str = r"""/[^\s'"]*/orrery-flower-\w+""") -> str:
     """Makes paths into the project's copy relative, since its name differs between hosts."""
-    return re.sub(r"""/[^\s'"]*/orrery-flower-\w+/up/up/project""", ".", text) if "orrery-flower-" in text else text
+    if "orrery-flower-" in text:
+        for folder, relative in (("/up/up/project", "."), ("/up/up", ".."), ("/up", "../..")):
+            text = re.sub(top_pattern + folder, relative, text)
+    return text
 
 
 def portable(text: str) -> str:
     """The text without this machine's folders and memory addresses."""
-    text = _PREFIXES.sub("", text[: 4 * TEXT_MAX]).replace(STANDARD_FOLDER, "")
+    text = without_copy(_PREFIXES.sub("", text[: 4 * TEXT_MAX])).replace(STANDARD_FOLDER, "")
     for folder in _PACKAGE_FOLDERS:
         text = text.replace(folder, "")
     return re.sub(r" at 0x[0-9a-f]+", "", text)[:TEXT_MAX].encode(errors="replace").decode()
@@ -96,3 +101,10 @@ def describe(error: BaseException, causes_max: int = 2) -> dict:
     if cause is not None and causes_max > 0:
         lines = [*describe(cause, causes_max - 1)["traceback"], "This led to another exception:", *lines]
     return {"type": kind, "message": message, "place": place, "traceback": lines[-LINES_MAX:]}
+
+
+def abort_on_trouble(error: "BaseException | None") -> None:
+    """Raises `Abort` if trouble of the real machine has caused an exception."""
+    if code := find_trouble(error):
+        place = place_of(list(traceback.walk_tb(error.__traceback__)))
+        raise Abort(code, f"{type(error).__name__} at {place}: {portable(str(error))}".rstrip(": "))

@@ -9,8 +9,10 @@ from typing import Callable
 
 import numpy as np
 
+from ..aborts import require_room
 from ..seeding import seed_all, seed_torch_on_import
-from .libraries import after_import
+from ..import_hooks import after_import
+from .problems import abort_on_trouble
 from .scheduler import Scheduler
 from .workspace import Workspace
 
@@ -118,6 +120,9 @@ class VirtualProcess(Scheduler):
         self.resumptions += 1
         _seed_tensorflow()
         super().run(horizon_us, limit_s)
+        abort_on_trouble(self.error)
+        abort_on_trouble(self.thread_error)
+        require_room(os.path.dirname(self._workspace.top))
 
     def _suspend(self) -> None:
         self._generators = [(random.setstate, random.getstate()), (np.random.set_state, np.random.get_state())]

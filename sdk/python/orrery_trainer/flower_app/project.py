@@ -1,4 +1,4 @@
-"""Reads a project's pyproject.toml and imports its apps, as Flower does."""
+"""Interprets a project's pyproject.toml and imports its apps, as Flower does."""
 import contextlib
 import functools
 import importlib
@@ -15,11 +15,6 @@ from flwr.serverapp import ServerApp
 from .problems import Problem, describe
 from .process import VirtualProcess, import_from, shared_modules
 from .workspace import Workspace
-
-try:
-    import tomllib
-except ImportError:  # Before Python 3.11.
-    import tomli as tomllib
 
 try:
     from flwr.supercore.task_identity import TaskIdentity
@@ -75,14 +70,7 @@ def refuse_bad_setup(error: "BaseException | None") -> None:
 class Project:
     """A Flower project whose apps can be imported."""
 
-    def __init__(self, folder: Path):
-        try:
-            toml = tomllib.loads((folder / "pyproject.toml").read_text("utf-8-sig"))
-        except OSError as error:
-            raise Problem("setup", f"pyproject.toml cannot be read: {error.strerror}. Name the folder of a Flower project")
-        except ValueError as error:
-            raise Problem("setup", f"pyproject.toml is not valid TOML: {error}. Correct it there")
-
+    def __init__(self, folder: Path, toml: dict):
         self.name = str(_table(toml, "project").get("name", folder.name))
         self._defaults = _flatten(_table(toml, "tool", "flwr", "app", "config"))
         self._components = _table(toml, "tool", "flwr", "app", "components")
@@ -102,6 +90,8 @@ class Project:
             if key not in config:
                 known = ", ".join(config) or "none"
                 raise Problem("setup", f'[tool.flwr.app.config] has no "{key}". Add it, or use one of its keys: {known}')
+            if isinstance(value, str) and ".." in value:
+                self.workspace.protect_neighbours(value)
             # JSON does not tell 1.0 from 1.
             config[key] = float(value) if type(config[key]) is float and type(value) is int else value
         return config

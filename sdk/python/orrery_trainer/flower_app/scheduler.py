@@ -14,12 +14,20 @@ import traceback
 from collections import Counter
 from typing import Callable, Iterator
 
+from ..aborts import Abort
+from .loops import find_endless_loop
 from .problems import OWN_FOLDER, Problem, lines_of, place_of
 
 EPOCH_S = 1_767_225_600  # Virtual time 0 is the start of 2026, UTC.
 THREADS_MAX = 2000
 KILLS_MAX = 100
 WATCH_S = 0.1
+# A call that is out of time after so many waits and so much virtual time is polling, not computing.
+POLLS_MIN = 1000
+POLLING_US_MIN = 60_000_000
+
+# The endless loops that have used up a call's time. The other nodes need not wait as long.
+_known_loops: set = set()
 
 
 class _Local(threading.local):
@@ -74,6 +82,7 @@ class VirtualThread:
         """Waits for a condition, at most for a virtual duration, and says whether it holds."""
         scheduler = self.scheduler
         self.is_ready, self.polls = is_ready, 0
+        scheduler.waits += 1
         self.until_us = math.inf if seconds == math.inf else scheduler.now_us + max(1, round(seconds * 1e6))
 
         # A thread that catches `Killed` again and again never gets another turn.
@@ -96,7 +105,8 @@ class Scheduler:
 
     def __init__(self, name: str, seed: str, now_us: int, main: Callable[[], object]):
         self.name, self.seed, self.now_us = name, seed, now_us
-        self.horizon_us = now_us
+        self.horizon_us = self._resumed_us = now_us
+        self.waits = 0  # Since it was resumed.
         self.draws: Counter = Counter()
         self.cleanups: list[Callable[[], object]] = []
         self.threads: list[VirtualThread] = []
@@ -123,7 +133,7 @@ class Scheduler:
                 body()
         except Killed:
             pass
-        except Problem as problem:
+        except (Problem, Abort) as problem:
             self.problem = problem
         except BaseException as error:
             if thread is self.main:
@@ -151,7 +161,7 @@ class Scheduler:
 
     def run(self, horizon_us: float, limit_s: float) -> None:
         """Runs until `main` has ended or all threads wait beyond the horizon."""
-        self.horizon_us = horizon_us
+        self.horizon_us, self._resumed_us, self.waits = horizon_us, self.now_us, 0
         started = time.monotonic()
         while thread := self.advance():
             thread.turn.release()
@@ -169,14 +179,28 @@ class Scheduler:
                 raise self.problem
 
     def _check_time(self, thread: VirtualThread, spent_s: float, limit_s: float) -> None:
-        if spent_s >= limit_s:
-            raise self.endless(thread, f"was still running after {limit_s:g} s of real time")
+        if spent_s < limit_s and not (_known_loops and thread is self._running):
+            return
+        frames = thread.frames()
+        loop = find_endless_loop(frames)
+        if spent_s < limit_s and loop not in _known_loops:
+            return
+
+        what = f"was still running after {limit_s:g} s of real time"
+        if loop is not None:
+            _known_loops.add(loop)
+        is_polling = self.waits >= POLLS_MIN and self.now_us - self._resumed_us >= POLLING_US_MIN
+        if loop is not None or is_polling:
+            raise self.endless(thread, what)
+
+        message = f"the {self.name} {what}, at {place_of(frames)}"
+        if any(frame.f_code.co_filename == f"{OWN_FOLDER}flower_app/hub.py" for frame, _ in frames):
+            message += ". It was loading a data set: fill the cache once with `orrery run`"
+        raise Abort("slowApp", message)
 
     def endless(self, thread: VirtualThread, what: str) -> Problem:
         frames = thread.frames()
         remedy = "End the loop or wait there; if the work needs that long, raise flower.timeout"
-        if any(frame.f_code.co_filename == f"{OWN_FOLDER}flower_app/hub.py" for frame, _ in frames):
-            remedy = "It was loading a data set. Fill the cache once with `orrery run`, or raise flower.timeout"
         return Problem("endless", f"the {self.name} {what}, at {place_of(frames)}. {remedy}", lines_of(frames))
 
     def close(self) -> None:

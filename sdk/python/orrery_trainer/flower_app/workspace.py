@@ -1,32 +1,24 @@
 """A temporary copy of the project, in which apps run, so that their files reach neither the user's nor another run.
 
 Links or a patched `open` would not do: `torch.save` and XGBoost write from C. What lies outside the project is
-copied too if it is small, and the project names it or links to it. The rest is linked, and its files are copied before
-a write that Python or native_writers.py reports.
+copied too if it is small, and the project names it or links to it. The rest is linked, as overlay.py describes.
 """
 import contextlib
 import os
 import re
 import shutil
-import subprocess
 import sys
-import tempfile
 import traceback
 from pathlib import Path
 
-from .native_writers import watch_native_writers
-from .problems import Problem, is_app
+from ..file_watch import SKIPPED_NAMES, is_tool_folder
+from ..overlay import Overlay, is_small, realpath
+from .problems import Problem, is_app, without_copy
 
 BYTES_MAX = 4 * 2**30
 FILES_MAX = 200_000
-SMALL_BYTES_MAX = 64 * 2**20
-SMALL_FILES_MAX = 1000
 # So many files are compared after every call. Further folders are watched once Python code has written to them.
 WATCHED_FILES_MAX = 200
-_SKIPPED_NAMES = {".git", "__pycache__", "node_modules", ".mypy_cache", ".pytest_cache", ".ruff_cache", ".orrery"}
-# A folder with one of these is a Python environment or the output of Orrery.
-_SKIPPED_MARKS = ("pyvenv.cfg", "conda-meta", "scenario.resolved.yaml")
-_HUNTS_MARKS = ("ledger.sqlite", "recent", "latest-failure.json")
 _FOLDER = ()
 
 
@@ -42,24 +34,6 @@ def _list(folder: str) -> dict:
         return {entry.name: _stamp(entry) for entry in entries}
 
 
-def _is_small(top: Path) -> bool:
-    """Whether a file or folder is cheap to copy. One that holds a link to a folder may have no end."""
-    paths, size = [top], 0
-    try:
-        for path in paths:
-            if path.is_file():
-                size += path.stat().st_size
-            elif path is top or not path.is_symlink():
-                paths.extend(path.iterdir())
-            else:
-                return False
-            if size > SMALL_BYTES_MAX or len(paths) > SMALL_FILES_MAX:
-                return False
-    except OSError:
-        return False
-    return True
-
-
 def _stack() -> list:
     """The frames of the calling thread, innermost first."""
     return [frame for frame, _ in traceback.walk_stack(sys._getframe(1))]
@@ -72,18 +46,13 @@ def remove(path: str) -> None:
         os.remove(path)
 
 
-class Workspace:
+class Workspace(Overlay):
     """Paths are relative to `root`, the copy."""
 
     def __init__(self, source: Path):
         self._source = source
-        self._top = os.path.realpath(tempfile.mkdtemp(prefix="orrery-flower-"))
-        # The shell's input ends with this process, even if that is killed.
-        self._remover = subprocess.Popen(
-            ["/bin/sh", "-c", 'read _; rm -rf -- "$0"', self._top], cwd="/", start_new_session=True,
-            stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-        )
-        self.root = f"{self._top}/up/up/project"
+        super().__init__("orrery-flower-", [str(source)])
+        self.root = f"{self.top}/up/up/project"
         self._listings: dict[str, dict] = {}
         self._watched = {""}
         self._bytes = self._files = 0
@@ -93,33 +62,37 @@ class Workspace:
 
         self._copy("")
         self._link_neighbours()
+        self.protect_neighbours(self._read_sources())
         left = WATCHED_FILES_MAX
         for folder in sorted(self._listings, key=lambda path: (path.count("/"), len(self._listings[path]), path)):
             if len(self._listings[folder]) < left:
                 left -= 1 + len(self._listings[folder])
                 self._watched.add(folder)
-        sys.addaudithook(self._observe)
-        watch_native_writers(self._prepare_write)
+        self.install()
+        os.environ["PWD"] = self.root
 
     def _copy(self, path: str) -> None:
         source, target = self._source / path, os.path.join(self.root, path)
         if not os.access(source, os.R_OK):
             return
+        if source.is_symlink():
+            self._protected.add(str(source.resolve()))
         if source.is_file():
             self._bytes, self._files = self._bytes + source.stat().st_size, self._files + 1
             if self._bytes > BYTES_MAX or self._files > FILES_MAX:
                 limit = f"the project, which runs in a copy, exceeds {BYTES_MAX >> 30} GiB or {FILES_MAX} files at {path}"
                 raise Problem("limit", f"{limit}. Move the data folder elsewhere, and leave a symbolic link to it")
             shutil.copy2(source, target)
-        elif source.is_symlink() and (source.resolve().is_relative_to(self._source) or not _is_small(source)):
+        elif source.is_symlink() and (source.resolve().is_relative_to(self._source) or not is_small(source)):
             real = source.resolve()
             is_inside = real.is_relative_to(self._source)
             os.symlink(Path(self.root, real.relative_to(self._source)) if is_inside else real, target)
+            if not is_inside:
+                self._watch.add(str(real))
             self._watched -= {folder for folder in self._watched if f"{folder}/".startswith(f"{path}/")}
-        elif source.is_dir() and str(source) != self._top:
-            names = set(os.listdir(source)) - _SKIPPED_NAMES
-            marks = _HUNTS_MARKS if source.name == "hunts" else _SKIPPED_MARKS
-            if path == "" or source.is_symlink() or names.isdisjoint(marks):
+        elif source.is_dir() and str(source) != self.top:
+            names = set(os.listdir(source)) - SKIPPED_NAMES
+            if path == "" or source.is_symlink() or not is_tool_folder(str(source), names):
                 os.makedirs(target)
                 for name in sorted(names):
                     with contextlib.suppress(FileNotFoundError):  # A hunt writes into the project meanwhile.
@@ -129,30 +102,28 @@ class Workspace:
     def _link_neighbours(self) -> None:
         """Lets paths such as ../data and ../../data lead where they do from the project."""
         source, copy = self._source, Path(self.root)
-        named = self._names_in_sources()
         for _ in range(2):
             names = os.listdir(source.parent) if os.access(source.parent, os.R_OK) else []
             for name in set(names) - {copy.name}:
                 link = copy.parent / name
                 link.symlink_to(copy if name == source.name else source.parent / name)
-                if name in named and name != source.name and _is_small(link):
-                    for path in [link, *link.rglob("*")]:
-                        if os.access(path, os.R_OK):
-                            self._resolve(path)
+                if name != source.name:
+                    self._neighbours.setdefault(name, []).append(link)
             source, copy = source.parent, copy.parent
 
-    def _names_in_sources(self) -> "set[str]":
-        """The texts between quotes and slashes in the project's code and configuration: the parts of its paths."""
+    def _read_sources(self) -> str:
+        """The text of the project's code and configuration."""
         paths = [Path(self.root, folder, name) for folder, names in self._listings.items() for name in names]
-        sources = [path for path in paths if path.suffix in (".py", ".toml") and path.is_file()]
-        return {name for path in sources for name in re.split(r"""["'/]""", path.read_text(errors="replace"))}
+        sources = [path for path in paths if path.suffix in (".py", ".toml", ".sh") and path.is_file()]
+        return "\n".join(path.read_text(errors="replace") for path in sources)
 
     def share(self, folder: str) -> str:
         """The place of a library's cache folder. All nodes and runs use it, and none has it among its files."""
-        real = Path(folder).resolve()
+        real = Path(realpath(folder))
         if not real.is_relative_to(self.root):
+            self._watch.ignored.add(str(real))
             return str(real)
-        shared = Path(self._top, "caches", real.relative_to(self.root))
+        shared = Path(self.top, "caches", real.relative_to(self.root))
         if real.is_dir() and not shared.exists():
             shutil.copytree(real, shared, symlinks=True)
         return str(shared)
@@ -160,56 +131,22 @@ class Workspace:
     def _observe(self, event: str, arguments: tuple) -> None:
         if event == "urllib.Request" and arguments[3] == "GET":
             self._downloader = next((frame for frame in _stack() if is_app(frame.f_code.co_filename)), None)
-        elif event in ("shutil.rmtree", "os.truncate") or (event == "open" and arguments[2] & os.O_ACCMODE):
-            self._prepare_write(arguments[0])
-        elif event in ("os.mkdir", "os.rmdir", "os.remove", "os.rename"):
-            for path in arguments[: 2 if event == "os.rename" else 1]:
-                self._prepare_write(path, follows_link=False)
+        else:
+            super()._observe(event, arguments)
 
-    def _prepare_write(self, path, follows_link: bool = True) -> None:
-        """Keeps a write within the copy, and watches its folder. `follows_link` is about the path's last name."""
-        if isinstance(path, int):
-            return
-        path = Path(os.fsdecode(path)).absolute()
-        if not str(path).startswith(self._top):
-            return
-        real = self._resolve(path) if follows_link else os.path.join(self._resolve(path.parent), path.name)
-
+    def _note_write(self, real: str) -> None:
+        """Watches the folder of a write."""
         inner = real.removeprefix(self.root + "/")
         self._watched.update(one for one in (inner, os.path.dirname(inner)) if one in self._listings)
         if self._downloader is not None and self._downloader in _stack():
             self._downloaded.update([inner, *map(str, Path(inner).parents)])
 
-    def _resolve(self, path: Path) -> str:
-        """The real path, after each link on the way that leads out of the copy has been replaced."""
-        real, inside = "/", self._top + "/"
-        for name in path.parts:
-            real = os.path.normpath(os.path.join(real, name))
-            if os.path.islink(real):
-                target = os.path.realpath(real)
-                leads_out = real.startswith(inside) and not target.startswith(inside)
-                if leads_out and (os.path.isdir(target) or os.path.isfile(target)):
-                    self._replace_link(real, target)
-                else:
-                    real = target
-        return real
-
-    def _replace_link(self, link: str, target: str) -> None:
-        """Replaces a link by a copy of its file, or by a folder of links. That does not count as a change."""
-        os.remove(link)
-        if os.path.isdir(target):
-            os.mkdir(link)
-            for name in os.listdir(target):
-                os.symlink(f"{target}/{name}", f"{link}/{name}")
-        else:
-            shutil.copy2(target, link)
-
-        inner = link.removeprefix(self.root + "/")
-        folder, name = os.path.split(inner)
-        if name in self._listings.get(folder, ()):
+    def _note_replaced(self, link: str, folders: "list[str]") -> None:
+        """That does not count as a change."""
+        folder, name = os.path.split(link.removeprefix(self.root + "/"))
+        if self._listings.get(folder, {}).pop(name, None) is not None and os.path.lexists(link):
             self._listings[folder][name] = _list(os.path.dirname(link))[name]
-            if os.path.isdir(link):
-                self._listings[inner] = _list(link)
+            self._listings.update({made.removeprefix(self.root + "/"): _list(made) for made in folders})
 
     def changes(self) -> "list[str]":
         """The paths that are new, changed or gone. A new folder stands for all that is in it."""
@@ -243,7 +180,7 @@ class Workspace:
         paths = self.changes()
         for index, path in enumerate(paths):
             if os.path.lexists(f"{self.root}/{path}"):
-                os.rename(f"{self.root}/{path}", f"{self._top}/{index}")
+                os.rename(f"{self.root}/{path}", f"{self.top}/{index}")
         self.revert(paths)
         return paths
 
@@ -251,8 +188,8 @@ class Workspace:
         self._restored.update(paths)
         for index, path in enumerate(paths):
             remove(f"{self.root}/{path}")
-            if os.path.lexists(f"{self._top}/{index}"):
-                os.rename(f"{self._top}/{index}", f"{self.root}/{path}")
+            if os.path.lexists(f"{self.top}/{index}"):
+                os.rename(f"{self.top}/{index}", f"{self.root}/{path}")
 
     def read(self, paths: "list[str]") -> "dict[str, bytes | None]":
         """The content of files, and None for a path that is gone and for a folder, whose path ends with a slash."""
@@ -272,9 +209,9 @@ class Workspace:
 
     def _relative(self, content: bytes) -> bytes:
         """A text file without the path of the copy, which differs between hosts."""
-        if self.root.encode() in content and b"\0" not in content:
+        if self.top.encode() in content and b"\0" not in content:
             with contextlib.suppress(UnicodeDecodeError):
-                return content.decode().replace(self.root, ".").encode()
+                return without_copy(content.decode(), re.escape(self.top)).encode()
         return content
 
     def write(self, files: "dict[str, bytes | None]") -> None:
@@ -288,6 +225,3 @@ class Workspace:
                 target.mkdir()
             elif content is not None:
                 target.write_bytes(content)
-
-    def close(self) -> None:
-        self._remover.communicate(b"\n")

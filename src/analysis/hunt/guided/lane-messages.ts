@@ -48,7 +48,11 @@ export interface LaneRefusal {
 }
 
 /** What a hunt learns of a lane. `lost` is the end of a sentence that begins with "its process". */
-export type LaneNews = LaneReport | LaneRefusal | { readonly kind: 'lost'; readonly lost: string };
+export type LaneNews =
+  | LaneReport
+  | LaneRefusal
+  | { readonly kind: 'lost'; readonly lost: string }
+  | { readonly kind: 'aborted'; readonly message: string };
 
 export type LaneSource = Pick<HuntScenario, 'file' | 'text' | 'overrides'>;
 

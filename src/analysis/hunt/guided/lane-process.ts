@@ -37,7 +37,7 @@ async function load(request: Omit<LoadRequest, 'systems'>): Promise<Subject> {
   const loaded = await loadScenario({ ...request, systems: systemsOnDemand });
   if (loaded.kind === 'refused') throw new SearchRefused(loaded.problems.map(problemText).join('; '));
   const { root, scenario, registry, place } = loaded;
-  const data = await readDataFiles(scenario, registry, place, dataFolder);
+  const data = await readDataFiles(scenario, registry, place, dataFolder, { isHunt: true });
   if (data.kind === 'refused') throw new SearchRefused(data.problems.map(problemText).join('; '));
   await startBackends();
   return { root, scenario, registry, files: data.files };

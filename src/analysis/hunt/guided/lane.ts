@@ -60,7 +60,10 @@ export async function searchInLane(
   let isLast = false;
 
   for (let turn = 1; answer !== 'aborted'; turn += 1) {
-    if ('lost' in answer) return listener.hear(order.lane, { kind: 'lost', lost: answer.lost });
+    if ('lost' in answer) {
+      const { lost, abort } = answer;
+      return listener.hear(order.lane, abort ? { kind: 'aborted', message: abort.message } : { kind: 'lost', lost });
+    }
     assert(answer.kind !== 'repeated', 'a lane answers a search with a report');
     if (answer.kind !== 'ready') await listener.hear(order.lane, answer);
     if (isLast || answer.kind === 'refused') return;

@@ -33,7 +33,7 @@ export interface StoredFind extends FindFailure {
   readonly run: number | null;
 }
 
-/** A lane whose process died, hung or ran out of memory. It counts as a failure. */
+/** A lane whose process ended by itself. It counts as a failure. */
 export interface LostLane {
   readonly lane: number;
   /** A sentence without its full stop. */
@@ -42,9 +42,9 @@ export interface LostLane {
 
 /**
  * Why a search ended: its time or its runs were used up, `--first` met a failure (perhaps in an earlier scenario), it
- * reached the limit of distinct finds, the user interrupted it, or its lanes were lost.
+ * reached the limit of distinct finds, the user interrupted it, its lanes were lost, or a run was aborted.
  */
-export type SearchEnd = HuntStop | 'runs' | 'finds' | 'lost';
+export type SearchEnd = HuntStop | 'runs' | 'finds' | 'lost' | 'aborted';
 
 export interface SearchOutcome {
   readonly name: string;
@@ -63,6 +63,8 @@ export interface SearchOutcome {
   /** One for each violated property and each kind of crash; those that this search met come first. */
   readonly finds: readonly StoredFind[];
   readonly lost: readonly LostLane[];
+  /** Why a run was aborted, with the remedy. */
+  readonly aborted?: string;
   /** Until the end of this scenario's search, so the last outcome has the total. */
   readonly spent: SpentTime;
   /** Null if nothing failed but the files of earlier searches. */
@@ -94,6 +96,12 @@ export function distinctFailures(outcome: Findings): number {
 export function searchClass(outcomes: readonly Findings[]): 'found' | 'clean' | 'vacuous' {
   if (outcomes.some((outcome) => distinctFailures(outcome) > 0)) return 'found';
   return outcomes.some(({ tally }) => tally.runs === 0 || neverMet(tally).length > 0) ? 'vacuous' : 'clean';
+}
+
+/** The same for outcomes of which some may be aborted. A find goes before that. */
+export function guidedClass(outcomes: readonly SearchOutcome[]): ReturnType<typeof searchClass> | 'aborted' {
+  const found = searchClass(outcomes);
+  return found !== 'found' && outcomes.some(({ aborted }) => aborted !== undefined) ? 'aborted' : found;
 }
 
 /** The processor time of this process since its start, on all of its threads. */

@@ -99,6 +99,7 @@ class ScenarioSearch implements SharedSearch {
   readonly #localLanes: number;
   /** The lanes that were given a corpus and have not reported yet. */
   readonly #resuming = new Set<number>();
+  #aborted: string | undefined;
   #orderedLanes = 0;
   #fromMs = 0;
   #untilMs = Infinity;
@@ -157,6 +158,7 @@ class ScenarioSearch implements SharedSearch {
   }
 
   hear(lane: number, news: LaneNews): void {
+    if (news.kind === 'aborted') return this.#abort(news.message);
     if (news.kind === 'lost') return this.#lose(lane, `the process of lane ${lane} ${news.lost}`);
     const { name, file } = this.planned.scenario;
     const wasResuming = this.#resuming.delete(lane);
@@ -190,6 +192,7 @@ class ScenarioSearch implements SharedSearch {
       tally: this.#tally(),
       finds: [...this.#finds.values()].sort((a, b) => Number(a.run === null) - Number(b.run === null)),
       lost: this.#lost,
+      ...(this.#aborted !== undefined && { aborted: this.#aborted }),
       spent: this.#spent(),
       untilFirstFailure: this.#untilFirstFailure,
       ended: this.#end(),
@@ -260,6 +263,11 @@ class ScenarioSearch implements SharedSearch {
     this.#failed();
   }
 
+  #abort(message: string): void {
+    this.#aborted ??= message;
+    this.stop('aborted');
+  }
+
   #failed(): void {
     this.#untilFirstFailure ??= this.#spent();
     this.#control.noteFailure();
@@ -287,7 +295,11 @@ class ScenarioSearch implements SharedSearch {
     const answer = await lane.ask({ kind: 'repeat', file: path, causeKey }, timeMsMax);
     if (answer === 'aborted') return false;
     if ('lost' in answer) {
-      this.#lose(slice.index, `the process that ran ${path} ${answer.lost}`);
+      const { lost, abort } = answer;
+      if (abort === undefined) this.#lose(slice.index, `the process that ran ${path} ${lost}`);
+      // The file states its own time limit, which no flag of this hunt can raise.
+      else if (abort.code === 'slowApp') warn(`the earlier find ${path} cannot be judged: ${abort.message}`);
+      else this.#abort(`in ${path}, ${abort.message}`);
       return false;
     }
     if (answer.kind === 'refused') warn(`the earlier find ${path} cannot be run: ${answer.message}`);

@@ -40,8 +40,8 @@ const originLine =
   /# Found by a guided hunt of (?<name>\S+) with seed (?<seed>\d+) \(key (?<key>\w+)-(?<causeKey>\w+)\)\./u;
 const originBytesMax = 8_192;
 
-function valuesKeyOf({ scenario, subject }: Planned, folder: string): string {
-  const values = Object.entries(plainValue(subject.root) ?? {}).filter(([key]) => key !== 'about');
+function valuesKeyOf({ scenario, subject, keyedRoot = subject.root }: Planned, folder: string): string {
+  const values = Object.entries(plainValue(keyedRoot) ?? {}).filter(([key]) => key !== 'about');
   // The same paths mean other role files in another folder.
   const place = scenario.roleFiles.length === 0 ? [] : relative(folder, dirname(scenario.file)).split(sep);
   return keyOf([values, place]);

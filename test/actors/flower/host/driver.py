@@ -16,8 +16,8 @@ class Refused(Exception):
 
 
 class Host:
-    def __init__(self, folder, path="", stderr=subprocess.DEVNULL):
-        env = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONDONTWRITEBYTECODE": "1"}
+    def __init__(self, folder, path="", stderr=subprocess.DEVNULL, **variables):
+        env = {**os.environ, **variables, "PYTHONHASHSEED": "0", "PYTHONDONTWRITEBYTECODE": "1"}
         env["PYTHONPATH"] = os.pathsep.join(filter(None, [path, str(SDK), env.get("PYTHONPATH")]))
         command = [sys.executable, "-m", "orrery_trainer.flower_app"]
         self.child = subprocess.Popen(
@@ -33,6 +33,8 @@ class Host:
         self.child.stdin.write(json.dumps(head).encode() + b"\n" + body)
         self.child.stdin.flush()
         head = json.loads(self.child.stdout.readline())
+        if "abort" in head:
+            raise Refused(f"aborted {head['abort']}: {head['error']}")
         if "problem" in head:
             raise Refused(f"{head['kind']}: {head['problem']}")
         return head, self.child.stdout.read(head["bytes"])

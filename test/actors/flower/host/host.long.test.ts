@@ -14,3 +14,12 @@ test('apps that use PyTorch repeat', async (context) => {
   needs(context, 'tensorboard');
   expect(await reportOn('Torch')).toMatch(/\nOK\n/u);
 });
+
+test.for([
+  ['Files', "a hunt changes none of the user's files, or names the one that has changed"],
+  ['Trouble', 'trouble of the real machine aborts a call, and an endless loop does not'],
+  ['Toml', 'a TOML file is read within limits'],
+])('%s: %s', async ([name], context) => {
+  needs(context, 'flwr');
+  expect(await reportOn(name!, 'machine_test.py')).toMatch(/\nOK\n/u);
+});

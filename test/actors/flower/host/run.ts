@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { python } from '../../../support/python.ts';
 
-/** What `unittest` reports on one class of host_test.py. Rejects with that report if a test fails. */
-export async function reportOn(name: string): Promise<string> {
-  const file = fileURLToPath(new URL('host_test.py', import.meta.url));
+/** What `unittest` reports on one class of a file. Rejects with that report if a test fails. */
+export async function reportOn(name: string, fileName = 'host_test.py'): Promise<string> {
+  const file = fileURLToPath(new URL(fileName, import.meta.url));
   return (await promisify(execFile)(python, ['-B', file, name], { timeout: 280_000 })).stderr;
 }
