@@ -24,19 +24,24 @@ export interface Prepared {
 }
 
 const sync = encodeMessage(request.sync);
+
+// sql.ts says why patterns for SQL lack the flag `u`.
 /** Statements after which the settings of a session may be others. */
-const settingPattern = /^(?:set(?!\s+(?:local|transaction)\b)|reset|discard|do|call|(?:un)?listen)\b|\bset_config\b/iu;
+const settingPattern = /^(?:set(?!\s+(?:local|transaction)\b)|reset|discard|do|call|(?:un)?listen)\b|\bset_config\b/i;
+/** The name of a custom setting, in a statement and in a parameter. */
+const customNamePattern = /(?:\bset\s+(?:session\s+)?"?|set_config\s*\(\s*')(\w+\.[\w.]*\w)/gi;
+const dottedNamePattern = /\b\d*([a-z_]\w*\.[\w.]*\w)/gi;
 /** What a second backend must not run, although a read-only transaction allows it. */
-const effectPattern = /\b(?:pg_\w*advisory\w*|pg_notify|pg_sleep\w*|pg_backend_pid|set_config)\b/iu;
+const effectPattern = /\b(?:pg_(?:try_)?advisory\w*|pg_notify|pg_sleep\w*|pg_backend_pid|set_config)\b/i;
 const sessionObjects = `select 1 from pg_catalog.pg_class where relnamespace = pg_catalog.pg_my_temp_schema()
   union all select 1 from pg_catalog.pg_cursors where is_holdable`;
-const sessionObjectPattern = /\b(?:temp(?:orary)?\s+(?:table|view|sequence)|into\s+temp(?:orary)?|with\s+hold)\b/iu;
+const sessionObjectPattern = /\b(?:temp(?:orary)?\s+(?:table|view|sequence)|into\s+temp(?:orary)?|with\s+hold)\b/i;
 /** Unlogged tables, which recovery empties, and the user's functions that may do what a read must not. */
 const obstaclesToCopies = `select 1 from pg_catalog.pg_class where relpersistence = 'u'
   union all select 1 from pg_catalog.pg_proc where oid >= 16384 and prorettype <> 'trigger'::regtype
   and prosrc ~* 'advisory|notify|pg_sleep|set_config'`;
 /** Statements whose locks keep reads waiting in real PostgreSQL too. */
-const tableLockPattern = /^(?:lock|truncate|alter|drop)\b/iu;
+const tableLockPattern = /^(?:lock|truncate|alter|drop)\b/i;
 /** The SQLSTATE of a write in a read-only transaction. */
 const readOnlyCode = '25006';
 
@@ -85,18 +90,18 @@ export class Database {
     this.#startCopy = () => new Backend(world, image, file.saved);
     this.backend = new Backend(world, image, file.saved, file);
     replaceFunctions(this.backend, this.#sessions, () => this.#attempt!);
-    for (const { text } of splitStatements(sql)) if (/^(?:create|alter)\b/iu.test(text)) this.#scanForSideEffects(text);
+    for (const { text } of splitStatements(sql)) if (/^(?:create|alter)\b/i.test(text)) this.#scanForSideEffects(text);
     file.save();
   }
 
   /** Notes the lazy commits, functions and custom settings in SQL. `parameters` may hold the name for `set_config`. */
   #scanForSideEffects(text: string, parameters: readonly Buffer[] = []): void {
-    this.mayCommitLazily ||= /synchronous_commit/iu.test(text);
-    this.#hasHiddenEffects ||= /^create\b/iu.test(text) && effectPattern.test(text);
+    this.mayCommitLazily ||= /synchronous_commit/i.test(text);
+    this.#hasHiddenEffects ||= /^create\b/i.test(text) && effectPattern.test(text);
 
-    const written = text.match(/(?<=\bset\s+(?:session\s+)?"?|set_config\s*\(\s*')\w+(?:\.\w+)+/giu) ?? [];
-    const bound = /set_config\s*\(\s*\$/iu.test(text) ? parameters.join().match(/[a-z_]\w*(?:\.\w+)+/giu) : null;
-    for (const name of [...written, ...(bound ?? [])]) this.#customNames.add(name.toLowerCase());
+    const written = text.matchAll(customNamePattern);
+    const bound = /set_config\s*\(\s*\$/i.test(text) ? parameters.join().matchAll(dottedNamePattern) : [];
+    for (const [, name] of [...written, ...bound]) this.#customNames.add(name!.toLowerCase());
   }
 
   /** Refuses what one backend cannot keep apart for several sessions. */
@@ -109,7 +114,7 @@ export class Database {
     if ((this.#objectOwner ?? session) !== session && statements.some((text) => sessionObjectPattern.test(text))) {
       throw new Unsupported('temporary tables or held cursors of two connections', 'use ON COMMIT DROP');
     }
-    if (this.#attempt?.session !== session && /^select\s+(?:currval|lastval)\s*\(/iu.test(statements[0] ?? '')) {
+    if (this.#attempt?.session !== session && /^select\s+(?:currval|lastval)\s*\(/i.test(statements[0] ?? '')) {
       throw new Unsupported('currval and lastval outside of a transaction', 'use INSERT … RETURNING');
     }
   }
@@ -198,7 +203,7 @@ export class Database {
   #suspend(session: Session, replies: readonly Buffer[]): void {
     const { statements, messages } = this.#transaction;
     const hasCommitted = replies.some((one) => typeOf(one) === reply.complete && readTexts(one)[0] === 'COMMIT');
-    if (hasCommitted || !statements.every((text) => /^(?:begin|start|set)\b/iu.test(text))) {
+    if (hasCommitted || !statements.every((text) => /^(?:begin|start|set)\b/i.test(text))) {
       throw new Unsupported('a wait for an advisory lock in the middle of a transaction', 'take the lock first');
     }
     this.#rollBack();
@@ -210,7 +215,7 @@ export class Database {
    * changes, and therefore sees all that is committed. Undefined if the batch is not such a read.
    */
   readCommitted(session: Session, batch: readonly Buffer[]): Buffer[] | undefined {
-    const isRead = (text: string): boolean => /^(?:select|with|show)\b/iu.test(text) && !effectPattern.test(text);
+    const isRead = (text: string): boolean => /^(?:select|with|show)\b/i.test(text) && !effectPattern.test(text);
     if (!listStatements(session, batch).every(isRead) || this.#beginnings.has(session) || this.mayCommitLazily) {
       return undefined;
     }

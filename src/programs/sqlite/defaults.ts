@@ -21,17 +21,19 @@ export interface Pragma {
   readonly value: string | undefined;
 }
 
-const comments = /--.*|\/\*[^]*?(?:\*\/|$)/gu;
-const pragmaPattern = /^[\s;]*pragma\s*(?:([^.=(]+?)\s*\.\s*)?(\w+)\s*(?:[=(]\s*([\w-]*))?/u;
+// With the flag `u`, these patterns would overflow V8's stack in a text of some megabytes.
+const comments = /--.*|\/\*[^]*?(?:\*\/|$)/g;
+const pragmaPattern = /^[\s;]*pragma(?:([^.=(]+)\.)?\s*(\w+)\s*(?:[=(]\s*([\w-]*))?/;
 
 /** Whether a text has only comments, spaces and semicolons. */
-export const isBlank = (sql: string): boolean => /^[\s;]*$/u.test(sql.replaceAll(comments, ''));
+export const isBlank = (sql: string): boolean => /^[\s;]*$/.test(sql.replaceAll(comments, ''));
 
 /** Undefined for any other statement. */
 export function parsePragma(sql: string): Pragma | undefined {
+  if (!/pragma/i.test(sql)) return undefined;
   const plain = sql.replaceAll(comments, ' ').replaceAll(/["'`[\]]/gu, '');
   const [, schema = 'main', name, value] = pragmaPattern.exec(plain.toLowerCase()) ?? [];
-  return name === undefined ? undefined : { schema, name, value };
+  return name === undefined ? undefined : { schema: schema.trim(), name, value };
 }
 
 /** Sets the defaults of one connection by PRAGMAs, just before they can matter. */

@@ -39,7 +39,7 @@ export const missingOfBetter: readonly MissingFeature[] = [
   { message: /no such function: soundex/iu, what: "SQLite's soundex()", advice: 'define it with `function`' },
   {
     message: /near "(?:limit|order)": syntax error/iu,
-    sql: /\b(?:update|delete)\b.*\blimit\s*[\d?:@$(]/isu,
+    sql: /^(?=.*\b(?:update|delete)\b).*\blimit\s*[\d?:@$(]/is,
     what: 'LIMIT in an UPDATE or DELETE of SQLite',
     advice: 'write WHERE rowid IN (SELECT rowid FROM … LIMIT …)',
   },

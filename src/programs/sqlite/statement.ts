@@ -198,6 +198,6 @@ export class Statement {
   #describeResult(rows: SqlValue[][], totalBefore: number): { rows?: object[]; changes?: number } {
     if (this.call('sqlite3_column_count') > 0) return { rows: rows.map((row) => this.nameValues({}, row)) };
     const changes = this.#changesSince(totalBefore);
-    return changes > 0 || /^\s*(?:insert|update|delete|replace)\b/iu.test(this.sql) ? { changes } : {};
+    return changes > 0 || /^\s*(?:insert|update|delete|replace)\b/i.test(this.sql) ? { changes } : {};
   }
 }

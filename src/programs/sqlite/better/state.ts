@@ -61,7 +61,7 @@ export class DatabaseState {
     const { expandedSql } = statement;
     this.connection.callbackDepth += 1;
     try {
-      logger(isOfScript ? expandedSql.replace(/^[\s;]+/u, '') : expandedSql);
+      logger(isOfScript ? expandedSql.replace(/^[\s;]+/, '') : expandedSql);
     } finally {
       this.connection.callbackDepth -= 1;
     }
