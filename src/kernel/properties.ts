@@ -7,6 +7,7 @@
  */
 import type { CallTimeline } from './call-timeline.ts';
 import type { Value, ValueMap } from './codec.ts';
+import { isLostFailure, watchEvery } from './dropped-violations.ts';
 import type { NodeId } from './ids.ts';
 import type { Micros } from './time.ts';
 import { callUser, isPromise, UserMistake, valueWords, warnOnce } from './user-calls.ts';
@@ -214,15 +215,20 @@ export function factOf(observation: Observation, words: string): Fact {
 
 /** Whether `outcomeOf` is inside a property's code. */
 let isObserving = false;
-/** The violations that this code has made, and whose `holds` no code has read. */
-let unreadViolations: Set<Outcome> | undefined;
-/** The first violation that other code has made since `forgetStrayViolation`, unless its `holds` was read. */
-let strayViolation: Outcome | undefined;
+/** Violations whose `holds` no code has read. The error has the stack that made one, unless it is known to be lost. */
+type Unread = Map<Outcome, Error | 'lost'>;
+/** Those that this code has made. */
+let unreadViolations: Unread | undefined;
+/** Those that other code has made since `forgetStrayViolation`. */
+let strayViolations: Unread | undefined;
+const strayViolationsMax = 1_000;
+/** Set from the first violation of a property's code until that code returns. */
+let stopWatching: (() => void) | undefined;
 /** Whether the code under way runs inside `tolerateStrayViolations`. */
 let isTolerant = false;
 
 /**
- * A violated `always`, with the facts that conflict. Return it: a property that makes one and drops it is wrong.
+ * A violated `always`, with the facts that conflict. Return it: `every(…)` and `forEach(…)` would lose it.
  *
  * @example
  * ```ts
@@ -236,33 +242,48 @@ let isTolerant = false;
  * ```
  */
 export function violated(because: string, ...facts: readonly Fact[]): Outcome {
-  const unread = isObserving ? (unreadViolations ??= new Set()) : undefined;
+  const unread = isObserving ? (unreadViolations ??= new Map()) : (strayViolations ??= new Map());
   const violation: Outcome = {
     applies: true,
     // A property that wraps another may look at its violation, and excuse it on purpose.
     get holds() {
-      unread?.delete(violation);
-      if (strayViolation === violation) strayViolation = undefined;
+      unread.delete(violation);
       return false;
     },
     because,
     facts,
   };
-  unread?.add(violation);
-  if (!isObserving) strayViolation ??= violation;
+  if (isObserving || unread.size < strayViolationsMax) unread.set(violation, new Error());
+  if (isObserving) stopWatching ??= watchEvery(markLost);
   return violation;
+}
+
+function markLost(value: unknown): void {
+  if (unreadViolations?.has(value as Outcome)) unreadViolations.set(value as Outcome, 'lost');
+}
+
+/** The first of these violations that is a lost failure. If all were only made in advance, `maker` gets a warning. */
+function findLost(unread: Unread, maker: string): Outcome | undefined {
+  for (const [violation, origin] of unread) if (origin === 'lost' || isLostFailure(origin)) return violation;
+  if (unread.size === 0) return undefined;
+  warnOnce(
+    `${maker} calls violated(…) without returning it, so a lost violation could go unnoticed: ` +
+      'call it only where you return it, as in `ok || violated(…)`',
+  );
+  return undefined;
 }
 
 /** Call this before a user's function that is no property, and `refuseStrayViolation` after it. */
 export function forgetStrayViolation(): void {
-  strayViolation = undefined;
+  strayViolations = undefined;
 }
 
 /** Throws `UserMistake` if the function `what` has called `violated`, whose result nothing would judge. */
 export function refuseStrayViolation(what: string, remedy: string): void {
-  if (strayViolation === undefined) return;
-  const { because } = strayViolation;
-  strayViolation = undefined;
+  const lost = strayViolations && findLost(strayViolations, what);
+  strayViolations = undefined;
+  if (lost === undefined) return;
+  const { because } = lost;
   if (isTolerant) return warnOnce(`${what} called violated(…), which has no effect there: ${remedy}`);
   throw new UserMistake(`${what} called violated(${valueWords(because)}), which has no effect there: ${remedy}`);
 }
@@ -283,6 +304,7 @@ export function tolerateStrayViolations(step: () => void): void {
  * tell, because testing an object for truth calls none of its code.
  */
 export function warnOfConstantViolation(owner: string, handlers: readonly unknown[]): void {
+  const [strayViolation] = strayViolations?.keys() ?? [];
   if (strayViolation === undefined || !handlers.some((one) => /\.(?:every|forEach)\(/u.test(String(one)))) return;
   warnOnce(
     `violated(${valueWords(strayViolation.because)}) was called outside of a handler, and every(…) or forEach(…) in ` +
@@ -325,15 +347,17 @@ export function outcomeOf(property: Property, state: Value, observation: Observa
     throw new PropertyFailed(`its \`observe\` threw at an observation "${observation.kind}"`, { cause: error });
   } finally {
     isObserving = false;
+    stopWatching?.();
+    stopWatching = undefined;
   }
   const checked = checkOutcome(outcome, observation);
-  if (checked.holds) refuseDroppedViolation();
+  if (checked.holds) refuseDroppedViolation(property);
   return checked;
 }
 
 /** A violation is an object, so `every(…)` takes it for true. */
-function refuseDroppedViolation(): void {
-  const dropped = unreadViolations?.values().next().value;
+function refuseDroppedViolation({ name }: Property): void {
+  const dropped = unreadViolations && findLost(unreadViolations, `the property "${name}"`);
   if (dropped === undefined) return;
   throw new PropertyFailed(
     `it called violated(${valueWords(dropped.because)}) and did not return that: ` +

@@ -3,10 +3,12 @@ import type { ChildProcess } from 'node:child_process';
 import { Console } from 'node:console';
 import { Writable } from 'node:stream';
 import { outsideOfStep, stepUnderWay } from '../host/tripwires.ts';
+import { readSourcesWith } from '../kernel/dropped-violations.ts';
 import { grouped, printableLines } from '../kernel/plain-words.ts';
 import { withoutColours } from '../kernel/program-lines.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import { writeWarningsTo } from '../kernel/user-calls.ts';
+import { readStackSource } from './stack-sources.ts';
 
 const methods = [
   'log',
@@ -95,6 +97,7 @@ export function labelUserLogs(): void {
     writeLines(Buffer.from(chunk).toString());
     return true;
   };
+  readSourcesWith((file) => outsideOfStep(() => readStackSource(file)));
   writeWarningsTo((line) => outsideOfStep(() => output(`${line}\n`)));
 }
 

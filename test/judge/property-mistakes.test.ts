@@ -11,6 +11,11 @@ import {
   type Outcome,
   type Property,
 } from '../../src/kernel/properties.ts';
+import { labelUserLogs } from '../../src/platform/user-logs.ts';
+import { capturePrinted } from '../support/printed.ts';
+
+// As in a run, this lets the judge read the source of a property.
+labelUserLogs();
 
 const observation: Observation = {
   sequence: 7,
@@ -102,9 +107,32 @@ it('facts need not be a list', () => {
 });
 
 const check = (balance: number) => balance >= 0 || violated(`a balance is ${balance}`);
+const ensure = (isRight: boolean, otherwise: Outcome): Outcome => (isRight ? satisfied : otherwise);
+const overdrawn = (balance: number): Outcome => violated(`a balance is ${balance}`);
+const ensureCovered = (balance: number): Outcome => ensure(balance >= 0, overdrawn(balance));
 
 it.each<[string, (balances: number[]) => Outcome]>([
   ['every', (balances) => ({ applies: true, holds: balances.every(check) })],
+  ['every after map', (balances) => (balances.map(check).every(Boolean) ? satisfied : unmet)],
+  ['every after `ensure`', (balances) => (balances.map(ensureCovered).every(Boolean) ? satisfied : unmet)],
+  ['every inside `ensure`', (balances) => ensure(balances.every(check), violated('one is negative'))],
+  [
+    'a forgotten return',
+    ([, balance]) => {
+      if (balance! < 0) overdrawn(balance!);
+      return satisfied;
+    },
+  ],
+  [
+    'forEach',
+    (balances) => {
+      balances.forEach((one) => {
+        if (one >= 0) return true;
+        return overdrawn(one);
+      });
+      return satisfied;
+    },
+  ],
   ['a condition', (balances) => (check(balances[1]!) ? satisfied : unmet)],
   ['map', (balances) => (balances.map(check).includes(true) ? irrelevant : unmet)],
   ['the field `holds`', (balances) => ({ applies: true, holds: check(balances[1]!) as boolean })],
@@ -120,4 +148,60 @@ it('a property may excuse a violation that it has looked at, or return one of se
   expect(findingsOf({ observe: () => (violated('late').holds ? unmet : satisfied) })).toEqual([]);
   const findings = findingsOf({ observe: () => [violated('first'), violated('second')][1]! });
   expect(findings).toMatchObject([{ class: 'fail', message: 'second' }]);
+});
+
+it.each<[string, (balance: number) => Outcome]>([
+  ['an argument', (balance) => ensure(balance >= 0, violated(`a balance (it's ${balance}) is negative`))],
+  [
+    'an argument beside every',
+    (balance) =>
+      ensure(
+        [balance].every((one) => one >= 0), // It stands on its own line.
+        violated('negative'),
+      ),
+  ],
+  ['the result of a helper', ensureCovered],
+  [
+    'a variable',
+    (balance) => {
+      const failure: Outcome = violated('negative');
+      return balance < 0 ? failure : satisfied;
+    },
+  ],
+  [
+    'a field',
+    (balance) =>
+      [{ isRight: balance >= 0, failure: violated('negative') }].find(({ isRight }) => !isRight)?.failure ?? satisfied,
+  ],
+  ['an element', (balance) => [1, balance].map(ensureCovered).find((one) => one !== satisfied) ?? satisfied],
+  [
+    'an element that forEach keeps',
+    (balance) => {
+      const all: Outcome[] = [];
+      [balance].forEach((one) => all.push(ensureCovered(one)));
+      return all[0]!;
+    },
+  ],
+  [
+    'a result that every compares',
+    (balance) => ([balance].every((one) => ensure(one >= 0, violated('negative')) === satisfied) ? satisfied : unmet),
+  ],
+  ['a result that is compared', (balance) => (check(-balance) === true ? unmet : satisfied)],
+])('a violation that is made in advance, as %s, counts only if it is returned', (name, observe) => {
+  const [printed, { every }] = [capturePrinted(), Array.prototype];
+  expect(findingsOf({ name, observe: () => observe(5) })).toEqual([]);
+  expect(printed()).toContain(`warning: the property "${name}" calls violated(…) without returning it`);
+  expect(findingsOf({ name, observe: () => observe(-5) })).toMatchObject([{ class: 'fail' }]);
+  expect(Array.prototype.every).toBe(every);
+});
+
+it.each(['every', 'forEach'] as const)('a violation that is made in advance does not pass inside %s', (method) => {
+  const observe = (): Outcome => ([3, -5][method](ensureCovered) === false ? unmet : satisfied);
+  expect(findingsOf({ observe })).toMatchObject([{ class: 'crash' }]);
+});
+
+it('a violation that is made in advance does not pass before &&', () => {
+  expect(findingsOf({ observe: () => ensure(false, violated('lost')) && satisfied })).toMatchObject([
+    { class: 'crash' },
+  ]);
 });

@@ -67,6 +67,16 @@ test.for(Object.entries(sites))('a violation in %s is reported', async ([, runWi
   await runBalances(3, 5);
 });
 
+test.for(Object.entries(sites))(
+  'a violation that %s makes in advance, and does not need, is none',
+  async ([, runWith]) => {
+    capturePrinted();
+    const ensure = (isRight: boolean, otherwise: object): unknown => isRight || otherwise;
+    const run = async (): Promise<unknown> => runWith(() => ensure(true, violated('overdrawn')) === true);
+    await expect(run()).resolves.not.toBe(false);
+  },
+);
+
 test('a deployed node only warns, and goes on', async () => {
   const printed = capturePrinted();
   const teller = role('teller', {
