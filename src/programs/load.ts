@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import type { RoleDefinition } from '../actors/define.ts';
 import { encode, type ValueMap } from '../kernel/codec.ts';
 import type { Property } from '../kernel/properties.ts';
+import { warnOnce } from '../kernel/user-calls.ts';
 import { debuggedBundle } from './bundle/debugging.ts';
 import { findCode, type ProgramCode } from './bundle/find.ts';
 import { storedBytesOf } from './bundle/stored.ts';
@@ -46,6 +47,7 @@ export async function loadProgram(
   guardHeap();
   const code = await findCode(file, options.files ?? [], inputs);
   if (typeof code === 'string') return code;
+  for (const warning of code.warnings ?? []) warnOnce(`the program of the role "${name}" ${warning}`);
 
   const { postgres } = code.bundle;
   const server = postgres && (await import('./postgres/load.ts')).loadPostgres(postgres.sql);

@@ -54,7 +54,7 @@ type Texts = Readonly<Record<string, string>>;
 /** A bundle without a script: Node's own loaders find its modules among `files` and `packages`. Keys are paths. */
 export interface Image extends Bundle {
   readonly packages: PackageFiles;
-  /** The JavaScript that runs in the place of each file of TypeScript. */
+  /** The JavaScript that runs in the place of each file of TypeScript, and of other adapted modules. */
   readonly compiled: Texts;
   /** Why a file of TypeScript has none. */
   readonly failures: Texts;
@@ -66,7 +66,17 @@ export interface Image extends Bundle {
   readonly start: Readonly<Record<'args' | 'requires' | 'imports' | 'envFiles', readonly string[]> & { env: Texts }>;
   /** Lines for the log of each process. */
   readonly notes: readonly string[];
+  /** Present if imports also work as they do in a script, or under tsx. */
+  readonly lenient?: {
+    /** The names that are imported from each CommonJS module. */
+    readonly importedNames: Readonly<Record<string, readonly string[]>>;
+    /** The `paths` of tsconfig.json, for names that the program computes. */
+    readonly paths: readonly (readonly [pattern: string, path: string])[];
+  };
 }
+
+/** Among `importedNames`: `exports.default` of a module that has `__esModule`, and otherwise `module.exports`. */
+export const compiledDefaultName = 'orrery:default';
 
 /** Whether Node's loaders run a bundle. */
 export const isImage = (bundle: Bundle): bundle is Image => 'packages' in bundle;

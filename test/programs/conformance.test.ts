@@ -1,11 +1,12 @@
-/** Each program in conformance/ prints the same under real Node and simulated. */
+/** Each program in conformance/ prints the same under real Node, and in every way that Orrery can load it. */
 import { execFile } from 'node:child_process';
-import { existsSync, readdirSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { skipWithout } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { computedImport, storeBundle } from './ways.ts';
 
 const folder = join(import.meta.dirname, 'conformance');
 const names = readdirSync(folder).filter((name) => /\.[cm]?[jt]s$/u.test(name));
@@ -21,16 +22,46 @@ async function outputOf(node: string, given: string[], cwd: string): Promise<str
   return (await promisify(execFile)(node, given, { cwd, env, maxBuffer: 2 ** 26 })).stdout;
 }
 
+/** Copies a program into a project of its own, as the file `main`. Gives the project's folder. */
+function writeProject(name: string, main: string, ending = ''): string {
+  const project = temporaryFolder();
+  const start = `${main.endsWith('.ts') ? 'tsx' : 'node'} ${main}`;
+  const text = readFileSync(join(folder, name), 'utf8');
+  writeFileSync(join(project, 'package.json'), JSON.stringify({ type: 'module', scripts: { start } }));
+  writeFileSync(join(project, main), text.replace('../sqlite/', './') + ending);
+  if (name === 'sqlite.mjs') cpSync(join(folder, '../sqlite/sql-cases.mjs'), join(project, 'sql-cases.mjs'));
+  return project;
+}
+
+/** Each gives what a scenario would name as `program`. */
+const ways: Readonly<Record<string, (name: string) => string | Promise<string>>> = {
+  'a file': (name) => join(folder, name),
+  'a file that needs an image': (name) => join(writeProject(name, name, computedImport), name),
+  'a project that Node starts': (name) => writeProject(name, name),
+  'a stored project in TypeScript': (name) => storeBundle(writeProject(name, 'main.ts')),
+};
+
+/** The lines of each program, in the order of `names`. */
+async function simulateAll(node: string, way: string): Promise<string[][]> {
+  const programs = await Promise.all(names.map(ways[way]!));
+  return Object.values(JSON.parse(await outputOf(node, [join(import.meta.dirname, 'alone.ts'), ...programs], folder)));
+}
+
 describe.each(versions)('on Node $version', ({ node, version }) => {
   beforeEach(({ skip }) => skip(!existsSync(node), `needs Node ${version}`));
 
-  let simulated: Promise<string> | undefined;
+  const realOutputs: Record<string, string> = {};
 
-  test.each(names)('%s prints the same', async (name) => {
-    if (linuxOnly.test(name)) skipWithout('linux');
-    simulated ??= outputOf(node, [join(import.meta.dirname, 'alone.ts'), ...names], folder);
-    const real = (await outputOf(node, [join(folder, name)], temporaryFolder())).trimEnd().split('\n');
-    expect(real.length).toBeGreaterThan(1);
-    expect(JSON.parse(await simulated)[name]).toEqual(real);
+  describe.each(Object.keys(ways))('as %s', (way) => {
+    let simulated: string[][] | undefined;
+
+    test.each(names)('%s prints the same', async (name) => {
+      if (linuxOnly.test(name)) skipWithout('linux');
+      simulated ??= await simulateAll(node, way);
+      realOutputs[name] ??= await outputOf(node, [join(folder, name)], temporaryFolder());
+      const real = realOutputs[name].trimEnd().split('\n');
+      expect(real.length).toBeGreaterThan(1);
+      expect(simulated[names.indexOf(name)]!.map((line) => line.replaceAll('main.ts', name))).toEqual(real);
+    });
   });
 });

@@ -198,7 +198,11 @@ export const libraryRules: readonly LibraryRule[] = [
       "keep Effect's runtime in the outer layer (src/live/node, src/cli); import `effect/Schema` by its own path",
   },
   { pattern: /^esbuild$/u, allowedIn: ['src/programs/bundle/'], instead: 'bundle there, so that it is loaded late' },
-  { pattern: /^es-module-lexer$/u, allowedIn: ['src/platform/code-cache/translate.ts'], instead: 'read modules there' },
+  {
+    pattern: /^es-module-lexer$/u,
+    allowedIn: ['src/platform/code-cache/translate.ts', 'src/programs/bundle/image/'],
+    instead: 'read modules there',
+  },
   {
     pattern: /^commander$/u,
     allowedIn: ['src/cli/', 'src/terminal/', 'src/apps/'],

@@ -18,6 +18,8 @@ export interface FoundBundle {
   readonly digest: string;
   /** For debuggers: the texts of its files but for packages, by their paths in the project. */
   readonly texts: Readonly<Record<string, string>>;
+  /** How it differs from the real program. Each is the end of a sentence. */
+  readonly warnings?: readonly string[];
 }
 
 interface Entry {
@@ -85,10 +87,13 @@ export async function bundleOf(
   if (kept !== undefined) return kept.found;
   const { makeBundle } = await import('./make.ts');
   const startMs = Date.now();
-  const bundle = await makeBundle(file, dataFiles, inputs);
+  const warnings: string[] = [];
+  const bundle = await makeBundle(file, dataFiles, inputs, warnings);
   if (typeof bundle === 'string') return bundle;
   const paths = [...inputs].sort();
   const found = { bundle, digest: digestOfBundle(bundle), texts: textsOf(rootOfBundle(file, bundle), paths) };
+  // No stamp would notice the remedy, such as a compiler that gets installed.
+  if (warnings.length > 0) return { ...found, warnings };
   const entry: Entry = { inputs: paths, stamp: stampOf(file, dataFiles, { inputs: paths, found }), found };
   // The stamp of a file that was changed meanwhile may not be that of the text in the bundle.
   const isSettled = (path: string): boolean =>

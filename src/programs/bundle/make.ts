@@ -1,18 +1,22 @@
 /** Makes one script of a program and its packages, or else an image. */
-import { realpathSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { build, transform, type BuildFailure, type BuildOptions, type Message, type Metafile } from 'esbuild';
-import { programFolder, type Bundle } from '../program.ts';
+import { isImage, programFolder, type Bundle, type Image } from '../program.ts';
+import { hasMetadataCompiler, hasTopLevelAwait, isAwaitFailure, needsMetadata } from './image/compile.ts';
+import { readOutline } from './image/imports.ts';
+import { makeLenient } from './image/lenient.ts';
 import { makeImage } from './image/make.ts';
+import { withoutComments } from './image/names.ts';
 import { needsImage } from './image/need.ts';
-import { ProgramRefused } from './image/project-files.ts';
-import { namesFile } from './image/start.ts';
+import { isFile, needsCompiler, ProgramRefused } from './image/project-files.ts';
+import { findImageRoot, namesFile, planStart } from './image/start.ts';
 import { placeless } from './placeless.ts';
 import { asInNode, leavingOut } from './plugins.ts';
 import { isModule, type Project } from './prelude.ts';
 import { nameIn, projectRootOf, simulatedPath, withoutOutside } from './project.ts';
 import { isOfPackage } from './stamps.ts';
-import { definitions, supportCode, withImportErrors } from './support.ts';
+import { definitions, supportCode, withGlobEndings, withImportErrors } from './support.ts';
 
 const asNodeWould: BuildOptions = {
   bundle: true,
@@ -75,7 +79,7 @@ async function bundled({ root, main, isCommonJs, format, absent }: Attempt, inpu
   const files = Object.fromEntries([...folders].sort().map((folder) => [`${folder}/`, '']));
   return {
     main: simulatedPath(root, main),
-    ...placeless(withImportErrors(textOf('bundle.js')), textOf('bundle.js.map')),
+    ...placeless(withGlobEndings(withImportErrors(textOf('bundle.js'))), textOf('bundle.js.map')),
     ...(isCommonJs && { isCommonJs }),
     ...(folders.size > 0 && { files }),
   };
@@ -86,7 +90,7 @@ const absentIn = ({ text }: Message): string | undefined => /^Could not resolve 
 /** Another attempt that may get over these errors. */
 function mended(attempt: Attempt, errors: readonly Message[]): Attempt | undefined {
   const absent = new Set([...attempt.absent, ...errors.flatMap((error) => absentIn(error) ?? [])]);
-  const hasAwait = errors.some(({ text }) => text.startsWith('Top-level await is currently not supported'));
+  const hasAwait = isAwaitFailure({ errors });
   return absent.size > attempt.absent.size || hasAwait
     ? { ...attempt, absent, ...(hasAwait && { format: 'esm' }) }
     : undefined;
@@ -116,18 +120,90 @@ async function makeScript(file: string, inputs: Set<string>): Promise<Bundle> {
   }
 }
 
-/** The bundle of what `program` names, or what is wrong with it, as the end of a sentence. It fills `inputs`. */
+/** Only a project or command that plain Node starts is held to all of Node's rules for imports. */
+async function makeFittingImage(program: string, dataFiles: readonly string[], inputs: Set<string>): Promise<Image> {
+  const image = await makeImage(program, dataFiles, inputs);
+  const { root, usesCompiler = false } = planStart(program);
+  return namesFile(program) || usesCompiler || needsCompiler(image.main) ? makeLenient(image, root, inputs) : image;
+}
+
+/** The bundler's errors for modules that Node can run, but that cannot share one script. */
+const mixedModulesPattern = /with the "esm" output format|require call is not allowed|^No matching export in ".*json"/u;
+
+/** Whether the first file has become CommonJS, although a module that it imports has a top-level `await`. */
+async function cannotAwait({ compiled, main }: Image, { code, isCommonJs }: Bundle): Promise<boolean> {
+  const first = compiled[main];
+  if (isCommonJs || first === undefined || readOutline(first).isModule || (await hasTopLevelAwait(first))) return false;
+  return hasTopLevelAwait(code.slice(code.indexOf('\n'), code.lastIndexOf(`})(${supportCode})`)));
+}
+
+async function bundleFile(
+  file: string,
+  dataFiles: readonly string[],
+  inputs: Set<string>,
+  warnings: string[],
+): Promise<Bundle> {
+  let script: Bundle;
+  try {
+    script = await makeScript(file, inputs);
+  } catch (error) {
+    if (!(error as Partial<BuildFailure>).errors?.every(({ text }) => mixedModulesPattern.test(text))) throw error;
+    return makeFittingImage(file, dataFiles, inputs);
+  }
+  if (!needsImage(script, inputs)) return script;
+
+  let obstacle = 'imports a top-level `await` into CommonJS: write "type": "module" into its package.json';
+  const imageInputs = new Set(inputs);
+  try {
+    const image = await makeFittingImage(file, dataFiles, imageInputs);
+    if (!(await cannotAwait(image, script))) {
+      for (const path of imageInputs) inputs.add(path);
+      return image;
+    }
+  } catch (error) {
+    if (!(error instanceof ProgramRefused)) throw error;
+    obstacle = error.message;
+  }
+  const losses = 'computed imports, patches of `require` and decorator metadata';
+  warnings.push(`runs as one script, without ${losses}, because its image ${obstacle}`);
+  return script;
+}
+
+/** The warning for decorators that the bundler has compiled, although their project asks for metadata. */
+function listMetadataWarnings(bundle: Bundle, root: string, inputs: ReadonlySet<string>): string[] {
+  const lacking = [...inputs].sort().find((path) => {
+    if (isOfPackage(path) || !needsCompiler(path) || !isFile(path)) return false;
+    if (!needsMetadata(path, withoutComments(readFileSync(path, 'utf8')))) return false;
+    if (!isImage(bundle)) return !hasMetadataCompiler(path) && bundle.code.includes('__decorate');
+    return bundle.compiled[simulatedPath(root, path)]?.includes('__decorateClass');
+  });
+  if (lacking === undefined) return [];
+
+  const advice = hasMetadataCompiler(lacking)
+    ? 'add the file to `include` of its tsconfig.json'
+    : 'run "npm install --save-dev typescript", or install @swc/core';
+  const loss = 'so injection and validation by types do not work';
+  return [`runs without emitDecoratorMetadata in ${nameIn(root, lacking)}, ${loss}: ${advice}`];
+}
+
+/**
+ * The bundle of what `program` names, or what is wrong with it. That, and each of the `warnings` that it adds, is the
+ * end of a sentence. It fills `inputs`.
+ */
 export async function makeBundle(
   program: string,
   dataFiles: readonly string[],
   inputs: Set<string>,
+  warnings: string[] = [],
 ): Promise<Bundle | string> {
   // The bundler's process starts in the working directory of its import, which may be gone by a later program.
   await transform('');
   try {
-    const script = namesFile(program) ? await makeScript(program, inputs) : undefined;
-    if (script !== undefined && !needsImage(script, inputs)) return script;
-    return await makeImage(program, dataFiles, inputs);
+    const bundle = namesFile(program)
+      ? await bundleFile(program, dataFiles, inputs, warnings)
+      : await makeFittingImage(program, dataFiles, inputs);
+    warnings.push(...listMetadataWarnings(bundle, findImageRoot(program), inputs));
+    return bundle;
   } catch (error) {
     if (error instanceof ProgramRefused) return error.message;
     const [first] = (error as Partial<BuildFailure>).errors ?? [];

@@ -62,10 +62,15 @@ function resolvedIn(text: string, path: string, root: string): Record<string, st
   return Object.fromEntries(entries);
 }
 
+/** Whether a file uses `__dirname` or `__filename`, and neither defines nor probes them. */
+const usesCommonJsPaths = (text: string): boolean =>
+  /__(?:dir|file)name/u.test(text) && !/(?:typeof|const|let|var) __(?:dir|file)name/u.test(text);
+
 async function preludeOf(text: string, path: string, { root, main }: Project): Promise<string> {
   const isEs = await isModule(path);
   // TypeScript that is written for CommonJS has `import`, and also `__dirname` and `require.main === module`.
-  const isCompiled = isEs && /\.tsx?$/u.test(path) && !/\bimport\.meta\b/u.test(text);
+  const isCompiled =
+    isEs && /\.(?:c?ts|tsx)$/u.test(path) && (!/\bimport\.meta\b/u.test(text) || usesCommonJsPaths(text));
   const needsModule = isCompiled && /\brequire\.main\s*[=!]==?\s*module\b/u.test(text);
   const facts = { isMain: path === main, hasPaths: !isEs || isCompiled, paths: resolvedIn(text, path, root) };
   const module = isEs ? (needsModule ? '{}' : 'undefined') : 'module';

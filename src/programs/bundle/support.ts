@@ -55,6 +55,15 @@ const absentImportPattern = /Promise\.resolve\(\)\.then\((?=\(\) => __toESM\((?:
 export const withImportErrors = (code: string): string =>
   code.replaceAll(absentImportPattern, ({ length }) => '__orrery.imported('.padEnd(length));
 
+const globLookUpPattern = /^(var __glob = .*\n {2}var fn\d* = )(\w+)\[(\w+)\]/mu;
+
+/** Lets a name such as `'./routes/' + name` leave out the extension or `/index`. No line moves. */
+export const withGlobEndings = (code: string): string =>
+  code.replace(globLookUpPattern, (_, head: string, table: string, name: string) => {
+    const endings = ['', '.js', '.ts', '.tsx', '.json', '/index.js', '/index.ts'];
+    return `${head}${JSON.stringify(endings)}.map((ending) => ${table}[${name} + ending]).find((found) => found)`;
+  });
+
 /** `node:module`, whose `createRequire` finds what is in the bundle. The rest of it is loaded when it is used. */
 export const moduleShimCode: string = `
   const rest = new Proxy({}, { get: (_, key) => (key === '__esModule' ? undefined : __orrery.load('node:module')[key]) });

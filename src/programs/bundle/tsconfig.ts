@@ -78,3 +78,15 @@ export function findOutputFolder(config: string): string | undefined {
   const path = withSlashes(option.value).replace(/^\$\{configDir\}/u, () => dirname(config));
   return resolve(dirname(option.file), path);
 }
+
+/** The `paths` and the `baseUrl` of a tsconfig.json, as pairs of a pattern and an absolute path. */
+export function findPathPatterns(config: string): (readonly [pattern: string, path: string])[] {
+  const [paths, baseUrl] = [findOption(config, 'paths'), findOption(config, 'baseUrl')];
+  const base = baseUrl ? resolve(dirname(baseUrl.file), withSlashes(baseUrl.value)) : dirname(paths?.file ?? config);
+  const entries = Object.entries({ ...(baseUrl && { '*': '*' }), ...(paths?.value as object) });
+  return entries
+    .sort(([a], [b]) => b.length - a.length)
+    .flatMap(([pattern, targets]) =>
+      [targets].flat().map((one) => [pattern, resolve(base, withSlashes(one))] as const),
+    );
+}

@@ -91,7 +91,8 @@ async function pair(options = {}, host = '127.0.0.1') {
   fs.linkSync('a.sock', 'stale.sock');
   console.log(fs.statSync('a.sock').isSocket(), await textOf(net.connect('stale.sock').end('linked')));
   server.close();
-  console.log(fs.readdirSync('.', { withFileTypes: true }).map((entry) => [entry.name, entry.isSocket()]));
+  const entries = fs.readdirSync('.', { withFileTypes: true }).filter(({ name }) => !/\.(?:mjs|ts|json)$/u.test(name));
+  console.log(entries.map((entry) => [entry.name, entry.isSocket()]));
   console.log(await codeOf(net.connect('stale.sock')), await codeOf(fs.createReadStream('stale.sock')));
   for (const path of ['stale.sock', 'missing/a.sock']) console.log(await codeOf(net.createServer().listen(path)));
 }

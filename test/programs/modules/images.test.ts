@@ -7,11 +7,13 @@ import { programLimits } from '../../../src/programs/limits.ts';
 import { isImage } from '../../../src/programs/program.ts';
 import { verdictLineOf } from '../../end-to-end/orrery-process.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
+import { capturePrinted } from '../../support/printed.ts';
 import { folderWith, logOf, runPrograms } from '../../support/programs/programs.ts';
 import { storedProject } from '../../support/releases/stored-project.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { printedAlone } from '../alone.ts';
+import { computedImport } from '../ways.ts';
 import { decoratedPattern, decoratedProject, type Files } from './projects.ts';
 
 const printedBy = async (...path: string[]): Promise<string> => (await printedAlone(join(...path))).join('\n');
@@ -103,7 +105,8 @@ test.each(['serve', './node_modules/.bin/linked', './node_modules/tool/cli.js'])
 
 test.each(['src/main.ts', '.'])("%s gets decorator metadata from the project's compiler", async (program) => {
   const folder = folderWith({ ...decoratedProject, 'package.json': '{ "scripts": { "start": "nest start" } }' });
-  expect(await printedBy(folder, program)).toMatch(/(?:emitDecoratorMetadata in src.main.ts|not installed): run "npm/u);
+  expect(await printedBy(folder, program)).toMatch(program === '.' ? /not installed: run "npm/u : /Error: last/u);
+  expect(await printedBy(folder, program)).not.toContain('paramtypes');
 
   link(folder, 'node_modules/typescript', join(repositoryRoot, 'node_modules/typescript'));
   const before = readdirSync(folder);
@@ -111,7 +114,9 @@ test.each(['src/main.ts', '.'])("%s gets decorator metadata from the project's c
   expect(readdirSync(folder)).toEqual(before);
 
   writeFileSync(join(folder, 'src/store.ts'), 'export const = 1;');
-  expect(await printedBy(folder, program)).toMatch(/^cannot be .*src\/store.ts/u);
+  // A script does not need the broken file, so it runs with a warning.
+  const told = program === '.' ? await printedBy(folder) : (await codeOf(join(folder, program))).warnings?.join();
+  expect(told).toMatch(/cannot be compiled: .*src\/store.ts/u);
 });
 
 test.each([
@@ -121,7 +126,46 @@ test.each([
   '{ "files": [], "references": [{ "path": "./base.json" }] }',
 ])('the tsconfig.json %j asks for decorator metadata', async (config) => {
   const folder = folderWith({ ...decoratedProject, 'tsconfig.json': config, 'main.ts': '@((c) => c) class A {}' });
-  expect(await printedBy(folder, 'main.ts')).toContain("needs the project's compiler for emitDecoratorMetadata");
+  expect((await codeOf(join(folder, 'main.ts'))).warnings).toEqual([expect.stringContaining('emitDecoratorMetadata')]);
+});
+
+test.each([
+  ['./script.ts', 'script.ts', false, 'npm install --save-dev typescript'],
+  ['.', 'image.ts', false, 'npm install --save-dev typescript'],
+  ['./outside.ts', 'outside.ts', true, 'add the file to `include`'],
+])('%s runs without decorator metadata, and gets a warning', async (program, main, hasCompiler, advice) => {
+  const folder = folderWith({
+    ...decoratedProject,
+    'package.json': JSON.stringify({ main }),
+    [main]: '@((made) => console.log(made.name)) class Service {}',
+  });
+  if (hasCompiler) link(folder, 'node_modules/typescript', join(repositoryRoot, 'node_modules/typescript'));
+  const printed = capturePrinted();
+  expect(await printedBy(folder, program)).toBe('Service');
+  expect(printed()).toMatch(new RegExp(`warning: .* without emitDecoratorMetadata in ${main}.*${advice}`, 'u'));
+});
+
+test.each(['module', undefined])(
+  "tsc's output for CommonJS does not break an ES module of the type %s",
+  async (type) => {
+    const folder = folderWith({
+      ...decoratedProject,
+      'package.json': JSON.stringify({ type }),
+      'tsconfig.json': decoratedProject['tsconfig.json']!.replace('nodenext', 'commonjs'),
+      'src/main.ts': `await import.meta.url; ${decoratedProject['src/main.ts']}`,
+    });
+    link(folder, 'node_modules/typescript', join(repositoryRoot, 'node_modules/typescript'));
+    expect(await printedBy(folder, 'src/main.ts')).toMatch(decoratedPattern);
+  },
+);
+
+test('a file whose image could not await an import runs as a script, with a warning', async () => {
+  const files = { 'late.mjs': 'export default await 7;' };
+  const main = `import n from './late.mjs'; console.log(n); ${computedImport}`;
+  const file = join(folderWith({ ...files, 'package.json': '{}', 'main.ts': main }), 'main.ts');
+  const printed = capturePrinted();
+  expect(await printedBy(file)).toBe('7');
+  expect(printed()).toMatch(/runs as one script.*a top-level `await`/u);
 });
 
 test('a build is refused if it lacks the options that tsconfig.json extends', async () => {

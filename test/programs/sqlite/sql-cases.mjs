@@ -46,7 +46,7 @@ const script = (title, db, text) => show(title, ...text.split(';').map((sql) => 
 const listFiles = (name) => () =>
   fs
     .readdirSync('.')
-    .filter((one) => one.startsWith(name))
+    .filter((one) => one.startsWith(name) && !one.endsWith('.mjs'))
     .map((one) => [one, fs.statSync(one).size]);
 
 function showSql(open) {

@@ -29,14 +29,15 @@ function readBytes(runtime: Runtime, path: string): Uint8Array {
 }
 
 /** A file that the program has changed has no `target`, so it is read from the disk. */
-function readText(runtime: Runtime, path: string): string {
+export function readText(runtime: Runtime, path: string): string {
   const { compiled, failures, packages } = imageOf(runtime);
   const target = runtime.machine.names.lookUp(path)?.target ?? '';
   if (target in failures) runtime.refuse(`the uncompiled file ${target}`, failures[target]);
   return compiled[target] ?? packages[target]?.text ?? Buffer.from(readBytes(runtime, path)).toString();
 }
 
-const isFile = ({ machine }: Runtime, path: string): boolean => machine.names.lookUp(path)?.kind === kinds.file;
+/** Whether a path of the simulated machine leads to a file. */
+export const isFile = ({ machine }: Runtime, path: string): boolean => machine.names.lookUp(path)?.kind === kinds.file;
 
 function makeError({ library }: Runtime, code: string, ...given: unknown[]): Error {
   type Errors = { codes: Record<string, new (...given: unknown[]) => Error> };
@@ -86,7 +87,9 @@ function parseManifest(runtime: Runtime, path: string): Manifest {
   const asJson = (value: unknown): Field => (value instanceof Object ? JSON.stringify(value) : asText(value));
   try {
     const { name, main, type, imports, exports } = JSON.parse(text) as Record<string, unknown>;
-    const knownType = type === 'module' || type === 'commonjs' ? type : 'none';
+    // Without a type, Node goes by the syntax of each file, as a script does.
+    const isCommonJs = type === 'commonjs' && imageOf(runtime).lenient === undefined;
+    const knownType = type === 'module' || isCommonJs ? type : 'none';
     return [asText(name), asText(main), knownType, asJson(imports), asJson(exports), path];
   } catch {
     throw makeError(runtime, 'ERR_INVALID_PACKAGE_CONFIG', path, undefined, undefined);

@@ -6,6 +6,7 @@ import { refusals } from '../../runtime/refusals.ts';
 import { required } from '../../runtime/required.ts';
 import type { Makers, Runtime } from '../../runtime/runtime.ts';
 import { imageOf, loaderFileBinding, loaderFileModule, manifestBinding, pathOf } from './files.ts';
+import { resolveLeniently } from './lenient.ts';
 import { builtInRegistry, recordBinding } from './records.ts';
 import { shareImports, shareRequires, type FindPath, type Resolve } from './resolutions.ts';
 
@@ -28,9 +29,9 @@ function loadPart<Shape extends object>(runtime: Runtime, id: string): Shape {
   return library.original<Shape>(id, require, binding);
 }
 
-/** The file that TypeScript's rules find for a name, where Node's find none. */
+/** The file that TypeScript's rules find for a name, where Node's find none or another. */
 function findAlias(runtime: Runtime, importer: string | undefined, name: string): string | undefined {
-  if (!importer || importer.includes('/node_modules/')) return undefined;
+  if (!importer) return undefined;
   const aliases = imageOf(runtime).aliases[pathOf(importer)] ?? {};
   return Object.hasOwn(aliases, name) ? aliases[name] : undefined;
 }
@@ -50,7 +51,10 @@ function commonJsLoader(runtime: Runtime, id: string): object {
   loader.Module['_resolveFilename'] = realm.own((name: string, parent?: CommonJsModule, ...rest: unknown[]) => {
     // An addon never runs, so it need not have been built.
     if (/^\/.*\.node$/u.test(name)) return name;
-    return resolve.call(loader.Module, findAlias(runtime, parent?.filename, name) ?? name, parent, ...rest);
+    const alias = findAlias(runtime, parent?.filename, name);
+    return resolveLeniently(runtime, parent?.filename, name, (path = alias) =>
+      resolve.call(loader.Module, path ?? name, parent, ...rest),
+    );
   });
   return loader;
 }
@@ -69,7 +73,15 @@ function moduleResolver(runtime: Runtime, id: string): object {
     }
 
     const alias = findAlias(runtime, context.parentURL, name);
-    const found = defaultResolve(alias === undefined ? name : pathToFileURL(alias, { windows: false }).href, context);
+    const found = resolveLeniently(runtime, context.parentURL, name, (path = alias) =>
+      defaultResolve(path === undefined ? name : pathToFileURL(path, { windows: false }).href, context),
+    );
+    // The loader of CommonJS reads JSON without an attribute.
+    const lacksAttribute = found.format === 'json' && context.importAttributes?.type === undefined;
+    if (lacksAttribute && imageOf(runtime).lenient && found.url.startsWith('file:')) {
+      return { url: found.url, format: 'commonjs' };
+    }
+
     const code = /\.(?:ts|[jt]sx)$/u.test(found.url) ? imageOf(runtime).compiled[pathOf(found.url)] : undefined;
     if (code === undefined || found.format) return found;
 

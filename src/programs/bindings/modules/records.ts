@@ -4,6 +4,7 @@ import { ignore, owned } from '../../runtime/binding.ts';
 import { librarySource, realBinding } from '../../runtime/internals.ts';
 import { programModuleId } from '../../runtime/isolate.ts';
 import type { Runtime } from '../../runtime/runtime.ts';
+import { widenExports, type SyntheticModule } from './lenient.ts';
 
 interface ModuleRecord {
   readonly hasAsyncGraph: boolean;
@@ -55,7 +56,12 @@ export function recordBinding(runtime: Runtime): object {
   class ModuleWrap extends real.ModuleWrap {
     /** A module has a source, or else the names of its exports and a function that sets them. */
     constructor(url: string, _: undefined, source: string | readonly string[], ...rest: unknown[]) {
-      super(url, runtime.realm.global, source, ...(typeof source === 'string' ? [0, 0, programModuleId] : rest));
+      const [evaluate, ...further] = rest as [SyntheticModule[1], ...unknown[]];
+      const details =
+        typeof source === 'string'
+          ? [source, 0, 0, programModuleId]
+          : [...widenExports(runtime, url, [source, evaluate]), ...further];
+      super(url, runtime.realm.global, ...details);
     }
 
     override evaluate(): unknown {

@@ -9,7 +9,10 @@ export interface Resolution {
 }
 
 /** Node's resolver of ES modules. */
-export type Resolve = (name: string, context: { parentURL?: string; conditions?: readonly string[] }) => Resolution;
+export type Resolve = (
+  name: string,
+  context: { parentURL?: string; conditions?: readonly string[]; importAttributes?: { type?: string } },
+) => Resolution;
 
 /** `Module._findPath`, which searches folders for CommonJS. */
 export type FindPath = (

@@ -3,7 +3,7 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, extname, join, resolve, sep } from 'node:path';
 import { isOfPackage } from '../stamps.ts';
-import type { Compiler, Output } from './compile.ts';
+import { hasCompiledSyntax, type Compiler, type Output } from './compile.ts';
 import { Contents } from './contents.ts';
 import {
   computesNames,
@@ -135,7 +135,9 @@ export class Collector {
     this.contents.addFile(path, bytes);
     if (!isModuleName(path) && extname(path) !== '') return;
 
-    const code = withoutComments(needsCompiler(path) ? await this.#compile(path, bytes.toString()) : bytes.toString());
+    const text = bytes.toString();
+    const isCompiled = needsCompiler(path) || (!this.#sources.outputs.has(path) && hasCompiledSyntax(path, text));
+    const code = withoutComments(isCompiled ? await this.#compile(path, text) : text);
     for (const found of findNames(code)) {
       if (!this.#isWorthFollowing(found, owner)) continue;
       const named = found.use === 'quoted' ? packageOfName(found.name) : undefined;
@@ -266,13 +268,17 @@ export class Collector {
     const uses = use === 'quoted' ? (['import', 'require'] as const) : [use];
     const found = uses.flatMap((one) => resolveAsNode(importer, name, one) ?? []).filter(isFile);
     this.#waiting.push(...found);
-    if (found.length > 0 || !isOwn || use === 'quoted') return;
+    if (use === 'quoted' || (!isOwn && (isMissing || (use === 'require' && !needsCompiler(importer))))) return;
+    if (found.length > 0 && !needsCompiler(importer)) return;
 
     const aliased = await resolveAsTypeScript(source, name);
+    // The project's TypeScript prevails over a JSON file, a folder or a package of the same name.
+    const prevails = aliased !== undefined && needsCompiler(aliased) && !isOfPackage(aliased) && aliased !== found[0];
+    if (found.length > 0 && !prevails) return;
     if (aliased === undefined) {
       // No stamp follows a folder of data, where the file may yet appear. An image with a missing input is not cached.
       const mayBeData = name.endsWith('.json') || !this.isOptional;
-      if (name.startsWith('.') && mayBeData) inputs.add(resolve(dirname(source), name));
+      if (isOwn && name.startsWith('.') && mayBeData) inputs.add(resolve(dirname(source), name));
       return;
     }
     this.contents.addAlias(importer, name, this.findBuilt(aliased));

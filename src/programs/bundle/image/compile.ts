@@ -3,9 +3,10 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, readdirSync, realpathSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join, relative, resolve } from 'node:path';
-import { build } from 'esbuild';
+import { basename, dirname, join, resolve } from 'node:path';
+import { build, transform, type BuildFailure, type Plugin } from 'esbuild';
 import { programLimits } from '../../limits.ts';
+import { isOfPackage } from '../stamps.ts';
 import { findOption, findOutputFolder, readConfig, withExtended, withReferenced } from '../tsconfig.ts';
 import {
   findAbove,
@@ -40,15 +41,50 @@ function hasSwcMetadata(path: string): boolean {
   return configs.some(({ jsc }) => jsc?.transform?.decoratorMetadata === true);
 }
 
+/** Where a statement at the top of a formatted file begins. */
+const statementStartPattern = /^(?=(?:const|let|var|export|try|if|for|while|switch) |[\w.]+\()/mu;
+
 /** Whether TypeScript has `import.meta` or a top-level `await`, which CommonJS lacks. `text` has no lines of comment. */
-export const needsModuleFormat = (text: string): boolean =>
-  /\bimport\.meta\b|^(?!\s)(?:(?!\basync\b).)*\bawait\b/mu.test(text);
+export function needsModuleFormat(text: string): boolean {
+  if (/\bimport\.meta\b|^(?!\s)(?:(?!\basync\b).)*\bawait\b/mu.test(text)) return true;
+  const statements = text.replaceAll(/'.*?'|".*?"|`[^`]*`|\/\/.*|\/\*.*/gu, '').split(statementStartPattern);
+  return statements.some((statement) => /\basync\b|\sawait /u.exec(statement)?.[0].trim() === 'await');
+}
+
+/** Whether the bundler has failed because CommonJS has no top-level `await`. */
+export const isAwaitFailure = (error: unknown): boolean =>
+  (error as Partial<BuildFailure>).errors?.some(({ text }) => text.startsWith('Top-level await is')) === true;
+
+/** Whether JavaScript has an `await` outside of all functions. */
+export async function hasTopLevelAwait(code: string): Promise<boolean> {
+  if (!code.includes('await')) return false;
+  return transform(code, { format: 'cjs', logLevel: 'silent' }).then(() => false, isAwaitFailure);
+}
+
+/** Whether JavaScript has what only a compiler reads: an import with `assert`, or decorators in the project's code. */
+export function hasCompiledSyntax(path: string, text: string): boolean {
+  if (/\.json['"]\s*assert\s*\{/u.test(text)) return true;
+  return !isOfPackage(path) && /^[ \t]*@[\w$]/mu.test(text) && /\bclass [\w$]+ (?:\{|extends)/u.test(text);
+}
+
+/** The format that the name of a file or its package.json states. */
+export function findDeclaredFormat(path: string): Format | undefined {
+  if (/\.c[jt]s$/u.test(path)) return 'cjs';
+  if (/\.m[jt]s$/u.test(path)) return 'esm';
+  const { type } = readManifest(dirname(findAbove(dirname(path), 'package.json') ?? path));
+  if (type === 'module') return 'esm';
+  return type === 'commonjs' ? 'cjs' : undefined;
+}
 
 /** Whether a file has decorators, and its project wants their metadata. `text` has no lines of comment. */
 export function needsMetadata(path: string, text: string): boolean {
   if (!needsCompiler(path) || !/(?:^|[\s({},;])@[\p{L}_$(]/u.test(text)) return false;
   return findMetadataConfig(path) !== undefined || hasSwcMetadata(path);
 }
+
+/** Whether the project of a file has installed a compiler that can emit decorator metadata. */
+export const hasMetadataCompiler = (path: string): boolean =>
+  ['typescript', '@swc/core'].some((name) => findPackage(dirname(path), name) !== undefined);
 
 function makeOutput(source: string, code: string, map: string): Output {
   const { mappings } = JSON.parse(map) as { mappings: string };
@@ -90,21 +126,26 @@ const missingRootPattern = /error TS5011: .* is '(.+?)'\./u;
 
 /**
  * What the project's `tsc` would write, by path. The project is not changed. Its files are added to `inputs`, and
- * `notes` gets what its user should know.
+ * `notes` gets what its user should know. `further` are options of `tsc`.
  */
-export function buildProject(config: string, inputs: Set<string>, notes: string[] = []): Map<string, Output> {
+export function buildProject(
+  config: string,
+  inputs: Set<string>,
+  notes: string[] = [],
+  further: readonly string[] = [],
+): Map<string, Output> {
   const compiler = findPackage(dirname(config), 'typescript');
   if (compiler === undefined) throw new ProgramRefused('is built by tsc, which is not installed: run "npm install"');
   for (const path of [...withExtended(config), join(compiler, 'package.json')]) inputs.add(path);
 
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'orrery-tsc-')));
   try {
-    const printed = runCompiler(compiler, config, folder);
+    const printed = runCompiler(compiler, config, folder, ...further);
     const [, rootDir] = missingRootPattern.exec(printed) ?? [];
     if (rootDir !== undefined) {
       notes.push(`tsc fails until ${basename(config)} has "rootDir": "${rootDir}", which this run assumes`);
       for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true });
-      runCompiler(compiler, config, folder, '--rootDir', rootDir);
+      runCompiler(compiler, config, folder, ...further, '--rootDir', rootDir);
     }
 
     const written = readdirSync(folder, { recursive: true, encoding: 'utf8' });
@@ -152,12 +193,23 @@ function compileWithSwc(path: string, format: Format): Output {
   }
 }
 
-async function compileWithBundler(path: string, format: Format): Promise<Output> {
+/** The bundler would take a file without exports for CommonJS, only because it has `require.main === module`. */
+const keepingModuleFormat: Plugin = {
+  name: 'ES module',
+  setup: (bundler) =>
+    bundler.onLoad({ filter: /./ }, ({ path }) => {
+      const text = readFileSync(path, 'utf8');
+      return text.includes('require.main') ? { contents: `${text}\nexport {};`, loader: 'default' } : undefined;
+    }),
+};
+
+async function compileWithBundler(path: string, format?: Format): Promise<Output> {
   const { outputFiles } = await build({
     entryPoints: [path],
     absWorkingDir: dirname(path),
     outfile: 'compiled.js',
-    format,
+    ...(format && { format }),
+    plugins: format === 'esm' ? [keepingModuleFormat] : [],
     platform: 'node',
     target: 'node24',
     keepNames: true,
@@ -171,51 +223,69 @@ async function compileWithBundler(path: string, format: Format): Promise<Output>
 
 /** Compiles the files that a program loads as TypeScript. */
 export class Compiler {
-  readonly #root: string;
   readonly #inputs: Set<string>;
   readonly #usualFormat: Format;
-  /** The outputs of each tsconfig.json, by their sources. */
+  /** The outputs of each run of `tsc`, by their sources. */
   readonly #builds = new Map<string, ReadonlyMap<string, Output>>();
 
   /** `usualFormat` is for files whose package.json has no `type`. */
-  constructor(root: string, inputs: Set<string>, usualFormat: Format) {
-    this.#root = root;
+  constructor(_root: string, inputs: Set<string>, usualFormat: Format) {
     this.#inputs = inputs;
     this.#usualFormat = usualFormat;
   }
 
   /** `text` is that of the file, without lines of comment. */
   async compile(path: string, text: string): Promise<Output> {
+    if (!needsCompiler(path)) return compileWithBundler(path);
+    const format = this.#formatOf(path, text);
     const config = findPackage(dirname(path), 'typescript') && findMetadataConfig(path);
-    const built = config ? this.#buildOnce(config).get(path) : undefined;
+    const built = config ? await this.#compileWithTsc(config, path, format) : undefined;
     if (built !== undefined) return built;
-    if (!needsMetadata(path, text)) return compileWithBundler(path, this.#formatOf(path, text));
 
-    const swc = findPackage(dirname(path), '@swc/core');
+    const swc = needsMetadata(path, text) ? findPackage(dirname(path), '@swc/core') : undefined;
     if (swc !== undefined) {
       this.#inputs.add(join(swc, 'package.json'));
-      return compileWithSwc(path, this.#formatOf(path, text));
+      return compileWithSwc(path, format);
     }
-    const advice = config
-      ? `add the file to \`include\` of its ${basename(config)}`
-      : 'run "npm install --save-dev typescript", or install @swc/core';
-    const name = relative(this.#root, path);
-    throw new ProgramRefused(`needs the project's compiler for emitDecoratorMetadata in ${name}: ${advice}`);
+    try {
+      return await compileWithBundler(path, format);
+    } catch (error) {
+      if (!isAwaitFailure(error)) throw error;
+      return compileWithBundler(path, 'esm');
+    }
   }
 
-  #buildOnce(config: string): ReadonlyMap<string, Output> {
-    if (!this.#builds.has(config)) {
-      const outputs = [...buildProject(config, this.#inputs).values()];
-      this.#builds.set(config, new Map(outputs.map((output) => [output.source, output])));
+  /** A project that tsx starts may have settings with which the output of `tsc` would not run. Those are overridden. */
+  async #compileWithTsc(config: string, path: string, format: Format): Promise<Output | undefined> {
+    const built = this.#buildOnce(config).get(path);
+    if (built === undefined || !built.code.includes('(exports, "__esModule"')) return built;
+
+    const { code } = built;
+    if (format === 'esm') {
+      const needsModule = findDeclaredFormat(path) === 'esm' || /\bimport\.meta\b/u.test(code);
+      if (needsModule || (await hasTopLevelAwait(code))) {
+        return this.#buildOnce(config, '--module', 'esnext', '--moduleResolution', 'bundler').get(path);
+      }
     }
-    return this.#builds.get(config)!;
+    // With that option, the result of `import * as` could no longer be called.
+    const lacksInterop = /_\d+\.default\b/u.test(code) && !/__import(?:Default|Star)\b/u.test(code);
+    const callsNamespace = /\bconst (\w+) = require\([^]*\b\1\(/u;
+    return lacksInterop && !callsNamespace.test(code) ? this.#buildOnce(config, '--esModuleInterop').get(path) : built;
+  }
+
+  #buildOnce(config: string, ...options: string[]): ReadonlyMap<string, Output> {
+    const key = [config, ...options].join(' ');
+    if (!this.#builds.has(key)) {
+      const outputs = [...buildProject(config, this.#inputs, [], options).values()];
+      this.#builds.set(key, new Map(outputs.map((output) => [output.source, output])));
+    }
+    return this.#builds.get(key)!;
   }
 
   #formatOf(path: string, text: string): Format {
-    const { type } = readManifest(dirname(findAbove(dirname(path), 'package.json') ?? path));
     if (path.endsWith('.cts')) return 'cjs';
-    if (path.endsWith('.mts') || type === 'module') return 'esm';
-    if (type === 'commonjs') return 'cjs';
-    return needsModuleFormat(text) ? 'esm' : this.#usualFormat;
+    if (needsModuleFormat(text)) return 'esm';
+    const assignsExports = /^[ \t]*(?:module\.exports\b|exports\.|export *=)/mu.test(text);
+    return findDeclaredFormat(path) ?? (assignsExports ? 'cjs' : this.#usualFormat);
   }
 }

@@ -4,7 +4,7 @@ import { sep } from 'node:path';
 import type { Bundle } from '../../program.ts';
 import { requireCalleesIn } from '../prelude.ts';
 import { isOfPackage } from '../stamps.ts';
-import { needsMetadata } from './compile.ts';
+import { hasMetadataCompiler, needsMetadata } from './compile.ts';
 import { computedArgument, withoutComments } from './names.ts';
 import { isFile } from './project-files.ts';
 
@@ -26,13 +26,16 @@ const loaderMemberPattern = new RegExp(
 );
 /** Views of Express, `require` as a value, and the members of `module` that a script leaves empty. */
 const ownNeedPattern = /['"]view engine['"]|(?:\.\w+\(|= *)require *[),;\n]|\bmodule\.(?:children|paths)\b/u;
+/** TypeScript that computes names with `.js`, of files that end in `.ts`. The bundler finds none of them. */
+const emptyGlobPattern = /^.*js"\) in .*tsx?\n[^]*__glob\(\{\}\)/u;
 const listingPattern = /\b(?:readdir|opendir|glob)(?:Sync)?\b/u;
 
 function usesLoader(path: string): boolean {
   if (harmlessPattern.test(path.replaceAll(sep, '/')) || path.endsWith('.json') || !isFile(path)) return false;
   const text = withoutComments(readFileSync(path, 'utf8'));
   if (namesLoaderPattern.test(text) && loaderMemberPattern.test(text)) return true;
-  if (!isOfPackage(path) && (ownNeedPattern.test(text) || needsMetadata(path, text))) return true;
+  if (!isOfPackage(path) && ownNeedPattern.test(text)) return true;
+  if (!isOfPackage(path) && needsMetadata(path, text) && hasMetadataCompiler(path)) return true;
   if (!/createRequire|module\.require/u.test(text)) return false;
   return new RegExp(String.raw`${requireCalleesIn(text)}(?:\.resolve)?${computedArgument}`, 'u').test(text);
 }
@@ -40,6 +43,7 @@ function usesLoader(path: string): boolean {
 /** `section` is the part of a script that one file has become. Its first line names the file. */
 function computesNames(section: string): boolean {
   if (harmlessPattern.test(section.slice(0, section.indexOf('\n')))) return false;
+  if (emptyGlobPattern.test(section)) return true;
   const code = withoutComments(section);
   // The bundler follows a name that begins with a folder, but the disk would not list that folder's modules.
   return computedPattern.test(code) || (/\bglob(?:Require|Import)/u.test(code) && listingPattern.test(code));

@@ -19,6 +19,8 @@ export interface StartPlan {
   main?: string;
   /** The tsconfig.json by which the project is built first. */
   build?: string;
+  /** Whether the start script runs it through a compiler, such as tsx. */
+  usesCompiler?: boolean;
   readonly args: string[];
   readonly env: Record<string, string>;
   readonly requires: string[];
@@ -83,7 +85,8 @@ function takeOptions(plan: StartPlan, words: string[]): void {
     if (idleOptionPattern.test(option)) continue;
     const list = listsOfOptions.get(option) ?? refuse(`the option ${option} of Node`);
     const value = attached ?? words.shift() ?? '';
-    if (!compilerPattern.test(value)) plan[list].push(value);
+    if (compilerPattern.test(value)) plan.usesCompiler = true;
+    else plan[list].push(value);
   }
 }
 
@@ -162,6 +165,7 @@ function followCommand(plan: StartPlan, [name = '', ...words]: string[], callers
     if (rest.length > 0) refuse(`the words after "${script}" in a command of ${name}`);
     return followScript(plan, script, callers);
   }
+  if (name === 'tsx') plan.usesCompiler = true;
   if (name === 'nodemon') return followNode(plan, withoutWatchOptions(words));
   if (name === 'tsx' && words[0] === 'watch') return followNode(plan, words.slice(1));
   if (/^(?:node|tsx|ts-node)$/u.test(name)) return followNode(plan, words);
