@@ -52,7 +52,8 @@ describe.each(versions)('on Node $version', ({ node, version }) => {
 
   const realOutputs: Record<string, string> = {};
 
-  describe.each(Object.keys(ways))('as %s', (way) => {
+  // The first two ways use all that depends on the version of Node.
+  describe.each(Object.keys(ways).slice(0, version === 24 ? undefined : 2))('as %s', (way) => {
     let simulated: string[][] | undefined;
 
     test.each(names)('%s prints the same', async (name) => {

@@ -1,7 +1,7 @@
 /** Stack traces of a program: with the places of its source files, and without Orrery's frames. */
 import { compiled, type Place } from '../bundle/compiled.ts';
 import { captureSites } from '../call-sites.ts';
-import { isImage } from '../program.ts';
+import { isImage, type Bundle } from '../program.ts';
 import { lentClass } from './binding.ts';
 import { routeStacks } from './isolate.ts';
 import type { Runtime } from './runtime.ts';
@@ -42,10 +42,13 @@ class CallSite {
   readonly #place: Place | undefined;
   readonly #printedPlace: Place | undefined;
 
-  /** Packages find their caller's file by its site, so the site of a file on the disk keeps V8's place. */
-  constructor({ site, place }: Frame, isOnDisk: boolean) {
+  /** Packages find their caller's file by its site, so the site of a file on the disk keeps V8's file name. */
+  constructor({ site, place }: Frame, bundle: Bundle) {
     this.#site = site;
-    this.#place = isOnDisk ? undefined : place;
+    const file = site.getFileName() ?? '';
+    if (!isImage(bundle)) this.#place = place;
+    // The disk has TypeScript as it was written, so its lines are those of the source.
+    else if (bundle.lenient && place && /\.[cm]?tsx?$/u.test(file)) this.#place = { ...place, file };
     this.#printedPlace = place;
   }
 
@@ -88,7 +91,7 @@ export function mapStacks(runtime: Runtime): void {
   let Site: typeof CallSite | undefined;
   routeStacks(realm.global, (error, sites) => {
     const Own = (Site ??= lentClass(runtime, CallSite));
-    const seen = framesOf(runtime, sites).map((frame) => new Own(frame, isImage(runtime.program.bundle)));
+    const seen = framesOf(runtime, sites).map((frame) => new Own(frame, runtime.program.bundle));
     return errors.prepareStackTraceCallback(realm.global, error, realm.adopt(seen));
   });
   const value = errors.ErrorPrepareStackTrace;
