@@ -8,8 +8,8 @@
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
-import { findBundledNode, isNewEnough } from './bin/bundled-node.mjs';
+import { dirname, join } from 'node:path';
+import { findBundledNode, isNewEnough, restoreNodeLink } from './bin/bundled-node.mjs';
 
 const { npm_package_resolved: packedFrom, npm_command: command, npm_config_local_prefix: project } = process.env;
 const isLinked = command === 'exec' && project === process.cwd();
@@ -17,16 +17,8 @@ const isInstalled = packedFrom !== undefined && command !== 'pack' && command !=
 
 const bundledNode = findBundledNode();
 
-restoreNodeLink();
+restoreNodeLink('.');
 if (isInstalled || !process.argv.includes('--when-installed')) process.exitCode = await build();
-
-/** The scripts of a checkout need its Node, whose link npm 10 deletes when it skips those of other platforms. */
-function restoreNodeLink() {
-  const programs = join('node_modules', '.bin');
-  if (bundledNode === undefined || !existsSync(programs) || existsSync(join(programs, 'node'))) return;
-  const name = basename(dirname(dirname(bundledNode)));
-  spawnSync(`npm rebuild ${name} --ignore-scripts --silent`, { shell: true, stdio: 'inherit' });
-}
 
 /** Gives the exit code. */
 async function build() {

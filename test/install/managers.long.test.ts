@@ -57,3 +57,18 @@ test.for([strictest, ...sampled(others, 1)])('Node $node with $manager', (machin
   expect(verdict).toMatchObject({ orrery: version(), rounds: 20 });
   expect(verdict.accuracy).toBeGreaterThan(0.9);
 });
+
+test('with npm 10, any command of Orrery gives its Node back to the scripts that `init` wrote before 0.2.0', () => {
+  const folder = temporaryFolder();
+  writeFiles(folder, {
+    'package.json': JSON.stringify({ type: 'module', scripts: { test: 'node --test "test/**/*.test.ts"' } }),
+    'test/typed.test.ts': "import 'orrery/testing';\nexport const typed: boolean = true;\n",
+  });
+  const shell = shellIn(folder, { node: nodes[20], manager: managers.npm10 });
+  shell(`npm add "${packedTarball()}"`);
+  // Other projects keep the machine's Node.
+  expect(shell('npx orrery --version && npm test', 1)).toContain('Could not find');
+
+  shell('npm pkg set allowScripts.node=true --json');
+  expect(shell('npx orrery --version && npm test')).toContain('pass 1');
+});
