@@ -5,9 +5,6 @@ import { describe, expect, it } from 'vitest';
 import { tableOf } from '../../src/kernel/table.ts';
 import { csvOf, recordsOf } from '../../src/report/table.ts';
 
-const looksLikeFormula = (cell: unknown): boolean =>
-  typeof cell === 'string' && /^(?:[=@\t\r]|[+-](?![\d.]+$))/u.test(cell);
-
 describe('a table as CSV', () => {
   it('quotes what must be quoted, and leaves null empty', () => {
     const table = {
@@ -30,22 +27,21 @@ describe('a table as CSV', () => {
   });
 
   it('says the same when it is read again', () => {
-    const cells = fc.tuple(fc.string(), fc.integer(), fc.string());
+    const words = fc.string().filter((text) => !/^ *[=@+-]/u.test(text));
+    const cells = fc.tuple(words, fc.integer(), words);
     fc.assert(
       fc.property(fc.array(cells, { minLength: 1 }), (rows) => {
         const text = csvOf({ columns: ['first', 'second', 'third'], rows });
         expect(text.endsWith('\r\n')).toBe(true);
         const { data } = Papa.parse<string[]>(text.slice(0, -2), { newline: '\r\n' });
-        expect(data.slice(1)).toEqual(
-          rows.map((row) => row.map((cell) => (looksLikeFormula(cell) ? `'${cell}` : String(cell)))),
-        );
+        expect(data.slice(1)).toEqual(rows.map((row) => row.map(String)));
       }),
     );
   });
 
   it('keeps empty rows and blanks at its end', () => {
     expect(csvOf({ columns: ['a'], rows: [[1], [null]] })).toBe('a\r\n1\r\n\r\n');
-    expect(csvOf({ columns: ['a'], rows: [['tab\t']] })).toBe('a\r\ntab\t\r\n');
+    expect(csvOf({ columns: ['a'], rows: [['tab\t']] })).toBe('a\r\n"tab\t"\r\n');
   });
 
   it.each([

@@ -7,6 +7,7 @@
  */
 import { readFileSync } from 'node:fs';
 import type { MeasureSource } from '../../judge/measures.ts';
+import { formatCsvRow } from '../../kernel/csv.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import { numberOf } from '../../kernel/rich-values.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
@@ -39,7 +40,7 @@ export class MeasuresTable {
       columns.push({ measure, column });
       this.#columnsByKind.set(measure.kind, columns);
     });
-    this.#file.appendText(`${['round', 'at', 'node', ...measures.map(({ name }) => name)].map(quoted).join(',')}\n`);
+    this.#file.appendText(`${formatCsvRow(['round', 'at', 'node', ...measures.map(({ name }) => name)])}\n`);
   }
 
   /** Takes an observation; adversaries' numbers and kinds that carry no measure are skipped. */
@@ -68,8 +69,8 @@ export class MeasuresTable {
     const names = [...this.#namedColumns.keys()];
     const lines = readFileSync(this.#file.path, 'utf8').split('\n').slice(0, -1);
     const widened = lines.map((line, at) => {
-      const cells = names.map((name, column) => (at === 0 ? quoted(name) : (this.#namedCells.get(at)?.[column] ?? '')));
-      return `${line},${cells.join(',')}\n`;
+      const cells = names.map((name, column) => (at === 0 ? name : this.#namedCells.get(at)?.[column]));
+      return `${line},${formatCsvRow(cells)}\n`;
     });
     replaceFile(this.#file.path, widened.join(''));
     this.#namedColumns.clear();
@@ -117,9 +118,5 @@ export class MeasuresTable {
 function lineOf(row: Row | undefined, columns: number): string {
   if (row === undefined) return '';
   const cells = [row.round, row.at, [...row.nodes].join(' '), ...row.cells.slice(0, columns)];
-  return `${cells.map((cell) => quoted(String(cell ?? ''))).join(',')}\n`;
-}
-
-function quoted(text: string): string {
-  return /[",\r\n]/u.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+  return `${formatCsvRow(cells)}\n`;
 }

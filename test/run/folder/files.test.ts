@@ -150,7 +150,7 @@ describe('a table of measures', () => {
     { name: 'accuracy', kind: 'evaluated', field: 'accuracy', roundField: 'round' },
     { name: 'loss, mean', kind: 'evaluated', field: 'loss', roundField: 'round' },
     { name: 'attendance', kind: 'closed', field: 'count', roundField: 'round' },
-    { name: 'load', kind: 'loaded', field: 'load' },
+    { name: '=load', kind: 'loaded', field: 'load' },
   ];
 
   it('has a line a round, and another where a cell is taken', () => {
@@ -170,7 +170,7 @@ describe('a table of measures', () => {
     table.close();
     expect(readFileSync(path, 'utf8')).toBe(
       [
-        'round,at,node,accuracy,"loss, mean",attendance,load',
+        `round,at,node,accuracy,"loss, mean",attendance,"'=load"`,
         '1,2000,aggregator-00 client-00,0.5,2,5,',
         '1,3000,client-01,0.6,,,',
         '2,4000,aggregator-00,,,4,',

@@ -1,3 +1,4 @@
+import { present } from '../../../kernel/assert.ts';
 /** Reads a table as the inputs of a trained model, by the reader of the sites and the rule for gaps that it stores. */
 import { counted } from '../../../kernel/plain-words.ts';
 import { DatasetRefused } from '../dataset.ts';
@@ -10,6 +11,7 @@ import { modelColumnsOf, notesOnUnit } from './earlier-model.ts';
 import { columnNamed } from './layout.ts';
 import { NamedColumns, type ColumnValues, type WantedColumn } from './named-columns.ts';
 import type { FeatureReading } from './reading.ts';
+import { rowsOf, type Row } from './rows.ts';
 import { compareWithScale, describeScale } from './scale-check.ts';
 import { isText, openTableFile, type TableFile } from './table-file.ts';
 import { durationUnitOf } from './typed-cells.ts';
@@ -135,8 +137,12 @@ function readKept(files: readonly OpenedFile[]): { cells: string[]; notes: strin
         omitted += 1;
         firstPlace ||= placeIn(file.name, line, false);
       };
-      for (const { fields } of file.records({ onRemark: omit, onEmptyRow: omit })) {
-        for (const at of kept) cells.push(fields[at]!);
+      // Records have their runs of white space collapsed, so the texts come from a second reading.
+      const exactRows = rowsOf(file.name, file.text.pieces(), file.layout.separator, { keepsSpaces: true });
+      for (const { line, fields } of file.records({ onRemark: omit, onEmptyRow: omit })) {
+        if (kept.length === 0) continue;
+        const exact = skipToLine(exactRows, line).fields;
+        for (const at of kept) cells.push(at < file.ownColumns ? exact[at]! : fields[at]!);
       }
       continue;
     }
@@ -147,6 +153,13 @@ function readKept(files: readonly OpenedFile[]): { cells: string[]; notes: strin
   }
   const note = `Remarks, totals and rows without any value are left out: ${counted(omitted, 'line')}`;
   return { cells, notes: omitted === 0 ? [] : [`${note}, first at ${firstPlace}.`] };
+}
+
+function skipToLine(rows: Iterator<Row>, line: number): Row {
+  for (;;) {
+    const row = present<Row>(rows.next().value, 'the row of a record');
+    if (row.line === line) return row;
+  }
 }
 
 function unknownUnit(file: string, column: string): DatasetRefused {

@@ -37,8 +37,16 @@ function singleSpaced(text: string, separator: Separator): string {
   return text.includes('"') ? text.replaceAll(separator === 'tab' ? /[^\S\n\t]{2,}/gu : /[^\S\n]{2,}/gu, ' ') : text;
 }
 
-/** All rows, empty ones included. Throws `DatasetRefused`. */
-export function* rowsOf(name: string, pieces: Iterable<string>, separator: Separator): Generator<Row> {
+/**
+ * All rows, empty ones included. Throws `DatasetRefused`. `keepsSpaces` is for text that has been read without it:
+ * with misplaced quotes, it takes quadratic time.
+ */
+export function* rowsOf(
+  name: string,
+  pieces: Iterable<string>,
+  separator: Separator,
+  { keepsSpaces = false } = {},
+): Generator<Row> {
   let line = 1;
   let rest = '';
   const read = function* (text: string, isWhole: boolean): Generator<Row> {
@@ -57,7 +65,8 @@ export function* rowsOf(name: string, pieces: Iterable<string>, separator: Separ
     rest = isWhole ? '' : text.slice(meta.cursor);
   };
   for (const piece of pieces) {
-    yield* read(singleSpaced(rest + piece, separator), false);
+    const text = rest + piece;
+    yield* read(keepsSpaces && separator !== 'spaces' ? text : singleSpaced(text, separator), false);
     if (rest.length > rowCharactersMax) {
       throw new DatasetRefused(
         `${name}:${line}`,

@@ -147,6 +147,21 @@ describe('data predict', () => {
     expect(said.includes('Column "x" has the mean')).toBe(isNamed);
   });
 
+  it('keeps the texts of a column, and lets no spreadsheet compute one', async () => {
+    const table = '=id,x\n=2+3,1\n"a\t\tb",1\n\n"two\nlines",1\nRemark\n"a  ""b""",1\n-7,1\na\u001Bb,1\n';
+    const { lines } = await predict('x', table, { flags: ['--keep', '=id'] });
+    expect(lines).toEqual([
+      `row,"'=id",y`,
+      `a:2,"'=2+3",10`,
+      'a:3,"a\t\tb",10',
+      'a:5,"two',
+      'lines",10',
+      'a:8,"a  ""b""",10',
+      'a:9,-7,10',
+      'a:10,a\u001Bb,10',
+    ]);
+  });
+
   it('gives each row a line, also one with a gap', async () => {
     const table = 'Title;\nid;x\n007;3,0\n8;\n9;many\n10;5';
     const { lines, said } = await predict('x', table, { flags: ['--keep', 'id'] });

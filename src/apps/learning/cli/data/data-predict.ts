@@ -1,5 +1,6 @@
+import { formatCsvRow } from '../../../../kernel/csv.ts';
 /** `orrery data predict MODEL DATA`: a CSV file with a line for each row of a table or each image, in the same order. */
-import { printable } from '../../../../kernel/plain-words.ts';
+import { printable, printableLines } from '../../../../kernel/plain-words.ts';
 import { DatasetRefused } from '../../../../ml/data/dataset.ts';
 import { inputsOf, type Encoding } from '../../../../ml/data/encoding.ts';
 import { withoutOtherTables } from '../../../../ml/data/sites/file-roles.ts';
@@ -41,19 +42,11 @@ function encodedOf(encoding: Encoding): Result {
   return { names, fieldsOf: (inputs) => [...inputs] };
 }
 
-function csvLine(fields: readonly (string | number)[]): string {
-  const quote = (text: string): string => (/[",]/u.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
-  return `${fields.map((field) => (typeof field === 'number' ? field : quote(printable(field)))).join(',')}\n`;
-}
+const csvLine = (fields: readonly (string | number)[]): string => `${formatCsvRow(fields)}\n`;
 
 const pieceCharacters = 64 * 1024;
 
-function* resultPieces(
-  table: ModelInputs,
-  width: number,
-  keep: readonly string[],
-  result: Result,
-): Generator<Uint8Array> {
+function* resultPieces(table: ModelInputs, width: number, keep: readonly string[], result: Result): Generator<string> {
   const inputs = new Float64Array(width);
   const blanks = result.names.map(() => '');
   let text = csvLine(['row', ...keep, ...result.names]);
@@ -61,10 +54,10 @@ function* resultPieces(
     const fields = table.readRow(row, inputs) ? result.fieldsOf(inputs) : blanks;
     text += csvLine([table.placeOf(row), ...table.keptAt(row), ...fields]);
     if (text.length < pieceCharacters) continue;
-    yield Buffer.from(text);
+    yield text;
     text = '';
   }
-  yield Buffer.from(text);
+  yield text;
 }
 
 async function readInputs(
@@ -98,7 +91,10 @@ export async function predictTable(
   try {
     const table = await readInputs(model, paths, flags);
     for (const note of table.notes) terminal.words(printable(note));
-    await terminal.bytes(resultPieces(table, inputsOf(model.encoding), flags.keep, result));
+    const pieces = resultPieces(table, inputsOf(model.encoding), flags.keep, result);
+    // A terminal would obey control characters. A file or a pipe gets them as they are.
+    const isTerminal = terminal.resultColumns !== undefined;
+    await terminal.bytes(pieces.map((text) => Buffer.from(isTerminal ? printableLines(text) : text)));
     return exitCodes.pass;
   } catch (error) {
     throw error instanceof DatasetRefused ? new CommandRefused(error.message) : error;
