@@ -18,7 +18,7 @@ export interface KubernetesTarget extends KubernetesHunt, ImageUse {
 }
 
 /** Maximum length of object names: pods add their index, a dash and five characters, and the limit is 63. */
-const nameLettersMax = 40;
+export const nameLettersMax = 40;
 
 /** Turns a scenario's name into a DNS label (RFC 1123). */
 export function objectName(text: string, lettersMax = nameLettersMax): string {

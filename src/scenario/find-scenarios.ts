@@ -3,6 +3,7 @@ import { readFile, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { limits } from '../kernel/limits.ts';
 import { encodingOf } from '../kernel/text-encoding.ts';
+import { isSameName } from './name.ts';
 import { problemText } from './problems.ts';
 import { openScenario } from './resolve.ts';
 import { nodeAt } from './text/source.ts';
@@ -39,7 +40,7 @@ const stemOf = (file: string): string => basename(file).replace(/\.ya?ml$/u, '')
 export async function findScenarios(root: string, stem?: string): Promise<FoundScenario[]> {
   const found: FoundScenario[] = [];
   for (const file of await yamlFilesIn(root)) {
-    if (stem !== undefined && stemOf(file) !== stem) continue;
+    if (stem !== undefined && !isSameName(stemOf(file), stem)) continue;
     const scenario = await scenarioIn(root, file);
     if (scenario !== undefined) found.push(scenario);
   }

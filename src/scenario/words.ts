@@ -18,6 +18,7 @@ import { carryWords } from './machines/carry.ts';
 import { devicesWords } from './machines/devices.ts';
 import { machinesWords } from './machines/machines.ts';
 import { radioWords } from './machines/radio.ts';
+import { ScenarioName } from './name.ts';
 import { programWords } from './programs/program-words.ts';
 import { expectationWords, type ExpectationWords } from './properties/expectations.ts';
 import { linearizableWords } from './properties/linearizable.ts';
@@ -64,13 +65,11 @@ function builtInWords(registry: Registry) {
     ]),
   );
   return {
-    name: Schema.String.check(
-      Schema.isPattern(/^[a-z0-9]+(?:-[a-z0-9]+)*$/u, { expected: 'a name in lower case with dashes' }),
-      Schema.isMaxLength(80),
+    name: ScenarioName.check(
       Schema.makeFilter((name) => name !== 'latest', {
         expected: 'a name other than "latest", which is reserved for the newest run',
       }),
-    ).annotateKey({ description: 'Names the scenario and its run folders: lower case with dashes.' }),
+    ).annotateKey({ description: 'Names the scenario and its run folders: lower case with dashes, in any script.' }),
     about: optional(Schema.String.annotate({ description: 'What the scenario shows, in a sentence or two.' })),
     seed: described(optional(Seed), 'The seed of all random draws; 1 by default.'),
     salt: described(optional(Seed), 'Mixed into the seed, for different draws under the same seed; 0 by default.'),

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { printable, truncated } from '../kernel/plain-words.ts';
 import { shippedFolder } from '../scenario/data/data-folders.ts';
 import { findScenarios, type FoundScenario } from '../scenario/find-scenarios.ts';
+import { isSameName } from '../scenario/name.ts';
 import { nearestWord } from '../scenario/nearest-word.ts';
 import { CommandRefused } from './command-refused.ts';
 import type { Terminal } from './terminal.ts';
@@ -112,13 +113,15 @@ export async function onlyScenario(verb: string, terminal: Terminal): Promise<st
  * one unless `mayBeRun`.
  */
 export async function scenarioFile(argument: string, mayBeRun: boolean = false): Promise<string> {
-  const isPath = !/^[\w-][\w.-]{0,200}$/u.test(argument) || /\.(?:ya?ml|json|[cm]?[jt]s)$/u.test(argument);
+  const isPath = !/^(?!\.)[\w.\P{ASCII}-]{1,201}$/u.test(argument) || /\.(?:ya?ml|json|[cm]?[jt]s)$/u.test(argument);
   if (isPath) return (await projectFileIn(argument)) ?? followRunLink(orMovedBenchmark(argument));
   const there = statSync(argument, { throwIfNoEntry: false });
   if (there?.isDirectory() === false) return argument;
   for (const find of [ownScenarios, shippedScenarios]) {
     const byFile = await find(argument);
-    const matches = withoutShrunk(byFile.length > 0 ? byFile : (await find()).filter(({ name }) => name === argument));
+    const matches = withoutShrunk(
+      byFile.length > 0 ? byFile : (await find()).filter(({ name }) => isSameName(name, argument)),
+    );
     if (matches.length === 1) return matches[0]!.file;
     if (matches.length === 0) continue;
     const files = matches.map(({ file }) => file).join(', ');

@@ -5,12 +5,10 @@
 import { counted, printable, shellWord } from '../../kernel/plain-words.ts';
 import { toSecondsText } from '../../kernel/time.ts';
 import { messageLine } from '../../kernel/timer-names.ts';
+import { appendToName } from '../../scenario/name.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { removalWords } from './removals.ts';
 import type { ScenarioSize, Shrunk } from './shrink.ts';
-
-/** Letters of a scenario's name. */
-const nameMax = 80;
 
 /** Where the failure was found. */
 export interface Origin {
@@ -24,9 +22,7 @@ export interface Origin {
 export function withStory(shrunk: Shrunk): ResolvedScenario {
   const { scenario, finding } = shrunk;
   const ending = '-shrunk';
-  const name = scenario.name.endsWith(ending)
-    ? scenario.name
-    : `${scenario.name.slice(0, nameMax - ending.length)}${ending}`;
+  const name = scenario.name.endsWith(ending) ? scenario.name : appendToName(scenario.name, ending);
   return {
     ...scenario,
     name,

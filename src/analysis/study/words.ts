@@ -7,6 +7,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { DurationUs, SizeBytes } from '../../protocols/quantities.ts';
+import { ScenarioName } from '../../scenario/name.ts';
 import type { LooseSchema } from '../../scenario/words.ts';
 
 const optional = Schema.optionalKey;
@@ -128,7 +129,7 @@ const Small = Schema.Struct({
 });
 
 const Words = Schema.Struct({
-  name: Name,
+  name: ScenarioName,
   about: Schema.String.annotate(about('What the study asks, in a sentence or two.')),
   scenario: Schema.String.annotate(about('The scenario file, relative to this file.')),
   set: optional(Settings.annotate(about('What every run sets, by path.'))),

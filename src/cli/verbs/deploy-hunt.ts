@@ -6,7 +6,8 @@
 import { dirname, resolve } from 'node:path';
 import { seedsOf } from '../../analysis/study/seeds.ts';
 import type { Content } from '../../deploy/edited-files.ts';
-import { kubernetesFiles, objectName, type DeploymentFiles } from '../../deploy/kubernetes-target.ts';
+import { kubernetesFiles, nameLettersMax, objectName, type DeploymentFiles } from '../../deploy/kubernetes-target.ts';
+import { toAsciiName } from '../../scenario/name.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import {
   imageOf,
@@ -52,7 +53,7 @@ function filesOf(read: ReadScenarios, seeds: number, flags: DeployFlags): Deploy
   // A pod without a seed would have no work.
   const completions = Math.min(seeds, flags.completions ?? parallelism);
   return kubernetesFiles({
-    name: objectName(read.firstName),
+    name: objectName(toAsciiName(read.firstName, nameLettersMax)),
     image,
     processors,
     memory,

@@ -19,6 +19,7 @@ import { readText } from '../../scenario/load.ts';
 import { isDialled } from '../../scenario/machines/invited-machines.ts';
 import { fixedRosterProblems } from '../../scenario/machines/joining-refusals.ts';
 import { routeOf } from '../../scenario/machines/route-scenario.ts';
+import { toAsciiName } from '../../scenario/name.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { warningText } from '../../scenario/warnings.ts';
@@ -124,7 +125,7 @@ function nameOf({ name, nodes, machines }: ResolvedScenario, { target }: DeployF
     throw new CommandRefused(`the role ${longest} has a name of more than ${roleLettersMax - added} letters`);
   }
   const lettersMax = setLettersMax - 1 - longest.length - added;
-  const label = objectName(name, lettersMax);
+  const label = objectName(toAsciiName(name, lettersMax), lettersMax);
   // The name of a Service begins with a letter (RFC 1035).
   return target === 'kubernetes' && /^\d/u.test(label) ? objectName(`orrery-${label}`, lettersMax) : label;
 }

@@ -59,7 +59,7 @@ function nameOf(file: string): string {
   return (
     basename(file)
       .replace(/\.ya?ml$/u, '')
-      .replaceAll(/[^\w.-]+/gu, '-') || '-'
+      .replaceAll(/[^\p{L}\p{M}\p{N}_.-]+/gu, '-') || '-'
   );
 }
 

@@ -69,7 +69,7 @@ export async function shrink(run: string, flags: ShrinkFlags, { terminal, engine
     const name =
       basename(run)
         .replace(/\.ya?ml$/u, '')
-        .replaceAll(/[^\w.-]+/gu, '-') || '-';
+        .replaceAll(/[^\p{L}\p{M}\p{N}_.-]+/gu, '-') || '-';
     return endWithoutResult('invalid', opened.messages, { name, flags, terminal, fromMs });
   }
   for (const note of opened.notes ?? []) terminal.words(note);

@@ -147,7 +147,7 @@ export function defaultPlace(root: string, { name, seed, world }: RunName, endin
 
 /** The path that names the run of a scenario and seed: `runs/<scenario>/<seed>` under `root`. */
 export function defaultRunPath(root: string, scenario: string, seed: number): string {
-  if (!/^[A-Za-z0-9][A-Za-z0-9._-]*$/u.test(scenario)) {
+  if (!/^[\p{L}\p{N}][\w.\P{ASCII}-]*$/u.test(scenario)) {
     throw new FolderRefused(`the scenario's name "${scenario}" cannot name a folder; use --out`, scenario);
   }
   return join(root, 'runs', scenario, String(seed));

@@ -12,6 +12,7 @@ import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import type { NodeId } from '../../kernel/ids.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { ScenarioName } from '../../scenario/name.ts';
 import { nodesFolder } from '../folder/place.ts';
 import { conductedFile } from '../live/conducted-file.ts';
 import type { InjectorEvent } from '../live/fault-injection/fault-injector.ts';
@@ -39,7 +40,7 @@ const SoakPlan = Schema.Struct({
   startedAt: Schema.String,
   networks: Schema.Array(
     Schema.Struct({
-      name: Schema.String.check(Schema.isPattern(/^[a-z0-9-]+$/u)),
+      name: ScenarioName,
       /** The observation kinds that must keep coming. */
       work: Schema.Array(Schema.String).check(Schema.isMinLength(1)),
       /** A digest of each file of the user's code that the scenario names. */

@@ -17,6 +17,7 @@ import { runFiles } from '../../../run/folder/place.ts';
 import { trialEnd, TrialRunner } from '../../../run/trial.ts';
 import { needsEnding } from '../../../scenario/calls/ending.ts';
 import { loadScenario, withRolesSeenFrom } from '../../../scenario/load.ts';
+import { appendToName } from '../../../scenario/name.ts';
 import { expectationWordsOf } from '../../../scenario/properties/expectations.ts';
 import { dataFolderKey, vocabularyOf, youngerKey } from '../../../scenario/registry.ts';
 import type { Expectation } from '../../../scenario/resolved.ts';
@@ -138,7 +139,7 @@ function writeWords(path: FailingPath, timing: PathTimes): ValueMap {
   const hasFinalChecks = needsEnding(expect, vocabularyOf(registry, Object.keys(scenario.nodes)));
   return {
     ...keptWords(open),
-    name: `${scenario.name}-counterexample`,
+    name: appendToName(scenario.name, '-counterexample'),
     about: `A path on which "${property}" does not hold, found by orrery check.`,
     expect: expect.map(expectationWordsOf),
     ...wordsOfSteps(system, steps, timing, open.request.file),

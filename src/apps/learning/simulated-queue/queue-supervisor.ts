@@ -19,6 +19,7 @@ import { wantsModels, withoutPlaceWords } from '../../../protocols/learning/queu
 import { leftOperation, type QueueOrders, type Submission } from '../../../protocols/learning/queue/supervision.ts';
 import { hasEnded, type TrainingFile } from '../../../protocols/learning/training-operations.ts';
 import type { InputOf, ResultOf, RosterOrders } from '../../../protocols/roster/supervision.ts';
+import { toAsciiName } from '../../../scenario/name.ts';
 import type { SupervisedWork } from '../../../simulator/supervisor/invited-network.ts';
 import type { Supervisor } from '../../../simulator/supervisor/supervisor.ts';
 import { endShownBy, optionsOfLearner, withoutModel } from '../trainings/last-model.ts';
@@ -140,7 +141,7 @@ export class QueueSupervisor implements SupervisedWork {
     const scenario = this.#trainings.resolve(call);
     if ('refusal' in scenario) return { declined: { reason: 'badScenario', message: scenario.refusal } };
     if (this.#isDiskFull(id)) return { declined: { reason: 'notStored', message: 'diskFull' } };
-    return { submission: this.#store(scenario.name, { call, nodes: input.nodes }), takenNames: [] };
+    return { submission: this.#store(toAsciiName(scenario.name), { call, nodes: input.nodes }), takenNames: [] };
   }
 
   #summarize(id: NodeId, { scenario }: TrainingEntry): Result<'queue/summarize'> {

@@ -10,6 +10,7 @@ import type { QueueOrders } from '../../../protocols/learning/queue/supervision.
 import { hasEnded } from '../../../protocols/learning/training-operations.ts';
 import type { InputOf, ResultOf } from '../../../protocols/roster/supervision.ts';
 import { readText } from '../../../scenario/load.ts';
+import { toAsciiName } from '../../../scenario/name.ts';
 import { admitScenario } from './installed-code.ts';
 import { placingWordsFor } from './network-placing.ts';
 import type { Participant } from './participant.ts';
@@ -44,7 +45,7 @@ export async function storeDeployed(
   }
 
   const id = hash('sha256', membership.networkKey + text).slice(0, 32);
-  return { id, name: deployed!.scenario.name, scenario, summary };
+  return { id, name: toAsciiName(deployed!.scenario.name), scenario, summary };
 }
 
 type Stored = ResultOf<QueueOrders['queue/store']>;
@@ -73,7 +74,10 @@ export async function storeSubmission(
     if (summary !== undefined) files.takeUpload(summary);
 
     const scenario = files.putInput(scenarioFile, travellingText(words));
-    return { submission: { name, scenario, summary: summary ?? null }, takenNames: files.modelNames() };
+    return {
+      submission: { name: toAsciiName(name), scenario, summary: summary ?? null },
+      takenNames: files.modelNames(),
+    };
   } catch (error) {
     if (error instanceof FolderRefused) return declined('notStored', error.message);
     return declined('badScenario', error instanceof TrainingRefused ? error.reason : String(error));

@@ -10,6 +10,7 @@ import { hasEnded, pieceBytes, type ListedTraining } from '../../../../protocols
 import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
 import { deploymentProblems } from '../../../../scenario/live-refusals.ts';
 import { loadScenario, readText } from '../../../../scenario/load.ts';
+import { toAsciiName } from '../../../../scenario/name.ts';
 import { systemsOnDemand as systems } from '../../../../scenario/systems-on-demand.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
@@ -140,7 +141,7 @@ async function chosen(
   byDefault: (all: readonly ListedTraining[]) => ListedTraining | undefined,
 ): Promise<ListedTraining> {
   const { trainings } = await client.call('training.list', {});
-  const named = trainings[Number(argument) - 1] ?? trainings.find(({ name }) => name === argument);
+  const named = trainings[Number(argument) - 1] ?? trainings.find(({ name }) => name === toAsciiName(argument ?? ''));
   const training = argument === undefined ? byDefault(trainings) : named;
   if (training !== undefined) return training;
   const why = argument === undefined ? whyNoDefault : `there is no training "${argument}"`;
