@@ -22,7 +22,7 @@ entries:
     retention: As long as the node exists.
     deletion: Remove the node's folder.
   - kind: file
-    names: [records.sqlite, records.sqlite-*, vault, vault.new]
+    names: [records.sqlite, records.sqlite-*, vault, vault.new, needs-vault]
     holds: The records and the vault entries that are listed here
     personal: no
     purpose: A node resumes from them after a restart.
@@ -98,9 +98,9 @@ entries:
     retention: Until the operator removes them.
     deletion: Remove the files.
   - kind: file
-    names: [releases.jsonl, approval*.json*]
+    names: [releases.jsonl, last-policy.json*, approval*.json*]
     roles: [worker, async-worker, swarm-peer, gossip-learner]
-    holds: The log of what has left a site, with its metrics, and the training that waits for its owner's approval
+    holds: The log of what has left a site, with its metrics, a copy of its policy, and the training that waits for its owner's approval
     personal: derived
     purpose: The site's owner decides on trainings, and can see what they were given.
     retention: Until the operator removes them.

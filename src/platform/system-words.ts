@@ -28,7 +28,7 @@ export const listenWords: Readonly<Record<string, string>> = {
 };
 
 /** An error whose message describes the failure, with the path concerned. */
-type Refusal = new (message: string, path: string, cause?: unknown) => Error;
+export type Refusal = new (message: string, path: string, cause?: unknown) => Error;
 
 /** Runs a file operation; an error of the system becomes a `Refused` about `path`. */
 export function orRefuseAs<Result>(Refused: Refusal, doing: string, path: string, operation: () => Result): Result {

@@ -1,5 +1,4 @@
 /** How a section uses a site: the file or folder that only one deployed node reads, and that its key `site` names. */
-import type * as Schema from 'effect/Schema';
 import type { BlobRef } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 
@@ -13,7 +12,7 @@ export type SiteRead = Noted & ({ readonly options: ValueMap } | { readonly refu
 
 /** What a site's owner has written and installed. */
 export interface SiteOwner {
-  /** Its policy.yaml, decoded by `policySchema`; undefined if it has none. */
+  /** Its policy.yaml, decoded; undefined if it has none. */
   readonly written: ValueMap | undefined;
   /** The node key `trainer`. */
   readonly installed: readonly string[];
@@ -25,7 +24,8 @@ interface SitePorts {
 }
 
 export interface SiteDefinition {
-  readonly policySchema: Schema.Codec<unknown, unknown>;
+  /** The data files with the policies that a run of the section reads. They may be missing. */
+  readonly simulatedPolicies: readonly string[];
   /** Applies the owner's policy to a prepared section, before any data are read or a program is started. */
   readonly admit: (prepared: ValueMap, owner: SiteOwner) => SiteRead;
   /** The options with which a node only tells the others why it takes no part. */

@@ -13,8 +13,8 @@ const resultNames = [...(trainingWork.results ?? []), 'earlier-models'];
 const nodeFiles: NodeFiles = {
   ofNetwork: ['models', ...resultNames],
   ofMember: ['trainings.json', 'trainings', 'approval-request.json', 'approval.json'],
-  kept: ['releases.jsonl'],
-  backedUp: ['trainings.json'],
+  kept: ['releases.jsonl', 'last-policy.json'],
+  backedUp: ['trainings.json', 'releases.jsonl', 'last-policy.json'],
   ownPathsUnder(name, list) {
     if (resultNames.includes(name)) return [];
     if (name === 'trainings') {

@@ -39,6 +39,7 @@ import { codeOverrides } from './deployed-code.ts';
 import { checkCarriedTimeouts } from './deployed-timeouts.ts';
 import { dataWordsOf, findData } from './deployment-data.ts';
 import { chooseKeys, type ChosenKeys } from './deployment-keys.ts';
+import { warnOfPolicies } from './deployment-policies.ts';
 import { addedBySystems, withAddedFiles } from './deployment-systems.ts';
 import { networkTarget } from './network-targets.ts';
 import { signedDeployment } from './signed-deployment.ts';
@@ -59,6 +60,7 @@ export async function deployNetwork(
   if (unsafe !== undefined) throw new CommandRefused(problemText(unsafe));
   for (const note of unappliedKeyNotes(loaded, 'deployment')) surroundings.terminal.words(note);
   const { scenario, registry } = loaded;
+  await warnOfPolicies(loaded, file!, surroundings.terminal);
   const data = await findData(loaded, file!, flags, surroundings.terminal);
   await checkCarriedTimeouts(loaded, data, surroundings.terminal);
   const duties = dutiesOf(registry);

@@ -62,7 +62,7 @@ export interface NodeFiles {
   readonly ofMember: readonly string[];
   /** They stay under every id. */
   readonly kept: readonly string[];
-  /** Small files that a backup takes as they are. Each is replaced as a whole when it changes. */
+  /** Files that a backup takes as they are. Each is replaced as a whole when it changes, or only grows. */
   readonly backedUp: readonly string[];
   /** In a folder that the user shares, the paths under a name that are surely the node's; undefined for all. */
   readonly ownPathsUnder: (name: string, list: (path: string) => readonly string[]) => string[] | undefined;

@@ -12,7 +12,7 @@ export async function extendPlay(play: Play): Promise<PlayExtension> {
   const { loaded, keeper } = await openProvenance(play.loaded, folder, log);
   const { specification, network } = loaded;
   const listed = specification.config['trainingRun'] as { readonly number?: number } | undefined;
-  if (work.releasing !== undefined) play.watch(new ReleaseLog(folder, listed?.number ?? 1, log).watch(work.releasing));
+  if (work.releasing !== undefined) play.watch(new ReleaseLog(folder, listed?.number ?? 1).watch(work.releasing));
 
   const models = new ModelKeeper({
     job: network.scenario.name,

@@ -1,30 +1,69 @@
-/** The log that tells a site's owner what has left the site: one line of JSON for each release, of all trainings. */
-import { appendFileSync } from 'node:fs';
-import { join } from 'node:path';
+/**
+ * The log that tells a site's owner what has left the site: one line of JSON for each release, of all trainings.
+ *
+ * A line is on the disk before its release is sent. A node that cannot write it stops.
+ */
+import { appendFileSync, closeSync, fstatSync, fsyncSync, openSync, readSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeWatcher } from '../../../live/node/host/watcher.ts';
-import type { NodeLog } from '../../../live/service/node-log.ts';
+import { NodeRefused } from '../../../live/service/node-refused.ts';
 import { valueToJson } from '../../../platform/json-value.ts';
+import { isFilePresent } from '../../../platform/optional-file.ts';
+import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
+import { syncFolder } from '../../../platform/whole-file.ts';
 
 const releaseLogName = 'releases.jsonl';
 
 /** A release is sent again until it is acknowledged. So many of the latest are remembered, and logged only once. */
 const rememberedMax = 64;
 
+/** Why the existing log in a node's folder cannot be opened. A full disk shows only when a line is written. */
+export function whyLogIsUnwritable(folder: string): string | undefined {
+  const path = join(folder, releaseLogName);
+  try {
+    if (isFilePresent(FolderRefused, path)) orRefuse('write', path, () => closeSync(openSync(path, 'a+')));
+    return undefined;
+  } catch (error) {
+    if (error instanceof FolderRefused) return error.message;
+    throw error;
+  }
+}
+
+/** A full disk or a power loss may have left half a line. */
+function endsWithinLine(descriptor: number): boolean {
+  const { size } = fstatSync(descriptor);
+  if (size === 0) return false;
+  const lastByte = Buffer.alloc(1);
+  readSync(descriptor, lastByte, 0, 1, size - 1);
+  return lastByte.toString() !== '\n';
+}
+
+function appendDurably(path: string, line: string): void {
+  const isNew = !isFilePresent(FolderRefused, path);
+  const descriptor = openSync(path, 'a+', 0o600);
+  try {
+    appendFileSync(descriptor, `${endsWithinLine(descriptor) ? '\n' : ''}${line}\n`);
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+  if (isNew) syncFolder(dirname(path));
+}
+
+/** Appends to the log of one node. */
 export class ReleaseLog {
   readonly #path: string;
   readonly #training: number;
-  readonly #log: Pick<NodeLog, 'say'>;
   #latest: readonly string[] = [];
 
   /** `folder` is the node's own, and `training` the number of the one that it is in. */
-  constructor(folder: string, training: number, log: Pick<NodeLog, 'say'>) {
+  constructor(folder: string, training: number) {
     this.#path = join(folder, releaseLogName);
     this.#training = training;
-    this.#log = log;
   }
 
-  /** Appends each observation of this kind. */
+  /** Appends each observation of this kind. Its error drops the later effects of the step, and so the release. */
   watch(kind: string): NodeWatcher {
     return {
       wrote: (entry) => {
@@ -34,16 +73,19 @@ export class ReleaseLog {
     };
   }
 
+  /** Throws `NodeRefused`, and the release must not be sent then. */
   append(release: ValueMap): void {
     const key = valueToJson(release);
     if (this.#latest.includes(key)) return;
-    this.#latest = [key, ...this.#latest].slice(0, rememberedMax);
 
     const line = valueToJson({ time: new Date().toISOString(), training: this.#training, ...release });
     try {
-      appendFileSync(this.#path, `${line}\n`, { mode: 0o600 });
+      orRefuse('write', this.#path, () => appendDurably(this.#path, line));
     } catch (error) {
-      this.#log.say('warn', `cannot write to ${this.#path} (${(error as NodeJS.ErrnoException).code}): ${line}`);
+      if (!(error instanceof FolderRefused)) throw error;
+      const effect = 'This site releases nothing until it can write its log';
+      throw new NodeRefused(`${error.message}. ${effect}: correct that, and start the node again`, { cause: error });
     }
+    this.#latest = [key, ...this.#latest].slice(0, rememberedMax);
   }
 }

@@ -12,12 +12,15 @@ import { printable } from '../../../kernel/plain-words.ts';
 import type { NodeConfiguration } from '../../../live/service/node-configuration.ts';
 import type { LoadedScenario } from '../../../live/service/node-needs.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
+import { FolderRefused } from '../../../platform/refused.ts';
 import { linesOf } from '../../../platform/subprocesses/program-output.ts';
 import type { SiteDefinition, SiteOwner, SiteRead } from '../../../protocols/sites.ts';
 import { readNamedFiles } from '../../../scenario/data/data-files.ts';
-import { problemText, type Problem } from '../../../scenario/problems.ts';
-import { findPolicyFile, readPolicyFile } from '../../../scenario/site-policy-file.ts';
+import type { Problem } from '../../../scenario/problems.ts';
+import type { PolicyFile } from '../../../scenario/site-policy-file.ts';
 import type { Program } from '../../../scenario/subprocesses/programs.ts';
+import { loadPolicy } from './last-policy.ts';
+import { whyLogIsUnwritable } from './release-log.ts';
 
 type Sections = Readonly<Record<string, ValueMap>>;
 
@@ -33,7 +36,7 @@ export interface WithSite {
 }
 
 type Refusal = Extract<SiteRead, { readonly refused: string }>;
-type SiteSettings = Pick<NodeConfiguration, 'id' | 'site' | 'policy' | 'trainer'>;
+type SiteSettings = Pick<NodeConfiguration, 'id' | 'data' | 'site' | 'policy' | 'trainer'>;
 
 const wrongKey = (file: string, message: string, output: readonly string[] = []): Problem => ({
   at: { file },
@@ -41,6 +44,16 @@ const wrongKey = (file: string, message: string, output: readonly string[] = [])
   message,
   output: output.map((line) => printable(line)),
 });
+
+/** The message of the problem may be passed on. Its output names files, and is for the owner. */
+async function loadOwnersPolicy(settings: SiteSettings): Promise<PolicyFile | Problem | undefined> {
+  try {
+    return await loadPolicy(settings);
+  } catch (error) {
+    if (!(error instanceof FolderRefused)) throw error;
+    return wrongKey('policy', `the policy of ${settings.id} cannot be read`, [error.message]);
+  }
+}
 
 /** The sections with the node's own data, whose blobs land in `shared`. */
 export async function withSite(
@@ -50,7 +63,6 @@ export async function withSite(
   program: Program | undefined,
 ): Promise<WithSite | Problem> {
   const { id, site, trainer: installed = [] } = settings;
-  const policyFile = settings.policy ?? (site === undefined ? undefined : findPolicyFile(resolve(site)));
   for (const [key, words] of Object.entries(scenario.sections)) {
     const definition = registry.sections.get(key)?.siteOf?.(words, id);
     if (definition === undefined) continue;
@@ -58,10 +70,10 @@ export async function withSite(
       const output = site === undefined ? [] : [`${site} does not exist`];
       return wrongKey('site', `${id} has no data: name their file or folder with site or --site`, output);
     }
-    const owners = policyFile === undefined ? undefined : await readPolicyFile(policyFile, definition.policySchema);
-    if (owners?.kind === 'refused') {
-      return wrongKey('policy', `the policy of ${id} cannot be read`, owners.problems.map(problemText));
-    }
+    const owners = await loadOwnersPolicy(settings);
+    if (owners !== undefined && 'message' in owners) return owners;
+    const ofLog = whyLogIsUnwritable(settings.data);
+    if (ofLog !== undefined) return wrongKey('data', `${id} cannot write its log of releases`, [ofLog]);
 
     const section = sections[key]!;
     const owner = { written: owners?.policy, installed };
@@ -79,14 +91,17 @@ export async function withSite(
     };
     if ('refused' in read) return refusing(read);
 
-    const ofPolicy =
-      policyFile === undefined ? 'This site has the default policy.' : `This site follows ${policyFile}.`;
+    const ofPolicy = owners === undefined ? 'This site has the default policy.' : `This site follows ${owners.file}.`;
     const notes = [ofPolicy, ...read.notes].map((note) => printable(note));
     return { sections: withOwn(read.options), notes, needsApproval, refusing };
   }
 
   // A trainer could read the site's data in such a scenario too, past the policy.
-  if (policyFile !== undefined) return wrongKey('policy', `${id} has a policy, which needs dataset: sites`);
+  const mayReadData = (site ?? settings.policy ?? program) !== undefined;
+  const owners = mayReadData ? await loadOwnersPolicy(settings) : undefined;
+  if (owners !== undefined) {
+    return 'message' in owners ? owners : wrongKey('policy', `${id} has a policy, which needs dataset: sites`);
+  }
   const idle = `warning: site has no effect, because the scenario has ${id} read no data of its own.`;
   return { sections, notes: site === undefined ? [] : [idle] };
 }

@@ -3,10 +3,12 @@
  * `orrery node training approve` or `decline` writes the answer.
  */
 import { hash } from 'node:crypto';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
+import { readOptionalFile } from '../../../platform/optional-file.ts';
+import { FolderRefused } from '../../../platform/refused.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 
@@ -29,9 +31,12 @@ const Answer = Schema.Struct({ digest: Schema.String, isApproved: Schema.Boolean
 export const digestOfTraining = ({ id, scenario, summary }: TrainingEntry): string =>
   hash('sha256', JSON.stringify([id, scenario.sha256, summary?.sha256]));
 
-function readJson<Type>(path: string, schema: Schema.Codec<Type>): Type | undefined {
-  if (!existsSync(path)) return undefined;
-  return Option.getOrUndefined(Schema.decodeUnknownOption(Schema.fromJsonString(schema))(readFileSync(path, 'utf8')));
+function readJson<Type>(path: string, schema: Schema.Codec<Type>, remedy: string): Type | undefined {
+  const bytes = readOptionalFile(FolderRefused, path);
+  if (bytes === undefined) return undefined;
+  const decoded = Schema.decodeUnknownOption(Schema.fromJsonString(schema))(bytes.toString());
+  if (Option.isSome(decoded)) return decoded.value;
+  throw new FolderRefused(`${path} is damaged: ${remedy}`, path);
 }
 
 export function saveRequest(folder: string, request: ApprovalRequest): void {
@@ -42,16 +47,22 @@ export function removeRequest(folder: string): void {
   rmSync(join(folder, requestName), { force: true });
 }
 
-/** Undefined if no training waits for an answer. */
+/** Undefined if no training waits for an answer. Throws `FolderRefused`. */
 export const readRequest = (folder: string): ApprovalRequest | undefined =>
-  readJson(join(folder, requestName), Request);
+  readJson(join(folder, requestName), Request, 'start the node again');
 
 export function saveAnswer(folder: string, { digest }: ApprovalRequest, isApproved: boolean): void {
   replaceFile(join(folder, answerName), JSON.stringify({ digest, isApproved }), { flush: true });
 }
 
-/** Whether the owner has approved the training; undefined if it has not answered. */
-export function readAnswer(folder: string, digest: string): boolean | undefined {
-  const answer = readJson(join(folder, answerName), Answer);
-  return answer?.digest === digest ? answer.isApproved : undefined;
+/** Whether the owner has approved the training; undefined if there is no answer, or one that cannot be read. */
+export function readAnswer(folder: string, digest: string, warn?: (words: string) => void): boolean | undefined {
+  try {
+    const answer = readJson(join(folder, answerName), Answer, 'answer again');
+    return answer?.digest === digest ? answer.isApproved : undefined;
+  } catch (error) {
+    if (!(error instanceof FolderRefused)) throw error;
+    warn?.(error.message);
+    return undefined;
+  }
 }

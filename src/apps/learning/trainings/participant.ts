@@ -4,6 +4,7 @@ import { roleSetup, type RoleDefinition } from '../../../actors/define.ts';
 import { followsTrainings } from '../../../actors/learning/queue/step.ts';
 import type { RoleDuties, WorkDefinition } from '../../../actors/system.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { printable } from '../../../kernel/plain-words.ts';
 import { loadNodeOf, type LoadNodeOptions, type NodeLoaded } from '../../../live/service/load-node.ts';
 import { sharedMachineOf } from '../../../live/service/machine/member-places.ts';
 import type { Membership } from '../../../live/service/membership/membership.ts';
@@ -16,9 +17,11 @@ import { configVariable } from '../../../live/service/node-keys.ts';
 import type { LoadedScenario } from '../../../live/service/node-needs.ts';
 import type { MemberHandle, MemberLoaded } from '../../../live/service/supervisor/member.ts';
 import { lastingNetworkId, systemAskedBy } from '../../../live/service/work.ts';
+import { FolderRefused } from '../../../platform/refused.ts';
 import { deploymentProblems } from '../../../scenario/live-refusals.ts';
 import { loadScenario } from '../../../scenario/load.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
+import { loadPolicy } from '../node/last-policy.ts';
 import type { Installation } from './installed-code.ts';
 import { QueueService } from './queue-service.ts';
 import { TrainingRefused } from './submission.ts';
@@ -55,10 +58,21 @@ export async function loadParticipant(
     return { node, trainer, site, isSite, configuration: current, folder, deployed, systems };
   };
   const participant = { membership, work: system.work, dataFolders, deployed, installation };
-  const loaded = { ...idle.node, notes: [], run: lastingNetworkId(membership.founders) };
+  const loaded = { ...idle.node, notes: await checkPolicy(configuration), run: lastingNetworkId(membership.founders) };
   const openService = (handle: MemberHandle): Promise<QueueService> => QueueService.open(handle, participant);
   const member = { configuration: { ...configuration, start: 'now' as const }, loaded, work: system.work, openService };
   return { kind: 'loaded', member };
+}
+
+/** Remembers the policy before the first training, and gives a warning if it cannot be read. */
+async function checkPolicy(configuration: NodeConfiguration): Promise<string[]> {
+  try {
+    await loadPolicy(configuration);
+    return [];
+  } catch (error) {
+    if (!(error instanceof FolderRefused)) throw error;
+    return [printable(`warning: ${error.message}. Until then, this site declines trainings.`)];
+  }
 }
 
 /** A worker may be a site even if it has a scenario and was in the first roster. */

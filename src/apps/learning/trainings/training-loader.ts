@@ -5,6 +5,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { summaryFile } from '../../../live/service/data-summary.ts';
 import { loadNodeOf, type LoadedNode } from '../../../live/service/load-node.ts';
 import { type NodeLog, logNotes } from '../../../live/service/node-log.ts';
+import { NodeRefused } from '../../../live/service/node-refused.ts';
 import { nodeIdsOf } from '../../../live/service/roster.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import { inputsOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
@@ -91,8 +92,15 @@ export class TrainingLoader {
 
     const reason = error instanceof TrainingRefused ? error.reason : 'it cannot load the training: see its log';
     const { registrar, isRegistrar } = participant.membership;
-    if (!isRegistrar) new ReleaseLog(folder, number, log).append({ what: 'refusal', reason, to: registrar });
-    return { refusal: reason };
+    try {
+      if (!isRegistrar) new ReleaseLog(folder, number).append({ what: 'refusal', reason, to: registrar });
+      return { refusal: reason };
+    } catch (failure) {
+      if (!(failure instanceof NodeRefused)) throw failure;
+      log.say('warn', failure.message);
+      // The true reason may tell something of the rows.
+      return { refusal: 'it cannot write its log of releases' };
+    }
   }
 
   #wordsOf({ scenario }: TrainingEntry): ValueMap {
@@ -110,7 +118,7 @@ export class TrainingLoader {
     const { notesForApproval: notes } = loaded;
     if (notes === undefined || readAnswer(folder, digest) === true) return loaded;
 
-    if (readAnswer(folder, digest) === undefined) {
+    if (readAnswer(folder, digest, (words) => log.say('warn', words)) === undefined) {
       const scenario = readFileSync(files.inputPath(training.scenario), 'utf8');
       saveRequest(folder, { number, name, digest, scenario, notes });
       log.say('warn', `training ${number} (${name}) waits for this site's owner: run orrery node training approve`);

@@ -7,7 +7,6 @@ import {
   mkdirSync,
   openSync,
   readdirSync,
-  readFileSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -18,17 +17,19 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { Stored } from '../../../kernel/recovery.ts';
 import { gitIgnoreName } from '../../../platform/git-ignore.ts';
+import { isFilePresent, readOptionalFile } from '../../../platform/optional-file.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { isDraft, publishDraft, replaceFile, syncFolder } from '../../../platform/whole-file.ts';
 import { identityFileName, openIdentity } from './identity.ts';
 import { beginJournal, countLives } from './journals.ts';
 import { lockFileName } from './lock.ts';
-import { carrierFolderName, ownerTokenName, restoreMarkName } from './node-folder.ts';
+import { carrierFolderName, ownerTokenName, restoreMarkName, vaultMarkName } from './node-folder.ts';
 import { lockFolder } from './open-node-folder.ts';
 import { readRecordsFile } from './records-file.ts';
 import { restoreRecords, SqliteRecords } from './records.ts';
 import { NodeFolderRefused, RecordsRefused } from './refused.ts';
 import { peekVaultFile, writeVaultFile } from './vault-file.ts';
+import { refuseLostVault } from './vault-mark.ts';
 
 export interface NodeCopy {
   /** The seed of its key. */
@@ -37,7 +38,7 @@ export interface NodeCopy {
   readonly stored: Stored;
   /** By SHA-256, at least the blobs that the records name. */
   readonly blobs: ReadonlyMap<string, Uint8Array>;
-  /** Small files of its folder, by name. */
+  /** Further files of its folder, by name. */
   readonly files?: Readonly<Record<string, Uint8Array>>;
 }
 
@@ -48,9 +49,8 @@ type FileNames = readonly string[];
 
 function copyFiles(folder: string, fileNames: FileNames): Pick<NodeCopy, 'files'> {
   const files = fileNames.flatMap((name) => {
-    const path = join(folder, name);
-    if (!existsSync(path)) return [];
-    return [[name, new Uint8Array(orRefuseAs(NodeFolderRefused, 'read', path, () => readFileSync(path)))] as const];
+    const bytes = readOptionalFile(NodeFolderRefused, join(folder, name));
+    return bytes === undefined ? [] : [[name, new Uint8Array(bytes)] as const];
   });
   return files.length === 0 ? {} : { files: Object.fromEntries(files) };
 }
@@ -69,8 +69,11 @@ export const hasRecords = (folder: string): boolean => existsSync(recordsPath(fo
  */
 function beginSnapshot(folder: string, database: DatabaseSync): ValueMap {
   const path = join(folder, 'vault');
+  refuseLostVault(folder);
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    const file = existsSync(path) ? orRefuseAs(NodeFolderRefused, 'read', path, () => openSync(path, 'r')) : undefined;
+    const file = isFilePresent(NodeFolderRefused, path)
+      ? orRefuseAs(NodeFolderRefused, 'read', path, () => openSync(path, 'r'))
+      : undefined;
     try {
       database.exec('BEGIN; SELECT 1 FROM records LIMIT 1');
       const isSame =
@@ -129,7 +132,8 @@ export async function replaceStorage(
   const [path, draft] = [recordsPath(folder), `${recordsPath(folder)}.new`];
   orRefuseAs(NodeFolderRefused, 'write', path, () => {
     writeFileSync(path, '', { mode: 0o600, flush: true });
-    for (const old of [`${path}-wal`, `${path}-shm`, join(folder, 'vault'), join(folder, 'vault.new')]) {
+    const ofVault = [vaultMarkName, 'vault', 'vault.new'].map((name) => join(folder, name));
+    for (const old of [`${path}-wal`, `${path}-shm`, ...ofVault]) {
       rmSync(old, { force: true });
     }
     syncFolder(folder);
@@ -166,7 +170,7 @@ const harmless: ReadonlySet<string> = new Set([
 /** The names of what a restore writes, but for the finished key. */
 const restoredPattern = /^(?:records\.sqlite(?:\.new)?(?:-\w+)?|vault(?:\.new)?|journal|identity\.pem\.unfinished)$/u;
 const isRestored = (name: string, fileNames: FileNames): boolean =>
-  restoredPattern.test(name) || fileNames.includes(name);
+  restoredPattern.test(name) || name === vaultMarkName || fileNames.includes(name);
 
 /** Marks a folder that `lockEmptyFolder` has locked, and removes what an interrupted restore left there. */
 export function beginRestore(folder: string, fileNames: FileNames): void {
@@ -216,7 +220,7 @@ export async function fillFolder(
   beginJournal(folder, nextLife - 1, true).close();
   for (const name of fileNames) {
     const content = copy.files?.[name];
-    if (content !== undefined) replaceFile(join(folder, name), content, { flush: true });
+    if (content !== undefined) replaceFile(join(folder, name), content, { mode: 0o600, flush: true });
   }
   await replaceStorage(folder, copy);
 }

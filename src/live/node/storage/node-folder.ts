@@ -20,12 +20,16 @@ export const ownerTokenName = 'owner.token';
 /** Holds the folder of the carrier that came with a site's invitation. */
 export const carrierFolderName = 'site-carrier';
 
+/** An empty file beside a vault without which the node must not start (vault-mark.ts). */
+export const vaultMarkName = 'needs-vault';
+
 /** What any node or peer stores in its folder, as patterns of a .gitignore. Systems add their own. */
 export const nodeFileNames: readonly string[] = [
   'identity.pem*',
   'records.sqlite*',
   'vault',
   'vault.new',
+  vaultMarkName,
   'journal',
   'node.lock',
   'run.lock',

@@ -5,10 +5,11 @@
  * Every write replaces the whole file by a rename. So it is atomic, and no log or free page keeps a forgotten entry.
  */
 import { existsSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { VaultEntry } from '../../../crypto/vault.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
+import { isFilePresent } from '../../../platform/optional-file.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { publishDraft, replaceThrough, syncFolder, writing } from '../../../platform/whole-file.ts';
 import { checksumOf } from './checksum.ts';
@@ -16,6 +17,7 @@ import { decryptFor, passphraseFor, type Passphrase } from './encryption.ts';
 import { readRecordsFile } from './records-file.ts';
 import { VaultFileRefused } from './refused.ts';
 import type { SaveFailure } from './save-failed.ts';
+import { isVaultMarked, markVault, refuseLostVault } from './vault-mark.ts';
 
 const [fileName, draftName] = ['vault', 'vault.new'];
 const magic = 'orrvault';
@@ -64,7 +66,10 @@ export function settleVaultFile(folder: string): void {
 export function readVaultFile(folder: string): readonly VaultEntry[] {
   const passphrase = passphraseFor('VAULT');
   settleVaultFile(folder);
+  refuseLostVault(folder);
   const found = read(join(folder, fileName));
+  // Earlier releases made no mark.
+  markVault(folder, found?.entries ?? []);
   if (found?.version === versions.plain && passphrase !== undefined) rewriteVaultFile(folder, passphrase);
   return found?.entries ?? [];
 }
@@ -76,18 +81,20 @@ export function readVaultFile(folder: string): readonly VaultEntry[] {
 export function peekVaultFile(folder: string, opened?: number): readonly VaultEntry[] {
   const staged = stagedIn(folder);
   const committed = staged?.isCommitted === true ? read(staged.path) : undefined;
+  if (committed === undefined) refuseLostVault(folder);
   return (committed ?? read(join(folder, fileName), opened))?.entries ?? [];
 }
 
 function read(path: string, opened?: number): { version: number; entries: readonly VaultEntry[] } | undefined {
-  if (!existsSync(path)) return undefined;
-  const damaged = (why: string): Error =>
-    new VaultFileRefused(
-      `${path} is damaged (${why}): move it away to start with new keys, which peers will see as a new identity`,
-      path,
-    );
+  if (!isFilePresent(VaultFileRefused, path)) return undefined;
+  const damaged = (why: string): Error => {
+    const remedy = isVaultMarked(dirname(path))
+      ? 'it has privacy budgets or consents, so restore a backup'
+      : 'move it away to start with new keys, which peers will see as a new identity';
+    return new VaultFileRefused(`${path} is damaged (${why}): ${remedy}`, path);
+  };
   const stat = orRefuseAs(VaultFileRefused, 'read', path, () => statSync(path));
-  if (!stat.isFile() || stat.size > fileBytesMax) throw damaged('it is not a vault');
+  if (stat.size > fileBytesMax) throw damaged('it is not a vault');
   if (process.platform !== 'win32' && (stat.mode & 0o077) !== 0) {
     throw new VaultFileRefused(
       `${path} holds secret keys, and other users have access to it: run chmod 600 ${path}`,
@@ -117,7 +124,9 @@ function read(path: string, opened?: number): { version: number; entries: readon
  * sync fails: either file may then survive, so the node must not go on.
  */
 export function writeVaultFile(folder: string, entries: readonly VaultEntry[]): SaveFailure | undefined {
-  return replace(folder, fileName, bytesOf(entries, passphraseFor('VAULT')));
+  const failure = replace(folder, fileName, bytesOf(entries, passphraseFor('VAULT')));
+  if (failure === undefined) markVault(folder, entries);
+  return failure;
 }
 
 /** Writes entries that take effect when the records get the blob of this name, and otherwise never. */

@@ -21,6 +21,7 @@ import {
   earlierMembershipsName,
   ownerTokenName,
   restoreMarkName,
+  vaultMarkName,
 } from '../../node/storage/node-folder.ts';
 import { peekVaultFile, settleVaultFile, writeVaultFile } from '../../node/storage/vault-file.ts';
 import type { NodeConfiguration } from '../node-configuration.ts';
@@ -67,6 +68,7 @@ export const namesByFate = {
     'vault',
     'vault.new',
     'vault.with-*',
+    vaultMarkName,
     ...systemFiles.kept,
     'node.lock',
     'run.lock',

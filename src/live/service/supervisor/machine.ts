@@ -145,7 +145,7 @@ function handleOf(
       prepared?.(current);
       named?.embedding?.prepared(current);
       await control.register(current, operations);
-      return await current.supervisor.run(signal);
+      return await current.run(signal);
     } catch (error) {
       throw refusalOf(error) ?? error;
     } finally {

@@ -19,7 +19,9 @@ import type { LoadedNode } from '../load-node.ts';
 import { LogWatcher, type LinkLog } from '../log-watcher.ts';
 import type { MemberLinks } from '../member-links.ts';
 import type { NodeConfiguration } from '../node-configuration.ts';
+import type { NodeEnd } from '../node-end.ts';
 import type { NodeLog } from '../node-log.ts';
+import { NodeRefused } from '../node-refused.ts';
 import { publicOperationsOf } from '../open-node.ts';
 import { ReachWatch } from '../reach-watch.ts';
 import { startRosterNode, type RosterNode } from '../roster-node.ts';
@@ -43,7 +45,7 @@ interface PlayParts {
   readonly embedding: Embedding | undefined;
 }
 
-/** Call `open`, run its `supervisor`, and call `close`. */
+/** Call `open`, `run` and `close`. */
 export class Play {
   readonly supervisor: Supervisor<RosterNode>;
   readonly configuration: NodeConfiguration;
@@ -63,6 +65,8 @@ export class Play {
   readonly #watchers: NodeWatcher[] = [];
   readonly #extensions: PlayExtension[] = [];
   #exporter: SpanExporter | undefined;
+  /** Why a watcher has ended the node. */
+  #refusal: NodeRefused | undefined;
   /** The purpose of the latest incarnation that was asked for. */
   #purpose: 'takePart' | 'stopWork' = 'takePart';
 
@@ -130,6 +134,13 @@ export class Play {
     if (configuration.start === 'demand') await this.#accelerate();
   }
 
+  /** Runs the node to its end. Throws the `NodeRefused` of a watcher, which the owner can mend and so is no crash. */
+  async run(signal: AbortSignal): Promise<NodeEnd> {
+    const end = await this.supervisor.run(signal);
+    if (this.#refusal !== undefined) throw this.#refusal;
+    return end;
+  }
+
   async #accelerate(): Promise<void> {
     if (this.configuration.accelerator !== undefined) await this.compute.accelerate(this.loaded, this.log);
   }
@@ -165,7 +176,10 @@ export class Play {
       links,
       isDeployed: true,
       isEmbedded,
-      thrown: embedding?.thrown,
+      thrown: (error) => {
+        if (error instanceof NodeRefused) this.#refusal = error;
+        embedding?.thrown?.(error);
+      },
       deviceLimits: configuration.link,
       keeping: {
         publicKey: self.publicKey,

@@ -44,7 +44,6 @@ import {
 } from './site-options.ts';
 import {
   policyOfOwner,
-  PolicyWords,
   reportUnappliedKeys,
   whyModelIsDeclined,
   whyPolicyDeclines,
@@ -364,7 +363,7 @@ export function siteHooks(
 function siteOfNode(words: Words, node: string, way: TrainingWay): SiteDefinition | undefined {
   if (!hasSites(words) || parseNodeId(node)?.role !== way.role) return undefined;
   const common = {
-    policySchema: PolicyWords,
+    simulatedPolicies: policyFiles(words),
     admit: (prepared: ValueMap, owner: SiteOwner): SiteRead => admitTraining(words, prepared, owner),
     refusing,
     whyOtherProgram,

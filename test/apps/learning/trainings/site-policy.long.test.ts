@@ -1,5 +1,5 @@
 /** The policies of live sites, by the commands that their owners use. */
-import { existsSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { patients, readingSites, tableSites } from '../../../support/learning/site-project.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
@@ -76,4 +76,28 @@ test('a site that names a trainer runs a built-in model only once its policy lis
   expect(await net.training('submit other.yaml --wait')).toContain(
     'worker-00 has a policy, which needs dataset: sites',
   );
+});
+
+test('an invited site declines while its policy is gone, or its log cannot be written', async () => {
+  const net = await running(tableSites, [patients(60), patients(40)]);
+  const log = net.at('site-0/worker-00/releases.jsonl');
+  net.write('site-0/policy.yaml', 'metrics: [accuracy]');
+  const site = await net.join(0, '--site', 'rows.csv');
+  await net.join(1, '--site', 'rows.csv');
+  expect(await net.training('wait')).not.toContain('declined');
+
+  rmSync(net.at('site-0/policy.yaml'));
+  expect(await net.training('submit net.yaml --wait')).toContain('declined: the policy of worker-00 cannot be read\n');
+  await site.says('now finds no policy');
+  expect(net.releasesOf(0).filter(({ training }) => training === 2)).toMatchObject([{ what: 'refusal' }]);
+
+  rmSync(net.at('site-0/worker-00/last-policy.json'));
+  rmSync(log);
+  mkdirSync(log);
+  expect(await net.training('submit net.yaml --wait')).toContain('declined: it cannot write its log of releases\n');
+  await site.says('releases.jsonl is a folder');
+
+  rmSync(log, { recursive: true });
+  expect(await net.training('submit net.yaml --wait')).not.toContain('declined');
+  expect(net.releasesOf(0).filter(({ what }) => what === 'update')).toMatchObject([{ training: 4 }, { training: 4 }]);
 });

@@ -1,4 +1,5 @@
 /** `orrery privacy revoke`, `delete` and `reset`. */
+import { isVaultLost } from '../../../../live/node/storage/vault-mark.ts';
 import { resetSiteAccount } from '../../../../protocols/learning/private-training/site-budget.ts';
 import { forgetRounds } from '../../../../protocols/learning/secure-sum/client.ts';
 import { revokeConsents, type Revocation } from '../../../../protocols/personal-data/revocation.ts';
@@ -62,16 +63,22 @@ export async function revoke(
   return exitCodes.pass;
 }
 
+function destroyKey(subject: string, folder: string, worker: StoppedWorker): { hadKey: boolean; isEnrolled: boolean } {
+  // A copy of a folder should have no vault, and its rows are still to be removed.
+  if (isVaultLost(folder)) return { hadKey: false, isEnrolled: false };
+  return worker.change((vault) => {
+    const persons = enrolledPersons(vault, subject);
+    for (const person of persons) revokePerson(vault, person, now());
+    return { hadKey: deletePerson(vault, subject, now()), isEnrolled: persons.length > 0 };
+  });
+}
+
 /** Returns whether the folder knew the person. The key goes first, so that damaged records cannot keep it alive. */
 async function deleteIn(subject: string, given: string, say: (line: string) => void): Promise<boolean> {
   const folder = findWorkerFolder(given);
   const worker = new StoppedWorker(folder);
   try {
-    const { hadKey, isEnrolled } = worker.change((vault) => {
-      const persons = enrolledPersons(vault, subject);
-      for (const person of persons) revokePerson(vault, person, now());
-      return { hadKey: deletePerson(vault, subject, now()), isEnrolled: persons.length > 0 };
-    });
+    const { hadKey, isEnrolled } = destroyKey(subject, folder, worker);
     say(`${folder}: ${hadKey ? `the key of ${subject} is destroyed` : `it has no key of ${subject}`}.`);
     const before = worker.enrolled();
     if (before === undefined) {

@@ -29,6 +29,7 @@ import {
   stageVaultFile,
   writeVaultFile,
 } from '../../../../live/node/storage/vault-file.ts';
+import { markVault } from '../../../../live/node/storage/vault-mark.ts';
 import { configuredIdOf } from '../../../../live/service/control-addresses.ts';
 import { memberFoldersIn } from '../../../../live/service/machine/member-places.ts';
 import { primitivesNode } from '../../../../platform/primitives.ts';
@@ -221,6 +222,7 @@ export class StoppedWorker {
         stageVaultFile(folder, entries, toHex(sha256Node(rows)));
       inVault(this.#folder, readVaultFile(this.#folder), (vault) => (rows = work(vault)), stage);
       await this.#saveRows(rows).finally(() => settleVaultFile(this.#folder));
+      markVault(this.#folder, peekVaultFile(this.#folder));
     } catch (error) {
       throw refusalOf(error);
     }
