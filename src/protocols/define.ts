@@ -27,7 +27,7 @@ import type { CastStandIns, PlaceSection } from './placed-sections.ts';
 import type { RadioUse } from './radio-use.ts';
 import type { DefaultsInput } from './section-defaults.ts';
 import type { NetworkOpening, ProgramDefinition, SummaryUse } from './section-supplies.ts';
-import type { SiteDefinition } from './sites.ts';
+import type { SiteDefinition, SiteRules } from './sites.ts';
 import type { StatisticsDefinition } from './statistics.ts';
 import type { Thief } from './thief.ts';
 
@@ -260,6 +260,8 @@ export interface SectionDefinition {
   ) => SummaryUse | undefined;
   /** Set for a deployed node that has data of its own. */
   readonly siteOf?: (section: ValueMap, node: NodeId) => SiteDefinition | undefined;
+  /** Whether the scenario's `siteRules` concern this section. */
+  readonly takesSiteRules?: (section: ValueMap) => boolean;
   /** The blobs, of those attached to the files (kernel/attached-blobs), that a live node has at every start. */
   readonly startsWith?: (prepared: ValueMap, node: NodeId) => readonly BlobRef[];
   /** The names in `files` that may be missing; `prepare` reports any resulting error. */
@@ -275,7 +277,7 @@ export interface SectionDefinition {
   /** Notes for the user on the files that `files` named, one sentence each. `prepare` reports errors in them. */
   readonly notesOnFiles?: (
     section: ValueMap,
-    input: Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>,
+    input: Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>,
   ) => readonly string[];
   /**
    * Turns the decoded section and its files into what actors are configured with. May write blobs. Throws
@@ -318,6 +320,7 @@ export interface SectionDefinition {
     section: ValueMap,
     counts: PrepareInput['counts'],
     beside?: PrepareInput['beside'],
+    siteRules?: PrepareInput['siteRules'],
   ) => readonly string[];
 }
 
@@ -332,6 +335,8 @@ export interface PrepareInput {
   readonly indices?: Readonly<Record<string, readonly number[]>>;
   /** All sections of the scenario by key, decoded but not prepared, where the caller has them. */
   readonly beside?: Readonly<Record<string, ValueMap>>;
+  /** The scenario's `siteRules`; `protected` if left out. */
+  readonly siteRules?: SiteRules | undefined;
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
   write(bytes: Uint8Array): BlobRef;
   /** A module that `modules` named. Tasks find it by its id: `moduleOf` of kernel/modules. */

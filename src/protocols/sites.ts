@@ -2,6 +2,13 @@
 import type { BlobRef } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 
+/**
+ * How a run treats sites of which none has a policy. With `protected` they follow the default one, as deployed sites
+ * always do. `strict` is the way of Orrery 0.1, which had no policies, and refused a site for one value that does not
+ * fit. `lenient` is the same, but reads such a site as `protected` does.
+ */
+export type SiteRules = 'protected' | 'lenient' | 'strict';
+
 /** What is said to the site's owner alone. A note may begin with `warning: `. */
 interface Noted {
   readonly notes: readonly string[];

@@ -347,13 +347,14 @@ export class JudgedRun {
 
 function headerOf(scenario: ResolvedScenario, { specifications, data }: Prepared): TraceHeader {
   // Paths differ between the scenario's own file and the resolved one; a role's name and a recording's digest are
-  // enough. The stall limit does not affect the events of a run.
+  // enough. The stall limit does not affect the events of a run. Runs from before `siteRules` keep their traces.
   const {
     world: _,
     recording: __,
     dataFolder: ___,
     stalledAfterUs: ____,
     programFolder: _____,
+    siteRules: _rules,
     roles,
     ...rest
   } = scenario;

@@ -32,6 +32,7 @@ import { builtInName } from './roles/beside-own.ts';
 import { importModules, importRole, ownRolesOf, textsOfRoles } from './roles/role-files.ts';
 import { notesOnVersions, versionFilesIn } from './roles/role-versions.ts';
 import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './roles/stored-roles.ts';
+import { mayPredatePolicies } from './site-rules.ts';
 import { switchedIn, type Variables } from './switches.ts';
 import { folderWords, otherKind } from './text/file-kinds.ts';
 import { findProjectSystem, withChange, type Change } from './text/overrides.ts';
@@ -120,6 +121,10 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
     loaded = await loadAmong(await loadSystems(needed), parts, request);
   }
   if (loaded.kind === 'refused') return loaded;
+  if (parts.isStored && mayPredatePolicies(loaded.scenario, loaded.registry)) {
+    const added = (await import('./stored-site-rules.ts')).inferSiteRules(file, loaded.root, loaded.available);
+    if (added !== undefined) return loadScenario({ ...request, changes: [...changes, added] });
+  }
 
   loaded = { ...loaded, notes: [...(completed.notes ?? []), ...loaded.notes] };
   if (loaded.scenario.carry === undefined) return loaded;

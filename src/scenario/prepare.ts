@@ -115,13 +115,14 @@ export function prepareSections(
   blobs: Pick<BlobStore, 'put'>,
 ): Record<string, ValueMap> {
   const { counts } = membersOf(scenario);
+  const { siteRules } = scenario;
   const sections: Record<string, ValueMap> = {};
   const module = (path: string): OwnModule => registry.modules.get(path) ?? withoutModules(path);
   for (const [key, section] of Object.entries(scenario.sections)) {
     const definition = present(registry.sections.get(key), `the section "${key}"`);
     const write = (bytes: Uint8Array) => blobs.put(bytes);
     const input = { files, counts, indices: scenario.nodes, beside: scenario.sections, gunzip, write, module };
-    sections[key] = underKey(key, () => definition.prepare?.(section, input) ?? section);
+    sections[key] = underKey(key, () => definition.prepare?.(section, { ...input, siteRules }) ?? section);
   }
   if (scenario.carry === undefined) return sections;
 

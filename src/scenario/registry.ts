@@ -116,6 +116,7 @@ export type YoungerKey =
   | 'dataFolder'
   | 'programFolder'
   | 'draws'
+  | 'siteRules'
   | 'warm'
   | 'cryptography'
   | 'radio'

@@ -35,6 +35,7 @@ import type { ResolveContext } from './resolve-context.ts';
 import type { ResolvedScenario, WarmStart } from './resolved.ts';
 import { codeFiles, versionFilesIn, withOptionsOfVersions, wrongWithVersion } from './roles/role-versions.ts';
 import { eventsDefault, resolveStalledAfter, resolveVirtualTime } from './run-limits.ts';
+import { withSiteRules } from './site-rules.ts';
 import { decodeSource, type DecodedSource } from './text/decode-source.ts';
 import { isUsable } from './text/misplaced-keys.ts';
 import { withOverride, withProjectDefaults, withSeed } from './text/overrides.ts';
@@ -219,10 +220,12 @@ class Resolver {
     if (scenario.reseed.some(({ atUs }) => atUs > virtualTimeMaxUs)) {
       this.#report(['reseed'], 'names a moment after the end of the run');
     }
-    return this.#conclude(scenario);
+    return this.#conclude(scenario, words);
   }
 
-  #conclude(unplaced: ResolvedScenario): Resolution {
+  #conclude(resolved: ResolvedScenario, words: ScenarioWords): Resolution {
+    const isRun = this.#options.isDeployed !== true;
+    const unplaced = isRun ? withSiteRules(resolved, words, this.#registry, this.#isSimulated(words)) : resolved;
     const scenario = this.#problems.length > 0 ? unplaced : withPlacedSections(unplaced, this.#registry, this.#report);
     if (this.#problems.length === 0 && scenario.invite) {
       this.#registry.stewardship?.check(scenario, this.#registry, this.#report);
@@ -270,6 +273,13 @@ class Resolver {
     return version === 2 || version === 3 || version === 4 || version === 5 ? version : 1;
   }
 
+  /** False for a live run, and for one that re-creates it. */
+  #isSimulated({ world, recording }: ScenarioWords): boolean {
+    return (
+      (this.#options.world ?? world ?? 'sim') === 'sim' && recording === undefined && this.#options.recreates !== true
+    );
+  }
+
   #radio(words: Readonly<Record<string, unknown>>): Pick<ResolvedScenario['weather'], 'radio'> {
     const key = youngerKey('radio', this.#registry);
     const given = words[key] as RadioWords | undefined;
@@ -292,12 +302,10 @@ class Resolver {
     const warm = words[key] as WarmWords | undefined;
     if (warm === undefined) return undefined;
     checkWarm(warm, virtualTimeMaxUs, (path, message) => this.#report([key, ...path], message));
-    const { chaos, recording, world } = words;
+    const { chaos } = words;
     // Chaos that ends within the start asks for faults there, which only cold runs have.
     if (chaos !== undefined && warm.until + chaos.lasting.min > chaos.until) return undefined;
-    const isSimulated =
-      (this.#options.world ?? world ?? 'sim') === 'sim' && recording === undefined && this.#options.recreates !== true;
-    return isSimulated ? warmStartOf(warm, seed) : undefined;
+    return this.#isSimulated(words) ? warmStartOf(warm, seed) : undefined;
   }
 
   /** The faults of the file, and after them those that chaos draws from `fromUs` on. */

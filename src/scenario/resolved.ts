@@ -12,6 +12,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { CarryRule, Machine } from '../kernel/machines.ts';
 import type { PropertyKind } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { SiteRules } from '../protocols/sites.ts';
 import type { LinearizableWords } from './properties/linearizable.ts';
 
 export type Comparison = '>=' | '>' | '<=' | '<' | '==' | '!=';
@@ -66,6 +67,8 @@ export interface ResolvedScenario {
    * none.
    */
   readonly draws?: 2 | 3 | 4;
+  /** Left out where it is `protected` by default. */
+  readonly siteRules?: SiteRules;
   /** Left out for a cold run. */
   readonly warm?: WarmStart;
   readonly world: 'sim' | 'memory' | 'tcp';

@@ -35,9 +35,15 @@ export class SectionCache {
     const hasOwnCode = registry.own.size > 0 || registry.modules.size > 0;
     const guarded = (bytes: Uint8Array): Uint8Array => (hasOwnCode ? new Uint8Array(bytes) : bytes);
     const newcomers = [...allNewcomersOf(scenario)];
-    const { machines = [], carry } = scenario;
+    const { machines = [], carry, siteRules = null } = scenario;
     const carried = carry?.map((rule) => ({ ...rule, machines, ...figuresOf(rule, scenario, registry) })) ?? [];
-    const key = encode([Object.entries(scenario.nodes), Object.entries(scenario.sections), newcomers, carried]);
+    const key = encode([
+      Object.entries(scenario.nodes),
+      Object.entries(scenario.sections),
+      newcomers,
+      carried,
+      siteRules,
+    ]);
     const known = this.#find(key, registry, supplies);
     if (known !== undefined) {
       for (const [ref, bytes] of known.written) blobs.putHashed(ref, guarded(bytes));

@@ -73,11 +73,13 @@ export async function readSitePolicy(
 
   const read = await readText(file, 'policy');
   if (read.kind === 'refused') throw refusal(read.problems);
-  // A full disk or an interrupted copy leaves such a file.
   const isBlank = read.text.split(/[\n\r]/u).every((line) => /^\s*(?:#|$)/u.test(line));
-  if (isBlank) throw new FolderRefused(`${file} has no keys: restore them, or write {} for the default policy`, file);
+  // A full disk or an interrupted copy leaves nothing, or half a comment. Whole comments are the owner's choice.
+  if (isBlank && (read.text.trim() === '' || !read.text.endsWith('\n'))) {
+    throw new FolderRefused(`${file} has no keys: restore them, or write {} for the default policy`, file);
+  }
 
-  const parsed = parseSource(read.text, file);
+  const parsed = parseSource(isBlank ? '{}' : read.text, file);
   if (parsed.kind === 'broken') throw refusal([parsed.problem]);
   const decoded = decodeSource(schema, parsed.root);
   if (decoded.kind === 'refused') throw refusal(decoded.problems);

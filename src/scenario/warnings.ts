@@ -67,9 +67,9 @@ function applyRule(
 
 /** What sections advise. A sentence that begins with the path of a written key gets that key's place. */
 export function adviceOf(scenario: ResolvedScenario, registry: Registry, root: SourceNode): string[] {
-  const { sections } = scenario;
+  const { sections, siteRules } = scenario;
   const sentences = Object.entries(sections).flatMap(
-    ([key, section]) => registry.sections.get(key)?.advise?.(section, countsOf(scenario), sections) ?? [],
+    ([key, section]) => registry.sections.get(key)?.advise?.(section, countsOf(scenario), sections, siteRules) ?? [],
   );
   return sentences.map((message) => {
     const path = /^[\w-]+(?:\.[\w-]+)+/u.exec(message)?.[0].split('.');

@@ -164,6 +164,13 @@ const drawsWord = optional(
   }),
 );
 
+const siteRulesWord = optional(
+  Schema.Literals(['protected', 'lenient', 'strict']).annotate({
+    description:
+      'For a run of training whose sites have no policy. protected: the default policy, as in a deployment. lenient: no minimum counts, and sites.heldOut applies; the default of simulations with draws below 4. strict: the same, but one unfit value refuses its site.',
+  }),
+);
+
 /** A schema without its types, for keys that only a registry knows. */
 export type LooseSchema = Schema.Codec<unknown, unknown>;
 
@@ -192,6 +199,7 @@ function makeSchema(registry: Registry): LooseSchema {
     [dataFolderKey(registry)]: dataFolderWord,
     [youngerKey('programFolder', registry)]: programFolderWord,
     [youngerKey('draws', registry)]: drawsWord,
+    [youngerKey('siteRules', registry)]: siteRulesWord,
     [youngerKey('cryptography', registry)]: cryptographyWord,
     ...callKeys(registry, selectorSchemas([...registry.roles.keys()])),
     [youngerKey('linearizable', registry)]: optional(linearizableWords),

@@ -82,6 +82,7 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     seed: scenario.seed,
     salt: scenario.salt,
     [youngerKey('draws', registry)]: scenario.draws ?? 1,
+    ...(scenario.siteRules && { [youngerKey('siteRules', registry)]: scenario.siteRules }),
     ...(scenario.cryptography === undefined ? {} : { [youngerKey('cryptography', registry)]: scenario.cryptography }),
     ...(warm === undefined ? {} : { [youngerKey('warm', registry)]: { until: warm.untilUs, seed: warm.seed } }),
     world: scenario.world,

@@ -210,6 +210,7 @@ it('sections may take none of the keys of the house, but for one that came later
       'dataFolder',
       'programFolder',
       'draws',
+      'siteRules',
       'warm',
       'radio',
       'devices',

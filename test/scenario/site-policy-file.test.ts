@@ -65,7 +65,8 @@ test.for(['policy.yml', 'policy.yaml.txt'])('policy.yaml does not silently win o
   await expect(personsMinWith({ 'policy.yaml': '{}', [name]: text })).rejects.toThrow(`policy.yaml and ${name}`);
 });
 
-test('the default policy is written as {}, and not as a file without keys', async () => {
+test('the default policy is written as {} or whole comments, and not as half of one', async () => {
+  expect(await personsMinWith({ 'policy.yaml': '# The defaults.\n' })).toBe(5);
   expect(await personsMinWith({ 'policy.yaml': '{}' })).toBe(5);
   await expect(personsMinWith({ 'policy.yaml': '# Of the wa' })).rejects.toThrow('has no keys');
 });

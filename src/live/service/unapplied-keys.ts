@@ -66,6 +66,7 @@ const unappliedKeys: readonly UnappliedKeys[] = [
   { keys: ['start'], because: 'a node starts as soon as its process is ready' },
   { keys: ['cryptography'], because: 'live nodes always use real cryptography' },
   { keys: ['warm', 'limits.events', 'limits.stalledAfter'], because: 'only the world sim does that' },
+  { keys: ['siteRules'], uses: ['deployment'], because: 'a deployed site always follows a policy' },
   { keys: ['finally'], uses: ['soak'], because: 'its faults and calls go on to its end' },
   { keys: ['limits.virtualTime', 'limits.afterCalls'], uses: ['soak'], because: 'the command sets the duration' },
   {
@@ -87,6 +88,7 @@ const unappliedKeys: readonly UnappliedKeys[] = [
 
 const youngerKeys: readonly YoungerKey[] = [
   'cryptography',
+  'siteRules',
   'warm',
   'radio',
   'devices',

@@ -9,6 +9,7 @@ import { allows } from '../data/sites/site-policy.ts';
 import { SiteRefused } from '../data/sites/site-refused.ts';
 import { countPersons } from '../data/sites/site-split.ts';
 import { categoryKey } from '../data/sites/site-table.ts';
+import { openUnprotected, type ScenarioSplit } from '../data/sites/unprotected-site.ts';
 import type { StatisticsColumn } from '../models/models.ts';
 import type { ColumnValues } from './columns.ts';
 import { packColumns, packHeldOut } from './site-sums.ts';
@@ -62,11 +63,13 @@ function readHeldOut(
   site: FolderEntry,
   reading: SiteReading,
   wanted: WantedStatistics & { of: 'auc' },
+  chosen: ScenarioSplit | undefined,
 ): SiteStatistics {
   const { policy, encoding, vocabulary } = reading;
   if (!allows(policy.metrics, 'auc')) throw new SiteRefused('its policy does not allow the metric auc');
 
-  const opened = openSite(site, { ...reading, splitsByContent: wanted.followsDpSgd });
+  const asTrained = { ...reading, splitsByContent: wanted.followsDpSgd };
+  const opened = chosen === undefined ? openSite(site, asTrained) : openUnprotected(site, asTrained, chosen);
   const { samples, columns, split, persons, isLearnable, notes, warnings } = opened;
   const rules = { policy, persons, treatsRowsSingly: wanted.isNoised };
   const complete = dropRowsWithGaps(split.test, columns, rules);
@@ -87,9 +90,14 @@ function readHeldOut(
   return { packed, description: [description, ...notes].join(' '), warnings };
 }
 
-/** `site` holds the site's files as a packed folder. Throws `SiteRefused`. */
-export function readForStatistics(site: FolderEntry, reading: SiteReading, wanted: WantedStatistics): SiteStatistics {
+/** `site` holds the site's files as a packed folder. `chosen` is set where it follows no policy. Throws `SiteRefused`. */
+export function readForStatistics(
+  site: FolderEntry,
+  reading: SiteReading,
+  wanted: WantedStatistics,
+  chosen?: ScenarioSplit,
+): SiteStatistics {
   return refusingUnreadable(site, reading, () =>
-    wanted.of === 'columns' ? readColumns(site, reading, wanted) : readHeldOut(site, reading, wanted),
+    wanted.of === 'columns' ? readColumns(site, reading, wanted) : readHeldOut(site, reading, wanted, chosen),
   );
 }

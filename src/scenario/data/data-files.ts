@@ -101,7 +101,7 @@ export async function readDataFiles(
     said.push(...read.notes);
     problems.push(...read.problems.map((message) => ({ ...place([key]), message: `needs the data file ${message}` })));
     if (read.problems.length === 0) {
-      const input = { files: read.files, gunzip: gunzipData, indices: scenario.nodes };
+      const input = { files: read.files, gunzip: gunzipData, indices: scenario.nodes, siteRules: scenario.siteRules };
       said.push(...(definition?.notesOnFiles?.(section, input) ?? []));
     }
   }

@@ -95,7 +95,7 @@ test('learning: a federation of 0.1.0 is upgraded node by node, and loses no rou
   await user.run('node training submit wards.yaml --set name=next --set training.rounds=2 --wait --config net');
   const { round, declined } = await first();
   expect(declined).toEqual([]);
-  await user.run(`run wards.yaml --set training.rounds=${round} --no-report --out simulated`);
+  await user.run(`run wards.yaml --set training.rounds=${round} --set siteRules=protected --no-report --out simulated`);
   for (const data of ['north/worker-00', 'south/worker-01']) {
     await expect.poll(() => existsSync(join(folder, data, 'models/next')), patiently).toBe(true);
     expect(weightsAt(user, `${data}/models/wards`)).toEqual(weightsAt(user, 'simulated'));

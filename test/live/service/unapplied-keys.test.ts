@@ -48,6 +48,7 @@ const appliedEverywhere = [
 const appliedInSoak = [
   ...appliedEverywhere,
   'world',
+  'siteRules',
   'faults',
   'chaos',
   'expect',
@@ -85,6 +86,7 @@ clock: { skew: 1s }
 start: { stagger: 1ms }
 limits: { virtualTime: 9m, stalledAfter: 1m, events: 9999 }
 cryptography: stand-in
+siteRules: lenient
 warm: { until: 1s }
 faults: [{ id: dies, at: 2s, kill: { worker: 1 } }]
 chaos: { until: 9s, atOnce: { worker: 1 }, kinds: [pause] }

@@ -38,7 +38,7 @@ import {
 import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
 import type { Place } from '../../../protocols/learning/secure-sum/messages.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
-import { policyOf, siteDataOf, unitField } from '../../../protocols/learning/training/site-options.ts';
+import { followsNoPolicy, policyOf, siteDataOf, unitField } from '../../../protocols/learning/training/site-options.ts';
 import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import {
@@ -189,7 +189,7 @@ export function failureWords(event: Extract<WorkerEvent, { type: 'computeFailed'
  */
 export function mustHideFailure({ context: { options, round, requiresMasks }, event }: WorkerArguments): boolean {
   const hasFailed = event.type === 'computeFailed' && event.task === trainTask && event.key === `round-${round}`;
-  if (!hasFailed || options.sites === undefined) return false;
+  if (!hasFailed || options.sites === undefined || followsNoPolicy(options)) return false;
   return options.privacy?.mechanism === 'dp-fedavg' || (requiresMasks === true && siteDataOf(options).samples > 0);
 }
 

@@ -29,6 +29,9 @@ export type SitePolicy = {
 
 export const defaultPolicy: SitePolicy = { personsMin: 5, groupMin: 3 };
 
+/** For a simulated site that follows no policy. */
+export const openPolicy: SitePolicy = { personsMin: 1, groupMin: 1 };
+
 export const allows = (list: readonly string[] | undefined, name: string): boolean => list?.includes(name) ?? true;
 
 /** Columns are found in any letter case, so they are allowed in any. */

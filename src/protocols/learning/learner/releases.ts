@@ -8,7 +8,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/plain-words.ts';
-import { allows } from '../../../ml/data/sites/site-policy.ts';
+import { allows, defaultPolicy } from '../../../ml/data/sites/site-policy.ts';
 import { byName, type Figures, type SiteReport } from '../training/site-figures.ts';
 import { sharesMetrics } from '../training/site-metrics.ts';
 import { faultOfCount, policyOf, siteDataOf } from '../training/site-options.ts';
@@ -23,7 +23,9 @@ function samplesMinOf(options: LocalOptions): number {
 
 /** A warning for the owner if a trainer that reads the data itself has counted too few samples. */
 export function warnOfSmallCount({ options, self }: Pick<Site, 'self' | 'options'>, samples: number): RecordCommand[] {
-  const { personsMin } = policyOf(options);
+  // The stored runs of Orrery 0.1 lack this observation.
+  if (options.policy === undefined && options.siteRules === 'strict') return [];
+  const { personsMin } = options.policy ?? defaultPolicy;
   if (options.sites?.format !== null || samples >= personsMin) return [];
   const effect =
     options.policy === undefined ? 'a deployed site would release nothing of them' : 'their figures stay here';

@@ -103,7 +103,7 @@ function provenanceOf(
  */
 export function notesOnData(
   words: DataWords,
-  input: WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>>,
+  input: WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>>,
 ): readonly string[] {
   if (words.model === 'bowl') return [];
   try {

@@ -262,6 +262,7 @@ export const trainingSection: SectionDefinition = {
   sizes: ['rounds'],
   withDefaults: (section, input) => withDefaultTimeouts(asStatistics(section), input),
   ...siteHooks(federatedRounds, sharedFiles),
+  takesSiteRules: (section) => hasSites(section as unknown as Words) && section['statistics'] !== 'columns',
   optionalFiles: (section) => [...resumeFiles(section), ...policyFiles(section as unknown as Words)],
   // Aggregators send the shares and the models. A worker that resumes reads its own state from the checkpoint.
   summaryFor(section, node) {
@@ -289,12 +290,12 @@ export const trainingSection: SectionDefinition = {
     simulatedBlobBytes(prepared as unknown as TrainingOptions, workersPerRound(prepared as unknown as Words, worker)),
   timeouts: carriedTrainingTimeouts,
   idleKeys: idleTrainingKeys,
-  advise: (section, counts) => {
+  advise: (section, counts, _beside, siteRules) => {
     const words = section as unknown as Words;
     const perRound = workersPerRound(words, counts['worker'] ?? 0);
     const ofPrivacy = [
       ...privateAdvice(words),
-      ...siteMetricsAdvice(words),
+      ...siteMetricsAdvice(words, siteRules),
       ...deltaAdvice(words, counts['worker'] ?? 0),
     ];
     const ofRule = [...aggregationAdvice(words, perRound), ...weighingAdvice(words), ...sparsityAdvice(words)];

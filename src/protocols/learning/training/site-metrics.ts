@@ -1,6 +1,7 @@
 /** Whether the figures that a site measures may leave it. Neither masks nor noise cover them. */
 import * as Schema from 'effect/Schema';
 import { SectionRefused } from '../../define.ts';
+import type { SiteRules } from '../../sites.ts';
 import type { EarlyStopping } from './early-stopping.ts';
 
 export const siteMetricsWords = {
@@ -34,10 +35,14 @@ export function refuseUnmeasurable(words: Words): void {
   throw new SectionRefused("a trainer's own metric needs dataset: sites", ['earlyStopping', 'metric']);
 }
 
-export const siteMetricsAdvice = (words: Words): string[] =>
-  words.dataset === 'sites' ? [...heldOutAdvice(words), ...sharingAdvice(words)] : [];
+/** Under other rules than `protected`, the notes on the sites' files say whether `heldOut` has an effect. */
+export function siteMetricsAdvice(words: Words, rules: SiteRules = 'protected'): string[] {
+  if (words.dataset !== 'sites') return [];
+  return [...(rules === 'protected' ? heldOutAdvice(words) : []), ...sharingAdvice(words)];
+}
 
-function heldOutAdvice({ sites: { heldOut = 0 } = {} }: Words): string[] {
+/** A warning for a scenario that asks sites with a policy for a share. */
+export function heldOutAdvice({ sites: { heldOut = 0 } = {} }: Pick<Words, 'sites'>): string[] {
   if (heldOut === 0) return [];
   return [
     'training.sites.heldOut has no effect, because each site chooses its own: 20%, or heldOut in its policy.yaml.',

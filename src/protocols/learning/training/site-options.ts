@@ -1,7 +1,8 @@
 /** What the roles of a training know when each site keeps its data (`dataset: sites`, docs/learning/data.md). */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { OwnFormat } from '../../../ml/data/own-options.ts';
-import { defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
+import { defaultPolicy, openPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
+import type { SiteRules } from '../../sites.ts';
 
 /** A way of training: the key of its section, and the role whose nodes have the data. */
 export type TrainingWay = { readonly key: string; readonly role: string };
@@ -57,9 +58,16 @@ export type SiteOptions = {
   readonly site?: SiteData | SiteRefusal;
   /** Also only there. A deployed site always has one, and a simulated site if it has a policy.yaml. */
   readonly policy?: SitePolicy;
+  /** Also only there: set for a simulated site that does not follow even the default policy. */
+  readonly siteRules?: SiteRules;
 };
 
-export const policyOf = ({ policy = defaultPolicy }: SiteOptions): SitePolicy => policy;
+/** A deployed site has `policy`, so that no coordinator can declare it unprotected. */
+export const followsNoPolicy = ({ policy, siteRules = 'protected' }: SiteOptions): boolean =>
+  policy === undefined && siteRules !== 'protected';
+
+export const policyOf = (options: SiteOptions): SitePolicy =>
+  followsNoPolicy(options) ? openPolicy : (options.policy ?? defaultPolicy);
 
 const unread: SiteData = { train: null, test: null, samples: 0, testSamples: 0 };
 

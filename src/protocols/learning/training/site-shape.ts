@@ -67,7 +67,7 @@ export const Shape = Schema.Struct({
   ),
   heldOut: optional(
     Share,
-    "0% asks sites to train on all rows. Any other share is each site's own choice, in its policy.",
+    "0% asks sites to train on all rows. Any other share is each site's own choice, in its policy (but see siteRules).",
   ),
   samplesMax: optional(
     between(1, 1_000_000_000_000),

@@ -16,12 +16,14 @@ import { unpackFolder, type FolderEntry } from '../../../ml/data/packed-folder.t
 import { readSite, type SiteParts } from '../../../ml/data/sites/site-data.ts';
 import {
   defaultPolicy,
+  openPolicy,
   policiesFileOf,
   type PoliciesOfSites,
   type SitePolicy,
 } from '../../../ml/data/sites/site-policy.ts';
 import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
 import { categoryKey } from '../../../ml/data/sites/site-table.ts';
+import { readUnprotected } from '../../../ml/data/sites/unprotected-site.ts';
 import { samplesUnitFor } from '../../../ml/merging/merge.ts';
 import { baseWords } from '../../../ml/models/base.ts';
 import { readForStatistics, type SiteStatistics, type WantedStatistics } from '../../../ml/statistics/site-reading.ts';
@@ -29,8 +31,9 @@ import type { TrainerData } from '../../../ml/training/trainer-calls.ts';
 import { hasBase, unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { ownOptionsOf } from '../../data-sets/words.ts';
 import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
-import type { SiteDefinition, SiteOwner, SiteRead } from '../../sites.ts';
+import type { SiteDefinition, SiteOwner, SiteRead, SiteRules } from '../../sites.ts';
 import { earlierMarks, encodingIn, trainedOf, type StartWords } from './provenance.ts';
+import { heldOutAdvice } from './site-metrics.ts';
 import {
   batchAtSite,
   faultOfCount,
@@ -56,7 +59,7 @@ type Words = SiteWords &
   StartWords &
   JudgedWords &
   StatisticsWords & { readonly seed: number; readonly batch?: number; readonly localSteps?: number };
-type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>>;
+type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>>;
 
 /** A round can weigh at least this many sites of the largest count, or four times those of the scenario. */
 const fullSitesMin = 64;
@@ -174,12 +177,12 @@ function scaledColumnsOf({ sites }: SiteWords): string[] {
   return declared.filter(([, column]) => Object.hasOwn(Object(column) as object, 'mean')).map(([name]) => name);
 }
 
-/** Reads one site by its policy. */
+/** Reads one site by its policy, or without any. */
 function readOneSite(
   words: Words,
   encoding: Encoding,
   site: FolderEntry,
-  policy: SitePolicy,
+  policy: SitePolicy | 'none',
   { gunzip, way }: Pick<Files, 'gunzip' | 'way'>,
   wanted: WantedStatistics | undefined,
 ): ReadSite | SiteRefused {
@@ -193,13 +196,14 @@ function readOneSite(
     splitsByContent: privacy?.mechanism === 'dp-sgd',
     treatsRowsSingly: privacy?.mechanism === 'dp-sgd' && Number(privacy.epsilon) <= protectingEpsilonMax,
     wantsAllRows: words.sites?.heldOut === 0,
-    policy,
+    policy: policy === 'none' ? openPolicy : policy,
     gunzip,
     sha256: sha256Pure,
   };
+  const chosen = policy === 'none' ? { heldOut: sitesOf(words, 1).heldOut, seed: words.seed } : undefined;
   try {
-    if (wanted !== undefined) return readForStatistics(site, reading, wanted);
-    const parts = readSite(site, reading);
+    if (wanted !== undefined) return readForStatistics(site, reading, wanted, chosen);
+    const parts = chosen === undefined ? readSite(site, reading) : readUnprotected(site, reading, chosen);
     const fault = faultOfCount(Math.max(parts.train.labels.length, parts.test.labels.length), sitesOf(words, 1, way));
     return fault === undefined ? parts : new SiteRefused(fault);
   } catch (error) {
@@ -214,6 +218,21 @@ interface SimulatedSite {
   readonly policy: SitePolicy | undefined;
   /** Undefined where the trainer reads the data. */
   readonly parts: ReadSite | SiteRefused | undefined;
+  /** Set if it follows no policy: warnings of what the default one would do. */
+  readonly ifDeployed?: readonly string[];
+}
+
+/** Policies, other ways of training, statistics of columns and `missing: fill` never had other rules than `protected`. */
+function rulesOf(words: Words, { files, way = federatedRounds, siteRules = 'protected' }: Files): SiteRules {
+  const hasPolicies = files.has(policiesFileOf(folderOf(words)));
+  const isYounger = way.key !== federatedRounds.key || words.statistics === 'columns' || words.missing === 'fill';
+  return hasPolicies || isYounger ? 'protected' : siteRules;
+}
+
+function describeDifference(simulated: ReadSite, deployed: ReadSite | SiteRefused): string[] {
+  if (deployed instanceof SiteRefused) return [`A live site would be refused: ${deployed.message}. ${deployed.detail}`];
+  const further = deployed.warnings.filter((warning) => !simulated.warnings.includes(warning));
+  return further.map((warning) => `A live site would differ. ${warning}`);
 }
 
 /** By the bytes of the packed sites, which are read for the notes, and again for each run of a process. */
@@ -237,7 +256,9 @@ function simulatedSites(
   if (bytes === undefined) return undefined;
   const refusals = policies?.map(({ policy }) => declined(policy)?.message);
   const wanted = wantedStatistics(words, input);
+  const rules = rulesOf(words, input);
   const key = JSON.stringify([
+    rules === 'protected' ? null : [rules, words.seed],
     wanted,
     encoding,
     words.sites,
@@ -253,7 +274,12 @@ function simulatedSites(
   const sites = sitesIn(folderOf(words), bytes).map((site): SimulatedSite => {
     const policy = policies?.find(({ name }) => name === site.name)?.policy;
     const parts = declined(policy) ?? readOneSite(words, encoding, site, policy ?? defaultPolicy, input, wanted);
-    return { name: site.name, policy, parts };
+    const guarded = { name: site.name, policy, parts };
+    if (rules === 'protected') return guarded;
+
+    const open = readOneSite(words, encoding, site, 'none', input, wanted);
+    if (open instanceof SiteRefused) return rules === 'strict' ? { ...guarded, parts: open } : guarded;
+    return { ...guarded, parts: open, ifDeployed: describeDifference(open, parts) };
   });
   lastRead.set(bytes, { key, sites });
   return sites;
@@ -275,17 +301,23 @@ export function dealSites(
   input: WithWay<PrepareInput>,
 ): { ofNodes?: ValueMap } {
   const sites = simulatedSites(words, encoding, input);
-  if (sites === undefined) return {};
   const { role } = input.way ?? federatedRounds;
   const indices = input.indices?.[role] ?? [...Array(input.counts[role]).keys()];
+  const siteRules = rulesOf(words, input);
+  if (sites === undefined) {
+    if (encoding !== undefined || siteRules === 'protected') return {};
+    return { ofNodes: Object.fromEntries(indices.map((index) => [makeNodeId(role, index), { siteRules }])) };
+  }
+
   const entries = indices.map((index) => {
     const [worker, site] = [makeNodeId(role, index), sites[index]];
     if (site === undefined) {
       const found = `${folderOf(words)} has ${counted(sites.length, 'site')} (${fewOf(sites.map(({ name }) => name))})`;
       throw new SectionRefused(`${found}, so ${worker} has none: add a folder, or take fewer ${role}s`, ['sites']);
     }
-    const { policy, parts } = site;
-    return [worker, { ...(parts && { site: written(parts, input.write) }), ...(policy && { policy }) }] as const;
+    const { policy, parts, ifDeployed } = site;
+    const protection = { ...(policy && { policy }), ...(ifDeployed && { siteRules }) };
+    return [worker, { ...(parts && { site: written(parts, input.write) }), ...protection }] as const;
   });
   return { ofNodes: Object.fromEntries(entries) };
 }
@@ -314,7 +346,7 @@ function notesOnBatch({ batch, privacy, localSteps }: Words, rows: number, polic
 const notedSitesMax = 10;
 
 function notesOnSite(
-  { name, policy = defaultPolicy, parts }: SimulatedSite,
+  { name, policy = defaultPolicy, parts, ifDeployed }: SimulatedSite,
   index: number,
   words: Words,
   role: string,
@@ -322,11 +354,29 @@ function notesOnSite(
   const path = `${folderOf(words)}/${name}`;
   const who = `${path}, the site of ${makeNodeId(role, index)},`;
   if (parts instanceof SiteRefused) return [`warning: ${who} is refused: ${parts.message}. ${parts.detail}`.trim()];
-  const warnings = (parts?.warnings ?? reportUnappliedKeys(policy)).map((warning) => `warning: ${path}: ${warning}`);
+  const own = parts?.warnings ?? reportUnappliedKeys(policy);
+  const warnings = [...own, ...(ifDeployed ?? [])].map((warning) => `warning: ${path}: ${warning}`);
   if (index >= notedSitesMax) return warnings;
-  const ofParts = parts === undefined ? [] : [`${who} has ${describeParts(parts, words, policy)}`];
+  const applied = ifDeployed === undefined ? policy : openPolicy;
+  const ofParts = parts === undefined ? [] : [`${who} has ${describeParts(parts, words, applied)}`];
   const ofApproval = policy.approval === 'required' ? [`${path}: A run assumes its owner's approval.`] : [];
   return [...ofParts, ...ofApproval, ...warnings];
+}
+
+function notesOnRules(words: Words, input: Files): string[] {
+  const { siteRules = 'protected' } = input;
+  if (siteRules === 'protected') return [];
+  if (rulesOf(words, input) === 'protected') return heldOutAdvice(words).map((advice) => `warning: ${advice}`);
+
+  // A trainer that reads the data itself gets its warning when it returns a small count.
+  if (formatOf(words.sites) === null) return [];
+
+  const { groupMin } = defaultPolicy;
+  const effect = `holds out rows of its own choice, and trains on no class or batch of fewer than ${groupMin} rows`;
+  const remedy = 'To simulate that, write siteRules: protected, which is the default from draws: 4 on.';
+  return [
+    `warning: in this run, sites whose values all fit the scenario follow no policy. A live site ${effect}. ${remedy}`,
+  ];
 }
 
 /** Which worker has which site, and what is wrong with it. Throws `SectionRefused`. */
@@ -339,7 +389,7 @@ export function notesOnSites(words: Words, input: Files): readonly string[] {
   const ofSites = sites.flatMap((site, index) => (workers.has(index) ? notesOnSite(site, index, words, role) : []));
   if (unused.length > 0) ofSites.push(`Sites without a worker are left out: ${fewOf(unused)}. Raise nodes.${role}.`);
   const ofModel = notes.length === 0 ? [] : [`The earlier model was trained on other data. ${notes.join(' ')}`];
-  return [...ofSites, ...ofModel].map((note) => printable(note));
+  return [...notesOnRules(words, input), ...ofSites, ...ofModel].map((note) => printable(note));
 }
 
 /** With a policy, the refusal enters the owner's log. */
