@@ -2,6 +2,7 @@
 name: mutation-sites-slow
 about: One site computes for longer than a time-out, and is waited for because it says so.
 draws: 3
+siteRules: protected
 nodes: { bootstrap: 1, aggregator: 3, worker: 3, client: 1 }
 training:
   dataset: sites
