@@ -17,7 +17,8 @@ import { present } from '../kernel/assert.ts';
 import { BlobStore } from '../kernel/blobs.ts';
 import { BackendUnavailable } from '../kernel/tasks.ts';
 import { SectionRefused } from '../protocols/define.ts';
-import { execute } from '../run/execute.ts';
+import { learnBaseline } from '../run/baseline.ts';
+import { execute, type ExecutePorts } from '../run/execute.ts';
 import type { RunRecorder } from '../run/recorder.ts';
 import { reportOf, verdictFileOf } from '../run/verdict-of.ts';
 import { prepareSections } from '../scenario/prepare.ts';
@@ -128,7 +129,7 @@ export class Simulation {
   }
 
   async #execute(
-    scenario: ResolvedScenario,
+    written: ResolvedScenario,
     { replayLine }: RunRequest,
     signal: AbortSignal,
     tell: (message: FromSimulator) => void,
@@ -138,8 +139,8 @@ export class Simulation {
     await this.warmUp();
     useStepper('compiled');
     const placements = accelerator && new PlacementTally(accelerator.numerics);
-    const executed = await execute(scenario, this.registry, {
-      ...(await this.suppliesOf(scenario)),
+    const ports: ExecutePorts = {
+      ...(await this.suppliesOf(written)),
       runnerFor: (blobs) =>
         accelerator?.beside(this.#runner(blobs), blobs, (placement) => placements?.add('browser', placement)) ??
         this.#runner(blobs),
@@ -152,8 +153,12 @@ export class Simulation {
           progress: { virtualUs, events, wallSeconds, round, rounds, measures, ...standing!() },
         }),
       pure: false,
-      ...(recorder === undefined ? {} : { recorder }),
+    };
+    const scenario = await learnBaseline(written, async (baseline) => {
+      const { findings, outcome } = await execute(baseline, this.registry, { ...ports, onProgress: () => {} });
+      return { findings, measures: outcome.measures };
     });
+    const executed = await execute(scenario, this.registry, { ...ports, ...(recorder && { recorder }) });
     const execution = placements === undefined ? executed : { ...executed, acceleration: placements.acceleration };
     const verdict = verdictFileOf(scenario, execution, { id: '-', replayLine });
     recorder?.finish(verdict, execution.hashes);

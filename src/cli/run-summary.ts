@@ -75,7 +75,7 @@ function expectationLines({ expectations = [], verdict }: RunResult): StyledLine
   }
   return [
     plain('expected:'),
-    ...listed.map(({ kind, name, status, checks, isOnlyBeforeFaults }) => {
+    ...listed.map(({ kind, name, status, checks, isOnlyBeforeFaults, baseline }) => {
       const reason = status === 'undecided' ? undefined : reasons.get(name);
       const [mark, style, usualRemark] = marks[reason === undefined ? status : 'unexercised'];
       const remark = reason === undefined ? usualRemark : ` (${reason})`;
@@ -83,8 +83,13 @@ function expectationLines({ expectations = [], verdict }: RunResult): StyledLine
       const title = name.startsWith(`${kind} `) ? name.slice(kind.length + 1) : name;
       const times = checks === undefined ? '' : ` (checked ${counted(checks, 'time')})`;
       const when = isOnlyBeforeFaults === true ? ' (applied only before the first fault)' : '';
-      return { text: `  ${mark} ${kind}: ${title}${remark}${times}${when}`, style };
+      const against = baseline === undefined ? '' : ` (baseline ${Number(baseline.toPrecision(4))})`;
+      return { text: `  ${mark} ${kind}: ${title}${against}${remark}${times}${when}`, style };
     }),
+    ...Object.entries(verdict.lapsed ?? {}).map(([name, lapse]): StyledLine => ({
+      text: `warning: "${name}" was met, but no longer holds: ${lapse}. Write atEnd to judge the final value.`,
+      style: 'yellow',
+    })),
   ];
 }
 

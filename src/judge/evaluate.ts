@@ -59,7 +59,7 @@ export interface EvaluationSummary {
 
 /** Whether a run has put one expectation to the test. */
 export interface Judgement {
-  /** `always`, `sometimes`, `eventually`, `breaks`, or `call` for the `expect` of a call. */
+  /** `always`, `sometimes`, `eventually`, `atEnd`, `breaks`, or `call` for the `expect` of a call. */
   readonly kind: string;
   readonly name: string;
   /** False for an invariant that the scenario does not state. */
@@ -70,6 +70,8 @@ export interface Judgement {
   readonly because: string;
   /** Of an `always` in a complete run in which a fault hit: whether it applied after the first one. */
   readonly isJudgedAfterFault?: boolean;
+  /** Of an `eventually` on a measure that met its bound, and misses it at the end: the final value, in words. */
+  readonly lapse?: string;
 }
 
 type SlotState = {

@@ -46,6 +46,10 @@ export interface MeasureBound {
   readonly bound: number;
   readonly withinRounds?: number;
   readonly withinUs?: Micros;
+  /** Set for an `atEnd`: an `eventually` that only the final value can meet (end-bounds.ts). */
+  readonly isAtEnd?: true;
+  /** Makes the limit of an `atEnd` `value × factor + bound`. `value` comes from the baseline run (run/baseline.ts). */
+  readonly baseline?: { readonly factor: number; readonly value?: number };
 }
 
 /** The judge makes this observation when a run is over, so that a bound in time can expire. */
@@ -78,7 +82,15 @@ export function compares(value: number, comparison: MeasureComparison, bound: nu
 export function measureWords(measure: string, bound: MeasureBound): string {
   const rounds = bound.withinRounds === undefined ? '' : ` within ${bound.withinRounds} rounds`;
   const time = bound.withinUs === undefined ? '' : ` within ${toSecondsText(bound.withinUs)} s`;
-  return `${bound.kind} ${measure} ${bound.comparison} ${bound.bound}${rounds}${time}`;
+  return `${bound.isAtEnd ? 'atEnd' : bound.kind} ${measure} ${comparisonWords(bound)}${rounds}${time}`;
+}
+
+/** The comparison as a scenario writes it: `>= 0.9`, or `>= baseline - 0.03`. */
+export function comparisonWords({ comparison, bound, baseline }: MeasureBound): string {
+  if (baseline === undefined) return `${comparison} ${bound}`;
+  const factor = baseline.factor === 1 ? '' : ` * ${baseline.factor}`;
+  const offset = bound === 0 ? '' : ` ${bound < 0 ? '-' : '+'} ${Math.abs(bound)}`;
+  return `${comparison} baseline${factor}${offset}`;
 }
 
 /** The property of one bound on one measure. */
@@ -160,16 +172,26 @@ function observeValue(
   measure: MeasureSource,
   bound: MeasureBound,
 ): Outcome {
-  const field = observation.data[measure.field];
-  const value = numberOf(measure.entry === undefined ? field : (field as ValueMap | undefined)?.[measure.entry]);
-  if (typeof value !== 'number') return irrelevant;
-  const round = roundOf(observation, measure);
+  const read = readMeasure(observation, measure);
+  if (read === undefined) return irrelevant;
+  const { value, round, words } = read;
   if (isTooLate(observation.at, round, bound)) return bound.kind === 'eventually' ? expired(state) : irrelevant;
-  const words = `${measure.name} was ${value}${round === null ? '' : ` in round ${round}`}`;
   state.last = { value, round, fact: { ...factOf(observation, words) } };
   if (compares(value, bound.comparison, bound.bound)) return satisfied;
   if (bound.kind !== 'always') return unmet;
   return violated(`${words}, not ${bound.comparison} ${bound.bound}`, state.last.fact);
+}
+
+/** The value of a measure in an observation of its kind, with its round and in words; undefined if it has none. */
+export function readMeasure(
+  observation: Observation,
+  measure: MeasureSource,
+): { value: number; round: number | null; words: string } | undefined {
+  const field = observation.data[measure.field];
+  const value = numberOf(measure.entry === undefined ? field : (field as ValueMap | undefined)?.[measure.entry]);
+  if (typeof value !== 'number') return undefined;
+  const round = roundOf(observation, measure);
+  return { value, round, words: `${measure.name} was ${value}${round === null ? '' : ` in round ${round}`}` };
 }
 
 function roundOf(observation: Observation, measure: MeasureSource): number | null {

@@ -4,7 +4,8 @@
  * The specifications are reports/charts/*.json, the tables come from run-tables. A chart whose tables have no
  * rows is omitted, so that the report of a run with unknown roles has only the general charts.
  */
-import { measureWords, type MeasureBound } from '../judge/measures.ts';
+import { limitOf } from '../judge/end-bounds.ts';
+import { comparisonWords, measureWords, type MeasureBound } from '../judge/measures.ts';
 import { capitalized } from '../kernel/plain-words.ts';
 import { tableOf, type Table } from '../kernel/table.ts';
 import { hasData, readChart, withClock, withTimeAxis, type Clock } from './chart.ts';
@@ -119,11 +120,10 @@ function boundsOf({ expect }: StoredScenario, measure: string): Table {
   const bounds = expect.filter((one): one is typeof one & MeasureBound => 'measure' in one && one.measure === measure);
   return tableOf(
     ['bound', 'label', 'words'],
-    bounds.map((one) => ({
-      bound: one.bound,
-      label: `${one.comparison} ${one.bound}`,
-      words: measureWords(measure, one),
-    })),
+    bounds.flatMap((one) => {
+      const bound = limitOf(one);
+      return bound === undefined ? [] : { bound, label: comparisonWords(one), words: measureWords(measure, one) };
+    }),
   );
 }
 

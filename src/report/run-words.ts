@@ -147,7 +147,7 @@ export function promisesOf({ expect }: StoredScenario, verdict: VerdictFile): VN
     expect.map((expectation) => {
       const name = promiseName(expectation);
       const [words, tone] = outcomeOf(expectation, name, verdict);
-      return html`<tr><td class="wide">${name.startsWith(expectation.kind) ? '' : `${expectation.kind}: `}${name}</td>
+      return html`<tr><td class="wide">${'measure' in expectation || name.startsWith(expectation.kind) ? '' : `${expectation.kind}: `}${name}</td>
       <td class=${`outcome ${tone}`}>${words}</td></tr>`;
     }),
   );
@@ -161,6 +161,7 @@ function outcomeOf({ kind }: Expectation, name: string, verdict: VerdictFile): [
   const finding = verdict.findings.find(({ property }) => property === name);
   if (finding !== undefined) return [finding.class === 'fail' ? 'broken' : finding.class, toneOf(finding.class)];
   if (Object.hasOwn(verdict.unjudged ?? {}, name)) return ['not put to the test', 'alert'];
+  if (Object.hasOwn(verdict.lapsed ?? {}, name)) return [`held, but ${verdict.lapsed![name]}`, 'alert'];
   if (kind === 'breaks') return ['broken, as expected', 'good'];
   if (kind !== 'sometimes') return verdict.verdict === 'interrupted' ? ['open', 'alert'] : ['held', 'good'];
   const times = verdict.sometimes[name] ?? 0;

@@ -35,8 +35,15 @@ function invariantResult(name: string, { summary, complete }: FinishedRun): Expe
 
 function statedResults(scenario: ResolvedScenario, registry: Registry, run: FinishedRun): ExpectationResult[] {
   const { findings, sometimes } = run.summary;
-  return evaluationOptions(scenario, registry).expectations.map(({ property: { kind, name }, breaks }) => {
-    const line = { kind: breaks ? 'breaks' : kind, name };
+  return evaluationOptions(scenario, registry).expectations.map(({ property: { kind, name }, breaks }, index) => {
+    const written = scenario.expect[index]!;
+    const { isAtEnd = false, baseline } = 'measure' in written ? written : {};
+    const line = {
+      kind: breaks ? 'breaks' : kind,
+      name,
+      ...(isAtEnd && { kind: 'atEnd' }),
+      ...(baseline?.value !== undefined && { baseline: baseline.value }),
+    };
     const finding = findings.find(({ property }) => property === name);
     if (finding !== undefined) return { ...line, status: finding.class === 'vacuous' ? 'unexercised' : 'failed' };
     if (line.kind === 'sometimes' && (sometimes[name] ?? 0) > 0) return { ...line, status: 'met' };

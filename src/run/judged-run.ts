@@ -7,7 +7,9 @@
 import { isAwaited, withoutSecrets } from '../faults/calls/plan.ts';
 import type { Acceleration } from '../judge/acceleration.ts';
 import { CauseRing, type Cause } from '../judge/causes.ts';
-import { Evaluation, type EvaluationSummary } from '../judge/evaluate.ts';
+import { describeLapse, finalMeasuresKind, type FinalMeasures } from '../judge/end-bounds.ts';
+import { Evaluation, type EvaluationSummary, type Judgement } from '../judge/evaluate.ts';
+import { measureWords } from '../judge/measures.ts';
 import type { ExitJudge } from '../judge/tally.ts';
 import type { TraceHeader } from '../judge/trace-format.ts';
 import { TraceWriter, type TraceHashes, type TraceWriterOptions } from '../judge/trace.ts';
@@ -28,7 +30,7 @@ import { evaluationOptions, programInvariantsOf } from '../scenario/properties/e
 import { linearizablePhrase } from '../scenario/properties/linearizable.ts';
 import { RecordedKinds } from '../scenario/properties/observation-kinds.ts';
 import { vocabularyOf, type Registry } from '../scenario/registry.ts';
-import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { MeasureExpectation, ResolvedScenario } from '../scenario/resolved.ts';
 import type { Recreation } from '../simulator/playback.ts';
 import type { Watcher, Witness } from '../simulator/recorder.ts';
 import { bothWitnesses } from './both-witnesses.ts';
@@ -126,6 +128,8 @@ export class JudgedRun {
   readonly #programInvariants: readonly string[];
   /** The property that the key `linearizable` asks for, even without a line under `expect`. */
   readonly #modelled: string | undefined;
+  /** The scenario's bounds on measures, by the names of their properties. */
+  readonly #bounds: ReadonlyMap<string, MeasureExpectation>;
   readonly #faultIds: ReadonlySet<unknown>;
   readonly #awaitsNodes: boolean;
   #dueAfterFault: RunEvidence['dueAfterFault'] = null;
@@ -162,6 +166,8 @@ export class JudgedRun {
     this.#programs = programNodesOf(scenario);
     this.#programInvariants = programInvariantsOf(scenario, registry);
     this.#modelled = scenario.linearizable && linearizablePhrase(vocabulary);
+    const bounds = scenario.expect.filter((line) => 'measure' in line);
+    this.#bounds = new Map(bounds.map((bound) => [measureWords(bound.measure, bound), bound]));
     this.#faultIds = new Set(scenario.faults.map(({ id }) => id));
     this.#awaitsNodes = prepared.specifications.some((node) => isAwaited(node, scenario.calls !== undefined));
     this.#triggerFields = new TriggerFields(scenario);
@@ -274,14 +280,20 @@ export class JudgedRun {
   finish(blobs: BlobStore, end: JudgedEnd): Judged {
     const { stopped, isStopRequested } = this.#outcome;
     const calls = this.#calls?.counts();
+    const ofWorld = { sequence: this.lastEvent, at: end.at, node: '', role: '', honest: true };
     if (calls !== undefined) {
-      const ofWorld = { sequence: this.lastEvent, at: end.at, node: '', role: '', honest: true };
       // Like `world-run-ended`, it is the judge's own observation, and not part of the trace.
       for (const part of [this.#evaluation, this.#outcome]) {
         part.observe({ ...ofWorld, kind: 'world-operations-counted', data: calls });
       }
     }
-    if (end.complete) this.#triggerFields.warnOfUnseen();
+    const outcome = this.#outcome.end(blobs);
+    if (end.complete) {
+      const isFinished = (end.unfinished ?? []).length === 0;
+      const data: FinalMeasures = { values: outcome.measures, round: outcome.rounds, isFinished };
+      this.#evaluation.observe({ ...ofWorld, kind: finalMeasuresKind, data });
+      this.#triggerFields.warnOfUnseen();
+    }
     const missing = end.complete ? this.#listMissing(end) : [];
     const judged = this.#evaluation.finish({
       sequence: this.lastEvent,
@@ -289,20 +301,33 @@ export class JudgedRun {
       ...(stopped === undefined ? {} : { stopped, isStopRequested }),
     });
     const summary = { ...judged, findings: [...this.#found(), ...missing, ...judged.findings] };
+    const evidence = this.#collectEvidence(end, missing);
+    const finalValues = end.complete ? outcome.measures : {};
+    const expectations = evidence.expectations.map((one) => this.#describeBound(one, finalValues, judged.findings));
     this.#writeCheckpoint(false);
     const hashes = this.#writer.finish();
     return {
       summary,
       hashes,
       traceWithoutHeader: this.#writer.hashWithoutHeader,
-      outcome: this.#outcome.end(blobs),
+      outcome,
       lastEvent: this.lastEvent,
       ...(calls && { calls }),
-      evidence: this.#collectEvidence(end, missing),
+      evidence: { ...evidence, expectations },
       stopReason: stopped?.words,
       ancestors: (event, count) => this.#causes.ancestors(event, count).map((cause) => this.#told(cause)),
       ...(this.#programs.size > 0 && { timesApplied: this.#evaluation.timesApplied() }),
     };
+  }
+
+  /** Marks the judgement of an `atEnd`, and that of an `eventually` whose bound no longer holds at the end. */
+  #describeBound(judgement: Judgement, finalValues: Outcome['measures'], findings: readonly Finding[]): Judgement {
+    const bound = this.#bounds.get(judgement.name);
+    if (bound?.kind !== 'eventually') return judgement;
+    if (bound.isAtEnd) return { ...judgement, kind: 'atEnd' };
+    if (findings.some(({ property }) => property === judgement.name)) return judgement;
+    const lapse = describeLapse(bound.measure, bound, finalValues[bound.measure]);
+    return lapse === undefined ? judgement : { ...judgement, lapse };
   }
 
   #listMissing({ at, isQuiet = false }: JudgedEnd): Finding[] {

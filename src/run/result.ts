@@ -7,6 +7,7 @@
 import type { TaskCache } from '../compute/task-cache.ts';
 import type { StepperName } from '../host/stepper/stepper.ts';
 import type { Finding } from '../judge/verdict.ts';
+import type { Abort } from '../kernel/aborts.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -108,10 +109,14 @@ export interface ExpectationResult {
   readonly checks?: number;
   /** Set for an `always` that has held, but did not apply after the first fault. */
   readonly isOnlyBeforeFaults?: boolean;
+  /** For an `atEnd` that refers to the baseline run: the measure's final value there. */
+  readonly baseline?: number;
 }
 
 export interface RunResult {
   readonly verdict: VerdictFile;
+  /** Why a simulated run has the verdict `aborted`. */
+  readonly abort?: Abort;
   /** The failure report, one screen of text; null when the run passed. */
   readonly report: string | null;
   /** The folder that was written, as the user would name it. */

@@ -1,13 +1,14 @@
 /**
  * Runs a scenario on this machine: threads, folder, second run. The Node side of run/execute.
  *
- * The folder is claimed first, so that one that cannot be written is reported before anything is computed; after that,
+ * The folder is claimed first, so that one that cannot be written is reported before the run is computed; after that,
  * the folder is either finished or removed.
  */
 import { availableParallelism, totalmem } from 'node:os';
 import { ProgramRunner } from '../compute/program-runner.ts';
 import { borrowThreads, cachedRunners } from '../compute/task-runners.ts';
 import { useStepper } from '../host/step.ts';
+import { RunAborted } from '../kernel/aborts.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
 import { gunzipData } from '../platform/gunzip.ts';
 import { primitivesNode } from '../platform/primitives.ts';
@@ -19,6 +20,7 @@ import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { ownRolesOf } from '../scenario/roles/role-files.ts';
 import { programOf } from '../scenario/subprocesses/programs.ts';
+import { learnBaseline } from './baseline.ts';
 import { breakingRecorder } from './break-point.ts';
 import { concludeRun, takeFolder } from './conclude.ts';
 import { execute } from './execute.ts';
@@ -29,10 +31,11 @@ import type { RunOptions, RunResult } from './result.ts';
 
 /** Executes a resolved scenario. Throws `FolderRefused` or `SectionRefused`, after which nothing is left. */
 export async function simulateScenario(
-  scenario: ResolvedScenario,
+  written: ResolvedScenario,
   registry: Registry,
   options: RunOptions,
 ): Promise<RunResult> {
+  const scenario = await simulateBaseline(written, registry, options);
   installNodeTripwires();
   useStepper(options.stepper ?? 'compiled');
   const folder = options.folder === undefined ? undefined : takeFolder(options.folder, registry, options);
@@ -72,7 +75,8 @@ export async function simulateScenario(
       wire: options.wire,
     });
     await program.close();
-    return await concludeRun(scenario, registry, execution, options, folder, [...notes, ...program.notes]);
+    const result = await concludeRun(scenario, registry, execution, options, folder, [...notes, ...program.notes]);
+    return { ...result, ...(execution.abort && { abort: execution.abort }) };
   } catch (error) {
     await program.close();
     folder?.abandon();
@@ -80,6 +84,21 @@ export async function simulateScenario(
   } finally {
     await giveBack();
   }
+}
+
+/** The scenario with the values of its baseline run, if it needs one. That run shows no progress and leaves no folder. */
+export function simulateBaseline(
+  scenario: ResolvedScenario,
+  registry: Registry,
+  { scenarioFile, files, signal, threads }: RunOptions,
+): Promise<ResolvedScenario> {
+  const quiet = { onProgress: () => {}, twice: false, replayLine: '' };
+  const options = { ...quiet, scenarioFile, files, signal, ...(threads !== undefined && { threads }) };
+  return learnBaseline(scenario, async (baseline) => {
+    const { verdict, measures = {}, abort } = await simulateScenario(baseline, registry, options);
+    if (abort !== undefined) throw new RunAborted(abort);
+    return { findings: verdict.findings, measures };
+  });
 }
 
 function recorderOf(folder: RunFolder, { breakPoint }: RunOptions): RunRecorder {

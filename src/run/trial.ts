@@ -25,6 +25,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { SectionCache } from '../scenario/section-cache.ts';
 import { programOf } from '../scenario/subprocesses/programs.ts';
 import type { Witness } from '../simulator/recorder.ts';
+import { learnBaseline, needsBaseline } from './baseline.ts';
 import { execute, type ExecutePorts, type Execution } from './execute.ts';
 import type { RunRecorder, RunWatch } from './recorder.ts';
 import type { RunProgress } from './result.ts';
@@ -78,6 +79,20 @@ export class TrialRunner {
 
   /** Executes a scenario. Throws `SectionRefused`, `RunAborted`, and any error of Orrery's own outside the run. */
   async execute(scenario: ResolvedScenario, options: TrialOptions): Promise<Execution> {
+    return this.#execute(needsBaseline(scenario) ? await this.#learnBaseline(scenario, options) : scenario, options);
+  }
+
+  /** The scenario with the values of its baseline run. No watch or witness sees that run. */
+  #learnBaseline(scenario: ResolvedScenario, options: TrialOptions): Promise<ResolvedScenario> {
+    const { registry, files, signal, asksAgain = false } = options;
+    const unwatched = { registry, files, asksAgain, ...(signal && { signal }) };
+    return learnBaseline(scenario, async (baseline) => {
+      const { findings, outcome } = await this.#execute(baseline, unwatched);
+      return { findings, measures: outcome.measures };
+    });
+  }
+
+  async #execute(scenario: ResolvedScenario, options: TrialOptions): Promise<Execution> {
     const { registry, files, watch, witness, recorder, signal, intent, quick = false, onProgress = () => {} } = options;
     const restores = quick && (watch ?? witness ?? recorder) === undefined;
     const program = new ProgramRunner(

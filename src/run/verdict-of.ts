@@ -29,6 +29,7 @@ export function verdictFileOf(
   // An interrupted or crashed run never reached its end, so what it did not show means nothing.
   const findings = inOrderOfWeight([...execution.findings, ...further, ...summary.findings]);
   const unjudged = evidence.expectations.flatMap(({ name, because }) => (because === '' ? [] : [[name, because]]));
+  const lapsed = evidence.expectations.flatMap(({ name, lapse }) => (lapse === undefined ? [] : [[name, lapse]]));
   return {
     format: verdictFormat,
     ...(naming.orrery !== undefined && { orrery: naming.orrery }),
@@ -51,6 +52,7 @@ export function verdictFileOf(
     ...(execution.calls && { operations: evidence.operations }),
     ...(evidence.exits && { exits: evidence.exits }),
     ...(unjudged.length > 0 && { unjudged: Object.fromEntries(unjudged) }),
+    ...(lapsed.length > 0 && { lapsed: Object.fromEntries(lapsed) }),
     ...(evidence.unexplored && { unexplored: evidence.unexplored }),
     findings,
     replay: naming.replayLine,

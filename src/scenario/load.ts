@@ -22,6 +22,7 @@ import type { KeyPath, Problem } from './problems.ts';
 import { fileOfRole, pathOfRole, programAt, isProgramPath } from './programs/program-roles.ts';
 import { problemsOfPrograms, replacedPrograms, type ProgramWords } from './programs/program-words.ts';
 import { currentProgram, notesOnStoredPrograms } from './programs/stored-programs.ts';
+import { progressKeys } from './properties/expectations.ts';
 import { unknownKindsOf, type KindsKnown } from './properties/observation-kinds.ts';
 import { findMisfit } from './properties/ready-properties.ts';
 import { RegistryClash, createRegistry, printedKindsIn, vocabularyOf, youngerKey, type Registry } from './registry.ts';
@@ -231,7 +232,8 @@ function withExpectation(opened: Opened, phrase: string | undefined): Opened {
   if (opened.kind === 'refused' || phrase === undefined) return opened;
   const listed = nodeAt(opened.root, ['expect']);
   const lines = listed === undefined ? [] : plainValue(listed);
-  if (!Array.isArray(lines) || lines.some((line) => (line?.sometimes ?? line?.eventually) !== undefined)) return opened;
+  if (!Array.isArray(lines)) return opened;
+  if (lines.some((line) => progressKeys.some((key) => line?.[key] !== undefined))) return opened;
   const parsed = parseSource(JSON.stringify([...lines, { sometimes: phrase }]), 'expect');
   return parsed.kind === 'parsed' ? withChanges(opened, [{ path: ['expect'], value: parsed.root }]) : opened;
 }

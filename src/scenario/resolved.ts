@@ -7,6 +7,7 @@ import type { OptionValues } from '../actors/adversaries/options.ts';
 import type { CallPlan } from '../faults/calls/plan.ts';
 import type { Environment } from '../faults/environment.ts';
 import type { Fault, Reseed } from '../faults/faults.ts';
+import type { MeasureBound } from '../judge/measures.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { CarryRule, Machine } from '../kernel/machines.ts';
@@ -21,18 +22,16 @@ export type Comparison = '>=' | '>' | '<=' | '<' | '==' | '!=';
 export type Expectation =
   /** `with` has the options of a ready property. */
   | { readonly kind: PropertyKind; readonly phrase: string; readonly with?: ValueMap }
-  | {
-      readonly kind: PropertyKind;
-      readonly measure: string;
-      /** Of a named measure: the last part of its name. */
-      readonly entry?: string;
-      readonly comparison: Comparison;
-      readonly bound: number;
-      readonly withinRounds?: number;
-      readonly withinUs?: Micros;
-    }
+  | MeasureExpectation
   /** The run must break this property; anything else is a failure. */
   | { readonly kind: 'breaks'; readonly phrase: string; readonly with?: ValueMap };
+
+/** A bound on a measure. */
+export type MeasureExpectation = MeasureBound & {
+  readonly measure: string;
+  /** Of a named measure: the last part of its name. */
+  readonly entry?: string;
+};
 
 /** Nodes of a role that one kind of adversary wraps. */
 export interface Wrap {
@@ -66,7 +65,7 @@ export interface ResolvedScenario {
    * The version of random draws. Left out for version 1, so that its trace headers and ids are those of runs that named
    * none.
    */
-  readonly draws?: 2 | 3 | 4;
+  readonly draws?: 2 | 3 | 4 | 5;
   /** Left out where it is `protected` by default. */
   readonly siteRules?: SiteRules;
   /** Left out for a cold run. */

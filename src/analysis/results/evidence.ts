@@ -20,6 +20,8 @@ export const Evidence = Schema.Struct({
       runs: Count,
       /** The runs that missed it, but under faults that a search does not hold against it. */
       excusedRuns: Count,
+      /** Of an `eventually` on a measure: the runs that met its bound, and missed it at their end. Absent if none. */
+      lapsedRuns: Schema.optionalKey(Count),
       /** Of an `always`: whether it applied after a fault in some complete run. Absent if none had a fault. */
       isJudgedAfterFault: Schema.optionalKey(Schema.Boolean),
       /** Why one of the other runs could not judge it; empty if none gave a reason. */
@@ -68,8 +70,8 @@ export const noEvidence: Evidence = {
 };
 
 /** The counts of one expectation in one run. */
-function countJudgement({ isJudged, ...expectation }: Judgement): Evidence['expectations'][number] {
-  return { ...expectation, runs: Number(isJudged), excusedRuns: 0 };
+function countJudgement({ isJudged, lapse, ...expectation }: Judgement): Evidence['expectations'][number] {
+  return { ...expectation, runs: Number(isJudged), excusedRuns: 0, ...(lapse !== undefined && { lapsedRuns: 1 }) };
 }
 
 /** The evidence of one run. `isHeldTo` says whether missing an expectation would have been a failure of this run. */
@@ -115,6 +117,7 @@ export function sumEvidence(parts: readonly Evidence[]): Evidence {
     ...group[0]!,
     runs: sum(group, 'runs'),
     excusedRuns: sum(group, 'excusedRuns'),
+    ...(sum(group, 'lapsedRuns') > 0 && { lapsedRuns: sum(group, 'lapsedRuns') }),
     ...(group.some((one) => one.isJudgedAfterFault !== undefined) && {
       isJudgedAfterFault: group.some((one) => one.isJudgedAfterFault === true),
     }),
@@ -148,8 +151,8 @@ export function sumEvidence(parts: readonly Evidence[]): Evidence {
   };
 }
 
-function sum<Key extends string>(items: readonly Readonly<Record<Key, number>>[], key: Key): number {
-  return items.reduce((total, item) => total + item[key], 0);
+function sum<Key extends string>(items: readonly Readonly<Partial<Record<Key, number>>>[], key: Key): number {
+  return items.reduce((total, item) => total + (item[key] ?? 0), 0);
 }
 
 function groupByName<Item extends { readonly name: string }>(items: readonly Item[]): Item[][] {

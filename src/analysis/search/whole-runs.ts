@@ -46,7 +46,7 @@ export class WholeRuns {
   readonly #trials: TrialRunner;
   readonly #options: TrialOptions;
   readonly #kinds = new Map<string, PropertyKind>();
-  /** The bounds on measures, and the properties under `breaks`. */
+  /** The bounds on measures other than `atEnd`, and the properties under `breaks`. */
   readonly #onlyAsWritten = new Set<string>();
   /** The properties that are judged after the system has settled. They may date a failure back to its cause. */
   readonly #finalChecks = new Set<string>();
@@ -57,9 +57,11 @@ export class WholeRuns {
     const { invariants, expectations } = evaluationOptions(scenario, options.registry);
     for (const { name, kind } of invariants) this.#kinds.set(name, kind);
     for (const [index, { property, breaks }] of expectations.entries()) {
-      if (property.watches.includes('world-settled')) this.#finalChecks.add(property.name);
+      const line = scenario.expect[index]!;
+      const isAtEnd = 'measure' in line && line.isAtEnd === true;
+      if (isAtEnd || property.watches.includes('world-settled')) this.#finalChecks.add(property.name);
       if (breaks) this.#kinds.delete(property.name);
-      if (breaks || 'measure' in scenario.expect[index]!) this.#onlyAsWritten.add(property.name);
+      if (breaks || ('measure' in line && !isAtEnd)) this.#onlyAsWritten.add(property.name);
       else this.#kinds.set(property.name, property.kind);
     }
   }
@@ -72,7 +74,7 @@ export class WholeRuns {
     return isLate ? this.#runWithControls(withMoreTime(first.scenario), { ...strictness, isAsWritten: false }) : first;
   }
 
-  /** False for bounds on measures, and for properties under `breaks`. */
+  /** False for bounds on measures other than `atEnd`, and for properties under `breaks`. */
   readonly holdsUnderAnyFaults = (property: string): boolean => !this.#onlyAsWritten.has(property);
 
   #isOfLiveness({ class: verdict, property }: Finding): boolean {

@@ -57,7 +57,9 @@ export function keepsNeededCalls(
   if (calls === undefined) return () => true;
   const words = finding.property.split(' ');
   const isLack =
-    finding.class === 'stalled' || words[0] === 'eventually' || callMeasures.some(({ name }) => name === words[1]);
+    finding.class === 'stalled' ||
+    ['eventually', 'atEnd'].includes(words[0]!) ||
+    callMeasures.some(({ name }) => name === words[1]);
   const lines = needsFault ? calls.written : listLines(calls);
   if (!isLack && !lines.some(({ id }) => expectationOfCall(id) === finding.property)) return () => true;
   const earlier = new Set(made.filter(({ atUs }) => atUs <= finding.at).map(({ id }) => id));

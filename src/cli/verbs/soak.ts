@@ -4,6 +4,7 @@ import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { endedKind, hasOrdinaryCalls, type CallPlan } from '../../faults/calls/plan.ts';
+import { measureWords } from '../../judge/measures.ts';
 import { rolesReadBy } from '../../kernel/node-states.ts';
 import { counted, printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { dimensions, writeQuantity } from '../../kernel/units.ts';
@@ -179,14 +180,17 @@ function withoutEnding(
   tell: (words: string) => void,
 ): ResolvedScenario {
   const { calls, ...rest } = scenario;
-  if (calls?.ending === undefined) return scenario;
-  const expect = scenario.expect.filter((line) => !needsEnding([line], registry));
-  for (const line of scenario.expect) {
-    if ('phrase' in line && !expect.includes(line)) tell(`"${line.phrase}" is not judged: a soak never settles.`);
+  const expect = scenario.expect.filter((line) => ('measure' in line ? !line.isAtEnd : !needsEnding([line], registry)));
+  if (calls?.ending === undefined && expect.length === scenario.expect.length) return scenario;
+  for (const line of scenario.expect.filter((one) => !expect.includes(one))) {
+    const name = 'phrase' in line ? line.phrase : measureWords(line.measure, line);
+    tell(`"${name}" is not judged: a soak never settles.`);
   }
 
-  const { ending: _, ...plan } = calls;
-  if (hasOrdinaryCalls(plan)) return { ...rest, expect, calls: plan };
+  if (calls !== undefined) {
+    const { ending: _, ...plan } = calls;
+    if (hasOrdinaryCalls(plan)) return { ...rest, expect, calls: plan };
+  }
   const expectsWork = expect.some(({ kind }) => kind === 'sometimes' || kind === 'eventually');
   return { ...rest, expect: expectsWork ? expect : [...expect, { kind: 'sometimes', phrase: work }] };
 }

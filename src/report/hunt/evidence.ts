@@ -12,6 +12,7 @@ export function listEvidenceFacts(evidence: Evidence): DigestFact[] {
   const unexplored = (evidence.unexplored ?? []).map(({ name, runs }) => `in ${amount(runs, 'run')}: ${name}`);
   const facts = [
     { label: 'judged', parts: rarestFirst.map(describeJudged), isList: true },
+    { label: 'warning', parts: rarestFirst.flatMap(describeLapses), isList: true },
     { label: 'calls', parts: describeOperations(evidence.operations), isList: true },
     { label: 'restarts', parts: describeCrashes(evidence), isList: true },
     { label: 'liveness', parts: describeLiveness(evidence), isList: true },
@@ -32,6 +33,11 @@ function describeJudged(expectation: ExpectationCounts): string {
   return `in ${runs === 0 ? 'no run' : amount(runs, 'run')}: ${formatTitle(expectation)}${excused}`;
 }
 
+function describeLapses({ name, lapsedRuns }: ExpectationCounts): string[] {
+  if (lapsedRuns === undefined) return [];
+  return [`"${name}" was met, but no longer held at the end of ${amount(lapsedRuns, 'run')}; atEnd would fail there`];
+}
+
 function describeCrashes({ crashes = [] }: Evidence): string[] {
   return crashes.flatMap(({ name, times, runs, failingRuns, because }) => [
     `${name} crashed ${amount(times, 'time')} in ${amount(runs, 'run')}, such as by: ${printable(because)}`,
@@ -49,7 +55,7 @@ function describeLiveness({
   const advice = 'add `eventually: recovers` under `expect`';
   if (completeRuns === 0) return ['not checked, because no run reached its end'];
   if (faultedRuns === 0) {
-    const hasGoal = expectations.some(({ kind }) => kind === 'eventually');
+    const hasGoal = expectations.some(({ kind }) => kind === 'eventually' || kind === 'atEnd');
     return [`not checked after a fault, because no run that reached its end had one${hasGoal ? '' : `; ${advice}`}`];
   }
 
@@ -84,7 +90,9 @@ export function listGapFacts(
     .filter(([, names]) => names.length > 0)
     .map(([verb, names]) => `${verb}: ${names.join(', ')}`);
 
-  const isFullyJudged = evidence.expectations.every(({ runs, excusedRuns }) => runs > 0 && excusedRuns === 0);
+  const isFullyJudged = evidence.expectations.every(
+    ({ runs, excusedRuns, lapsedRuns = 0 }) => runs > 0 && excusedRuns + lapsedRuns === 0,
+  );
   const isLive = evidence.livenessRuns > 0 && evidence.unrecoveredRuns === 0;
   if (gaps.length + unmet.length === 0 && isFullyJudged && isLive && evidence.unexplored === undefined) {
     gaps.push('(no gaps: each property applied, and each kind of fault that was tried hit)');

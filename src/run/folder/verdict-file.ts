@@ -86,6 +86,8 @@ export const VerdictFile = Schema.Struct({
   operations: Schema.optionalKey(OperationsEntry),
   /** Present when the run could not have violated some expectations, and these say why: the reason for each. */
   unjudged: Schema.optionalKey(Schema.Record(Schema.String, Schema.String)),
+  /** Present when bounds under `eventually` were met, and no longer hold at the end: the final value of each. */
+  lapsed: Schema.optionalKey(Schema.Record(Schema.String, Schema.String)),
   /** Present when a program has a restart policy: the nodes whose process has ended. */
   exits: Schema.optionalKey(
     Schema.Array(

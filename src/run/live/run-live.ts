@@ -48,6 +48,7 @@ import { JudgedRun, type FinishedRun } from '../judged-run.ts';
 import { keepInputs } from '../keep-inputs.ts';
 import { OutcomeWatch } from '../outcome.ts';
 import type { RunOptions, RunResult, Standing } from '../result.ts';
+import { simulateBaseline } from '../simulate.ts';
 import { callJournalIn, journalsWithCalls, type CallEntry } from './call-journal.ts';
 import { conductedFile, noteConducted } from './conducted-file.ts';
 import { FaultInjector, type InjectedEnd, type InjectorEvent } from './fault-injection/fault-injector.ts';
@@ -62,10 +63,11 @@ import { ToldRun } from './told-run.ts';
  * Executes a scenario live. Throws `FolderRefused`, `SectionRefused` or `BackendUnavailable`, after which nothing is
  * left.
  */
-export async function runLive(scenario: ResolvedScenario, registry: Registry, options: RunOptions): Promise<RunResult> {
+export async function runLive(written: ResolvedScenario, registry: Registry, options: RunOptions): Promise<RunResult> {
   assert(options.folder !== undefined, 'a live run needs a folder for its journals');
-  const [refusal] = liveRefusals(scenario, registry.adversaries, registry.roles);
+  const [refusal] = liveRefusals(written, registry.adversaries, registry.roles);
   if (refusal !== undefined) throw new SectionRefused(refusal, []);
+  const scenario = await simulateBaseline(written, registry, options);
   installNodeTripwires();
   const folder = takeFolder(options.folder, registry, options);
   try {

@@ -7,6 +7,7 @@ import { faultKindOf } from '../../faults/registry.ts';
 import { placeOfThrown, wordsOfThrown } from '../../host/thrown-words.ts';
 import { nothingAroundCarrier } from '../../judge/around-carrier.ts';
 import { builtInInvariants } from '../../judge/built-in-invariants.ts';
+import { endProperty } from '../../judge/end-bounds.ts';
 import type { EvaluationOptions, Expectation as JudgedExpectation } from '../../judge/evaluate.ts';
 import { measuredProperty, measureProperty, scoredProperty } from '../../judge/measures.ts';
 import type { DeclaredFault } from '../../judge/tally.ts';
@@ -139,6 +140,12 @@ function judged(expectation: Expectation, scenario: ResolvedScenario, vocabulary
     findMeasure(vocabulary.measures, expectation.measure),
     `the measure "${expectation.measure}"`,
   );
+  if (expectation.isAtEnd) {
+    const isOfModel = [...vocabulary.measures.values()].some(
+      ({ kind, measuredBy }) => kind === measure.kind && measuredBy !== undefined,
+    );
+    return { property: endProperty(measure, expectation, isOfModel), breaks: false };
+  }
   const { scorer } = measure;
   return {
     property: scorer ? scoredProperty(measure, scorer, expectation) : measureProperty(measure, expectation),

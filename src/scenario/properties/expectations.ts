@@ -2,12 +2,12 @@
  * `expect`: phrases by name, measures with a bound, and breaks that must happen.
  *
  * `always: one model per round` asks for a property that a protocol or role has put into the
- * registry; `eventually: { accuracy: ">= 0.90", within: 20 rounds }` bounds one of its measures.
+ * registry; `atEnd: { accuracy: ">= 0.90" }` bounds one of its measures.
  */
 import * as Schema from 'effect/Schema';
 import { aroundCarrierPhrase, nothingAroundCarrier } from '../../judge/around-carrier.ts';
-import { measureWords } from '../../judge/measures.ts';
-import { assert } from '../../kernel/assert.ts';
+import { comparisonWords, measureWords, type MeasureBound } from '../../judge/measures.ts';
+import { assert, present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { satisfied, type Property, type PropertyKind } from '../../kernel/properties.ts';
 import { dimensions, readQuantity, writeQuantity } from '../../kernel/units.ts';
@@ -16,7 +16,7 @@ import { described } from '../../protocols/quantities.ts';
 import type { KeyPath } from '../problems.ts';
 import { isObservable, printedKindsIn, type Registry } from '../registry.ts';
 import { reportUnknown, reportUnknownKind, type ResolveContext } from '../resolve-context.ts';
-import type { Comparison, Expectation } from '../resolved.ts';
+import type { Comparison, Expectation, MeasureExpectation } from '../resolved.ts';
 import { builtInName } from '../roles/beside-own.ts';
 import { decodeStrictly } from '../text/schema-problems.ts';
 import { linearizablePhrase, linearizablePropertyOf } from './linearizable.ts';
@@ -24,6 +24,11 @@ import { findReadyProperty, readyProperties } from './ready-properties.ts';
 
 const boundForm = 'a comparison such as ">= 0.90" or "< 5%"';
 const boundPattern = /^(>=|<=|==|!=|>|<) ?(-?\d+(?:\.\d+)?(?:e[+-]?\d+)?) ?(%?)$/u;
+const endBoundForm = 'a comparison such as ">= 0.90", ">= baseline - 0.03" or "<= baseline * 1.1"';
+const relativePattern = /^(>=|<=|==|!=|>|<) ?baseline(?: ?([-+*]) ?(\d+(?:\.\d+)?(?:e[+-]?\d+)?))?$/u;
+const endBoundPattern = new RegExp(`${boundPattern.source}|${relativePattern.source}`, 'u');
+const baselineForm =
+  'The value of `baseline` in the bound. Left out, a run without faults and adversaries measures it.';
 const namedForm = 'A number that the run reports under a name of its own, as in { auc: ">= 0.8" }.';
 const withinForm = 'a bound such as 20 rounds or 30s';
 const timeUnit = Object.keys(dimensions.duration.units).join('|');
@@ -81,21 +86,27 @@ export function kindOfPhrase(
   return (findReadyProperty(line, registry) ?? propertyOfPhrase(registry, phrase, asked))?.kind;
 }
 
+/** The keys by which a line names a measure. Each takes a bound of the form `text`. */
+function measureKeys({ measures }: Registry, text: Schema.Codec<string>) {
+  const bound = Schema.optionalKey(text);
+  const bounds = described(Schema.optionalKey(Schema.Record(Schema.String, text)), namedForm);
+  const all = [...measures.values()];
+  return {
+    ...Object.fromEntries(all.flatMap(({ namedBeside }) => (namedBeside === undefined ? [] : [[namedBeside, bounds]]))),
+    ...Object.fromEntries(all.map(({ name, about }) => [name, bound.annotate({ description: about })])),
+  };
+}
+
 /** The schema of one line under `expect`, with the names of a registry. */
 export function expectationWords(registry: Registry) {
-  const bound = Schema.optionalKey(textOfForm(boundForm, boundPattern));
-  const within = Schema.optionalKey(textOfForm(withinForm, withinPattern));
-  const measures = Object.fromEntries(
-    [...registry.measures.values()].map(({ name, about }) => [name, bound.annotate({ description: about })]),
-  );
-  const bounds = Schema.optionalKey(Schema.Record(Schema.String, textOfForm(boundForm, boundPattern)));
-  const named = [...registry.measures.values()].flatMap(({ namedBeside }) =>
-    namedBeside === undefined ? [] : [[namedBeside, described(bounds, namedForm)] as const],
-  );
-  const Measured = Schema.Struct({ ...Object.fromEntries(named), ...measures, within }).annotate({
-    title: 'measure',
-    identifier: 'BoundedMeasure',
-  });
+  const Measured = Schema.Struct({
+    ...measureKeys(registry, textOfForm(boundForm, boundPattern)),
+    within: Schema.optionalKey(textOfForm(withinForm, withinPattern)),
+  }).annotate({ title: 'measure', identifier: 'BoundedMeasure' });
+  const MeasuredAtEnd = Schema.Struct({
+    baseline: described(Schema.optionalKey(Schema.Finite), baselineForm),
+    ...measureKeys(registry, textOfForm(endBoundForm, endBoundPattern)),
+  }).annotate({ title: 'measure', identifier: 'FinalMeasure' });
   // Programs declare no kinds, so `resolveLine` looks for those in their code.
   const Known: Schema.Codec<string> =
     printedKindsIn(registry).length > 0 ? Schema.String : Schema.Literals(phrasesOf(registry));
@@ -104,7 +115,8 @@ export function expectationWords(registry: Registry) {
   return Schema.Struct({
     always: described(Promised, 'Must hold throughout the run.'),
     sometimes: described(Promised, 'Must hold at least once, or the run is vacuous.'),
-    eventually: described(Promised, 'Must hold by the end of the run, or `within` its bound.'),
+    eventually: described(Promised, 'Must come true by the end of the run, or `within` its bound.'),
+    atEnd: described(Schema.optionalKey(MeasuredAtEnd), 'Bounds the final value of a measure.'),
     breaks: described(Schema.optionalKey(Phrase), 'A property that this scenario is expected to violate.'),
     with: described(
       Schema.optionalKey(Schema.Record(Schema.String, Schema.Unknown)),
@@ -115,12 +127,17 @@ export function expectationWords(registry: Registry) {
 
 type Bounds = Readonly<Record<string, string>>;
 type MeasureWords = Readonly<Record<string, string | Bounds>>;
+type EndWords = Readonly<Record<string, string | Bounds | number>>;
 export type ExpectationWords = Readonly<Partial<Record<PropertyKind | 'breaks', string | MeasureWords>>> & {
+  readonly atEnd?: EndWords;
   readonly with?: ValueMap;
 };
 
+/** The keys of the lines that ask for something to happen. A scenario needs one such line, or calls. */
+export const progressKeys = ['sometimes', 'eventually', 'atEnd'] as const;
+
 /**
- * All expectations of a file; at least one `sometimes` or `eventually` must be among them, unless it has calls, which
+ * All expectations of a file; at least one must have one of the `progressKeys`, unless the file has calls, which
  * must happen too.
  */
 export function resolveExpectations(
@@ -135,7 +152,7 @@ export function resolveExpectations(
       context.report(['expect', index], `"${phrase}" is expected twice`);
     }
   }
-  if (!hasCalls && !words.some((line) => line.sometimes !== undefined || line.eventually !== undefined)) {
+  if (!hasCalls && !words.some((line) => progressKeys.some((key) => line[key] !== undefined))) {
     const why = 'a run in which nothing had to happen proves nothing';
     const kind = exampleKind(context.vocabulary, phrases);
     const example = kind === undefined ? '' : `, such as "- sometimes: ${kind}"`;
@@ -184,9 +201,10 @@ function resolveClaim(line: Omit<ExpectationWords, 'with'>, path: KeyPath, conte
   const entries = Object.entries(line) as [PropertyKind | 'breaks', string | MeasureWords][];
   const [entry] = entries;
   if (entry === undefined || entries.length > 1) {
-    context.report(path, 'expected exactly one of always, sometimes, eventually, breaks');
+    context.report(path, 'expected exactly one of always, sometimes, eventually, atEnd, breaks');
     return [];
   }
+  if (line.atEnd !== undefined) return resolveEndBound(line.atEnd, [...path, 'atEnd'], context);
   const [kind, promised] = entry;
   if (typeof promised !== 'string') {
     assert(kind !== 'breaks', 'the schema lets only a phrase break');
@@ -205,15 +223,46 @@ function resolveClaim(line: Omit<ExpectationWords, 'with'>, path: KeyPath, conte
   return [{ kind, phrase }];
 }
 
-/** Makes `metrics.auc` of `metrics: { auc }`. */
-const flattened = (words: MeasureWords): Bounds =>
+function resolveEndBound(words: EndWords, path: KeyPath, context: ResolveContext): Expectation[] {
+  const [line] = resolveMeasure('eventually', flattened(words), path, context);
+  if (line === undefined) return [];
+  const value = words['baseline'];
+  if (typeof value !== 'number') return [{ ...line, isAtEnd: true }];
+  if (line.baseline !== undefined) return [{ ...line, isAtEnd: true, baseline: { ...line.baseline, value } }];
+  context.report([...path, 'baseline'], 'has no effect: remove it, or write a bound such as ">= baseline - 0.03"');
+  return [];
+}
+
+/** Reads a comparison that has passed the schema. */
+function readComparison(text: string): Pick<MeasureBound, 'comparison' | 'bound' | 'baseline'> {
+  const absolute = boundPattern.exec(text);
+  if (absolute !== null) {
+    const [, comparison, number, percent] = absolute;
+    return { comparison: comparison as Comparison, bound: Number(percent === '%' ? `${number}e-2` : number) };
+  }
+  const [, comparison, operator = '+', number = '0'] = present(relativePattern.exec(text), 'a valid bound');
+  const isFactor = operator === '*';
+  return {
+    comparison: comparison as Comparison,
+    bound: isFactor ? 0 : Number(operator + number) || 0, // Never -0, which no file can state.
+    baseline: { factor: isFactor ? Number(number) : 1 },
+  };
+}
+
+/** The texts of a line by name. Makes `metrics.auc` of `metrics: { auc }`, and leaves out numbers. */
+const flattened = (words: EndWords): Bounds =>
   Object.fromEntries(
     Object.entries(words).flatMap(([name, bound]) =>
       typeof bound === 'string' ? [[name, bound]] : Object.entries(bound).map(([key, one]) => [`${name}.${key}`, one]),
     ),
   );
 
-function resolveMeasure(kind: PropertyKind, words: Bounds, path: KeyPath, context: ResolveContext): Expectation[] {
+function resolveMeasure(
+  kind: PropertyKind,
+  words: Bounds,
+  path: KeyPath,
+  context: ResolveContext,
+): MeasureExpectation[] {
   const names = Object.keys(words).filter((name) => name !== 'within');
   const [name] = names;
   if (name === undefined || names.length > 1) {
@@ -225,10 +274,9 @@ function resolveMeasure(kind: PropertyKind, words: Bounds, path: KeyPath, contex
     reportUnknown(context, [...path, name], 'measure', name, context.vocabulary.measures.keys());
     return [];
   }
-  const match = boundPattern.exec(words[name]!);
-  assert(match !== null, 'the schema let a bound pass that its pattern refuses');
-  const bound = Number(match[3] === '%' ? `${match[2]}e-2` : match[2]);
-  if (!Number.isFinite(bound)) context.report([...path, name], `expected ${boundForm}`);
+  const compared = readComparison(words[name]!);
+  const numbers = [compared.bound, compared.baseline?.factor ?? 1];
+  if (!numbers.every(Number.isFinite)) context.report([...path, name], `expected ${boundForm}`);
   const within = words['within'];
   if (within !== undefined && kind !== 'eventually') {
     context.report([...path, 'within'], `does not apply under ${kind}`);
@@ -236,7 +284,7 @@ function resolveMeasure(kind: PropertyKind, words: Bounds, path: KeyPath, contex
   const countsRounds = measure.roundField !== undefined;
   const span = within === undefined ? {} : resolveWithin(within, countsRounds, [...path, 'within'], context);
   const named = measure.entry !== undefined && { entry: measure.entry };
-  return [{ kind, measure: name, ...named, comparison: match[1] as Comparison, bound, ...span }];
+  return [{ kind, measure: name, ...named, ...compared, ...span }];
 }
 
 function resolveWithin(
@@ -261,11 +309,12 @@ export function expectationWordsOf(expectation: Expectation): ExpectationWords {
   if ('phrase' in expectation) {
     return { [expectation.kind]: expectation.phrase, ...(expectation.with && { with: expectation.with }) };
   }
-  const { kind, measure, entry, comparison, bound, withinRounds, withinUs } = expectation;
+  const { kind, measure, entry, isAtEnd, baseline, withinRounds, withinUs } = expectation;
   const rounds = withinRounds === undefined ? {} : { within: `${withinRounds} rounds` };
   const span = withinUs === undefined ? {} : { within: writeQuantity(withinUs, dimensions.duration) };
-  const text = `${comparison} ${bound}`;
+  const text = comparisonWords(expectation);
   const bounded =
     entry === undefined ? { [measure]: text } : { [measure.slice(0, -entry.length - 1)]: { [entry]: text } };
+  if (isAtEnd) return { atEnd: { ...bounded, ...(baseline?.value !== undefined && { baseline: baseline.value }) } };
   return { [kind]: { ...bounded, ...rounds, ...span } };
 }

@@ -16,6 +16,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { isModulePath } from '../../kernel/modules.ts';
 import { nearestWord } from '../nearest-word.ts';
 import type { Position, Problem } from '../problems.ts';
+import { progressKeys } from '../properties/expectations.ts';
 import type { Registry } from '../registry.ts';
 import { idOf, nodeAt, parseSource, plainValue, type SourceNode } from './source.ts';
 
@@ -122,10 +123,10 @@ export function withProjectDefaults(root: SourceNode, { systems, own }: Registry
   return withDefaults({ ...root, entries }, { ...words, ...(chaos !== false && { chaos: defaults.chaos }) });
 }
 
-/** Adds the default `expect` to one that lacks a `sometimes` or an `eventually`, which every scenario needs. */
+/** Adds the default `expect` to one that asks for nothing to happen. */
 function withProgress(expected: SourceNode, defaults: ValueMap): SourceNode {
   if (expected.kind !== 'list') return expected;
-  if (expected.items.some((item) => nodeAt(item, ['sometimes']) ?? nodeAt(item, ['eventually']))) return expected;
+  if (expected.items.some((item) => progressKeys.some((key) => nodeAt(item, [key]) !== undefined))) return expected;
 
   const added = nodeAt(treeOf(defaults, expected.at.file), ['expect']);
   return added?.kind === 'list' ? { ...expected, items: [...expected.items, ...added.items] } : expected;
@@ -208,6 +209,16 @@ function putIntoList(
     throw new PathRefused(`no item of this list has the id "${step}"`, nearestWord(step, known));
   }
   const items = [...list.items];
-  items[index] = put(item, rest, value, at, Infinity);
+  items[index] = put(rest[0] === 'eventually' ? asEventually(item) : item, rest, value, at, Infinity);
   return { ...list, items };
+}
+
+/**
+ * Turns an `atEnd` line into an `eventually`. Shipped scenarios had the latter up to 0.2.0, and commands such as
+ * `--set expect.2.eventually.within=5s` must keep working on them.
+ */
+function asEventually(line: SourceNode): SourceNode {
+  if (line.kind !== 'map' || line.entries.size !== 1) return line;
+  const bound = line.entries.get('atEnd');
+  return bound === undefined ? line : { ...line, entries: new Map([['eventually', bound]]) };
 }
