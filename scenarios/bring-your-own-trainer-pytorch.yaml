@@ -9,4 +9,4 @@ expect:
   - always: one model per round
   - sometimes: { attendance: ">= 6" }
   - eventually: training finished
-  - eventually: { accuracy: ">= 0.85", within: 8 rounds }
+  - atEnd: { accuracy: ">= 0.85" }

@@ -17,4 +17,4 @@ wrap:
 expect:
   - always: an update enters one unmasked sum at most
   - sometimes: a round counted the update of an adversary
-  - eventually: { accuracy: ">= 0.7", within: 5 rounds }
+  - atEnd: { accuracy: ">= 0.7" }

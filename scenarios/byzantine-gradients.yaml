@@ -12,4 +12,4 @@ wrap:
 expect:
   - always: one model per round
   - sometimes: a round counted the update of an adversary
-  - eventually: { accuracy: ">= 0.85", within: 20 rounds }
+  - atEnd: { accuracy: ">= 0.85" }

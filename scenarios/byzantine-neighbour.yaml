@@ -15,4 +15,4 @@ faults:
 expect:
   - sometimes: a node went on without a late neighbour
   - sometimes: a node caught up with its neighbours
-  - eventually: { accuracy: ">= 0.90" }
+  - atEnd: { accuracy: ">= 0.90" }

@@ -10,4 +10,4 @@ expect:
   - sometimes: the committee took a checkpoint
   - eventually: bootstraps agree on who is there
   - eventually: training finished
-  - eventually: { accuracy: ">= 0.90", within: 12 rounds }
+  - atEnd: { accuracy: ">= 0.90" }

@@ -15,4 +15,4 @@ expect:
   - sometimes: a round was overdue
   - sometimes: a leader stepped down
   - eventually: training finished
-  - eventually: { accuracy: ">= 0.90", within: 12 rounds }
+  - atEnd: { accuracy: ">= 0.90" }

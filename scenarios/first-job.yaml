@@ -39,4 +39,4 @@ expect:
   - always: no requester funds the same work twice
   - sometimes: a job passed to another lease
   - eventually: a requester has the model of a settled job
-  - eventually: { jobAccuracy: '>= 0.9' }
+  - atEnd: { jobAccuracy: '>= 0.9' }

@@ -15,5 +15,5 @@ faults:
 expect:
   - always: no aggregator gets both kinds of shares of one worker
   - sometimes: a sum was unmasked although workers dropped out
-  - eventually: { accuracy: ">= 0.7", within: 4 rounds }
+  - atEnd: { accuracy: ">= 0.7" }
   - eventually: training finished

@@ -20,4 +20,4 @@ expect:
   - sometimes: a node went on without a late neighbour
   - sometimes: a node caught up with its neighbours
   - sometimes: gossip-copy-lost
-  - eventually: { accuracy: ">= 0.5" }
+  - atEnd: { accuracy: ">= 0.5" }

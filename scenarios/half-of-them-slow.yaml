@@ -13,4 +13,4 @@ expect:
   - always: counted updates are within the bound on staleness
   - sometimes: a stale update counted
   - eventually: the last buffer was applied
-  - eventually: { accuracy: ">= 0.90", within: 15 rounds }
+  - atEnd: { accuracy: ">= 0.90" }

@@ -10,4 +10,4 @@ faults:
 expect:
   - always: one model per round
   - sometimes: a round closed without full attendance
-  - eventually: { accuracy: ">= 0.90", within: 20 rounds }
+  - atEnd: { accuracy: ">= 0.90" }

@@ -29,4 +29,4 @@ expect:
   - sometimes: a worker was refuted
   - sometimes: a job passed to another lease
   - eventually: every job of the requesters is settled
-  - eventually: { jobAccuracy: ">= 0.80" }
+  - atEnd: { jobAccuracy: ">= 0.80" }

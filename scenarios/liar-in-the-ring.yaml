@@ -18,6 +18,6 @@ network: { profile: wan }
 wrap:
   swarm-peer: { count: 1, as: corrupt-parts }
 expect:
-  - eventually: { accuracy: ">= 0.75" }
+  - atEnd: { accuracy: ">= 0.75" }
   - eventually: the swarm finished
   - sometimes: a part failed the cross-check

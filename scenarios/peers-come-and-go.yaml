@@ -38,5 +38,5 @@ expect:
   - sometimes: a peer took the state from the shares
   - always: peers finish with one state
   - eventually: the swarm finished
-  - eventually: { accuracy: ">= 0.85" }
+  - atEnd: { accuracy: ">= 0.85" }
 limits: { virtualTime: 6h, stalledAfter: 30m }

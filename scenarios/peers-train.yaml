@@ -16,4 +16,4 @@ expect:
   - sometimes: a coordinator closed a round without a worker
   - sometimes: a coordinator resumed its training
   - eventually: the peers finish their training
-  - eventually: { peerAccuracy: ">= 0.70" }
+  - atEnd: { peerAccuracy: ">= 0.70" }

@@ -43,4 +43,4 @@ expect:
   - always: every round averages the settled pieces of all shards
   - always: profit accounts agree with the balances
   - eventually: every job of a present requester is settled
-  - eventually: { jobAccuracy: '>= 0.9' }
+  - atEnd: { jobAccuracy: '>= 0.9' }

@@ -21,4 +21,4 @@ expect:
   - always: no part of an honest reducer is lost
   - always: peers finish with one state
   - eventually: the swarm finished
-  - eventually: { accuracy: ">= 0.75" }
+  - atEnd: { accuracy: ">= 0.75" }

@@ -13,4 +13,4 @@ expect:
   - always: one model per round
   - sometimes: the committee took a checkpoint
   - eventually: training finished
-  - eventually: { accuracy: ">= 0.90", within: 12 rounds }
+  - atEnd: { accuracy: ">= 0.90" }

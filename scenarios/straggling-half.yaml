@@ -12,4 +12,4 @@ expect:
   - always: one model per round
   - sometimes: workers were selected
   - eventually: training finished
-  - eventually: { accuracy: ">= 0.90", within: 20 rounds }
+  - atEnd: { accuracy: ">= 0.90" }

@@ -12,3 +12,4 @@ expect:
   - sometimes: { attendance: ">= 8" }
   - eventually: training finished
   - eventually: { accuracy: ">= 0.90", within: 15s }
+  - atEnd: { accuracy: ">= 0.90" }

@@ -16,4 +16,4 @@ expect:
   - sometimes: a sponsor merged a round without a contributor
   - sometimes: a job finished
   - eventually: a light client verifies the last model
-  - eventually: { chainAccuracy: ">= 0.85" }
+  - atEnd: { chainAccuracy: ">= 0.85" }

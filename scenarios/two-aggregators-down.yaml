@@ -13,4 +13,4 @@ expect:
   - sometimes: a leader was elected again
   - sometimes: an aggregator took workers over
   - eventually: training finished
-  - eventually: { accuracy: ">= 0.90", within: 12 rounds }
+  - atEnd: { accuracy: ">= 0.90" }

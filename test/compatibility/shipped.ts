@@ -14,7 +14,8 @@ const namedByUsers = [
 ];
 
 export function shipped(checkout: string): Lists {
-  const pins = readFileSync(join(checkout, 'scenarios', 'pinned-traces.txt'), 'utf8').split('\n');
+  const pinFiles = globSync('{scenarios,test/compatibility/earlier-scenarios}/pinned-traces.txt', { cwd: checkout });
+  const pins = pinFiles.toSorted().flatMap((file) => readFileSync(join(checkout, file), 'utf8').split('\n'));
   // Users name a template by `init --template`, so that its place in the package is no promise.
   const templates = globSync('{assets/,}templates/*/template.json', { cwd: checkout }).map((path) =>
     path.replace('assets/', ''),

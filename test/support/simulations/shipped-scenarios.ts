@@ -73,13 +73,17 @@ export async function verdictOf(
   learning: 'surrogate' | 'trained',
   {
     set = [],
+    text = textOf(file),
     ...how
-  }: { readonly set?: readonly string[] } & Pick<RunOptions, 'pure' | 'stepper' | 'wire' | 'onObservation'> = {},
+  }: { readonly set?: readonly string[]; readonly text?: string } & Pick<
+    RunOptions,
+    'pure' | 'stepper' | 'wire' | 'onObservation'
+  > = {},
 ): Promise<VerdictFile> {
   const path = join(root, file);
   const surrogate = learning === 'surrogate' ? surrogateOf(file) : [];
   const overrides = [...surrogate, ...set];
-  const loaded = await loadScenario({ file: path, overrides, systems, seed });
+  const loaded = await loadScenario({ file: path, text, overrides, systems, seed });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
   // Of all data files, a run needs only its language model, or the tables of its requesters or sites here.
   const { scenario, registry, place } = loaded;

@@ -6,5 +6,5 @@ it('a corrupt member keeps a ring from learning if the cross-check is off', asyn
     set: ['swarm.crossCheck=false'],
   });
   expect(verdict).not.toBe('pass');
-  expect(findings.map(({ property }) => property)).toContain('eventually accuracy >= 0.75');
+  expect(findings.map(({ property }) => property)).toContain('atEnd accuracy >= 0.75');
 });
