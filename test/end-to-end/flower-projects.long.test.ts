@@ -193,3 +193,8 @@ test('a hunt and shrinking are aborted while the disk is full, and the same hunt
   expect(await run('shrink pyproject.toml', 26, { FULL: '1' })).toContain('shrink=aborted');
   expect(await run(hunt, 0)).toContain('runs=3 known=0');
 });
+
+test('a guided hunt names its corpus as release 0.2.0 did, although a call may now take longer', async () => {
+  await orrery('hunt . --search guided --runs 1 --jobs 1'.split(' '), { folder });
+  expect(existsSync(join(folder, 'hunts/ward-means/corpus/b15110c4-seed-1-lane-0.json'))).toBe(true);
+});

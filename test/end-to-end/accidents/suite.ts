@@ -21,8 +21,8 @@ const usersText = 'A year of my work, with no other copy.\n';
  */
 const bookkeeping = /^hunts\/(?:recent\/|latest-failure)|\.journal$|-(?:wal|shm)$|\/prepared\.cbor$/u;
 
-/** 2 is a refused command, 3 an operation that a peer refused, and 21 a live run whose node crashed. */
-const exitCodesAfter = { kill: [null, 2], 'full disk': [2, 3, 21] };
+/** 2 is a refused command, 3 a peer's refusal, 21 a live run whose node crashed, 26 an aborted run. */
+const exitCodesAfter = { kill: [null, 2], 'full disk': [2, 3, 21, 26] };
 
 /** A kept copy is written as a draft, which is linked and removed. */
 const changesOfCopy = 3;

@@ -25,8 +25,10 @@ WATCH_S = 0.1
 # A call that is out of time after so many waits and so much virtual time is polling, not computing.
 POLLS_MIN = 1000
 POLLING_US_MIN = 60_000_000
+# A hunt names an endless loop after this share of a call's time, well before its whole run is out of time.
+LOOP_TIME_SHARE = 1 / 3 if "ORRERY_PROTECT_FILES" in os.environ else 1
 
-# The endless loops that have used up a call's time. The other nodes need not wait as long.
+# The endless loops that have been named. The other nodes need not wait as long.
 _known_loops: set = set()
 
 
@@ -179,16 +181,19 @@ class Scheduler:
                 raise self.problem
 
     def _check_time(self, thread: VirtualThread, spent_s: float, limit_s: float) -> None:
-        if spent_s < limit_s and not (_known_loops and thread is self._running):
+        is_due = spent_s >= limit_s * LOOP_TIME_SHARE
+        if spent_s < limit_s and not (thread is self._running and (is_due or _known_loops)):
             return
         frames = thread.frames()
         loop = find_endless_loop(frames)
-        if spent_s < limit_s and loop not in _known_loops:
+        if loop is not None and is_due:
+            _known_loops.add(loop)
+        if spent_s < limit_s:
+            if loop in _known_loops:
+                raise self.endless(thread, "was still running in a loop that cannot end")
             return
 
         what = f"was still running after {limit_s:g} s of real time"
-        if loop is not None:
-            _known_loops.add(loop)
         is_polling = self.waits >= POLLS_MIN and self.now_us - self._resumed_us >= POLLING_US_MIN
         if loop is not None or is_polling:
             raise self.endless(thread, what)
