@@ -1,4 +1,5 @@
 /** What a hunt of either kind tells a CI server: the file of `--junit`, and annotations on GitHub. */
+import { maskKnown } from '../platform/masking.ts';
 import { refuseForeignFile, writeOwnFiles } from '../platform/own-files.ts';
 import { junitKind } from '../report/file-kinds.ts';
 import { annotationLine } from '../report/hunt/annotations.ts';
@@ -55,5 +56,5 @@ export function reportInvalidToCi(files: readonly string[], junitPath: string | 
 }
 
 function writeJunit(path: string | undefined, suites: readonly JunitSuite[]): void {
-  if (path !== undefined) writeOwnFiles({ path, kind: junitKind, content: junitText(suites) });
+  if (path !== undefined) writeOwnFiles({ path, kind: junitKind, content: maskKnown(junitText(suites)) });
 }

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { shellWord } from '../kernel/plain-words.ts';
+import { listSetFlags } from '../platform/masking.ts';
 import { huntFailure, type HuntFailure } from '../report/hunt/latest-failure.ts';
 import { followLink } from '../run/folder/links.ts';
 import { latestPath, runFiles } from '../run/folder/place.ts';
@@ -12,7 +13,7 @@ import type { Terminal } from '../terminal/terminal.ts';
 
 /** The arguments that select a failure. */
 export function failureArguments({ file, seed, set }: HuntFailure): string {
-  return [file, '--seed', String(seed), ...set.flatMap((override) => ['--set', override])].map(shellWord).join(' ');
+  return [file, '--seed', String(seed), ...listSetFlags(set)].map(shellWord).join(' ');
 }
 
 function latestRunFailed(): boolean {
@@ -42,6 +43,7 @@ export async function subjectOf<Flags extends Pick<RunFlags, 'seed' | 'set' | 'q
   if (flags.seed !== undefined || flags.set.length > 0) return [await onlyScenario(verb, terminal), flags];
   const failure = huntFailure();
   if (failure === undefined) return ['latest', flags];
+  (await import('../scenario/programs/learn-secrets.ts')).learnFromOverrides(failure.set);
   const takesRun = verb === 'replay' ? existsSync(followLink(latestPath('.'))) : latestRunFailed();
   const start = takesRun
     ? `Using the latest run. For the failure of the latest hunt: npx orrery ${verb}`

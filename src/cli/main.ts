@@ -9,7 +9,7 @@ import { diskErrorWords } from '../platform/system-words.ts';
 import { CommandRefused } from '../terminal/command-refused.ts';
 import type { Engine } from '../terminal/engine.ts';
 import { exitCodes } from '../terminal/exit-codes.ts';
-import { processTerminal, type Terminal } from '../terminal/terminal.ts';
+import { processTerminal, whileMasking, type Terminal } from '../terminal/terminal.ts';
 import { createProgram } from './program.ts';
 import { endUsage, withoutPasswords } from './usage-end.ts';
 
@@ -19,6 +19,30 @@ export async function main(
   terminal: Terminal = processTerminal(),
   engine: () => Promise<Engine> = loadEngine,
 ): Promise<number> {
+  if (!maskedVerbs.has(argv[0] ?? '')) return runVerb(argv, terminal, engine);
+  return whileMasking(listOverrides(argv), terminal, (masked) => runVerb(argv, masked, engine));
+}
+
+/** The verbs that run scenarios or show their results. Others may print a token on purpose. */
+const maskedVerbs = new Set([
+  'run',
+  'replay',
+  'report',
+  'ui',
+  'hunt',
+  'hunt-worker',
+  'shrink',
+  'why',
+  'study',
+  'check',
+  'soak',
+]);
+
+/** The values of `--set`. They are needed before the command is parsed, since its errors quote them. */
+const listOverrides = (argv: readonly string[]): string[] =>
+  argv.flatMap((word, index) => (argv[index - 1] === '--set' ? word : (/^--set=(.*)/su.exec(word)?.[1] ?? [])));
+
+async function runVerb(argv: readonly string[], terminal: Terminal, engine: () => Promise<Engine>): Promise<number> {
   let exitCode: number = exitCodes.pass;
   const program = createProgram(
     { terminal, engine },

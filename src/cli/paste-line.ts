@@ -1,5 +1,6 @@
 /** The command to paste that repeats a run, quoted for a POSIX shell. */
 import { shellWord } from '../kernel/plain-words.ts';
+import { listSetFlags } from '../platform/masking.ts';
 
 /** The arguments of a run on the command line. */
 export interface PastedRun {
@@ -25,7 +26,7 @@ export interface PastedStudy {
 
 /** `npx orrery run scenarios/a.yaml --seed 7 --set network.loss=1%` */
 export function pasteLine({ verb, scenario, seed, overrides, world, fromJournal, resume, webgpu }: PastedRun): string {
-  const sets = overrides.flatMap((override) => ['--set', override]);
+  const sets = listSetFlags(overrides);
   const worlds = world === 'sim' ? [] : ['--world', world, ...(webgpu === undefined ? [] : ['--webgpu', webgpu])];
   const journal = fromJournal === undefined ? [] : ['--from-journal', fromJournal];
   const earlier = resume === undefined ? [] : ['--resume', resume];
@@ -40,7 +41,7 @@ export function studyPasteLine(files: readonly string[], flags: PastedStudy): st
   const words = [
     ...(grid === 'full' ? [] : ['--grid', grid]),
     ...(seeds === undefined ? [] : ['--seeds', seeds]),
-    ...set.flatMap((override) => ['--set', override]),
+    ...listSetFlags(set),
     ...(gallery === undefined ? [] : ['--gallery', gallery]),
   ];
   return ['npx', 'orrery', 'study', ...files, ...words].map(shellWord).join(' ');

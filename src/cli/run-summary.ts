@@ -9,6 +9,7 @@ import { callMeasures } from '../faults/calls/measures.ts';
 import { accelerationLines } from '../judge/acceleration.ts';
 import { headingOf } from '../judge/verdict.ts';
 import { counted, grouped, printable, shellWord } from '../kernel/plain-words.ts';
+import { listSetFlags } from '../platform/masking.ts';
 import { describeOperations, findUnanswered } from '../run/call-outcomes.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { ExpectationResult, RunResult } from '../run/result.ts';
@@ -51,6 +52,7 @@ export function summaryLines(result: RunResult, file: string, flags: RunFlags): 
     ...[...commands, ...nextCommands(result, file, flags)].map((text): StyledLine =>
       text[0] === ' ' ? { text, style: 'cyan' } : { text },
     ),
+    ...(result.disclosures ?? []).map((text): StyledLine => ({ text, style: 'yellow' })),
     ...(folder === null ? [] : [...notes, `The run is in ${folder}.`].map(plain)),
     ...(page !== undefined && existsSync(page) ? [plain(`Report: ${pathToFileURL(page).href}`)] : []),
   ];
@@ -172,6 +174,6 @@ function nextCommands({ verdict, folder }: RunResult, file: string, { set, resum
   ) {
     return explore;
   }
-  const hunt = [file, ...set.flatMap((override) => ['--set', override])].map(shellWord).join(' ');
+  const hunt = [file, ...listSetFlags(set)].map(shellWord).join(' ');
   return [...explore, 'to search for failures:', `  npx orrery hunt ${hunt} --search guided`];
 }

@@ -10,6 +10,7 @@ import { runFiles } from '../run/folder/place.ts';
 import { FileSource } from '../run/folder/trace-files.ts';
 import { storedCast } from '../run/stored-cast.ts';
 import { loadAgain, type StoredScenario } from '../run/stored-scenario.ts';
+import { listStoredSecrets } from '../scenario/programs/stored-secrets.ts';
 import { ShownRun, type RunCast } from './shown-run.ts';
 
 /** What is needed besides a run's own folder to continue the run. */
@@ -36,9 +37,9 @@ export function openStoredRun(folder: string, dependencies: RunDependencies): Op
     const { path, trace, observations, verdict: standing, scenario: scenarioText } = stored;
     if (trace === null) throw new FolderRefused(`the run in ${folder} has no trace, so it cannot be shown`, folder);
     const events = new EventReader(new FileSource(eventsPath(path)));
-    return new ShownRun({ standing, scenarioText, trace, observations, events }, castIn(path, dependencies), () =>
-      stored.close(),
-    );
+    const listSecrets = (): string[] => listStoredSecrets(path, scenarioText);
+    const contents = { standing, scenarioText, listSecrets, trace, observations, events };
+    return new ShownRun(contents, castIn(path, dependencies), () => stored.close());
   } catch (error) {
     stored.close();
     throw error;

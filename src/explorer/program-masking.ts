@@ -15,13 +15,13 @@ const eventsPerBatch = 5_000;
 const maskers = new WeakMap<ShownRun, Masker | undefined>();
 const traffics = new WeakMap<ShownRun, Promise<Traffic>>();
 
-/** Undefined for a run without programs. */
+/** Undefined for a run with neither programs nor credentials. */
 export function maskerOfRun(run: ShownRun): Masker | undefined {
-  if (!maskers.has(run)) maskers.set(run, maskerOfText(run.scenarioText));
+  if (!maskers.has(run)) maskers.set(run, maskerOfText(run.scenarioText, run.listSecrets()));
   return maskers.get(run);
 }
 
-/** A copy of plain data without credentials, if the run has programs. */
+/** A copy of plain data without credentials. */
 export const maskForRun = <Data>(run: ShownRun, data: Data): Data => maskerOfRun(run)?.maskValue(data) ?? data;
 
 /** Whether the decoded text of a message has all its bytes as they are, so that they reveal nothing more. */

@@ -41,6 +41,8 @@ export interface RunContents {
   readonly standing: RunStatus;
   /** The resolved scenario as YAML text. */
   readonly scenarioText: string;
+  /** Gives the credentials that are not in the scenario. */
+  readonly listSecrets?: () => readonly string[];
   readonly trace: StoredTrace;
   readonly observations: StoredTrace | null;
   readonly events: EventReader;
@@ -63,6 +65,7 @@ export interface RunCast<Scenario extends ScenarioWithRoles> {
 export class ShownRun<Scenario extends ScenarioWithRoles = ScenarioWithRoles> implements RunContents {
   readonly standing: RunStatus;
   readonly scenarioText: string;
+  readonly listSecrets: () => readonly string[];
   readonly trace: StoredTrace;
   readonly observations: StoredTrace | null;
   readonly events: EventReader;
@@ -80,6 +83,7 @@ export class ShownRun<Scenario extends ScenarioWithRoles = ScenarioWithRoles> im
   constructor(contents: RunContents, cast: RunCast<Scenario>, closeFiles: () => void = () => {}) {
     this.standing = contents.standing;
     this.scenarioText = contents.scenarioText;
+    this.listSecrets = contents.listSecrets ?? (() => []);
     this.trace = contents.trace;
     this.observations = contents.observations;
     this.events = contents.events;

@@ -8,6 +8,7 @@ import { grouped, printableLines } from '../kernel/plain-words.ts';
 import { withoutColours } from '../kernel/program-lines.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import { writeWarningsTo } from '../kernel/user-calls.ts';
+import { maskKnown, maskText } from './masking.ts';
 import { readStackSource } from './stack-sources.ts';
 
 const methods = [
@@ -45,7 +46,7 @@ function writeLines(text: string): void {
     const seed = namesSeeds && clock?.seed !== undefined ? [`seed ${clock.seed}`] : [];
     const time = clock === undefined ? [] : [`${toSecondsText(clock.nowUs())} s`];
     const label = [...seed, ...time, ...(node === undefined ? [] : [node])].join(' ');
-    for (const line of printableLines(text).replace(/\n$/u, '').split('\n')) {
+    for (const line of printableLines(maskText(text)).replace(/\n$/u, '').split('\n')) {
       if (linesLeft > 0) output(`[${label}] ${line}\n`);
       if (linesLeft === 0) {
         output(`After ${grouped(workerLinesMax)} log lines a worker shows no more: run one seed to see all.\n`);
@@ -98,7 +99,7 @@ export function labelUserLogs(): void {
     return true;
   };
   readSourcesWith((file) => outsideOfStep(() => readStackSource(file)));
-  writeWarningsTo((line) => outsideOfStep(() => output(`${line}\n`)));
+  writeWarningsTo((line) => outsideOfStep(() => output(`${maskKnown(line)}\n`)));
 }
 
 function labellingConsole(): Console {
@@ -113,7 +114,7 @@ function labellingConsole(): Console {
 
 /** Shows the logs of a child process that has called `logToParent`. */
 export function forwardLogs(child: ChildProcess): void {
-  child.stdout?.setEncoding('utf8').on('data', (text: string) => output(printableLines(text)));
+  child.stdout?.setEncoding('utf8').on('data', (text: string) => output(printableLines(maskKnown(text))));
 }
 
 /** A child process logs to standard output, because its standard error is kept for the report of its death. */

@@ -7,6 +7,7 @@ import { warnOnce } from '../kernel/user-calls.ts';
 import { debuggedBundle } from './bundle/debugging.ts';
 import { findCode, type ProgramCode } from './bundle/find.ts';
 import { storedBytesOf } from './bundle/stored.ts';
+import { withholdUnread, type StorableCode } from './bundle/withhold.ts';
 import type { Program, ProgramOptions } from './program.ts';
 import { programRole } from './role.ts';
 import { refusalOfNode } from './runtime/fit.ts';
@@ -19,6 +20,12 @@ export interface KnownProgram {
   readonly code: ProgramCode;
   /** Names the bundle, the options, and the version of Node, whose library the program runs on. */
   readonly digest: Uint8Array;
+  /** What a run folder may hold of it, after a run with these reads. */
+  readonly storable: (reads: ReadonlySet<string>) => StorableProgram;
+}
+
+/** A program without the ignored files that its run has not read. */
+export interface StorableProgram extends StorableCode {
   /** Its file in a run folder, from where `source` leads to its first file. Undefined if it is too large. */
   readonly storedBytes: (source: string) => Uint8Array | undefined;
 }
@@ -31,7 +38,11 @@ export interface LoadedProgram {
 
 function knownProgram(code: ProgramCode, options: ProgramOptions): KnownProgram {
   const digest = new Uint8Array(hash('sha256', encode([code.digest, options as ValueMap, process.version]), 'buffer'));
-  return { code, digest, storedBytes: (source) => storedBytesOf({ ...code, source }) };
+  const storable = (reads: ReadonlySet<string>): StorableProgram => {
+    const rest = withholdUnread(code, reads);
+    return { ...rest, storedBytes: (source) => storedBytesOf({ ...rest.code, source }) };
+  };
+  return { code, digest, storable };
 }
 
 /** The program in `file`, or what is wrong with it, as the end of a sentence. Its files are added to `inputs`. */
@@ -41,6 +52,7 @@ export async function loadProgram(
   options: ProgramOptions,
   properties: readonly Property[] = [],
   inputs = new Set<string>(),
+  noteRead?: (digest: string, file: string) => void,
 ): Promise<LoadedProgram | string> {
   const refusal = refusalOfNode();
   if (refusal !== undefined) return refusal;
@@ -53,7 +65,8 @@ export async function loadProgram(
   const server = postgres && (await import('./postgres/load.ts')).loadPostgres(postgres.sql);
   if (server?.kind === 'refused') return server.reason;
 
-  const program = { bundle: debuggedBundle(code), options, ...(server && { startServer: server.start }) };
+  const onRead = (read: string): void => noteRead?.(code.digest, read);
+  const program = { bundle: debuggedBundle(code), options, onRead, ...(server && { startServer: server.start }) };
   return {
     program,
     role: programRole(name, program, Object.values(code.texts), properties),

@@ -31,6 +31,15 @@ export interface Bundle {
   readonly files?: Readonly<Record<string, string>>;
   /** Set for a PostgreSQL node, which has no code. */
   readonly postgres?: { readonly sql: string };
+  /** Set in a run folder that lacks the contents of ignored files. */
+  readonly withheld?: {
+    /** Named as for `Program.onRead`. */
+    readonly files: readonly string[];
+    /** The kinds of observations that the scenario names, and that these files may print. */
+    readonly kinds: readonly string[];
+    /** The digest of the bundle with them. */
+    readonly wholeDigest: string;
+  };
 }
 
 /** A server that Orrery supplies. It runs on a machine in the place of a process of Node. */
@@ -85,6 +94,8 @@ export interface Program {
   readonly bundle: Bundle;
   readonly startServer?: (machine: Machine) => StockServer;
   readonly options: ProgramOptions;
+  /** Is told what a process reads of the bundle: a file by its absolute path, a module of a script by its name. */
+  readonly onRead?: (file: string) => void;
 }
 
 /** The folder in which a program finds itself, and its working directory. */

@@ -7,6 +7,7 @@
 import { join } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
 import { alignedLines, type Table } from '../kernel/table.ts';
+import { maskKnown } from '../platform/masking.ts';
 import { writeResults, type OnKept, type OwnFile } from '../platform/own-files.ts';
 import { replaceFile } from '../platform/whole-file.ts';
 import { runFiles } from '../run/folder/place.ts';
@@ -79,13 +80,15 @@ export async function readFinishedRun(
   // descriptions of their observations.
   const registry = createRegistry(await loadSystems(systems));
   const watch = onRead === undefined ? {} : { onRead };
-  return maskMaterial(readRunMaterial(folder, { registry, verifies: true, acceptPartial: wanted === 'any', ...watch }));
+  const material = readRunMaterial(folder, { registry, verifies: true, acceptPartial: wanted === 'any', ...watch });
+  const { listStoredSecrets } = await import('../scenario/programs/stored-secrets.ts');
+  return maskMaterial(material, listStoredSecrets(folder, material.scenarioText));
 }
 
 async function chartFiles(charts: readonly PageChart[], folder: string): Promise<OwnFile[]> {
   const files: OwnFile[] = [];
   for (const { name, specification, tables } of charts) {
-    const content = `${await drawSvg(specification, tables)}\n`;
+    const content = `${maskKnown(await drawSvg(specification, tables))}\n`;
     files.push({ path: join(folder, `${name}.svg`), kind: chartKind, content });
   }
   return files;
@@ -98,7 +101,7 @@ function tableFiles(charts: readonly PageChart[], material: RunMaterial, folder:
   const fileOf = (name: string, table: Table): OwnFile => ({
     path: join(folder, name),
     kind: tableKind(table.columns.slice(0, fixedColumns)),
-    content: csvOf(table),
+    content: maskKnown(csvOf(table)),
   });
   return [
     ...charts.flatMap((chart) => [...tableFileNames(chart)].map(([table, name]) => fileOf(name, chart.tables[table]!))),

@@ -9,6 +9,7 @@ import type { VNode } from 'preact';
 import { TraceRefused } from '../judge/trace-format.ts';
 import { capitalized, counted } from '../kernel/plain-words.ts';
 import { toSecondsText } from '../kernel/time.ts';
+import { addMasker, maskKnown, mayHoldCredentials } from '../platform/masking.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { ArtifactWords } from '../protocols/define.ts';
@@ -36,7 +37,7 @@ export interface RunMaterial {
   readonly verdict: VerdictFile;
   /** The resolved scenario as YAML text. */
   readonly scenarioText: string;
-  /** The same without credentials, if the run has programs. */
+  /** The same without credentials. */
   readonly maskedScenarioText?: string;
   readonly scenario: StoredScenario;
   readonly tables: RunTables;
@@ -86,15 +87,16 @@ export async function chartsOf({ verdict, scenario, tables, statistics }: RunMat
   return { statistics: await statisticsCharts(statistics), ...ofRun };
 }
 
-/** The material without the credentials of programs. Other runs do not load the masker. */
-export async function maskMaterial(material: RunMaterial): Promise<RunMaterial> {
+/** The material without the credentials of its scenario, and `further` ones. Most runs do not load the masker. */
+export async function maskMaterial(material: RunMaterial, further: readonly string[] = []): Promise<RunMaterial> {
   const { verdict, scenarioText, tables } = material;
-  if (verdict.node === undefined) return material;
+  if (further.length === 0 && !mayHoldCredentials(scenarioText)) return material;
 
   const { maskerOfText } = await import('../scenario/programs/program-secrets.ts');
-  const masker = maskerOfText(scenarioText);
+  const masker = maskerOfText(scenarioText, further);
   if (masker === undefined) return material;
 
+  addMasker(masker);
   const { findings, replay } = verdict;
   return {
     ...material,
@@ -108,13 +110,14 @@ export async function maskMaterial(material: RunMaterial): Promise<RunMaterial> 
 export async function runReportOf(material: RunMaterial): Promise<string> {
   const { verdict, scenario } = material;
   const charts = await chartsOf(material);
-  return pageOf({
+  const page = await pageOf({
     title: `${scenario.name}, seed ${verdict.seed}: ${verdict.verdict}`,
     head: headOf(verdict, scenario, material.tables),
     sections: sectionsOf(material, charts).filter(
       ({ body, charts: shown = [] }) => body !== undefined || shown.length > 0,
     ),
   });
+  return maskKnown(page);
 }
 
 function sectionsOf(

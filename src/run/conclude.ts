@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { toHex } from '../kernel/bytes.ts';
 import { abridged, counted, printable, shellWord } from '../kernel/plain-words.ts';
+import { collectCredentials, maskFinding, maskText } from '../platform/masking.ts';
 import { addVersion, addVersionInPieces } from '../platform/model-version.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { answersFolder } from '../platform/subprocesses/kept-answers.ts';
@@ -18,6 +19,7 @@ import { RunFolder } from './folder.ts';
 import { modelsFolder, outputFolder, runFiles, type Settled } from './folder/place.ts';
 import { replaceVerdict } from './folder/replace-verdict.ts';
 import type { FinishedRun } from './judged-run.ts';
+import type { KeptInputs } from './keep-inputs.ts';
 import { withoutFinal, type Outcome } from './outcome.ts';
 import type { RunOptions, RunResult } from './result.ts';
 import { findingOfSecondRun } from './second-run.ts';
@@ -35,18 +37,16 @@ export function takeFolder(
   return new RunFolder({ path, measures: [...registry.measures.values()], ...links });
 }
 
-/**
- * Writes verdict, model and report into the run's folder, and repeats the run if `twice` is set. `notesOnInputs` are
- * those of keep-inputs.ts.
- */
+/** Writes verdict, model and report into the run's folder, and repeats the run if `twice` is set. */
 export async function concludeRun(
   scenario: ResolvedScenario,
   registry: Registry,
-  execution: FinishedRun,
+  finished: FinishedRun,
   options: RunOptions,
   folder: RunFolder | undefined,
-  notesOnInputs: readonly string[],
+  inputs: KeptInputs,
 ): Promise<RunResult> {
+  const execution = maskExecution(finished);
   const naming: Naming = {
     id: runId(scenario, roleFilesOf(scenario, options.scenarioFile), execution.data),
     orrery: version(),
@@ -55,11 +55,12 @@ export async function concludeRun(
   let shown = options.shownFolder ?? options.folder ?? null;
   let notes: readonly string[] = [];
   let verdict = verdictFileOf(scenario, execution, naming);
-  const { modelFile } = execution.outcome;
+  const { modelFile, measures } = execution.outcome;
   const artifact = artifactOf(scenario, execution, verdict.virtualSeconds);
   const { statistics, jobs = [] } = execution.outcome;
   let outputNotes: readonly string[] = [];
   let reportLines: readonly string[] = [];
+  let disclosures: readonly string[] = [];
   if (folder !== undefined) {
     if (modelFile !== null) folder.writeModel(...addVersionInPieces(modelFile));
     if (artifact !== undefined) folder.writeArtifact(artifact.document);
@@ -75,12 +76,13 @@ export async function concludeRun(
         path === folder.path ? options.folder! : join(dirname(options.folder!), basename(path));
       shown = named(settled.path);
       notes = notesOf(settled, named);
+      disclosures = await listDisclosures(shown, inputs);
     }
     if (existsSync(join(settled.path, runFiles.bestModel))) notes = [...notes, bestModelNote];
     if (options.twice && verdict.partial !== true) {
       const finding = await findingOfSecondRun(settled.path, options);
       if (finding !== undefined) {
-        verdict = verdictFileOf(scenario, execution, naming, [finding]);
+        verdict = verdictFileOf(scenario, execution, naming, [maskFinding(finding)]);
         // The first run is complete however the second ended, so its folder is unchanged if nothing was compared.
         if (!isCutShort(finding)) {
           replaceVerdict(settled.path, verdict);
@@ -93,18 +95,37 @@ export async function concludeRun(
     verdict,
     report: reportOf(scenario, execution, verdict, shown),
     folder: shown,
-    notes: [...notesOnInputs, ...(execution.outcome.warnings ?? []), ...outputNotes, ...notes],
+    notes: [...inputs.notes, ...(execution.outcome.warnings ?? []), ...outputNotes, ...notes],
+    disclosures,
     expectations: expectationResults(scenario, registry, execution),
     ...(execution.calls && { calls: execution.calls }),
     stopReason: execution.stopReason,
-    measures:
-      reportLines.length === 0
-        ? execution.outcome.measures
-        : withoutFinal(execution.outcome.measures, registry.measures),
+    measures: reportLines.length === 0 ? measures : withoutFinal(measures, registry.measures),
     ...(reportLines.length > 0 && { reportLines }),
     ...(jobs.length > 0 && { jobLines: jobs.map((job) => describeJob(job, folder !== undefined)) }),
     ...(artifact && { artifactLines: artifact.lines }),
     ...(statistics && { statisticsLines: statistics.lines }),
+  };
+}
+
+/** What a user should know before passing a run folder on. Most runs have nothing to say, and load neither module. */
+async function listDisclosures(folder: string, { ignored }: KeptInputs): Promise<string[]> {
+  const ofIgnored = ignored.length === 0 ? [] : [(await import('./ignored-note.ts')).describeIgnored(ignored)];
+  if (collectCredentials() === undefined) return ofIgnored;
+
+  const { describeCredentialFiles } = await import('../platform/credential-files.ts');
+  return [...ofIgnored, ...(await describeCredentialFiles([folder]))];
+}
+
+/** A run without credentials in the texts that its verdict and its summary quote. */
+function maskExecution(execution: FinishedRun): FinishedRun {
+  const { findings, summary, evidence } = execution;
+  const exits = evidence.exits?.map((exit) => ({ ...exit, lastError: maskText(exit.lastError) }));
+  return {
+    ...execution,
+    findings: findings.map(maskFinding),
+    summary: { ...summary, findings: summary.findings.map(maskFinding) },
+    evidence: { ...evidence, ...(exits && { exits }) },
   };
 }
 

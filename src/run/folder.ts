@@ -13,6 +13,7 @@ import type { TraceHashes, TraceSegment } from '../judge/trace.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { BatchFile } from '../platform/batch-file.ts';
+import { maskFinding } from '../platform/masking.ts';
 import { orRefuse } from '../platform/refused.ts';
 import type { StoredCheckpoint } from '../protocols/checkpoints.ts';
 import type { RunStatistics } from '../protocols/statistics.ts';
@@ -125,7 +126,7 @@ export class RunFolder implements RunRecorder {
       observations: observations.soFar(this.#trace!.unfinished('observations')),
       journal: this.#journal.soFar(),
       measures: this.#measures.soFar(),
-      findings: findings(),
+      findings: findings().map(maskFinding),
     };
     try {
       writeProgress((name) => this.#place.pathOf(name), runFiles.progress, progress);

@@ -5,9 +5,12 @@ import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import { limits } from '../kernel/limits.ts';
 import { programFileName } from '../kernel/programs.ts';
+import { IgnoreRules } from '../platform/ignored-files.ts';
 import { AnswersInFolder, openingKey } from '../platform/subprocesses/kept-answers.ts';
+import { findOrigin } from '../scenario/data/data-files.ts';
 import { dataSourceOf, isModel, isPublishedFile } from '../scenario/data/data-sources.ts';
 import { withRolesSeenFrom } from '../scenario/load.ts';
+import type { ProgramReads } from '../scenario/programs/program-imports.ts';
 import { isProgramPath } from '../scenario/programs/program-roles.ts';
 import { copiesOfPrograms } from '../scenario/programs/stored-programs.ts';
 import type { Registry } from '../scenario/registry.ts';
@@ -30,13 +33,29 @@ function hasModelBeside(
   return models.some((model) => !isAbsolute(model) && existsSync(resolve(dirname(scenarioFile), named, model)));
 }
 
-/** Writes these inputs, and returns notes on what a replay on another machine would lack. */
+/** What the user should know about the inputs in a run folder. */
+export interface KeptInputs {
+  /** What a replay on another machine would lack, a sentence each. */
+  readonly notes: readonly string[];
+  /** The files that the run has read although git ignores them, by absolute path. */
+  readonly ignored: readonly string[];
+}
+
+function listIgnoredData(files: readonly (readonly [name: string, bytes: Uint8Array])[]): string[] {
+  const rules = new IgnoreRules();
+  return files.flatMap(([name, bytes]) => {
+    const path = findOrigin(bytes);
+    return path !== undefined && rules.ignores(path, dataSourceOf(name).kind === 'folder') ? path : [];
+  });
+}
+
+/** Writes these inputs before a run. Call the result after it, to add the programs that have ignored files. */
 export function keepInputs(
   folder: Pick<RunFolder, 'path' | 'writtenPath' | 'writeInput' | 'writeRecording' | 'writeScenario'>,
   scenario: ResolvedScenario,
   registry: Registry,
   { scenarioFile, files }: Pick<RunOptions, 'scenarioFile' | 'files'>,
-): readonly string[] {
+): (reads?: ProgramReads) => KeptInputs {
   const roleFiles = Object.entries(scenario.roles).map(
     ([name, path]) => [name, resolve(dirname(scenarioFile), path)] as const,
   );
@@ -67,18 +86,31 @@ export function keepInputs(
   const seen = withRolesSeenFrom(scenario, scenarioFile, folder.path, files);
   const recording = scenario.recording === undefined ? undefined : files.get(recordingName);
   if (recording !== undefined) folder.writeRecording(recording);
-  folder.writeScenario(
-    toYaml(
-      {
-        ...seen,
-        roles: { ...seen.roles, ...roles.paths, ...programs.paths },
-        ...(recording === undefined ? {} : { recording: `./${runFiles.recording}` }),
-        ...(own.length === 0 || !isSmall || hasModelBeside(scenario, scenarioFile, files)
-          ? {}
-          : { dataFolder: `./${dataFolder}` }),
-      },
-      registry,
-    ),
-  );
-  return [...roles.notes, ...programs.notes, ...(isSmall ? [] : [tooLarge])];
+  const writeScenario = (laterPaths: Readonly<Record<string, string>>): void =>
+    folder.writeScenario(
+      toYaml(
+        {
+          ...seen,
+          roles: { ...seen.roles, ...roles.paths, ...programs.paths, ...laterPaths },
+          ...(recording === undefined ? {} : { recording: `./${runFiles.recording}` }),
+          ...(own.length === 0 || !isSmall || hasModelBeside(scenario, scenarioFile, files)
+            ? {}
+            : { dataFolder: `./${dataFolder}` }),
+        },
+        registry,
+      ),
+    );
+  writeScenario({});
+
+  return (reads) => {
+    const later = copiesOfPrograms(programs.waiting, folder.path, reads);
+    for (const { name, bytes } of later.files) folder.writeInput(name, bytes);
+    if (later.files.length > 0) writeScenario(later.paths);
+
+    const copies = [roles, programs, later];
+    return {
+      notes: [...copies.flatMap(({ notes }) => notes), ...(isSmall ? [] : [tooLarge])],
+      ignored: [...copies.flatMap(({ ignored = [] }) => ignored), ...listIgnoredData(own)],
+    };
+  };
 }

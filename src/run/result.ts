@@ -136,6 +136,8 @@ export interface RunResult {
   readonly statisticsLines?: readonly string[];
   /** The tables of the report that belong into the summary. */
   readonly reportLines?: readonly string[];
+  /** The ignored files and credentials that its folder holds, a sentence each. */
+  readonly disclosures?: readonly string[];
   /** What became of an earlier run in its place, a sentence each. */
   readonly notes?: readonly string[];
 }

@@ -16,6 +16,7 @@ import { sha256Node } from '../platform/sha256.ts';
 import { AnswersInFolder, AnswersInMemory } from '../platform/subprocesses/kept-answers.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
 import { watched } from '../platform/watchdog.ts';
+import { collectProgramReads } from '../scenario/programs/program-imports.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { ownRolesOf } from '../scenario/roles/role-files.ts';
@@ -48,8 +49,9 @@ export async function simulateScenario(
   const keeps = programOf(options.files)?.definition.keeps;
   const answers = folder === undefined ? new AnswersInMemory() : new AnswersInFolder(folder.writtenPath, keeps);
   const program = new ProgramRunner(programOf(options.files), answers);
+  const collector = collectProgramReads();
   try {
-    const notes = folder === undefined ? [] : keepInputs(folder, scenario, registry, options);
+    const finishInputs = folder && keepInputs(folder, scenario, registry, options);
     const execution = await execute(scenario, registry, {
       files: options.files,
       memoryBytes: Math.min(totalmem(), process.constrainedMemory() || Infinity),
@@ -75,13 +77,16 @@ export async function simulateScenario(
       wire: options.wire,
     });
     await program.close();
-    const result = await concludeRun(scenario, registry, execution, options, folder, [...notes, ...program.notes]);
+    const { notes = [], ignored = [] } = finishInputs?.(collector.reads) ?? {};
+    const inputs = { notes: [...notes, ...program.notes], ignored };
+    const result = await concludeRun(scenario, registry, execution, options, folder, inputs);
     return { ...result, ...(execution.abort && { abort: execution.abort }) };
   } catch (error) {
     await program.close();
     folder?.abandon();
     throw error;
   } finally {
+    collector.stop();
     await giveBack();
   }
 }

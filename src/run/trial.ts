@@ -1,10 +1,3 @@
-import { InlineRunner } from '../compute/inline-runner.ts';
-import { ProgramRunner } from '../compute/program-runner.ts';
-import { TaskCache } from '../compute/task-cache.ts';
-import type { IntentWatch } from '../host/intent.ts';
-import type { TaskRunner } from '../host/task-runner.ts';
-import { failureShape, shapeDepth, type FailureShape } from '../judge/failure-shape.ts';
-import { inOrderOfWeight, verdictOf, type Finding, type VerdictClass } from '../judge/verdict.ts';
 /**
  * Executes scenarios in this process, one after another: no folder, no threads, nothing written.
  *
@@ -12,10 +5,18 @@ import { inOrderOfWeight, verdictOf, type Finding, type VerdictClass } from '../
  * Tasks are computed on this thread and their results cached from run to run, since such runs often train from the same
  * initial model.
  */
+import { InlineRunner } from '../compute/inline-runner.ts';
+import { ProgramRunner } from '../compute/program-runner.ts';
+import { TaskCache } from '../compute/task-cache.ts';
+import type { IntentWatch } from '../host/intent.ts';
+import type { TaskRunner } from '../host/task-runner.ts';
+import { failureShape, shapeDepth, type FailureShape } from '../judge/failure-shape.ts';
+import { inOrderOfWeight, verdictOf, type Finding, type VerdictClass } from '../judge/verdict.ts';
 import { RunAborted } from '../kernel/aborts.ts';
 import { blobBytesIn, type BlobStore } from '../kernel/blobs.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
 import { gunzipData } from '../platform/gunzip.ts';
+import { maskFinding } from '../platform/masking.ts';
 import { primitivesNode } from '../platform/primitives.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { AnswersInMemory } from '../platform/subprocesses/kept-answers.ts';
@@ -168,7 +169,7 @@ export function trialEnd({
   summary,
   ancestors,
 }: Pick<Execution, 'findings' | 'summary' | 'ancestors'>): TrialEnd {
-  const all = inOrderOfWeight([...findings, ...summary.findings]);
+  const all = inOrderOfWeight([...findings, ...summary.findings]).map(maskFinding);
   const [first] = all;
   const shape = first === undefined ? null : failureShape(first, ancestors(first.event, shapeDepth));
   return { verdict: verdictOf(all), findings: all, shape };

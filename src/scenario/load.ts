@@ -19,6 +19,7 @@ import { isPublishedFile, isShipped } from './data/data-sources.ts';
 import { nearestWord } from './nearest-word.ts';
 import { isUnloaded, loadStewards, loadSystems, roleNamesIn } from './needed-systems.ts';
 import type { KeyPath, Problem } from './problems.ts';
+import { learnCredentials } from './programs/program-imports.ts';
 import { fileOfRole, pathOfRole, programAt, isProgramPath } from './programs/program-roles.ts';
 import { problemsOfPrograms, replacedPrograms, type ProgramWords } from './programs/program-words.ts';
 import { currentProgram, notesOnStoredPrograms } from './programs/stored-programs.ts';
@@ -109,6 +110,7 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   const completed = await withProjectWords(changed, request);
   const written = withExpectation(completed, request.orExpects);
   if (written.kind === 'refused') return written;
+  await learnCredentials(plainValue(written.root));
   const own = await loadRoles(written.root, request, given);
   if (own.kind === 'refused') return own;
   const versions = await loadVersions(written.root, request);

@@ -1,6 +1,7 @@
 /** The outputs of the command line: results on standard output, everything else on standard error. */
 import { EOL } from 'node:os';
 import { printableLines } from '../kernel/plain-words.ts';
+import { maskKnown, mayHoldCredentials, startMasking } from '../platform/masking.ts';
 import { diskErrorWords } from '../platform/system-words.ts';
 import { exitCodes } from './exit-codes.ts';
 
@@ -55,6 +56,29 @@ export function processTerminal(): Terminal {
     environment: process.env,
     interrupted: interruption.signal,
   };
+}
+
+/** Runs a verb with a terminal that masks the credentials of its `--set` flags, and of the scenarios that it loads. */
+export async function whileMasking(
+  overrides: readonly string[],
+  terminal: Terminal,
+  run: (masked: Terminal) => Promise<number>,
+): Promise<number> {
+  const { screen } = terminal;
+  const stopMasking = startMasking();
+  try {
+    if (overrides.some(mayHoldCredentials)) {
+      (await import('../scenario/programs/learn-secrets.ts')).learnFromOverrides(overrides);
+    }
+    return await run({
+      ...terminal,
+      result: (line) => terminal.result(maskKnown(line)),
+      words: (line) => terminal.words(maskKnown(line)),
+      ...(screen && { screen: { ...screen, write: (text) => screen.write(maskKnown(text)) } }),
+    });
+  } finally {
+    stopMasking();
+  }
 }
 
 /**

@@ -6,6 +6,8 @@ import { expect, it } from 'vitest';
 async function importedAtStart(file: string): Promise<string[]> {
   const { outputs } = await build({
     entryPoints: [file],
+    // The default is the working folder at esbuild's first import, which another test may have removed.
+    absWorkingDir: process.cwd(),
     bundle: true,
     splitting: true,
     format: 'esm',

@@ -11,6 +11,7 @@ import { changesBetween, describeState, pathText, type Change } from '../../chec
 import { hasOpportunities } from '../../checker/walks/opportunities.ts';
 import { pathOfTrail, trailOfPath } from '../../checker/walks/trail.ts';
 import { shellWord } from '../../kernel/plain-words.ts';
+import { listSetFlags } from '../../platform/masking.ts';
 import { messageOf, type CheckRequest, type DoneCheck } from './conduct.ts';
 import type { LoadedModel } from './load-model.ts';
 
@@ -204,6 +205,6 @@ export function tellPath(model: Model<unknown, unknown>, path: ModelPath<unknown
 
 /** `npx orrery run examples/a.ts --set managers=5 --path 0/3/1` */
 export function runLine({ file, sets, budgets = [] }: CheckedFile, flags: readonly string[]): string {
-  const changes = [...sets.flatMap((set) => ['--set', set]), ...budgets.flatMap((budget) => ['--budget', budget])];
+  const changes = [...listSetFlags(sets), ...budgets.flatMap((budget) => ['--budget', budget])];
   return ['npx', 'orrery', 'run', file, ...changes, ...flags].map(shellWord).join(' ');
 }

@@ -1,18 +1,20 @@
-import { findAbort } from '../../kernel/aborts.ts';
-import { installNodeTripwires } from '../../platform/tripwires.ts';
-import { logToParent } from '../../platform/user-logs.ts';
 /**
  * The child's side of a worker process: it answers each message of its parent, until the parent disconnects.
  *
  * A terminal sends SIGINT and SIGHUP to the whole process group, and `timeout` does the same with SIGTERM. This process
  * ignores them: the parent decides how to react, and would count a worker that exits by itself as a lost run.
  */
+import { findAbort } from '../../kernel/aborts.ts';
+import { startMasking } from '../../platform/masking.ts';
+import { installNodeTripwires } from '../../platform/tripwires.ts';
+import { logToParent } from '../../platform/user-logs.ts';
 import type { AbortedAnswer } from './worker-process.ts';
 
 /** Prepares this process for users' code. `answer` gives undefined for a message that needs none. */
 export function answerParent<Question>(answer: (message: Question) => Promise<object | undefined>): void {
   installNodeTripwires();
   logToParent('pool');
+  startMasking();
 
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
   process.on('disconnect', () => process.exit(0));

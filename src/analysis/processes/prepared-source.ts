@@ -14,6 +14,7 @@ import { runIdOf } from '../../scenario/identity.ts';
 import { loadStewards, loadSystems, roleNamesIn } from '../../scenario/needed-systems.ts';
 import { digestOfFile } from '../../scenario/prepare.ts';
 import { problemText } from '../../scenario/problems.ts';
+import { learnCredentials } from '../../scenario/programs/program-imports.ts';
 import { isProgramPath, programAt } from '../../scenario/programs/program-roles.ts';
 import { loadPropertyFiles, withImportedProperties } from '../../scenario/properties/property-files.ts';
 import { createRegistry, withRoles, type Registry } from '../../scenario/registry.ts';
@@ -63,6 +64,7 @@ export class PreparedSource {
   /** Imports the roles and parses the text. */
   static async load(source: ScenarioSource, dataFolder: string | undefined): Promise<PreparedSource> {
     const root = rootOf(source);
+    if (root !== null) await learnCredentials(plainValue(root));
     const names = (source.roleNames ?? namesOfRoles(root)).filter(namesRole);
     const filesOf = (keys: readonly string[]) => keys.map((name, index) => ({ name, path: source.roleFiles[index]! }));
     const properties = propertyModulesOf(source, root);
@@ -97,6 +99,7 @@ export class PreparedSource {
 
   /** Imports the modules that a scenario names. They may differ between the cells of a study. */
   async importModules(scenario: ResolvedScenario): Promise<void> {
+    if (this.#root === null) await learnCredentials(scenario);
     const files = ownRolesOf(scenario, this.#file).filter(({ name }) => !this.#digests.has(name));
     await importKnownFiles(files, this.registry.modules);
     if (scenario.invite !== undefined && this.#root === null) {

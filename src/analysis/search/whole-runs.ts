@@ -6,6 +6,7 @@ import { present } from '../../kernel/assert.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { PropertyKind } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { maskFinding } from '../../platform/masking.ts';
 import type { Execution } from '../../run/execute.ts';
 import { trialEnd, type TrialOptions, type TrialRunner } from '../../run/trial.ts';
 import { evaluationOptions } from '../../scenario/properties/evaluation-options.ts';
@@ -37,7 +38,7 @@ export interface Strictness {
 
 /** Equal for failures of one property, and for crashes with one message. */
 export function causeOf(finding: Finding): string {
-  return `${finding.class} ${finding.property} ${failureShape(finding, []).words}`;
+  return `${finding.class} ${finding.property} ${failureShape(maskFinding(finding), []).words}`;
 }
 
 export class WholeRuns {

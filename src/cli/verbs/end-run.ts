@@ -22,9 +22,9 @@ export interface RunRequest {
 
 /** Prints the results of a run. */
 export function endRun({ file, flags, terminal }: RunRequest, result: RunResult): number {
-  const { verdict, report } = result;
+  const { verdict, report, disclosures = [] } = result;
   if (flags.quiet !== true) writeStyled(terminal, summaryLines(result, file, flags));
-  else if (report !== null) terminal.words(report);
+  else for (const text of [report ?? [], disclosures].flat()) terminal.words(text);
   printVerdict(verdict, flags.json ?? false, terminal);
   return exitCodes[verdict.verdict];
 }

@@ -8,6 +8,7 @@
  */
 import { availableParallelism } from 'node:os';
 import { planHunt } from '../../analysis/hunt/plan.ts';
+import { describeCredentialFiles } from '../../platform/credential-files.ts';
 import { inertJson, inertLine } from '../../report/hunt/digest-text.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
@@ -41,6 +42,8 @@ export async function hunt(files: readonly string[], flags: HuntFlags, surroundi
       return exitCodes.invalid;
     }
 
+    const places = ['hunts', flags.out ?? [], flags.ledger].flat();
+    for (const note of await describeCredentialFiles(places)) terminal.words(inertLine(note));
     reportToCi(report.digests, flags.junit, terminal);
     for (const line of flags.json === true ? [inertJson(report.json())] : report.lines()) terminal.result(line);
     return exitCodeOf[report.result];

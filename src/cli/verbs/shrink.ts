@@ -18,6 +18,8 @@ import { shapeText } from '../../judge/failure-shape.ts';
 import { timelineLines } from '../../kernel/call-timeline.ts';
 import { printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
+import { describeCredentialFiles } from '../../platform/credential-files.ts';
+import { maskFinding } from '../../platform/masking.ts';
 import { refuseFolder } from '../../platform/own-files.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
@@ -108,7 +110,7 @@ async function shrinkOpened(run: OpenedRun, origin: Origin, asked: ShrinkRequest
   const progress = new ShrinkProgressWriter(terminal, flags.quiet ?? false);
   const result = await shrinkScenario({
     ...run,
-    recorded: run.recorded?.findings[0] ?? null,
+    recorded: run.recorded?.findings.map(maskFinding)[0] ?? null,
     interrupted: terminal.interrupted,
     timeOver: AbortSignal.timeout(Math.ceil(flags.minutes * 60_000)),
     onProgress: progress.show,
@@ -130,6 +132,7 @@ async function shrinkOpened(run: OpenedRun, origin: Origin, asked: ShrinkRequest
     systems: engine.systems,
     onKept: asked.terminal.words,
   });
+  for (const note of await describeCredentialFiles([file])) terminal.words(note);
   return endShrunk(result, file, asked);
 }
 

@@ -11,6 +11,7 @@ import { Ledger } from '../../analysis/results/ledger.ts';
 import { studyMeasures } from '../../analysis/study/measures/registry.ts';
 import type { StudyPlan } from '../../analysis/study/plan.ts';
 import type { StudySummary } from '../../analysis/study/summary.ts';
+import { describeCredentialFiles } from '../../platform/credential-files.ts';
 import { refuseForeignFolder, studyResults, writeFolder } from '../../report/study/files.ts';
 import { writeGalleryIndex } from '../../report/study/gallery.ts';
 import { galleryFiles, studyFiles } from '../../report/study/results.ts';
@@ -82,6 +83,7 @@ async function makeEach(
         terminal.words,
       );
       if (flags.quiet !== true) terminal.words(`The results are in ${folder}.`);
+      for (const note of await describeCredentialFiles([folder, flags.ledger])) terminal.words(note);
     }
     codes.push(endStudy(ended, terminal));
     if (terminal.interrupted.aborted) break;

@@ -19,6 +19,7 @@ import { shownMoments, whyLines } from '../../analysis/explain/words.ts';
 import { startBackends } from '../../compute/backends.ts';
 import { counted, printableJson } from '../../kernel/plain-words.ts';
 import { withTimerNames } from '../../kernel/timer-names.ts';
+import { maskKnown } from '../../platform/masking.ts';
 import { writeResults, type OnKept, type OwnFile } from '../../platform/own-files.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { SectionRefused } from '../../protocols/define.ts';
@@ -254,7 +255,11 @@ export async function writePictures(
 ): Promise<string[]> {
   if (svg === undefined && out === undefined) return [];
   const { drawInevitable, drawWhy } = await import('../../report/why-charts.ts');
-  const chartFile = (path: string, text: string): OwnFile => ({ path, kind: chartKind, content: `${text}\n` });
+  const chartFile = (path: string, text: string): OwnFile => ({
+    path,
+    kind: chartKind,
+    content: `${maskKnown(text)}\n`,
+  });
   const picture = await drawWhy(explanation.cut, scenario.faults);
   const files = svg === undefined ? [] : [chartFile(svg, picture)];
   if (out === undefined) return writeResults(files, onKept);
@@ -262,7 +267,7 @@ export async function writePictures(
   files.push(chartFile(join(out, 'why.svg'), picture), {
     path: join(out, 'why.json'),
     kind: jsonKind('explanation', 'scenario', 'verdict', 'ancestors'),
-    content: `${JSON.stringify(graph, undefined, 2)}\n`,
+    content: `${maskKnown(JSON.stringify(graph, undefined, 2))}\n`,
   });
   if (certainty !== undefined) files.push(chartFile(join(out, 'inevitable.svg'), await drawInevitable(certainty)));
   return writeResults(files, onKept);

@@ -2,7 +2,7 @@
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { reportProgramInputs } from '../../scenario/programs/program-imports.ts';
 import type { RunFlags, RunObserver } from '../../terminal/surroundings.ts';
-import { processTerminal, type Terminal } from '../../terminal/terminal.ts';
+import { processTerminal, whileMasking, type Terminal } from '../../terminal/terminal.ts';
 import { engine } from '../built-in-engine.ts';
 import { exitCodeOf } from '../main.ts';
 import { startRun } from '../verbs/start-run.ts';
@@ -50,6 +50,8 @@ const terminal: Terminal = {
 sendInputs(await namedModules(file, flags.set));
 followImports(sendInputs);
 reportProgramInputs(sendInputs);
-process.exitCode = await startRun(file, flags, { terminal, engine: async () => engine, observer }).catch(
-  (error: unknown) => exitCodeOf(error, ['run', file, ...(flags.json === true ? ['--json'] : [])], terminal),
+process.exitCode = await whileMasking(flags.set, terminal, (masked) =>
+  startRun(file, flags, { terminal: masked, engine: async () => engine, observer }).catch((error: unknown) =>
+    exitCodeOf(error, ['run', file, ...(flags.json === true ? ['--json'] : [])], masked),
+  ),
 );

@@ -16,6 +16,8 @@ import {
   type ProgramAnswer,
   type ProgramReply,
 } from '../../kernel/programs.ts';
+import { maskText } from '../masking.ts';
+import { readHead } from '../own-files.ts';
 import { FolderRefused, orRefuse } from '../refused.ts';
 import { crc32 } from './crc32.ts';
 
@@ -24,6 +26,7 @@ export const openingKey = 'opening';
 const answersFormat = 1;
 const fileBytesMax = 2_147_483_647;
 const outputBytesMax = 16 * 1024 * 1024;
+const openingHeadBytesMax = 1024 * 1024;
 const memoryBytesMax = limits.blobBytesMax;
 
 export interface Answers {
@@ -109,11 +112,18 @@ export class AnswersInFolder implements Answers {
     this.#logged += text.length;
     const cut = this.#logged > outputBytesMax ? '\n[further output is left out]\n' : '';
     try {
-      appendFileSync(join(this.#path, 'output.log'), text + cut, { mode: 0o600 });
+      appendFileSync(join(this.#path, 'output.log'), maskText(text) + cut, { mode: 0o600 });
     } catch {
       // The run does not need this file, and must not end because of it.
     }
   }
+}
+
+/** The head of a run's first reply, without reading its body; undefined if there is none. */
+export function readOpeningHead(runFolder: string): object | undefined {
+  const path = join(runFolder, answersFolder, openingKey);
+  const isFile = statSync(path, { throwIfNoEntry: false })?.isFile() === true;
+  return isFile ? parseReply(readHead(path, openingHeadBytesMax))?.head : undefined;
 }
 
 const sizeOf = (answer: ProgramAnswer): number => 512 + ('body' in answer ? answer.body.length : 0);

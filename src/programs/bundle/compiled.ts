@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 import vm from 'node:vm';
 import { isImage, programFolder, type Bundle } from '../program.ts';
 import { withoutOutside } from './project.ts';
+import { addWatcherCalls } from './script-modules.ts';
 
 /** Lines and columns count from 1. */
 export interface Place {
@@ -65,6 +66,8 @@ const scripts = new WeakMap<Bundle, vm.Script>();
 
 /** Compiles a script once, for all processes. */
 export function compileScript(script: Bundle): vm.Script {
-  if (!scripts.has(script)) scripts.set(script, new vm.Script(script.code, { filename: filenameOf(script) }));
+  if (!scripts.has(script)) {
+    scripts.set(script, new vm.Script(addWatcherCalls(script.code), { filename: filenameOf(script) }));
+  }
   return scripts.get(script)!;
 }

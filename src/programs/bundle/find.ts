@@ -48,5 +48,7 @@ export async function findCode(
   if (typeof stored === 'string') return stored;
   const source = resolve(dirname(file), stored.source);
   const current = isStartable(source) ? await wholeBundleOf(source, dataFiles, new Set()) : 'gone';
-  return { ...stored, source, isCurrent: typeof current !== 'string' && current.digest === stored.digest };
+  const isCurrent = typeof current !== 'string' && current.digest === stored.digest;
+  // Only the project has the ignored files that a variant of the run may read.
+  return { ...(isCurrent ? current : stored), source, isCurrent };
 }

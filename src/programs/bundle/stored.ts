@@ -22,7 +22,18 @@ const Head = Schema.Struct({
 });
 
 const Body = Schema.Struct({
-  bundle: Schema.Struct({ main: Schema.String, code: Schema.String, map: Schema.String }),
+  bundle: Schema.Struct({
+    main: Schema.String,
+    code: Schema.String,
+    map: Schema.String,
+    withheld: Schema.optionalKey(
+      Schema.Struct({
+        files: Schema.Array(Schema.String),
+        kinds: Schema.Array(Schema.String),
+        wholeDigest: Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u)),
+      }),
+    ),
+  }),
   texts: Schema.Record(Schema.String, Schema.String),
 });
 
@@ -66,5 +77,6 @@ export function readStoredBundle(path: string): StoredBundle | string {
   const isWhole = rest.length === 0 && hash('sha256', second.trim(), 'hex') === head.sha256;
   const body = isWhole ? parsed(second) : undefined;
   if (!Schema.is(Body)(body)) return `is damaged or was edited: ${advice}`;
-  return { bundle: body.bundle, texts: body.texts, digest: digestOfBundle(body.bundle), source: head.source };
+  const digest = body.bundle.withheld?.wholeDigest ?? digestOfBundle(body.bundle);
+  return { bundle: body.bundle, texts: body.texts, digest, source: head.source };
 }

@@ -3,6 +3,7 @@ import { constants } from 'node:os';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { compileScript } from '../bundle/compiled.ts';
+import { makeModuleWatcher, type ModuleWatcher } from '../bundle/script-modules.ts';
 import { programLimits } from '../limits.ts';
 import type { Machine } from '../machine/machine.ts';
 import { isImage, type Image, type Program } from '../program.ts';
@@ -23,7 +24,7 @@ import { imported, required } from './required.ts';
 import type { Runtime } from './runtime.ts';
 import { callerIn, findCaller, mapStacks, wordsOfUncaught } from './stacks.ts';
 
-type Main = (require: (name: string) => unknown) => Promise<void>;
+type Main = (require: (name: string) => unknown, watcher: ModuleWatcher) => Promise<void>;
 type Timers = {
   getTimerCallbacks(runNextTicks: () => void): Pick<LoopCallbacks, 'processTimers' | 'processImmediate'>;
 };
@@ -79,7 +80,20 @@ export class NodeProcess implements Runtime {
     hideAmbient(this);
     this.library = new Library(this);
     machine.findCaller = () => findCaller(this);
+    machine.drive.onBundleRead = (path) => this.#noteRead(path);
   }
+
+  #noteRead(file: string): void {
+    const { bundle, onRead } = this.program;
+    if (this.hasEnded) return;
+    if (bundle.withheld?.files.includes(file) !== true) return onRead?.(file);
+
+    const reason = 'git ignores it, and the stored run did not read it';
+    const error = `the run folder lacks ${file}, because ${reason}: run the project's own scenario`;
+    this.#end({ error, code: 1, isRefusal: true });
+  }
+
+  readonly #moduleWatcher = makeModuleWatcher((name) => this.#noteRead(name));
 
   /** Runs what is due, and says when the next step is needed. A crash is thrown. */
   run(): Micros {
@@ -183,10 +197,10 @@ export class NodeProcess implements Runtime {
     const load = realm.own((name: string) => required(this, name));
     if (this.program.bundle.isCommonJs === true) {
       loaded();
-      return loop.run(() => void main(load));
+      return loop.run(() => void main(load, this.#moduleWatcher));
     }
     // An ES module runs as a microtask, so its promises settle before its ticks run.
-    const begin = realm.own(() => void main(load).then(loaded, failed));
+    const begin = realm.own(() => void main(load, this.#moduleWatcher).then(loaded, failed));
     loop.run(() => void realm.global.Promise.resolve().then(begin));
   }
 

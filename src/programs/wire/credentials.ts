@@ -20,10 +20,22 @@ export function isSecretName(name: string): boolean {
   return secretEnding.test(letters) || shortSecretEnding.test(name.replaceAll(/(?<=[a-z])(?=[A-Z])/gu, '_'));
 }
 
-/** Whether a value under a secret name reveals nothing: a flag, a placeholder of SQL, or a count, as a lock's token is. */
+/** Values that reveal nothing under any name. */
+const harmlessValues = [
+  /^(?:true|false|null|undefined|none|on|off|yes|no|string|\*\*\*|)$/iu,
+  // Placeholders of SQL, of a shell and of calls.
+  /^(?:\$\d{1,3}|\?|\$[A-Z_]+|(?:Bearer )?\$?\{[\w.]+\})$/u,
+  // A duration, and a relative path.
+  /^(?:\d{1,5}(?:us|ms|s|m|h)|\.\.?\/[\w./-]+)$/u,
+];
+/** The special tokens of a language model. */
+const vocabularyName = /(?:^|[_-])(?:bos|eos|pad|unk|sep|cls|mask|stop|special)[_-]?tokens?$/iu;
+
+/** Whether a value under a secret name reveals nothing: a flag, a placeholder, or a count, as a lock's token is. */
 export function isHarmless(name: string, value: string): boolean {
-  if (/^(?:true|false|null|undefined|\$\d{1,3}|\?|\*\*\*|)$/u.test(value)) return true;
-  return /(?:tokens?|auth)$/iu.test(name) && /^\d{1,5}$/u.test(value);
+  if (harmlessValues.some((pattern) => pattern.test(value)) || vocabularyName.test(name)) return true;
+  if (/tokens$/iu.test(name)) return /^-?[\d.,_]{1,20}(?![\w-])/u.test(value);
+  return /(?:token|auth)$/iu.test(name) && /^(?:\d{1,5}|None|True|False)[,;.)]*$/u.test(value);
 }
 
 /** The first group of each is a credential. */
@@ -34,6 +46,8 @@ const forms = [
   /\b(?:Bearer|Basic) ((?![a-z]{1,14}\b(?![-.=]))[\w.~+/=-]{6,})/dgu,
   // A JSON Web Token.
   /(?<![\w-])(eyJ[\w-]{8,}\.[\w.-]*)/dgu,
+  // The keys of well-known services.
+  /(?<![\w-])((?:hf|gh[opsu])_[A-Za-z\d]{30,}|(?:sk-|[sr]k_live_|xox[abp]-|glpat-)(?=[\w-]{0,40}[A-Z])[\w-]{20,})/dgu,
   // A short `key` or `code` in a query is usually the key of an item.
   /[?&](?:key|code|signature)=([^\s&#"`]{20,})/dgiu,
   /\bpassword\s{1,8}E?'((?:[^']|''){1,1024})/dgiu,
@@ -44,6 +58,8 @@ const forms = [
 
 /** `name=`, `name: `, `"name":` and `user[name]=`, also within a JSON string. `//auth:80` is a host. */
 const fieldStart = /(?<![\w@-]|\/\/)([\w-]{2,80})(?:\\{0,3}["']|\]|%5D|%22)?[ \t]{0,8}(?:=>|[:=]|%3[AD])[ \t]{0,64}/giu;
+/** `--name value` in a command. */
+const flagValue = /(?<![\w-])--([\w-]{2,80}) +["']?((?<=")[^"\n]+|(?<=')[^'\n]+|[^\s"'-][^\s"']*)/dgu;
 const multipartField = /\bname="([^"\r\n]{1,80})"(?:[^\r]{0,256}\r\n){1,4}?\r\n([^]*?)(?=\r\n--|$)/dgu;
 const xmlElement = /<([\w:-]{2,80})(?: [^<>]{0,256})?>([^<]+)(?=<\/|$)/dgu;
 /** The first group of each is a value without its quotes. A colour code may precede it, and a cut text may end in it. */
@@ -93,13 +109,16 @@ function findSecretFields(text: string): Range[] {
 
     const range = findValue(text, match);
     const value = text.slice(...range);
-    // sql.ts masks the parameters and literals of such an expression.
-    const isSql = text.startsWith(' = ', range[0] - 3) && /^(?:[:@][a-z]|[a-z_]+\()/iu.test(value);
-    if (!isSql && !isHarmless(name, value)) found.push(range);
+    // sql.ts masks the parameters and literals of such an expression. A traceback quotes code.
+    const isCode = text.startsWith(' = ', range[0] - 3) && /^(?:[:@][a-z]|[a-z_.]+[([])/iu.test(value);
+    if (!isCode && !isHarmless(name, value)) found.push(range);
   }
 
   for (const match of [...text.matchAll(multipartField), ...text.matchAll(xmlElement)]) {
     if (isSecretName(match[1]!)) found.push(match.indices![2]!);
+  }
+  for (const { 1: name = '', 2: value = '', indices } of text.matchAll(flagValue)) {
+    if (isSecretName(name) && !isHarmless(name, value)) found.push(indices![2]!);
   }
   return found;
 }

@@ -1,4 +1,4 @@
-/** Replaces credentials in what is shown of programs. Traces keep them, because a replay needs every byte. */
+/** Replaces credentials in what is shown of a run. Traces keep them, because a replay needs every byte. */
 import { counted } from '../../kernel/plain-words.ts';
 import { findCredentials, isHarmless, isSecretName, type Range } from './credentials.ts';
 import { bytesOfLatin1, latin1Of } from './reading.ts';
@@ -10,18 +10,23 @@ export const mask = '***';
 const secretLengthMin = 4;
 /** A shorter secret is masked only where it is a whole word. */
 const distinctLengthMin = 8;
+/** So long a beginning of a secret is masked even without an ellipsis. */
+const cutLengthMin = 16;
 /** The name of a field is sought so far before a range of bytes. */
 const contextBytes = 16_384;
 
-/** A secret as it is written plainly, in a URL, in JSON, and in UTF-8 that is read byte by byte. */
+/** A secret as it is written plainly, in a URL, in JSON, HTML and quotes, and in UTF-8 that is read byte by byte. */
 const listSpellings = (secret: string): string[] => [
   secret,
   encodeURIComponent(secret.toWellFormed()),
   JSON.stringify(secret).slice(1, -1),
+  secret.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('"', '&quot;'),
+  secret.replaceAll("'", "''"),
+  secret.replaceAll("'", String.raw`'\''`),
   latin1Of(new TextEncoder().encode(secret)),
 ];
 
-/** Where a text has a secret, or its beginning before an ellipsis. */
+/** Where a text has a secret, or what a cut has left of it. */
 function findSecret(text: string, secret: string): Range[] {
   const found: Range[] = [];
   const beginning = secret.slice(0, secretLengthMin);
@@ -29,34 +34,70 @@ function findSecret(text: string, secret: string): Range[] {
     let end = start;
     while (end < text.length && text[end] === secret[end - start]) end += 1;
 
-    const isComplete = end - start === secret.length || text[end] === '…';
+    const isComplete = end - start >= Math.min(secret.length, cutLengthMin) || text[end] === '…';
     const isWord = !/[a-z\d]/iu.test(`${text[start - 1] ?? ''}${text[end] ?? ''}`);
     if (isComplete && (isWord || secret.length >= distinctLengthMin)) found.push([start, end]);
   }
   return found;
 }
 
+/** Whether a secret can be replaced in any output, without harm to a word or a number that only equals it. */
+export function isDistinct(secret: string): boolean {
+  if (/^[\d.]{0,17}$/u.test(secret)) return false;
+  return secret.length >= distinctLengthMin || /^(?=.*\d).{6}/u.test(secret);
+}
+
+function replaceRanges(text: string, ranges: readonly Range[], [from, to]: Range): string {
+  const inside = ranges.filter(([start, end]) => start < to && end > from).sort(([a], [b]) => a - b);
+  let shown = '';
+  let position = from;
+  for (const [start, end] of inside) {
+    if (start > position || shown === '') shown += text.slice(position, start) + mask;
+    position = Math.max(position, end);
+  }
+  return shown + text.slice(position, to);
+}
+
 /** Masks what looks like a credential, and the given secrets wherever they stand. */
 export class Masker {
-  readonly #secrets: readonly string[];
+  /** The secrets as they were given. */
+  readonly secrets: readonly string[];
+  readonly #spellings: readonly string[];
+  readonly #distinctSpellings: readonly string[];
 
   constructor(secrets: readonly string[] = []) {
-    this.#secrets = [...new Set(secrets.filter(({ length }) => length >= secretLengthMin).flatMap(listSpellings))];
+    this.secrets = [...new Set(secrets.filter(({ length }) => length >= secretLengthMin))];
+    this.#spellings = [...new Set(this.secrets.flatMap(listSpellings))];
+    this.#distinctSpellings = [...new Set(this.secrets.filter(isDistinct).flatMap(listSpellings))];
+  }
+
+  /** A masker that knows further secrets. */
+  with(secrets: readonly string[]): Masker {
+    return new Masker([...this.secrets, ...secrets]);
+  }
+
+  /** The spellings of the given secrets. The distinct ones do not occur in a text by chance. */
+  listSpellings(which: 'all' | 'distinct'): readonly string[] {
+    return which === 'all' ? this.#spellings : this.#distinctSpellings;
+  }
+
+  /** The credentials that a text shows by its names and forms. */
+  listCredentialsIn(text: string): string[] {
+    return findCredentials(text)
+      .map((range) => text.slice(...range))
+      .filter(isDistinct);
   }
 
   /** A text, or a range of it. A credential that lies only partly in the range is masked too. */
-  maskText(text: string, [from, to]: Range = [0, text.length]): string {
-    const ranges = [...findCredentials(text), ...this.#secrets.flatMap((secret) => findSecret(text, secret))]
-      .filter(([start, end]) => start < to && end > from)
-      .sort(([a], [b]) => a - b);
+  maskText(text: string, range: Range = [0, text.length]): string {
+    const known = this.#spellings.flatMap((secret) => findSecret(text, secret));
+    return replaceRanges(text, [...findCredentials(text), ...known], range);
+  }
 
-    let shown = '';
-    let position = from;
-    for (const [start, end] of ranges) {
-      if (start > position || shown === '') shown += text.slice(position, start) + mask;
-      position = Math.max(position, end);
-    }
-    return shown + text.slice(position, to);
+  /** Masks only the distinct ones of the given secrets, so JSON, HTML and commands keep their syntax. */
+  maskKnown(text: string): string {
+    const known = this.#distinctSpellings.flatMap((secret) => findSecret(text, secret));
+    return replaceRanges(text, known, [0, text.length]);
   }
 
   /** A range of a stream. */
@@ -76,7 +117,7 @@ export class Masker {
     const fields = Object.entries(value as object).map(([name, part]: [string, unknown]) => {
       const isNested = typeof part === 'object' && part !== null;
       const isSecret = isSecretName(name) && (isNested || !isHarmless(name, String(part)));
-      const isNameSecret = name.length >= distinctLengthMin && this.#secrets.includes(name);
+      const isNameSecret = name.length >= distinctLengthMin && this.#spellings.includes(name);
       return [isNameSecret ? mask : name, isSecret ? mask : this.maskValue(part)];
     });
     return Object.fromEntries(fields) as Data;

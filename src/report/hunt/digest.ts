@@ -2,6 +2,7 @@
 import type { SearchTally } from '../../analysis/search/types.ts';
 import { builtInInvariants } from '../../judge/built-in-invariants.ts';
 import { grouped, shellWord } from '../../kernel/plain-words.ts';
+import { listSetFlags } from '../../platform/masking.ts';
 import type { SourceNode } from '../../scenario/text/source.ts';
 
 export interface ScenarioDigest {
@@ -76,7 +77,7 @@ export function amount(count: number, noun: string): string {
 
 /** A command to paste into a POSIX shell. */
 export function commandLine(words: readonly string[], overrides: readonly string[] = []): string {
-  return ['npx', 'orrery', ...words, ...overrides.flatMap((override) => ['--set', override])].map(shellWord).join(' ');
+  return ['npx', 'orrery', ...words, ...listSetFlags(overrides)].map(shellWord).join(' ');
 }
 
 /** The built-in invariants check the simulator, so it is no gap of a protocol's test if they never applied. */

@@ -8,6 +8,7 @@ import {
   type SpentTime,
 } from '../../analysis/hunt/guided/outcome.ts';
 import { shellWord } from '../../kernel/plain-words.ts';
+import { maskKnown } from '../../platform/masking.ts';
 import { jsonKind } from '../file-kinds.ts';
 
 export const guidedJsonKind = jsonKind('summary of a guided hunt', 'hunt', 'search');
@@ -97,7 +98,7 @@ function scenarioJson(outcome: SearchOutcome): Record<string, unknown> {
   return {
     name,
     file,
-    set: overrides,
+    set: overrides.map(maskKnown),
     folder,
     lanes,
     ended,

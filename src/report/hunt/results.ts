@@ -8,6 +8,7 @@ import type { HuntTally, RunVerdict } from '../../analysis/hunt/tally.ts';
 import type { HuntPlan, HuntScenario } from '../../analysis/hunt/work.ts';
 import type { RoleTally } from '../../host/intent.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
+import { maskKnown } from '../../platform/masking.ts';
 import { coverageJson } from './coverage.ts';
 import { amount, type DigestAbort } from './digest.ts';
 
@@ -89,7 +90,7 @@ function scenarioJson(scenario: HuntScenario, tally: HuntTally, pasteLines: Past
   return {
     name: scenario.name,
     file: scenario.file,
-    set: scenario.overrides,
+    set: scenario.overrides.map(maskKnown),
     digest: scenario.digest,
     runs: tally.runs,
     verdicts: Object.fromEntries(tally.verdicts),

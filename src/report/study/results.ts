@@ -5,6 +5,7 @@
  */
 import { resolvedStudyText } from '../../analysis/study/resolved-file.ts';
 import type { StudySummary } from '../../analysis/study/summary.ts';
+import { maskKnown } from '../../platform/masking.ts';
 import { drawSvg } from '../chart.ts';
 import type { PageChart } from '../figure.ts';
 import { csvOf } from '../table.ts';
@@ -30,12 +31,14 @@ export async function studyFiles({ summary, command }: ResultsRequest): Promise<
     ['table.csv', csvOf(estimatesTable(summary))],
     ['runs.csv', csvOf(runsTable(summary))],
     ...sensitivityFile(summary),
-    ['study.resolved.yaml', resolvedStudyText(summary.plan)],
     ['study.html', await studyPage(summary, charts, command)],
   ]);
   for (const chart of charts) files.set(`charts/${chart.name}.svg`, await drawSvg(chart.specification, chart.tables));
-  return files;
+  return maskFiles(files).set('study.resolved.yaml', resolvedStudyText(summary.plan));
 }
+
+const maskFiles = (files: Files): Map<string, string> =>
+  new Map(Array.from(files, ([name, text]) => [name, maskKnown(text)]));
 
 /** The files of a study in a gallery, in formats that can be read and compared under version control. */
 export async function galleryFiles({ summary, command }: ResultsRequest, small: StudySummary): Promise<Files> {
@@ -47,7 +50,7 @@ export async function galleryFiles({ summary, command }: ResultsRequest, small: 
     ...sensitivityFile(summary),
   ]);
   for (const chart of charts) for (const [name, svg] of await bothThemes(chart)) files.set(name, svg);
-  return files;
+  return maskFiles(files);
 }
 
 /** Draws a chart for light and for dark backgrounds. */

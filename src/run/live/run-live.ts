@@ -71,9 +71,9 @@ export async function runLive(written: ResolvedScenario, registry: Registry, opt
   installNodeTripwires();
   const folder = takeFolder(options.folder, registry, options);
   try {
-    const notes = keepInputs(folder, scenario, registry, options);
+    const finishInputs = keepInputs(folder, scenario, registry, options);
     const finished = await runOnFreePorts(scenario, registry, options, folder);
-    return await concludeRun(scenario, registry, finished, options, folder, notes);
+    return await concludeRun(scenario, registry, finished, options, folder, finishInputs());
   } catch (error) {
     folder.abandon();
     throw error;

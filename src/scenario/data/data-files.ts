@@ -172,6 +172,11 @@ export async function readNamedFiles(
   return { files, problems, notes };
 }
 
+const origins = new WeakMap<Uint8Array, string>();
+
+/** The absolute path of the file or folder from which data were read. */
+export const findOrigin = (bytes: Uint8Array): string | undefined => origins.get(bytes);
+
 /** A file or folder as the scenario names it. */
 const shownName = (name: string): string => dataSourceOf(name).name;
 
@@ -209,6 +214,7 @@ async function readDataFile(
     const read = await readUnder(folder, name);
     if (typeof read === 'string') return read;
     if (read === undefined) continue;
+    origins.set(read.bytes, resolve(folder, shownName(name)));
     const mayHide = isOwn && dataFolders.includes(folder) && resolve(folder) !== resolve(beside);
     const other = mayHide ? await readUnder(beside, name) : undefined;
     if (other === undefined || typeof other === 'string' || equalBytes(other.bytes, read.bytes)) return read;

@@ -1,14 +1,24 @@
-/** The credentials that a scenario gives its programs, so that stories and pages can mask them. */
+/** The credentials that a scenario gives its programs, roles, trainer or project, so that they can be masked. */
 import type { Value } from '../../kernel/codec.ts';
 import { isRecord } from '../../kernel/rich-values.ts';
+import { listKnownSecrets, mayHoldCredentials } from '../../platform/masking.ts';
 import { findCredentials, isHarmless, isSecretName } from '../../programs/wire/credentials.ts';
-import { Masker } from '../../programs/wire/masker.ts';
+import { isDistinct, Masker } from '../../programs/wire/masker.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { parseSource, plainValue, type SourceNode } from '../text/source.ts';
-import { roleWordsOf } from './program-roles.ts';
+import { isProgramPath, programAt, roleWordsOf } from './program-roles.ts';
 
-const isSecretSetting = (name: string): boolean =>
-  isSecretName(name) || /(?<!IDEMPOTENCY|PUBLIC|PARTITION|CACHE)_KEY$|(?:^|_)(?:SECRET_|SALT$)/u.test(name);
+/** Keys of a scenario that give no settings. In their sentences and scripts, `token:` and `pass:` mean something else. */
+const skippedKeys = new Set(['about', 'description', 'expect', 'faults']);
+const usualWords = new Set(['password', 'postgres']);
+
+function isSecretSetting(name: string, value: string): boolean {
+  if (isHarmless(name, value)) return false;
+  if (isSecretName(name) || /(?:^|_)(?:SECRET_|SALT$)/u.test(name)) return true;
+  if (/(?:idempotency|public|partition|cache)[_-]?key$/iu.test(name)) return false;
+  // `wandb-key` holds a credential, and `label-key` the name of a column.
+  return name.endsWith('_KEY') || (/\w(?:[_-]k|K)ey$/u.test(name) && /^(?=.*\d)\S{16,}$/u.test(value));
+}
 
 function decodePercents(text: string): string {
   try {
@@ -24,52 +34,64 @@ function listSecretsIn(text: string): string[] {
     const found = text.slice(start, end);
     if (text[end] !== '@') return found;
 
-    const password = found.replace(/^[^:]*:?/u, '');
-    return [password, decodePercents(password)];
+    // A long user without a password is a token.
+    const password = /^[^:]{16,}(?=:?$)/u.exec(found)?.[0] ?? found.replace(/^[^:]*:?/u, '');
+    return password === '' ? [] : [password, decodePercents(password)];
   });
 }
 
-/** `name` is the key of the value or, in a list of arguments, the flag before it. */
-function listSecrets(value: unknown, name = ''): string[] {
+/** The credentials in plain data. `name` is the key of the value or, in a list of arguments, the flag before it. */
+export function listSecrets(value: unknown, name = ''): string[] {
   if (Array.isArray(value)) {
-    const flagBefore = (index: number): string => /^--[\w-]+$/u.exec(String(value[index - 1]))?.[0] ?? '';
-    return value.flatMap((item, index) => listSecrets(item, flagBefore(index)));
+    const nameAt = (index: number): string => /^--[\w-]+$/u.exec(String(value[index - 1]))?.[0] ?? name;
+    return value.flatMap((item, index) => listSecrets(item, nameAt(index)));
   }
   if (typeof value === 'object' && value !== null) {
-    return Object.entries(value).flatMap(([key, part]) => listSecrets(part, key));
+    return Object.entries(value).flatMap(([key, part]) => (skippedKeys.has(key) ? [] : listSecrets(part, key)));
   }
 
   const text = String(value);
-  const isSecret = isSecretSetting(name) && !isHarmless(name, text);
-  return [...(isSecret ? [text, ...text.split('\n')] : []), ...listSecretsIn(text)];
+  if (!isSecretSetting(name, text)) return listSecretsIn(text);
+  // A value may be printed line by line, or with its placeholders filled in. A cookie or a list has several secrets.
+  const parts = text.split(/\{[\w.]+\}|(?:^|; )[\w.-]+=(?=[^=])|,/u).filter(isDistinct);
+  return [text, ...text.split('\n'), ...parts, ...listSecretsIn(text)];
 }
 
 /**
  * `names` are those of the scenario and its roles. A password that is part of one, such as `postgres`, is not sought in
  * other text, where it would mask the ids of nodes and the command to replay. Nor is the word `password`.
  */
-function makeMasker(settings: unknown, names: readonly string[]): Masker {
-  const isName = (secret: string): boolean => secret === 'password' || names.some((name) => name.includes(secret));
-  return new Masker(listSecrets(settings).filter((secret) => !isName(secret)));
+export function makeMasker(secrets: readonly string[], names: readonly string[] = []): Masker {
+  const isName = (secret: string): boolean => usualWords.has(secret) || names.some((name) => name.includes(secret));
+  return new Masker([...listKnownSecrets(), ...secrets].filter((secret) => !isName(secret)));
 }
 
-/** The masker for the programs of a scenario. */
-export function maskerOfScenario({ name, roles, nodes, calls }: ResolvedScenario): Masker {
-  return makeMasker([roleWordsOf(roles), calls], [name, ...Object.keys(nodes)]);
+/** The masker for a resolved scenario. */
+export function maskerOfScenario({ name, roles, nodes, calls, sections }: ResolvedScenario): Masker {
+  return makeMasker(listSecrets([roleWordsOf(roles), calls, sections]), [name, ...Object.keys(nodes)]);
 }
 
-/** The same for a scenario as it is written; undefined if it names no program. */
-export function maskerOfSource(root: SourceNode): Masker | undefined {
-  const scenario = plainValue(root) as Value;
+/**
+ * The same for the keys and values of a scenario, with `further` secrets of its run; undefined if it has neither
+ * programs nor credentials.
+ */
+export function maskerOfWords(scenario: Value, further: readonly string[] = []): Masker | undefined {
   if (!isRecord(scenario)) return undefined;
 
-  const { name, roles, nodes, operate } = scenario;
-  if (!isRecord(roles) || !Object.values(roles).some(isRecord)) return undefined;
-  return makeMasker([roles, operate], [String(name), ...Object.keys(nodes ?? {})]);
+  const { name, roles: written, nodes, ...rest } = scenario;
+  const roles = Object.values(isRecord(written) ? written : {});
+  const programs = roles.map((role) => (typeof role === 'string' && isProgramPath(role) ? programAt(role) : role));
+  const secrets = [...listSecrets([programs, rest]), ...further];
+  if (secrets.length === 0 && programs.every((role) => typeof role !== 'object')) return undefined;
+  return makeMasker(secrets, [String(name), ...Object.keys(nodes ?? {})]);
 }
 
+/** The same for a scenario as it is written. */
+export const maskerOfSource = (root: SourceNode): Masker | undefined => maskerOfWords(plainValue(root) as Value);
+
 /** The same for the text of a scenario. */
-export function maskerOfText(scenarioText: string): Masker | undefined {
-  const parsed = scenarioText.includes('program') ? parseSource(scenarioText, 'scenario') : undefined;
-  return parsed?.kind === 'parsed' ? maskerOfSource(parsed.root) : undefined;
+export function maskerOfText(scenarioText: string, further: readonly string[] = []): Masker | undefined {
+  if (further.length === 0 && !mayHoldCredentials(scenarioText)) return undefined;
+  const parsed = parseSource(scenarioText, 'scenario');
+  return parsed.kind === 'parsed' ? maskerOfWords(plainValue(parsed.root) as Value, further) : undefined;
 }

@@ -4,7 +4,7 @@ import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { shellWord } from '../../kernel/plain-words.ts';
 import { emptyPostgres, isEmptyPostgres } from '../../kernel/program-placeholders.ts';
 import { isSecret, type CopiedFile, type RoleCopies } from '../roles/stored-roles.ts';
-import { importedProgram } from './program-imports.ts';
+import { importedProgram, type ProgramReads } from './program-imports.ts';
 import { isProgramPath, withProgramFile } from './program-roles.ts';
 
 /** The folder of a run with the bundles. */
@@ -19,20 +19,38 @@ function isSecretPath(path: string, isOfImage: boolean): boolean {
   return isSecret(basename(path)) || folders.some((name) => isSecret(isModule ? `${name}.js` : name));
 }
 
-/** What the run folder at `place` gets of the programs among these roles, which are named by absolute paths. */
-export function copiesOfPrograms(roles: readonly (readonly [name: string, path: string])[], place: string): RoleCopies {
+/**
+ * What the run folder at `place` gets of the programs among these roles, which are named by absolute paths. Before the
+ * run there are no `reads`, and a program waits if its copy depends on them.
+ */
+export function copiesOfPrograms(
+  roles: readonly (readonly [name: string, path: string])[],
+  place: string,
+  reads?: ProgramReads,
+): RoleCopies & { readonly waiting: typeof roles } {
   const files = new Map<string, CopiedFile>();
   const paths: Record<string, string> = {};
   const notes = new Set<string>();
+  const ignored: string[] = [];
+  const waiting: (typeof roles)[number][] = [];
   for (const [role, path] of roles.filter(([, one]) => isProgramPath(one))) {
-    const { code, storedBytes } = importedProgram(path);
-    if (isEmptyPostgres(code.source)) {
+    const { code: whole, storable } = importedProgram(path);
+    if (isEmptyPostgres(whole.source)) {
       paths[role] = withProgramFile(path, emptyPostgres);
       continue;
     }
+
+    const { code, storedBytes, ignored: read } = storable(reads?.get(whole.digest) ?? new Set());
+    if (reads === undefined && code !== whole) {
+      waiting.push([role, path]);
+      continue;
+    }
+    ignored.push(...read);
+
     const name = `${programsFolder}/${basename(code.source)}-${code.digest.slice(0, 8)}.bundle`;
     const others = Object.keys(code.texts).filter((file) => basename(file) !== basename(code.source));
-    const data = Object.keys(code.bundle.files ?? {}).filter((file) => !file.endsWith('/'));
+    const withheld = new Set(code.bundle.withheld?.files);
+    const data = Object.keys(code.bundle.files ?? {}).filter((file) => !file.endsWith('/') && !withheld.has(file));
     const secret =
       others.find((file) => isSecret(basename(file))) ??
       data.find((file) => isSecretPath(file, 'packages' in code.bundle));
@@ -46,7 +64,7 @@ export function copiesOfPrograms(roles: readonly (readonly [name: string, path: 
     files.set(name, { name, bytes });
     paths[role] = withProgramFile(path, `./${name}`);
   }
-  return { files: [...files.values()], paths, notes: [...notes] };
+  return { files: [...files.values()], paths, notes: [...notes], ignored, waiting };
 }
 
 /** The program at an absolute path; for a stored one its source, if that is unchanged. */

@@ -21,7 +21,14 @@ import type { ResolvedScenario } from '../resolved.ts';
 import { fileNear, importWords } from './import-words.ts';
 import { findMovedModules } from './moved-modules.ts';
 import { addressOfStored } from './stored-role-imports.ts';
-import { filesNamedBy, isInside, sourceRoot, storedRolesAt, unchangedOriginal } from './stored-roles.ts';
+import {
+  filesNamedBy,
+  isInside,
+  noteIgnoredReads,
+  sourceRoot,
+  storedRolesAt,
+  unchangedOriginal,
+} from './stored-roles.ts';
 
 /** A role of a scenario by its name there, and the absolute path of its file. */
 export interface OwnRole {
@@ -70,7 +77,7 @@ async function importFile(path: string): Promise<ModuleExports | string> {
     if (found === undefined) return 'has changed since this Orrery read it: restart Orrery';
     Error.stackTraceLimit = importFrames;
     findMovedModules();
-    const module = (await import(found.address)) as ModuleExports;
+    const module = (await noteIgnoredReads(found.file, () => import(found.address))) as ModuleExports;
     if (found.digest !== undefined) importedDigests.set(found.file, found.digest);
     return module;
   } catch (error) {

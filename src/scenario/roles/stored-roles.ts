@@ -13,6 +13,7 @@ import * as Schema from 'effect/Schema';
 import { equalBytes } from '../../kernel/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
 import { shellWord } from '../../kernel/plain-words.ts';
+import { IgnoreRules } from '../../platform/ignored-files.ts';
 
 /** The folder of a run with copies of the scenario's own roles. */
 export const rolesFolder = 'roles';
@@ -110,6 +111,8 @@ export interface RoleCopies {
   readonly paths: Readonly<Record<string, string>>;
   /** What a replay elsewhere would lack, a sentence each. */
   readonly notes: readonly string[];
+  /** The files that the run has read although git ignores them, by absolute path. */
+  readonly ignored?: readonly string[];
 }
 
 const nothing: RoleCopies = { files: [], paths: {}, notes: [] };
@@ -137,7 +140,7 @@ export function copiesOfRoles(
       },
     );
   }
-  const { found, left } = filesBehind(
+  const { found, left, ignored } = filesBehind(
     files.map(([, path]) => path),
     projectOf(scenarioFile),
   );
@@ -147,10 +150,10 @@ export function copiesOfRoles(
     .join(', ');
   const said = `Not copied into the run folder, which a replay elsewhere will lack: ${list}${left.size > 3 ? ' and others' : ''}.`;
   const notes = left.size === 0 ? [] : [said];
-  if (files.some(([, path]) => !found.has(path))) return { ...nothing, notes };
+  if (files.some(([, path]) => !found.has(path))) return { ...nothing, notes, ignored };
   const root = commonFolder([...found.keys()]);
   const manifest = { type: packageAt(root).type, from: relative(target, root), source: relative(root, sourceRoot) };
-  return { ...copiesFrom(root, [...found], files, manifest), notes };
+  return { ...copiesFrom(root, [...found], files, manifest), notes, ignored };
 }
 
 interface ManifestWords {
@@ -236,13 +239,15 @@ export const isSecret = (name: string): boolean =>
 function filesBehind(
   roleFiles: readonly string[],
   project: string,
-): { found: Map<string, Uint8Array>; left: Map<string, string> } {
+): { found: Map<string, Uint8Array>; left: Map<string, string>; ignored: string[] } {
+  const rules = new IgnoreRules();
   const found = new Map<string, Uint8Array>();
   const left = new Map<string, string>();
   let bytesLeft: number = limits.storedRoleBytesMax;
   const refusalOf = (path: string): string | undefined => {
     if (!isInside(project, path)) return `outside of ${project}`;
     if (path.split(sep).includes('node_modules')) return 'a package';
+    if (wasRead.get(path) === false) return 'git ignores it, and importing the roles did not read it';
     if (!roleFiles.includes(path) && isSecret(basename(path))) return 'its name suggests a secret';
     if (found.size >= limits.storedRoleFilesMax || statSync(path).size > bytesLeft) {
       return 'it exceeds the limit on copies';
@@ -262,7 +267,34 @@ function filesBehind(
     found.set(path, bytes);
     if (modulePattern.test(path)) waiting.push(...filesNamedBy(path, new TextDecoder().decode(bytes), 'loads'));
   }
-  return { found, left };
+  const ignored = [...found.keys(), ...left.keys()].filter(
+    (path) => wasRead.get(path) !== false && rules.ignores(path),
+  );
+  return { found, left, ignored };
+}
+
+/** For the ignored files that roles name, whether this process has read them while it imported a role. */
+const wasRead = new Map<string, boolean>();
+
+/** Calls `importRole`, and notes which of the ignored files that the role's code names are really read. */
+export async function noteIgnoredReads<Module>(roleFile: string, importRole: () => Promise<Module>): Promise<Module> {
+  const own = realpathSync(roleFile);
+  wasRead.set(own, true);
+  const named = new Set([own]);
+  for (const path of named) {
+    const text = modulePattern.test(path) ? readFileSync(path, 'utf8') : '';
+    for (const other of filesNamedBy(path, text, 'loads')) named.add(other);
+  }
+  const rules = new IgnoreRules();
+  const ignored = [...named].filter((path) => path !== own && rules.ignores(path));
+  if (ignored.length === 0 || storedRolesAt(own) !== undefined) return importRole();
+
+  const reads = new Set<string>();
+  const module = await (await import('../../platform/file-reads.ts')).collectFileReads(reads, importRole);
+  for (const path of reads) wasRead.set(path, true);
+  // Node reads nothing for a module that it has imported before.
+  if (reads.has(own)) for (const path of ignored) wasRead.set(path, wasRead.get(path) ?? false);
+  return module;
 }
 
 const pathBehind = (words: string): RegExp =>

@@ -1,5 +1,3 @@
-import { readFileSync, statSync } from 'node:fs';
-import { basename, dirname, relative, resolve, sep } from 'node:path';
 /**
  * Opens the program that a section of a scenario names, and decides whether its command may be started.
  *
@@ -9,6 +7,8 @@ import { basename, dirname, relative, resolve, sep } from 'node:path';
  *
  * A command in a run folder is untrusted until the user says otherwise: such a run is served by its kept answers.
  */
+import { readFileSync, statSync } from 'node:fs';
+import { basename, dirname, relative, resolve, sep } from 'node:path';
 import { createAbort, RunAborted } from '../../kernel/aborts.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
@@ -16,6 +16,7 @@ import { printable } from '../../kernel/plain-words.ts';
 import { headLine, programFileName, type ProgramReply, type ProgramRequest } from '../../kernel/programs.ts';
 import { allocateBlob } from '../../kernel/shared-bytes.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
+import { isMasking, maskText } from '../../platform/masking.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { AnswersInFolder, answersFolder, openingKey } from '../../platform/subprocesses/kept-answers.ts';
@@ -172,6 +173,8 @@ export async function openProgram(
   const definition = namedProgram(scenario, registry);
   if (definition === undefined) return undefined;
   const folder = folderOf(scenario, file);
+  const secrets = isMasking() ? await import('../programs/learn-secrets.ts') : undefined;
+  secrets?.learnFromEnvironment([folder, resolve(folder, definition.pythonProject ?? '.')]);
   try {
     const isStored = !fresh && isStoredScenario(file);
     const findSites = (): ProgramSites | undefined => programSitesOf(definition, scenario, folder, deployed);
@@ -185,6 +188,7 @@ export async function openProgram(
           signal,
         );
     const { head, body } = parts.opening.reply;
+    secrets?.learnFromSettings(head['config']);
     const line = headLine(head);
     const bytes = allocateBlob(line.length + body.length);
     bytes.set(line);
@@ -196,7 +200,11 @@ export async function openProgram(
     return undefined;
   } catch (error) {
     if (error instanceof StartFailed) {
-      return { path: [definition.section, definition.key], message: error.message, output: error.output };
+      return {
+        path: [definition.section, definition.key],
+        message: maskText(error.message),
+        output: error.output.map(maskText),
+      };
     }
     if (!(error instanceof SectionRefused || error instanceof FolderRefused)) throw error;
     return {

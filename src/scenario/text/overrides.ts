@@ -49,6 +49,7 @@ export function withOverride(root: SourceNode, override: string): Overridden {
   }
   const text = override.slice(equals + 1);
   if (text.trim() === '') return refused('has no value after "="');
+  if (text.trim() === '***') return refused('was printed with its credential masked: write the value in place of ***');
   const value = parseSource(text, file);
   if (value.kind === 'broken') return refused(value.problem.message);
   try {

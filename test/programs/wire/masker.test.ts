@@ -27,6 +27,10 @@ test.each([
   'Content-Disposition: form-data; name="password"\r\n\r\n«a b»\r\n--x',
   'refused Bearer «abc.123-def» and «eyJhbGciOiJIUzI1NiJ9.e30.abc»',
   '*2\r\n$4\r\nAUTH\r\n«$3\r\nabc\r\n»*1',
+  'python train.py --hf-token «abc» --api-key "«a b»" --max-tokens 100 --token $HF_TOKEN',
+  `refused «hf_${'aB3'.repeat(11)}» for hf_hub_download`,
+  'max_tokens: 128000, num_tokens=12.5 tokenizer: gpt2 pad_token="<pad>" load(token=None) AUTH=off',
+  'token = context.run_config["hf-token"]',
   'Idempotency-Key: 4f2a\r\nX-Idempotency-Token: 4f2a',
   'GET http://auth:8080/kv?key=a at token.ts:12',
   'granted token=33 token_type=bearer hasPassword=true author=ada',
@@ -81,6 +85,10 @@ test.each(['shop', 'password'])('the password %s, which is a name too, is masked
   const own = maskerOfText(`name: shop\nroles: { api: { program: ./api.ts, env: { PGPASSWORD: ${word} } } }`)!;
   const text = 'orrery run shop.yaml: wrong password, PGPASSWORD=';
   expect(own.maskText(text + word)).toBe(`${text}***`);
+});
+
+test('a long secret is masked where it was cut without an ellipsis', () => {
+  expect(new Masker(['0123456789abcdefghij']).maskKnown("'0123456789abcdefgh, 0123")).toBe("'***, 0123");
 });
 
 test('a row of settings hides the value of a secret name', () => {

@@ -13,6 +13,7 @@ import { followPath, pathNumbers } from '../../../checker/path.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { shellWord } from '../../../kernel/plain-words.ts';
 import { dimensions, writeQuantity } from '../../../kernel/units.ts';
+import { listSetFlags } from '../../../platform/masking.ts';
 import { runFiles } from '../../../run/folder/place.ts';
 import { trialEnd, TrialRunner } from '../../../run/trial.ts';
 import { needsEnding } from '../../../scenario/calls/ending.ts';
@@ -118,7 +119,7 @@ async function tryRecording(path: FailingPath): Promise<ScenarioFiles> {
 /** `missed` is the first step that the run of the recording did not take. */
 function explainMiss({ open, system }: FailingPath, missed: PathStep | undefined): string {
   const { file, sets } = open.request;
-  const scenario = [file, ...sets.flatMap((set) => ['--set', set])].map(shellWord).join(' ');
+  const scenario = [file, ...listSetFlags(sets)].map(shellWord).join(' ');
   const seen =
     missed === undefined
       ? 'a run took all its steps, and did not fail in this way'

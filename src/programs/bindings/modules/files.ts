@@ -32,6 +32,7 @@ function readBytes(runtime: Runtime, path: string): Uint8Array {
 export function readText(runtime: Runtime, path: string): string {
   const { compiled, failures, packages } = imageOf(runtime);
   const target = runtime.machine.names.lookUp(path)?.target ?? '';
+  runtime.machine.drive.onBundleRead(target);
   if (target in failures) runtime.refuse(`the uncompiled file ${target}`, failures[target]);
   return compiled[target] ?? packages[target]?.text ?? Buffer.from(readBytes(runtime, path)).toString();
 }

@@ -27,6 +27,8 @@ export class Drive {
   state = plainDisk;
   /** Whether this step has made a synchronous call that waits for the disk. */
   isBlocked = false;
+  /** Is told when the contents of a file of the bundle are used. The process sets it. */
+  onBundleRead: (path: string) => void = () => undefined;
   readonly killPoints: KillPoints;
   readonly #machine: Machine;
   readonly #bundle: BundleFiles;

@@ -129,6 +129,7 @@ export class Volume {
     this.movedBytes += Math.max(0, Math.min(count, this.sizeOf(file) - offset));
     if (!file.isFromBundle) return file.pages.read(offset, count);
     this.#packages?.checkReadable(file.target);
+    this.#drive.onBundleRead(file.target);
     return new Uint8Array(this.#bundled(file).subarray(offset, offset + count));
   }
 
@@ -142,6 +143,7 @@ export class Volume {
   #detach(file: Inode): void {
     if (!file.isFromBundle) return;
     if (file.number >= firstPackageInode) fail('EROFS');
+    this.#drive.onBundleRead(file.target);
     for (const piece of piecesOf(this.#bundled(file), 0)) this.#apply({ type: 'fill', inode: file.number, ...piece });
   }
 

@@ -1,0 +1,114 @@
+/**
+ * Masks credentials in all that a command prints and reports.
+ *
+ * A command learns them as it loads scenarios (scenario/programs/learn-secrets.ts). Until it has a masker, and outside
+ * of a command, every text stays as it is. Nothing that a run computes or a replay compares may pass through here.
+ */
+import type { CallTimeline } from '../kernel/call-timeline.ts';
+
+/** What is used of programs/wire/masker.ts, which most commands need not load. */
+export interface TextMasker {
+  readonly secrets: readonly string[];
+  with(secrets: readonly string[]): TextMasker;
+  listSpellings(which: 'all' | 'distinct'): readonly string[];
+  listCredentialsIn(text: string): string[];
+  maskText(text: string): string;
+  maskKnown(text: string): string;
+}
+
+/** So many of the credentials that were recognized only by their form are later sought in files. */
+const recognizedMax = 16;
+
+let commandCount = 0;
+let masker: TextMasker | undefined;
+const recognized = new Set<string>();
+/** The values of `--set` that hold credentials, each with its masked form. */
+const maskedOverrides = new Map<string, string>();
+
+/** Begins a command. The result ends it, and forgets its credentials. */
+export function startMasking(): () => void {
+  commandCount += 1;
+  return () => {
+    commandCount -= 1;
+    if (commandCount > 0) return;
+    masker = undefined;
+    recognized.clear();
+    maskedOverrides.clear();
+  };
+}
+
+/** Whether a command that masks is under way. */
+export const isMasking = (): boolean => commandCount > 0;
+
+const hints = [
+  /program|:\/\/|--\w|Bearer |Basic |\b(?:hf_|gh._|sk[-_]|eyJ|xox|glpat)/u,
+  /(?:pass|pw|secret|token(?!s\W+\d)|credential|auth|cookie|jwt|key|session|[_-]sig|_salt)[\w-]{0,12}["']? ?[:=]/iu,
+];
+
+/** A quick test of YAML, JSON or a flag, which spares most runs the loading of the masker. */
+export const mayHoldCredentials = (text: string): boolean => hints.some((hint) => hint.test(text));
+
+/** Masks with this masker too, until the command ends. */
+export function addMasker(added: TextMasker): void {
+  if (isMasking()) masker = masker?.with(added.secrets) ?? added;
+}
+
+/** Shows a value of `--set` in its masked form, until the command ends. */
+export function addMaskedOverride(override: string, masked: string): void {
+  maskedOverrides.set(override, masked);
+}
+
+/** The credentials that the command has learned. */
+export const listKnownSecrets = (): readonly string[] => masker?.secrets ?? [];
+
+/** Masks a text of users' code, such as a log line or an error: known credentials, and all that looks like one. */
+export function maskText(text: string): string {
+  if (masker === undefined) return text;
+  const masked = masker.maskText(text);
+  for (const found of masked === text ? [] : masker.listCredentialsIn(text)) {
+    if (recognized.size < recognizedMax) recognized.add(found);
+  }
+  return masked;
+}
+
+/** Masks known credentials in any output. JSON, HTML and commands keep their syntax. */
+export function maskKnown(text: string): string {
+  let shown = text;
+  for (const [override, masked] of maskedOverrides) shown = shown.replaceAll(override, () => masked);
+  return masker?.maskKnown(shown) ?? shown;
+}
+
+/** The flags of a printed command for these values of `--set`, without credentials. */
+export const listSetFlags = (overrides: readonly string[]): string[] =>
+  overrides.flatMap((override) => ['--set', maskKnown(override)]);
+
+interface FindingTexts {
+  readonly message: string;
+  readonly facts?: readonly { readonly words: string }[];
+  readonly signature?: string;
+  readonly timeline?: CallTimeline;
+}
+
+const maskWords = <Part extends { readonly words: string }>(part: Part): Part => ({
+  ...part,
+  words: maskText(part.words),
+});
+
+/** A finding without credentials. Its class, property and node identify it, and stay. */
+export function maskFinding<Finding extends FindingTexts>(finding: Finding): Finding {
+  if (masker === undefined) return finding;
+  const { message, facts, signature, timeline } = finding;
+  return {
+    ...finding,
+    message: maskText(message),
+    ...(facts && { facts: facts.map(maskWords) }),
+    ...(signature !== undefined && { signature: maskText(signature) }),
+    ...(timeline && { timeline: { ...timeline, calls: timeline.calls.map(maskWords) } }),
+  };
+}
+
+/** A masker of all credentials that the command has learned or seen; undefined if there are none. */
+export function collectCredentials(): TextMasker | undefined {
+  const all = masker?.with([...recognized]);
+  return all?.secrets.length === 0 ? undefined : all;
+}

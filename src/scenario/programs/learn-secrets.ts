@@ -1,0 +1,101 @@
+/** Tells platform/masking.ts the credentials in all that a run is given. */
+import { readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseEnv } from 'node:util';
+import type { Value } from '../../kernel/codec.ts';
+import { addMaskedOverride, addMasker } from '../../platform/masking.ts';
+import { programEnvironment } from '../../platform/subprocesses/program-environment.ts';
+import type { FoundBundle } from '../../programs/bundle/cache.ts';
+import { isImage } from '../../programs/program.ts';
+import { findCredentials } from '../../programs/wire/credentials.ts';
+import { isDistinct, mask } from '../../programs/wire/masker.ts';
+import { parseSource, plainValue } from '../text/source.ts';
+import { listSecrets, makeMasker, maskerOfWords } from './program-secrets.ts';
+
+/** A longer file is taken for code or data, and not for settings. */
+const settingsLengthMax = 16_384;
+/** So many credentials are taken from the files of one program, which may have a table of test users. */
+const fileSecretsMax = 64;
+
+/** Learns from a scenario, as it is written or resolved. */
+export function learnFromScenario(scenario: unknown): void {
+  const masker = maskerOfWords(scenario as Value);
+  if (masker !== undefined) addMasker(masker);
+}
+
+/** Learns from plain data, such as the config that a project reports. */
+export function learnFromSettings(settings: unknown): void {
+  addMasker(makeMasker(listSecrets(settings)));
+}
+
+/** Learns from the values of `--set`, which need not be valid. */
+export function learnFromOverrides(overrides: readonly string[]): void {
+  for (const override of overrides) {
+    const [, start = '', path = '', text = ''] = /^(([^=: ]*) *[=: ])(.*)$/su.exec(override) ?? [];
+    const parsed = parseSource(text, '--set');
+    const value = parsed.kind === 'parsed' ? plainValue(parsed.root) : text;
+    const secrets = listSecrets(value, path.split('.').at(-1));
+    if (secrets.length === 0) continue;
+
+    const masker = makeMasker(secrets);
+    const masked = masker.maskText(text);
+    addMaskedOverride(override, start + (masked === text || secrets.includes(String(value)) ? mask : masked));
+    addMasker(makeMasker(secrets.filter(isDistinct)));
+  }
+}
+
+/** Variables such as PWD and SSH_KEY hold paths. */
+function listSecretVariables(variables: NodeJS.Dict<string>): string[] {
+  return listSecrets(variables).filter((secret) => !/^(?:[/~]|\w:\\)/u.test(secret));
+}
+
+function readEnvironmentFile(path: string): NodeJS.Dict<string> {
+  try {
+    return statSync(path).isFile() ? parseEnv(readFileSync(path, 'utf8')) : {};
+  } catch {
+    return {}; // The user's program cannot read it either.
+  }
+}
+
+/** Learns from the variables that a trainer or project inherits, and from the `.env` files in its folders. */
+export function learnFromEnvironment(folders: readonly string[]): void {
+  const ofFiles = folders.map((folder) => readEnvironmentFile(join(folder, '.env')));
+  const secrets = [programEnvironment(process.env), ...ofFiles].flatMap(listSecretVariables);
+  addMasker(makeMasker(secrets.filter(isDistinct)));
+}
+
+/** In code, only a literal with a digit counts: `password: body.password` and `credentials: 'same-origin'` do not. */
+function listSecretLiterals(text: string, isCode: boolean): string[] {
+  return findCredentials(text).flatMap(([start, end]) => {
+    const isInUrl = text[end] === '@';
+    const found = text.slice(start, end).replace(isInUrl ? /^[^:]*:/u : '', '');
+    const isLiteral = !isCode || ((isInUrl || /["']/u.test(text[start - 1] ?? '')) && /\d/u.test(found));
+    return isLiteral && isDistinct(found) && !/[\s{]/u.test(found) ? found : [];
+  });
+}
+
+function listSecretsOfFile([path, text]: readonly [string, string]): string[] {
+  if (/\.[cm]?[jt]sx?$/u.test(path)) return listSecretLiterals(text, true);
+  if (/\.env(?:\.[^/]*)?$/u.test(path)) return listSecretVariables(parseEnv(text));
+  return /\.(?:json|ya?ml|toml|ini|conf)$/u.test(path) ? listSecretLiterals(text, path.endsWith('package.json')) : [];
+}
+
+/** The credentials in a program's start script and its own small files. */
+export function listSecretsOfBundle({ bundle, texts }: Omit<FoundBundle, 'digest'>): string[] {
+  const isSmall = ([, text]: readonly [string, string]): boolean => text.length <= settingsLengthMax;
+  const files = Object.entries(bundle.files ?? {})
+    .filter(isSmall)
+    .map(([path, base64]) => [path, Buffer.from(base64, 'base64').toString()] as const);
+  // In a script, each file begins with a comment that names it. JSON has become code.
+  const sections = bundle.code.split('\n// ').filter((section) => section.slice(0, section.indexOf('\n')) in texts);
+  const modules = sections.map((section) => ['script.js', section] as const);
+
+  const ofFiles = new Set([...files, ...modules.filter(isSmall)].flatMap(listSecretsOfFile));
+  const ofStart = isImage(bundle) ? listSecrets(bundle.start) : [];
+  return [...ofStart, ...[...ofFiles].slice(0, fileSecretsMax)];
+}
+
+/** Learns these credentials of a program. */
+export function learnFromProgram(code: FoundBundle): void {
+  addMasker(makeMasker(listSecretsOfBundle(code)));
+}

@@ -1,0 +1,33 @@
+/** Finds the credentials of a stored run that are not in its scenario. It executes nothing of that run. */
+import { existsSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { readOpeningHead } from '../../platform/subprocesses/kept-answers.ts';
+import { dataFilesOf } from '../../programs/bundle/data-files.ts';
+import { projectRootOf } from '../../programs/bundle/project.ts';
+import { readStoredBundle } from '../../programs/bundle/stored.ts';
+import { nodeAt, parseSource, plainValue, type SourceNode } from '../text/source.ts';
+import { listSecretsOfBundle } from './learn-secrets.ts';
+import { listSecrets } from './program-secrets.ts';
+
+function listSecretsOfRole(folder: string, role: SourceNode): string[] {
+  const { program, files: named } = (plainValue(role) ?? {}) as { program?: unknown; files?: unknown };
+  const path = resolve(folder, String(program));
+  if (program === undefined || !existsSync(path)) return [];
+
+  const stored = readStoredBundle(path);
+  if (typeof stored !== 'string') return listSecretsOfBundle(stored);
+
+  // A program with a file such as `.env` is not stored, but its project may be here.
+  const root = statSync(path).isDirectory() ? path : projectRootOf(path);
+  const files = dataFilesOf(root, Array.isArray(named) ? named.map(String) : [], new Set());
+  if (typeof files === 'string') return [];
+  return listSecretsOfBundle({ bundle: { main: '', code: '', map: '', files }, texts: {} });
+}
+
+/** The credentials in the programs of a run folder, and in the first reply of its trainer or project. */
+export function listStoredSecrets(folder: string, scenarioText: string): string[] {
+  const parsed = scenarioText.includes('program:') ? parseSource(scenarioText, 'scenario') : undefined;
+  const roles = parsed?.kind === 'parsed' ? nodeAt(parsed.root, ['roles']) : undefined;
+  const entries = roles?.kind === 'map' ? [...roles.entries.values()] : [];
+  return [...entries.flatMap(({ node }) => listSecretsOfRole(folder, node)), ...listSecrets(readOpeningHead(folder))];
+}
