@@ -53,9 +53,9 @@ const keepingPatterns = [
   /(?:\b(?:const|let|var)|[,(])\s*[\w$]+(?:\s*:[\w\s|.<>]+)?\s*=$/u,
 ];
 
-/** Whether the result is handed on for a later decision. `ensure(…) && …` takes it for true, and a list collects failures. */
+/** Whether the result is handed on for a later decision. `ensure(…) && …` loses it, and `push` collects failures. */
 function isKeptForLater({ before, after }: Call): boolean {
-  if (/^[\s,]*\)\s*&&/u.test(after)) return false;
+  if (after.startsWith('.') || /^[\s,]*\)\s*&&/u.test(after)) return false;
   if (/\.(?:push|add)\($|\bholds\s*:$|\b(?:if|return)\s*\($/u.test(before)) return false;
   return keepingPatterns.some((pattern) => pattern.test(before));
 }
