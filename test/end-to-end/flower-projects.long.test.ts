@@ -198,3 +198,12 @@ test('a guided hunt names its corpus as release 0.2.0 did, although a call may n
   await orrery('hunt . --search guided --runs 1 --jobs 1'.split(' '), { folder });
   expect(existsSync(join(folder, 'hunts/ward-means/corpus/b15110c4-seed-1-lane-0.json'))).toBe(true);
 });
+
+test('the results of an aborted hunt mask a credential', async () => {
+  insertBefore(folder, 'pyproject.toml', 'num-server-rounds', 'api-token = "open-sesame-4711"\n');
+  plantInClient('raise MemoryError(context.run_config["api-token"])');
+  await run('hunt . --jobs 1 --out results', 26);
+  const results = readFileSync(join(folder, 'results/hunt.json'), 'utf8');
+  expect(results).toContain('MemoryError');
+  expect(results).not.toContain('open-sesame');
+});

@@ -5,7 +5,7 @@
  * ignores them: the parent decides how to react, and would count a worker that exits by itself as a lost run.
  */
 import { findAbort } from '../../kernel/aborts.ts';
-import { startMasking } from '../../platform/masking.ts';
+import { maskText, startMasking } from '../../platform/masking.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { logToParent } from '../../platform/user-logs.ts';
 import type { AbortedAnswer } from './worker-process.ts';
@@ -24,7 +24,7 @@ export function answerParent<Question>(answer: (message: Question) => Promise<ob
 function answerAborted(error: unknown): AbortedAnswer {
   const abort = findAbort(error);
   if (abort === undefined) throw error;
-  return { abort };
+  return { abort: { ...abort, message: maskText(abort.message) } };
 }
 
 function reply(message: object | undefined): void {
