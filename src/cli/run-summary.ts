@@ -141,7 +141,7 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
   if (calls !== undefined) lines.push(callsLine(calls), ...operationLines(verdict));
   if (figures.length > 0) lines.push(figures.join(' · '));
   if (stopReason !== undefined) lines.push(stopReason);
-  lines.push(...(result.jobLines ?? []));
+  lines.push(...(result.jobLines ?? []), ...(result.resultLines ?? []));
   lines.push(...artifactLines, ...(result.statisticsLines ?? []), ...reportLines, ...accelerationLines(verdict));
   if (!findings.some((finding) => ['nondeterministic', 'aborted', 'interrupted'].includes(finding.class))) {
     if (twice === true) {

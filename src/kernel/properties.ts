@@ -174,7 +174,10 @@ export function handlerOf(handlers: { readonly [kind: string]: unknown }, kind: 
 }
 
 /** An observation as a stored run has it. */
-export type SeenObservation = Pick<Observation, 'at' | 'node' | 'kind' | 'data'>;
+export type SeenObservation = Pick<Observation, 'at' | 'node' | 'kind' | 'data'> & {
+  /** In a report, where `data.round` counts on through several jobs: the job, and its own number of the round. */
+  readonly job?: { readonly number: number; readonly round: number };
+};
 
 /**
  * Computes figures at the end of a run from what several nodes observed, adversaries included, such as an attack's

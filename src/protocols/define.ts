@@ -25,6 +25,7 @@ import type { DeliveryDefinition } from './delivery.ts';
 import type { IdleKeys } from './idle-keys.ts';
 import type { CastStandIns, PlaceSection } from './placed-sections.ts';
 import type { RadioUse } from './radio-use.ts';
+import type { ResultDefinition } from './result.ts';
 import type { DefaultsInput } from './section-defaults.ts';
 import type { NetworkOpening, ProgramDefinition, SummaryUse } from './section-supplies.ts';
 import type { SiteDefinition, SiteRules } from './sites.ts';
@@ -376,6 +377,8 @@ export interface RunOutcome {
   /** A kind with the same fields, which reports a model again where it is evaluated after its round. */
   readonly evaluatedKind?: string;
   readonly delivery?: DeliveryDefinition;
+  /** What a run states of its final model, also in metrics.json. */
+  readonly result?: ResultDefinition;
   /** What a run's folder gets as artifact.json, beside the model. */
   readonly artifact?: ArtifactDefinition;
   /** What a run or a node gets in place of a model, where the rounds only compute statistics. */

@@ -13,6 +13,7 @@ import { addMasker, maskKnown, mayHoldCredentials } from '../platform/masking.ts
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { ArtifactWords } from '../protocols/define.ts';
+import type { ResultWords } from '../protocols/result.ts';
 import type { StatisticsSection } from '../protocols/statistics.ts';
 import { tabulateOperations } from '../run/call-outcomes.ts';
 import { openRunFolder, type OpenOptions, type OpenRun } from '../run/folder/open.ts';
@@ -23,6 +24,7 @@ import { clockOf } from './chart.ts';
 import { slugOf, type PageChart } from './figure.ts';
 import { nodeMetricsOf } from './node-metrics-words.ts';
 import { pageOf, type PageSection } from './page.ts';
+import { readResultWords, resultSection } from './result-words.ts';
 import { runChartsOf, type RunCharts } from './run-charts.ts';
 import type { NodeLog } from './run-tables/program-logs.ts';
 import { seconds } from './run-tables/reading.ts';
@@ -41,6 +43,7 @@ export interface RunMaterial {
   readonly maskedScenarioText?: string;
   readonly scenario: StoredScenario;
   readonly tables: RunTables;
+  readonly result?: ResultWords | undefined;
   readonly artifact?: ArtifactWords | undefined;
   readonly statistics?: StatisticsSection | undefined;
 }
@@ -76,7 +79,15 @@ function materialOf(run: OpenRun, folder: string, registry: Registry, verifies: 
   const stored = storedRunOf(run, folder, verifies);
   const tables = runTablesOf({ verdict, ...stored }, registry);
   const [artifact, statistics] = [artifactWordsIn(folder, registry), statisticsWordsIn(folder, registry)];
-  return { verdict, scenarioText, scenario: stored.scenario, tables, artifact, statistics };
+  return {
+    verdict,
+    scenarioText,
+    scenario: stored.scenario,
+    tables,
+    artifact,
+    statistics,
+    result: readResultWords(folder, registry),
+  };
 }
 
 type ReportCharts = { readonly [Section in keyof RunCharts | 'statistics']: readonly PageChart[] };
@@ -121,7 +132,16 @@ export async function runReportOf(material: RunMaterial): Promise<string> {
 }
 
 function sectionsOf(
-  { verdict, scenario, scenarioText, maskedScenarioText = scenarioText, tables, artifact, statistics }: RunMaterial,
+  {
+    verdict,
+    scenario,
+    scenarioText,
+    maskedScenarioText = scenarioText,
+    tables,
+    result,
+    artifact,
+    statistics,
+  }: RunMaterial,
   charts: ReportCharts,
 ): PageSection[] {
   const { traceReadUntilUs } = tables;
@@ -132,6 +152,7 @@ function sectionsOf(
       : `The trace is long: frames, hits and lives are shown until ${seconds(traceReadUntilUs)} s of ${clockOf(verdict.world)}.`;
   return [
     ...(verdict.findings.length === 0 ? [] : [{ title: 'Findings', body: findingsOf(verdict.findings) }]),
+    ...(result === undefined ? [] : [resultSection(result)]),
     ...(artifact === undefined ? [] : [artifactSection(artifact)]),
     ...(statistics === undefined ? [] : statisticsSections(statistics, charts.statistics)),
     { title: 'Timeline', charts: charts.timeline, ...(bounded === undefined ? {} : { lead: bounded }) },

@@ -55,15 +55,15 @@ export async function concludeRun(
   let shown = options.shownFolder ?? options.folder ?? null;
   let notes: readonly string[] = [];
   let verdict = verdictFileOf(scenario, execution, naming);
-  const { modelFile, measures } = execution.outcome;
   const artifact = artifactOf(scenario, execution, verdict.virtualSeconds);
-  const { statistics, jobs = [] } = execution.outcome;
+  const { modelFile, measures, result, statistics, jobs = [] } = execution.outcome;
   let outputNotes: readonly string[] = [];
   let reportLines: readonly string[] = [];
   let disclosures: readonly string[] = [];
   if (folder !== undefined) {
     if (modelFile !== null) folder.writeModel(...addVersionInPieces(modelFile));
     if (artifact !== undefined) folder.writeArtifact(artifact.document);
+    if (result !== undefined) folder.writeMetrics(result.document);
     if (statistics !== undefined) folder.writeStatistics(statistics);
     writeJobs(folder, scenario, jobs, verdict.virtualSeconds);
     outputNotes = writeOutput(folder, execution.outcome);
@@ -103,6 +103,7 @@ export async function concludeRun(
     measures: reportLines.length === 0 ? measures : withoutFinal(measures, registry.measures),
     ...(reportLines.length > 0 && { reportLines }),
     ...(jobs.length > 0 && { jobLines: jobs.map((job) => describeJob(job, folder !== undefined)) }),
+    ...((result !== undefined || jobs.length > 0) && { resultLines: describeResults(execution.outcome) }),
     ...(artifact && { artifactLines: artifact.lines }),
     ...(statistics && { statisticsLines: statistics.lines }),
   };
@@ -164,12 +165,26 @@ function writeJobs(folder: RunFolder, scenario: ResolvedScenario, jobs: readonly
     if (model !== null) folder.writeInput(`${modelsFolder}/${name}/${runFiles.model}`, model);
 
     const artifact = artifactOf({ ...scenario, name }, { outcome }, virtualSeconds);
-    const documents = { [runFiles.artifact]: artifact?.document, [runFiles.statistics]: outcome.statistics?.document };
+    const documents = {
+      [runFiles.artifact]: artifact?.document,
+      [runFiles.metrics]: outcome.result?.document,
+      [runFiles.statistics]: outcome.statistics?.document,
+    };
     for (const [file, document] of Object.entries(documents)) {
       if (document === undefined) continue;
       folder.writeInput(`${modelsFolder}/${name}/${file}`, Buffer.from(`${JSON.stringify(document, null, 2)}\n`));
     }
   }
+}
+
+/** The result of the run, or that of each of its jobs. */
+function describeResults({ result, jobs }: Outcome): string[] {
+  const titled = (title: string, stated: Outcome['result']): string[] =>
+    stated === undefined ? [] : [`${title}:`, ...stated.lines.map((line) => `  ${line}`)];
+  return (
+    jobs?.flatMap(({ name, outcome }) => titled(`The model of ${name}`, outcome?.result)) ??
+    titled('The delivered model', result)
+  );
 }
 
 function describeJob({ name, words, outcome }: Job, isStored: boolean): string {

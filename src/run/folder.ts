@@ -171,6 +171,10 @@ export class RunFolder implements RunRecorder {
     this.#write(runFiles.artifact, `${JSON.stringify(document, null, 2)}\n`);
   }
 
+  writeMetrics(document: object): void {
+    this.#write(runFiles.metrics, `${JSON.stringify(document, null, 2)}\n`);
+  }
+
   writeStatistics({ document, lines }: RunStatistics): void {
     this.#write(runFiles.statistics, `${JSON.stringify(document, null, 2)}\n`);
     this.#write(runFiles.statisticsText, `${lines.join('\n')}\n`);

@@ -304,6 +304,7 @@ export class JudgedRun {
     const evidence = this.#collectEvidence(end, missing);
     const finalValues = end.complete ? outcome.measures : {};
     const expectations = evidence.expectations.map((one) => this.#describeBound(one, finalValues, judged.findings));
+    if (end.complete && summary.findings.length === 0) summary.findings.push(...this.#judgeResult(outcome, end));
     this.#writeCheckpoint(false);
     const hashes = this.#writer.finish();
     return {
@@ -333,6 +334,14 @@ export class JudgedRun {
   #listMissing({ at, isQuiet = false }: JudgedEnd): Finding[] {
     const ofCalls = this.#calls?.missing(at, this.lastEvent) ?? [];
     return [...(this.#exits?.judgeEnd(at, this.lastEvent, isQuiet) ?? []), ...ofCalls];
+  }
+
+  /** A run that has learned nothing does not pass, however little its scenario expects. */
+  #judgeResult({ whyFruitless: message }: Outcome, { at }: JudgedEnd): Finding[] {
+    if (message === undefined) return [];
+    return [
+      { class: 'fail', property: 'something was learned', at, node: '', event: this.lastEvent, message, facts: [] },
+    ];
   }
 
   #listPending(): string[] {

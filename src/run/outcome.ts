@@ -15,10 +15,11 @@ import type {
   RunWithModel,
 } from '../protocols/define.ts';
 import { namedValuesIn } from '../protocols/named-measures.ts';
+import type { DeliveredResult, ResultWatch } from '../protocols/result.ts';
 import type { RunStatistics, StatisticsDefinition } from '../protocols/statistics.ts';
 import type { JobWatch } from '../scenario/invitations/stewardship.ts';
 import { vocabularyOf, type Registry } from '../scenario/registry.ts';
-import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { Expectation, ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
 
 export interface Outcome {
@@ -32,6 +33,10 @@ export interface Outcome {
   readonly modelHash: string | null;
   /** The final model as a file; null when its bytes are gone or no role in the run can write it. */
   readonly modelFile: Uint8Array | null;
+  /** What the protocol states of that model. */
+  readonly result?: DeliveredResult['stated'];
+  /** Set if nothing was learned, and neither a user nor the scenario wanted the work to stop. */
+  readonly whyFruitless?: string | undefined;
   /** Where the rounds have computed these in place of a model. */
   readonly statistics?: RunStatistics;
   /** What a user's project wrote. The paths are as the project gave them. */
@@ -58,6 +63,10 @@ function figuresOf(scorer: Scorer, observations: readonly Observation[]): Readon
   }
 }
 
+/** Whether a line of `expect` says that the work fails, as `breaks` and `sometimes: training was stopped` do. */
+const isAboutFailure = (line: Expectation): boolean =>
+  line.kind === 'breaks' || ('phrase' in line && line.phrase.endsWith('stopped'));
+
 const warningsMax = 20;
 
 type WrittenFile = { readonly path: string; readonly content: BlobRef };
@@ -75,6 +84,8 @@ export class OutcomeWatch {
   readonly #kinds: ReadonlySet<string | undefined>;
   readonly #artifact: ArtifactDefinition | undefined;
   readonly #statistics: StatisticsDefinition | undefined;
+  readonly #result: ResultWatch | undefined;
+  readonly #expectsFailure: boolean;
   /** By node, the observations of the artifact's kind. */
   readonly #counts = new Map<string, number>();
   readonly #scored: { readonly scorer: Scorer; readonly kept: Observation[] }[] = [];
@@ -107,6 +118,8 @@ export class OutcomeWatch {
     const outcome = this.#protocol?.outcome;
     this.#artifact = outcome?.artifact?.isWanted(this.#section) === true ? outcome.artifact : undefined;
     this.#statistics = outcome?.statistics?.isWanted(this.#section) === true ? outcome.statistics : undefined;
+    this.#result = outcome?.result?.watch(this.#section);
+    this.#expectsFailure = scenario.expect.some(isAboutFailure);
     const projectKinds = registry.own.size === 0 ? registry.systems.flatMap((system) => system.projectKind ?? []) : [];
     this.#wroteKind = projectKinds.find(({ section }) => section in scenario.sections)?.wrote;
     this.#kinds = new Set([
@@ -126,6 +139,7 @@ export class OutcomeWatch {
     for (const { scorer, kept } of this.#scored) {
       if (scorer.watches.includes(kind) && kept.length < limits.scoredObservationsMax) kept.push(observation);
     }
+    this.#result?.observe(observation);
     if (!honest || !this.#kinds.has(kind)) return;
     const { files } = data;
     if (kind === this.#wroteKind && Array.isArray(files)) this.#files = files;
@@ -205,14 +219,18 @@ export class OutcomeWatch {
       const kept = blobs.named(content.blob);
       return kept === undefined ? [] : { path, bytes: kept };
     });
+    const { measures = this.#latest, stated, whyFruitless } = this.#result?.end(this.#model, this.#latest) ?? {};
+    const isExcused = this.#isStopRequested || this.#expectsFailure;
     return {
+      ...(stated && { result: stated }),
+      ...(whyFruitless !== undefined && !isExcused && { whyFruitless }),
       ...(this.#wroteKind !== undefined && { files }),
       ...(artifact && { artifact: (run) => artifact.make(section, { ...run, ...counted }) }),
       ...(statistics && { statistics }),
       ...(this.#warnings.size > 0 && { warnings: [...this.#warnings] }),
       rounds: this.#finished,
-      quality: this.#latest[this.#quality] ?? null,
-      measures: this.#latest,
+      quality: measures[this.#quality] ?? null,
+      measures,
       modelHash: this.#model,
       modelFile: bytes === undefined || write === undefined ? null : write(this.#section, bytes),
     };
@@ -279,6 +297,9 @@ export class JobOutcomeWatch implements Pick<OutcomeWatch, keyof OutcomeWatch> {
       .list()
       .map(({ id, ...job }) => (outcomes.has(id) ? { ...job, outcome: outcomes.get(id)! } : job));
     const warnings = [...new Set([...outcomes.values()].flatMap((outcome) => outcome.warnings ?? []))];
-    return { ...latest, measures: { ...others.measures, ...latest.measures }, warnings, jobs };
+    // A queue goes on after a job that has stopped before its first round, as when budgets are spent.
+    const fruitless = [...outcomes.values()].filter((outcome) => outcome.whyFruitless !== undefined);
+    const { whyFruitless } = fruitless.find(({ rounds }) => rounds !== 0 || fruitless.length === outcomes.size) ?? {};
+    return { ...latest, measures: { ...others.measures, ...latest.measures }, warnings, jobs, whyFruitless };
   }
 }

@@ -128,6 +128,8 @@ export interface RunResult {
   readonly stopReason?: string | undefined;
   /** How its calls ended, if its scenario has any. */
   readonly calls?: CallCounts;
+  /** The figures of the delivered model, and what it has learned from. */
+  readonly resultLines?: readonly string[];
   /** What the artifact of the model states, a line each. */
   readonly artifactLines?: readonly string[];
   /** How each job of a network with invitations has ended. */

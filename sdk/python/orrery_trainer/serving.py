@@ -37,7 +37,7 @@ def serve(initialize, train, evaluate, *, predict=None, normalisation=(), fixed=
     initialize(job) -> weights
     train(weights, job) -> weights, {"loss": ...}, optionally with "accuracy", "loss_rms" and "steps"
     evaluate(weights, job) -> {"loss": ..., "accuracy": ...}
-    predict(weights, job) -> logits of the shape (len(job.x), job.classes), for an AUC across sites
+    predict(weights, job) -> logits of the shape (len(job.x), job.classes), for recall, R² and an AUC across sites
 
     Metrics may hold the count "samples" and numbers of your own, such as "auc". A loss that is not measured is None.
     `normalisation` names the tensors that FedBN leaves with each worker, and `fixed` those that no optimiser moves.
@@ -75,13 +75,23 @@ class Server:
         seed_all(job.seed)
         weights = split(arrays["weights"], head["tensors"], self._complex)
         if head["call"] == "evaluate":
-            return {**reported(self._evaluate(weights, job), "evaluate"), **self._base}, []
+            return {**reported(self._evaluate(weights, job), "evaluate"), **self._base}, self._outputs(weights, job, head)
         if head["call"] == "predict":
             if self._predict is None:
                 raise ValueError("an AUC needs the outputs for each row: give serve a function predict(weights, job)")
             return {**self._base}, [_floats(self._predict(weights, job))]
         reply, body = _trained(self._train(weights, job), head["tensors"], job)
         return {**reply, **self._base, **job.stated}, body
+
+    def _outputs(self, weights, job, head):
+        """They only add recall and R² to an evaluation, which stays valid without them."""
+        if self._predict is None or not head.get("wantsOutputs"):
+            return []
+        try:
+            return [_floats(self._predict(weights, job))]
+        except Exception:
+            traceback.print_exc()
+            return []
 
     def _initialize(self, origin, privacy=None):
         job = Job({**origin, "privacy": privacy}, {})

@@ -25,7 +25,9 @@ import {
   type Reports,
 } from '../../protocols/learning/learner/pooling.ts';
 import { guardsRows } from '../../protocols/learning/learner/site.ts';
+import { addReasons, failingReason } from '../../protocols/learning/training/contributions.ts';
 import { wordsOf } from '../../protocols/learning/training/messages.ts';
+import { hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
 import type { Server, ServerStep } from './serving.ts';
 import type { EventOf } from './step.ts';
 
@@ -33,6 +35,7 @@ interface Site {
   readonly hasAnswered: boolean;
   readonly silentPolls: number;
   readonly leftOut: LeftOut | null;
+  readonly isFailing?: boolean;
   /** The last poll before a model was sent to it. The answer to a later poll shows whether that model was lost. */
   readonly servedAfterPoll: number;
 }
@@ -121,9 +124,10 @@ export function pollSites(step: ServerStep): void {
   if (awaited.length > 0) step.issue(sitesAbsent(state.options, awaited));
 }
 
-function noteAnswer(step: ServerStep, { from, message: { leftOut } }: EventOf<'SiteAnswered'>): void {
+function noteAnswer(step: ServerStep, { from, message: { leftOut, isFailing } }: EventOf<'SiteAnswered'>): void {
   if (leftOut !== null && siteOf(step.state, from).leftOut === null) step.issue(siteRefused(from, leftOut.reason));
   changeSite(step, from, { hasAnswered: true, silentPolls: 0, leftOut });
+  if (hasFullResult(step.state.options)) changeSite(step, from, { isFailing: isFailing === true });
 }
 
 /** Takes a site's answer during the training, and sends the model to evaluate again if the site lacks it. */
@@ -207,8 +211,21 @@ export function stopForLackOfSites(step: ServerStep): void {
   keepStopReason(step, describeLackOfSites(missing.map((site) => ({ site, leftOut: siteOf(state, site).leftOut }))));
 }
 
+/** Fixes the reasons of the sites that are left out, so that all get the same result. */
+function fixLineage(step: ServerStep): void {
+  const { state } = step;
+  const { ending } = attendanceOf(state);
+  if (state.model!.lineage === undefined || ending.lineage !== undefined) return;
+  const reasons = learnersOf(state.options).map((site) => {
+    const { leftOut, isFailing = false } = siteOf(state, site);
+    return [site, leftOut?.reason ?? (isFailing ? failingReason : undefined)] as const;
+  });
+  change(step, { ending: { ...ending, lineage: addReasons(state.model!.lineage, reasons) } });
+}
+
 /** The sites leave once they have the model, so a restarted server could not ask them again. */
 export function saveEnding(step: ServerStep): void {
+  fixLineage(step);
   const { version, stepsCharged: stepsInModel = 0 } = step.state.model!;
   const { stepsCharged = 0, ...ending } = attendanceOf(step.state).ending;
   step.save(endingKey, { ...ending, version, ...(stepsCharged > stepsInModel && { stepsCharged }) });
@@ -226,13 +243,14 @@ export function restoreEnding(step: ServerStep, records: ValueMap): void {
 function finalModelOf(server: Server): (FinalModel & { stepsCharged: number }) | undefined {
   if (server.model === null || server.model.version === 0) return undefined;
   const { version: round, weights, stepsCharged: stepsInModel = 0 } = server.model;
-  const { evaluation, stopped, stepsCharged = 0 } = attendanceOf(server).ending;
+  const { evaluation, stopped, stepsCharged = 0, lineage = server.model.lineage } = attendanceOf(server).ending;
   return {
     round,
     weights,
     stepsCharged: Math.max(stepsInModel, stepsCharged),
     ...(evaluation?.round === round && { evaluation }),
     ...(stopped !== undefined && { stopped }),
+    ...(lineage && { lineage }),
   };
 }
 

@@ -27,6 +27,7 @@ import {
   assignmentsAbove,
   isAwaited,
   refusalOfVersion,
+  stalenessWeight,
   type Assignment,
   type Refusal,
 } from '../../protocols/asynchronous/rules.ts';
@@ -34,6 +35,8 @@ import { applyBufferTask, checkUpdateTask, readTallyTask } from '../../protocols
 import { evaluateCommand, firstWeightsCommand } from '../../protocols/learning/learner/commands.ts';
 import { roundEvaluated, roundFinished, roundOpened } from '../../protocols/learning/learner/observations.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
+import { countRound, firstLineage, type Lineage } from '../../protocols/learning/training/contributions.ts';
+import { hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
 import { faultOfCount } from '../../protocols/learning/training/site-options.ts';
 import { mergeFields } from '../../protocols/learning/training/strategy.ts';
 import { without } from '../handlers/node.ts';
@@ -398,7 +401,21 @@ export function applyBuffer(step: ServerStep): void {
 export function holdNext(step: ServerStep, { result }: EventOf<'computed'>): void {
   const { state } = step;
   const stepsCharged = Math.max(...[state.model!, ...fullBuffer(state)].map((part) => part.stepsCharged ?? 0));
-  step.set({ next: { ...(result as SavedModel), ...(state.options.privacy && { stepsCharged }) } });
+  const next = { ...(result as SavedModel), ...(state.options.privacy && { stepsCharged }) };
+  step.set({ next: hasFullResult(state.options) ? { ...next, lineage: extendLineage(state, next) } : next });
+}
+
+/** Weighs the updates as `applyBufferTask` does. */
+function extendLineage(server: Server, next: SavedModel): Lineage {
+  const { lineage = firstLineage, weights, version: newest } = server.model!;
+  const buffer = fullBuffer(server);
+  const updates = buffer.map(({ worker, version, samples = 1 }) => ({
+    site: worker,
+    weight: samples * stalenessWeight(newest - version, server.options.stalenessExponent),
+  }));
+  const rows = buffer.reduce((sum, { samples = 1 }) => sum + samples, 0);
+  const hasMoved = lineage.hasMoved || next.weights.blob !== weights.blob;
+  return { hasMoved, sites: countRound(lineage.sites, updates, rows) };
 }
 
 export function saveModel(step: ServerStep): void {

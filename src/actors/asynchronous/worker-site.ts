@@ -16,12 +16,15 @@ import {
   finishEvaluation,
   handleLearnerEvent,
   leaveFor,
+  releaseRefusal,
   requestEvaluation,
   type LearnerEvent,
   type Refusal,
 } from '../../protocols/learning/learner/local-learner.ts';
 import { taskFailed } from '../../protocols/learning/learner/observations.ts';
+import { failingReason } from '../../protocols/learning/training/contributions.ts';
 import type { SiteReport } from '../../protocols/learning/training/site-figures.ts';
+import { hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
 import type { AsynchronousStep, EventOf } from './step.ts';
 import type { Worker } from './worker.ts';
 
@@ -55,9 +58,10 @@ function change(step: WorkerStep, changes: Partial<SiteState>): void {
 
 /** Tells the server how this site is doing. `poll` is 0 if the server has not asked. */
 export function answerServer(step: WorkerStep, poll: number = 0): void {
-  const { leftOut, evaluation: own } = siteOf(step);
+  const { leftOut, failedTrainings, evaluation: own } = siteOf(step);
+  const failing = hasFullResult(step.state.options) && failedTrainings > 0 && ({ isFailing: true } as const);
   const evaluation = own && { version: own.version, digest: own.weights.blob, report: own.report };
-  step.send(step.state.server, { kind: 'SiteAnswered', poll, leftOut, evaluation });
+  step.send(step.state.server, { kind: 'SiteAnswered', poll, leftOut, evaluation, ...failing });
 }
 
 /** After a final refusal, the site trains no more. */
@@ -65,7 +69,9 @@ export function leaveIfFinal(step: WorkerStep, refusal: Refusal | undefined): vo
   if (refusal?.isFinal !== true) return;
   const { version, server, turn } = step.state;
   const leaving = { round: version + 1, to: server, reason: refusal.reason, hasTrained: turn > 0 };
-  change(step, { leftOut: leaveTraining(step, leaving) });
+  const leftOut = leaveTraining(step, leaving);
+  // A site that evaluates the last model has it anyway.
+  change(step, { leftOut: leftOut.evaluates === true ? { ...leftOut, wantsModel: true } : leftOut });
 }
 
 /** Hands an event to the local learner. */
@@ -81,6 +87,10 @@ export function countFailedTrainings(step: WorkerStep, event: EventOf<'computed'
   if (step.state.site === undefined || (event.type === 'computeFailed' && event.reason === deviceFailed)) return;
   const failedTrainings = event.type === 'computed' ? 0 : siteOf(step).failedTrainings + 1;
   change(step, { failedTrainings });
+  const { options, version, server } = step.state;
+  if (hasFullResult(options) && failedTrainings > 0) {
+    releaseRefusal(step, { round: version + 1, to: server, reason: failingReason });
+  }
   if (failedTrainings >= failedTrainingsMax) leaveIfFinal(step, leaveFor(step, failedTrainingsReason));
 }
 

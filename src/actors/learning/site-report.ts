@@ -1,5 +1,5 @@
 /** What the report of a training of sites says of each: its own figures, and what went wrong with it. */
-import { inIdOrder } from '../../kernel/ids.ts';
+import { compareNodeIds } from '../../kernel/ids.ts';
 import { tableOf, type Cell, type Table } from '../../kernel/table.ts';
 import { isKind, type SiteEvaluated } from '../../protocols/learning/training/site-delivery.ts';
 import type { ReportDefinition, ReportReader, SeenObservation } from '../system.ts';
@@ -16,7 +16,10 @@ const warningKinds: ReadonlySet<string> = new Set([
 const warningsMax = 20;
 const figuresMax = 8;
 
-function tableOfSites(latest: ReadonlyMap<string, SiteEvaluated>): Table {
+/** A site's last evaluation in one training. */
+type Row = SiteEvaluated & { readonly site: string; readonly training: number };
+
+function tableOfSites(latest: ReadonlyMap<string, Row>): Table {
   const all = [...new Set([...latest.values()].flatMap(({ figures = {} }) => Object.keys(figures)))];
   // Statistics have no model to evaluate.
   if (all.length === 0) return { columns: ['site', 'round', 'samples'], rows: [] };
@@ -24,16 +27,18 @@ function tableOfSites(latest: ReadonlyMap<string, SiteEvaluated>): Table {
     .filter((name) => !name.startsWith('train.'))
     .sort()
     .slice(0, figuresMax);
-  const rows = inIdOrder([...latest.keys()]).map((site): Cell[] => {
-    const { round, samples, figures = {} } = latest.get(site)!;
+  const sorted = [...latest.values()].sort((a, b) => a.training - b.training || compareNodeIds(a.site, b.site));
+  const hasSeveral = sorted.some(({ training }) => training > 1);
+  const rows = sorted.map(({ training, site, round, samples, figures = {} }): Cell[] => {
     return [
+      ...(hasSeveral ? [training] : []),
       site,
       round,
       samples,
       ...names.map((name) => (typeof figures[name] === 'number' ? Number(figures[name].toPrecision(4)) : null)),
     ];
   });
-  return { columns: ['site', 'round', 'samples', ...names], rows };
+  return { columns: [...(hasSeveral ? ['training'] : []), 'site', 'round', 'samples', ...names], rows };
 }
 
 function warningOfFailure({ kind, data }: SeenObservation): string | undefined {
@@ -42,13 +47,16 @@ function warningOfFailure({ kind, data }: SeenObservation): string | undefined {
 }
 
 function readAlso(reader: ReportReader): ReportReader {
-  const latest = new Map<string, SiteEvaluated>();
+  const latest = new Map<string, Row>();
   const warnings = new Map<string, number>();
   /** Other trainings have failed workers too, and report them elsewhere. */
   const ofFailures = new Set<unknown>();
   const note = (observation: SeenObservation): void => {
-    const { node, kind, data } = observation;
-    if (isKind(observation, 'site-evaluated') && observation.data.figures) latest.set(node, observation.data);
+    const { node, kind, data, job } = observation;
+    if (isKind(observation, 'site-evaluated') && observation.data.figures && observation.data.owner === undefined) {
+      const { number: training = 1, round = observation.data.round } = job ?? {};
+      latest.set(`${training} ${node}`, { ...observation.data, site: node, training, round });
+    }
     const warning = warningKinds.has(kind) ? data['warning'] : warningOfFailure(observation);
     if (typeof warning !== 'string') return;
     if (kind === 'update-refused') ofFailures.add(warning);

@@ -44,7 +44,7 @@ class TrainingView implements WorkView {
     if (kind === 'client-finished') this.#phase = data['stopped'] === true ? 'stopped' : 'finished';
     else if (!this.#hasModel) this.#phase = phaseByKind[kind] ?? this.#phase;
     if (kind === 'round-evaluated') this.#accuracy = numberOf(data['accuracy']) ?? this.#accuracy;
-    if (kind === 'site-evaluated') this.#show(Object.entries(data['figures'] ?? {}));
+    if (kind === 'site-evaluated' && !('owner' in data)) this.#show(Object.entries(data['figures'] ?? {}));
     if (kind === 'evaluation-committed') this.#showPooled(data);
     if (kind === 'model-received') {
       this.#phase = 'stopped' in data ? 'stopped' : 'finished';

@@ -23,8 +23,16 @@ import { gossipOptionsOf } from '../../protocols/swarm/gossip-averaging/options.
 import {
   gossipAveragingProtocol,
   type GossipAveragingMessage,
+  type ScoringMessage,
   type SiteStatusSent,
 } from '../../protocols/swarm/gossip-averaging/protocol.ts';
+import {
+  finishScoring,
+  isScoringKey,
+  offerModel,
+  scoreModel,
+  takeScore,
+} from '../../protocols/swarm/gossip-averaging/scoring.ts';
 import * as site from '../../protocols/swarm/gossip-averaging/site-rounds.ts';
 import { adopt, startSite, type SiteStep } from '../../protocols/swarm/gossip-averaging/site-state.ts';
 import { takeStatus } from '../../protocols/swarm/gossip-averaging/site-statuses.ts';
@@ -34,7 +42,7 @@ import { periodMs } from '../delays.ts';
 import { learnerRole, learnerTasks } from '../learning/learner-role.ts';
 import { stepActions } from '../step-actions.ts';
 
-type Event = RoleEvent<GossipAveragingMessage | SiteStatusSent>;
+type Event = RoleEvent<GossipAveragingMessage | SiteStatusSent | ScoringMessage>;
 type EventOf<Type extends Event['type']> = Extract<Event, { type: Type }>;
 
 /** A device that failed is asked again several times within one wait of the neighbours. */
@@ -69,6 +77,10 @@ const siteActions = actions({
   endWait: (step) => adopt(step, endWait(step.state)),
   noteSaved: (step, { ticket }: EventOf<'saved'>) => site.noteSaved(step, Number(ticket)),
   beat: site.beat,
+  offerModel: (step, { from, message }: EventOf<'LastModelWanted'>) => offerModel(step, from, message.copies),
+  scoreModel: (step, { from, message }: EventOf<'LastModelOffered'>) => scoreModel(step, from, message),
+  takeScore: (step, { from, message }: EventOf<'LastModelScored'>) => takeScore(step, from, message.figures),
+  finishScoring: (step, event: EventOf<'computed' | 'computeFailed'>) => finishScoring(step, event),
 });
 
 const machine = roleSetup<Learner, Event>()
@@ -76,6 +88,7 @@ const machine = roleSetup<Learner, Event>()
     actions: siteActions,
     guards: {
       isSite: ({ context }) => context.site !== undefined,
+      isScoring: ({ event }) => 'task' in event && isScoringKey(event.key),
       waits: ({ context }) => context.phase === 'wait',
       works: ({ context }) => context.phase !== 'wait',
       isDone: ({ context }) => context.phase === 'done',
@@ -116,8 +129,8 @@ const machine = roleSetup<Learner, Event>()
         type: 'parallel',
         always: { guard: 'isDone', target: 'done' },
         on: {
-          computed: { actions: 'takeResult' },
-          computeFailed: { actions: 'takeFailure' },
+          computed: [{ guard: 'isScoring', actions: 'finishScoring' }, { actions: 'takeResult' }],
+          computeFailed: [{ guard: 'isScoring', actions: 'finishScoring' }, { actions: 'takeFailure' }],
           saved: { actions: 'noteSaved' },
           vaultDone: { actions: 'passToLearner' },
           vaultRefused: { actions: 'passToLearner' },
@@ -125,6 +138,9 @@ const machine = roleSetup<Learner, Event>()
           ModelGossiped: { actions: 'takeModel' },
           WholeModelWanted: { actions: 'resendModel' },
           SiteStatusSent: { actions: 'takeStatus' },
+          LastModelWanted: { actions: 'offerModel' },
+          LastModelOffered: { actions: 'scoreModel' },
+          LastModelScored: { actions: 'takeScore' },
         },
         states: {
           beats: repeating('wait', 'beat'),

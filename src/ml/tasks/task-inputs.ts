@@ -169,4 +169,6 @@ export const EvaluateInput = Schema.Struct({
   /** Of a site: who evaluates, and the model of which round. */
   worker: Schema.optionalKey(TrainInput.fields.worker),
   round: Schema.optionalKey(Round),
+  /** Whether the result also has `HeldOutSums`. */
+  wantsSums: Schema.optionalKey(Schema.Boolean),
 });

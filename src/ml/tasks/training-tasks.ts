@@ -13,7 +13,8 @@ import { firstWeights } from '../models/first-weights.ts';
 import { forwardOperations, inputsOf, parameterCount, type Model } from '../models/models.ts';
 import { quadraticSamplesPerWorker, evaluateQuadratic, trainQuadratic } from '../models/quadratic.ts';
 import { sumAtSite } from '../statistics/site-sums.ts';
-import { evaluateLocally, trainLocally } from '../training/local-training.ts';
+import { sumHeldOut } from '../training/held-out-sums.ts';
+import { evaluateLocally, outputsOf, trainLocally } from '../training/local-training.ts';
 import { isPlainSgd } from '../training/optimizer.ts';
 import { evaluateByProcess } from '../training/trainer-calls.ts';
 import { beginTraining, finishTraining } from './local-training.ts';
@@ -80,15 +81,21 @@ export const evaluateTask = defineLearningTask({
   name: 'evaluate',
   version: 1,
   input: EvaluateInput,
-  work: ({ model, test }) => forwardOperations(model) * samplesOf(model, test),
-  run({ model, weights, test, seed, worker, round = 0, kept }, context) {
+  work: ({ model, test, wantsSums }) =>
+    (wantsSums === true ? 2 : 1) * forwardOperations(model) * samplesOf(model, test),
+  run({ model, weights, test, seed, worker, round = 0, kept, wantsSums = false }, context) {
     const parameters = readVector(model, weights, 'weights', context);
     if (model.name === 'statistics') throw new TaskRefused('statistics have no accuracy');
     if (model.name === 'bowl') return { ...evaluateQuadratic(parameters, seed) };
     if (model.name === 'process' && worker !== undefined) {
-      const data = test === null ? {} : readDataset(model, test, 'test set', context);
-      return evaluateByProcess(model, parameters, data, seed, { worker, round }, kept && { kept: context.read(kept) });
+      const rows = test === null ? undefined : readDataset(model, test, 'test set', context);
+      const place = { worker, round, ...(wantsSums && { wantsOutputs: rows !== undefined }) };
+      return evaluateByProcess(model, parameters, rows ?? {}, seed, place, kept && { kept: context.read(kept) });
     }
-    return { ...evaluateLocally(model, parameters, readDataset(model, test, 'test set', context), seed) };
+
+    const data = readDataset(model, test, 'test set', context);
+    const evaluation = evaluateLocally(model, parameters, data, seed);
+    if (!wantsSums) return { ...evaluation };
+    return { ...evaluation, sums: sumHeldOut(data, evaluation, () => outputsOf(model, parameters, data, seed)) };
   },
 });

@@ -18,6 +18,7 @@ import { sizeOf } from '../models/layers.ts';
 import { parameterCount, ProcessModel, tensorsOf } from '../models/models.ts';
 import { faultOfTensors, untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { detach, type Attachments } from './attachments.ts';
+import { sumHeldOut } from './held-out-sums.ts';
 import { Reported, reportOf, type TrainerReport } from './trainer-reports.ts';
 import { requireBase, requireNoise } from './trainer-statements.ts';
 import { limitStatistics, type TrainingOptions, type TrainingResult } from './training.ts';
@@ -175,7 +176,7 @@ export function evaluateByProcess(
   weights: Float32Array,
   data: TrainerData,
   seed?: number,
-  place?: { readonly worker: string; readonly round: number },
+  place?: { readonly worker: string; readonly round: number; readonly wantsOutputs?: boolean },
   attached?: Attachments,
 ): TrainerReport {
   const who = `the trainer${place ? ` of ${place.worker}` : ''}, asked to evaluate,`;
@@ -183,7 +184,15 @@ export function evaluateByProcess(
   const reply = ask(() => requestOf(head, model, data, { weights, ...attached }), who);
   requireBase(reply, model.base, who);
   const report = reportOf(checked(Reported, reply, who));
-  return hasSamples(data) ? report : { ...report, samples: samplesOf(report, data, who) };
+  if (!hasSamples(data)) return { ...report, samples: samplesOf(report, data, who) };
+  if (place?.wantsOutputs !== true) return report;
+
+  // A trainer need not give its outputs, and one that counts other rows has evaluated those.
+  const rows = data.labels.length;
+  if ((report.samples ?? rows) !== rows) return { ...report, sums: { isRegression: data.targets !== undefined } };
+  const outputs = reply.body.length === 4 * rows * data.classes ? floatsOfBytes(reply.body) : undefined;
+  const stated = report.unmeasured?.includes('accuracy') === true ? {} : report;
+  return { ...report, sums: sumHeldOut(data, stated, () => outputs) };
 }
 
 /** The outputs of a trainer's model, sample after sample. */

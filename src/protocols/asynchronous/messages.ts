@@ -83,6 +83,8 @@ const siteAnswered = defineMessage(
   {
     poll: CountSchema,
     leftOut: Schema.NullOr(LeftOutSchema),
+    /** Under `result: full`: its latest training has failed. */
+    isFailing: Schema.optionalKey(Schema.Literal(true)),
     evaluation: Schema.NullOr(
       Schema.Struct({ version, digest: DigestSchema, report: Schema.NullOr(SiteReportSchema) }),
     ),

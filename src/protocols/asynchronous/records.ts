@@ -8,6 +8,7 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { acceptanceOf } from '../acceptance.ts';
 import { BlobRefSchema, CountSchema, NodeIdSchema } from '../define.ts';
+import { LineageSchema } from '../learning/training/contributions.ts';
 import { PooledEvaluationSchema } from '../learning/training/site-figures.ts';
 
 const BlobOrNone = Schema.NullOr(BlobRefSchema);
@@ -38,6 +39,7 @@ const SavedModel = Schema.Struct({
   tally: BlobOrNone,
   /** The highest count among the updates in this model. */
   stepsCharged: updateCounts.stepsCharged,
+  lineage: Schema.optionalKey(LineageSchema),
 });
 export type SavedModel = typeof SavedModel.Type;
 
@@ -81,6 +83,8 @@ const Ending = Schema.Struct({
   stopped: Schema.optionalKey(Schema.String),
   /** The highest count among all updates that have arrived. It is saved only if the model's is lower. */
   stepsCharged: updateCounts.stepsCharged,
+  /** That of the model, with the reasons of the sites that were left out. */
+  lineage: SavedModel.fields.lineage,
 });
 export type Ending = typeof Ending.Type;
 

@@ -22,6 +22,8 @@ const SiteStandingSchema = Schema.Struct({
   stepsCharged: CountSchema,
   /** Why it trains no more. */
   leftOut: Schema.optionalKey(WordsSchema),
+  /** Under `result: full`: its latest training has failed. */
+  isFailing: Schema.optionalKey(Schema.Literal(true)),
   /** Its latest evaluation, where figures may leave sites. */
   evaluated: Schema.optionalKey(ModelReportSchema),
 });

@@ -15,11 +15,13 @@ import { sparsityAdvice } from '../learning/compression-options.ts';
 import {
   learnerOptionsOf,
   learnerSection,
-  localLearnerWords,
+  learnersOf,
   lengthOf,
+  localLearnerWords,
   type LearnerOptions,
 } from '../learning/learner/options.ts';
 import { idleRuleKeys } from '../learning/training/idle-keys.ts';
+import { hasFullResult } from '../learning/training/site-metrics.ts';
 import { toEachPeer } from '../learning/training/timeouts.ts';
 import { BitsPerSecond, described, DurationUs, withDefault } from '../quantities.ts';
 import { allReduceSettingsOf, allReduceWords, type AllReduceSettings } from './all-reduce/options.ts';
@@ -94,6 +96,8 @@ export type SwarmOptions = LearnerOptions<typeof Words.Type> & {
   readonly moments: number;
   /** Set under `privacy`: the state then counts the noisy steps behind it. */
   readonly countsSteps?: true;
+  /** Under `result: full`: the peers whose contributions the state counts. */
+  readonly countedSites?: readonly string[];
 };
 
 /** Tells all-reduce of the untrained tensors, where its compression or its rule could spoil them. */
@@ -187,7 +191,11 @@ export const swarmSection = learnerSection({
       options.model,
     );
     checkGroupSizes({ minGroup: options.minGroup, maxGroup: groupSizeMax, rule: allReduce.rule }, peers);
-    const common = { allReduce, ...(options.privacy && { countsSteps: true }) };
+    const common = {
+      allReduce,
+      ...(options.privacy && { countsSteps: true }),
+      ...(hasFullResult(options) && { countedSites: learnersOf(options) }),
+    };
     return method === 'diloco' ? { ...common, moments: 1 } : { ...common, moments: momentsOf(options), localSteps: 1 };
   },
 });

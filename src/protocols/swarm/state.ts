@@ -6,10 +6,13 @@
  *
  * A private training has version 2, with `stepsCharged` as a float64 after the samples. So no checkpoint or transfer can
  * separate the weights from their cost.
+ *
+ * Under `result: full` the header ends with two float64 for each peer in id order: its rounds, and its summed shares.
  */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { concatBytes } from '../../kernel/bytes.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/tasks.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../ml/floats.ts';
 import { Model, parameterCount, tensorsOf } from '../../ml/models/models.ts';
@@ -19,6 +22,12 @@ import { Blob, integer } from '../../ml/tasks/task-inputs.ts';
 import { optimizerNames } from '../../ml/training/optimizer.ts';
 import { takeSharedStep, type SharedState } from '../../ml/training/shared-step.ts';
 import { acceptanceOf } from '../acceptance.ts';
+import {
+  countRound,
+  findContribution,
+  WeighedSiteSchema,
+  type Contributions,
+} from '../learning/training/contributions.ts';
 
 /** The result of each task. `samples` counts those of all rounds that led to the state. */
 export type Held = {
@@ -28,27 +37,41 @@ export type Held = {
   readonly samples: number;
   /** In a private training: the most noisy steps that a site had paid for when it contributed to the state. */
   readonly stepsCharged?: number;
+  readonly contributions?: Contributions;
 };
 
-type Counts = Pick<Held, 'samples' | 'stepsCharged'>;
+type Counts = Pick<Held, 'samples' | 'stepsCharged' | 'contributions'>;
 
-const formatOf = (countsSteps = false) =>
-  countsSteps ? { formatVersion: 2, headerBytes: 24 } : { formatVersion: 1, headerBytes: 16 };
+const contributionBytes = 16;
+
+function formatOf(countsSteps: boolean = false, sites: number = 0) {
+  const [formatVersion, fixedBytes] = countsSteps ? [2, 24] : [1, 16];
+  return { formatVersion, fixedBytes, headerBytes: fixedBytes + contributionBytes * sites };
+}
 
 /** How many moments the shared optimiser has is part of a state's shape. */
-type Shape = { readonly model: Model; readonly moments: number; readonly countsSteps?: true };
+type Shape = {
+  readonly model: Model;
+  readonly moments: number;
+  readonly countsSteps?: true;
+  readonly countedSites?: readonly NodeId[];
+};
 
-export const stateBytes = ({ model, moments, countsSteps }: Shape): number =>
-  formatOf(countsSteps).headerBytes + 4 * (1 + moments) * parameterCount(model);
+export const stateBytes = ({ model, moments, countsSteps, countedSites }: Shape): number =>
+  formatOf(countsSteps, countedSites?.length).headerBytes + 4 * (1 + moments) * parameterCount(model);
 
 function writeState({ weights, moments, steps: round }: SharedState, counts: Counts, context: TaskContext): Held {
-  const { samples, stepsCharged } = counts;
-  const { formatVersion, headerBytes } = formatOf(stepsCharged !== undefined);
+  const { samples, stepsCharged, contributions = [] } = counts;
+  const { formatVersion, fixedBytes, headerBytes } = formatOf(stepsCharged !== undefined, contributions.length);
   const header = new DataView(new ArrayBuffer(headerBytes));
   header.setUint32(0, formatVersion, true);
   header.setUint32(4, round, true);
   header.setFloat64(8, samples, true);
   if (stepsCharged !== undefined) header.setFloat64(16, stepsCharged, true);
+  for (const [place, { rounds, weight }] of contributions.entries()) {
+    header.setFloat64(fixedBytes + contributionBytes * place, rounds, true);
+    header.setFloat64(fixedBytes + contributionBytes * place + 8, weight, true);
+  }
   const state = context.write(concatBytes(new Uint8Array(header.buffer), ...[weights, ...moments].map(bytesOfFloats)));
   return { state, weights: context.write(bytesOfFloats(weights)), round, ...counts };
 }
@@ -57,8 +80,8 @@ function readState(
   input: Shape & { readonly state: BlobRef },
   context: TaskContext,
 ): SharedState & { readonly counts: Counts } {
-  const { model, moments, state, countsSteps } = input;
-  const { formatVersion, headerBytes } = formatOf(countsSteps);
+  const { model, moments, state, countsSteps, countedSites } = input;
+  const { formatVersion, fixedBytes, headerBytes } = formatOf(countsSteps, countedSites?.length);
   if (state.bytes !== stateBytes(input)) {
     throw new TaskRefused(
       `the state has ${state.bytes} bytes, but that of this model and optimiser has ${stateBytes(input)}`,
@@ -77,20 +100,31 @@ function readState(
   if (!Number.isSafeInteger(stepsCharged) || stepsCharged < 0) {
     throw new TaskRefused(`the state claims ${stepsCharged} noisy steps`);
   }
+  const contributions = countedSites?.map((site, place) => {
+    const offset = fixedBytes + contributionBytes * place;
+    const [rounds, weight] = [header.getFloat64(offset, true), header.getFloat64(offset + 8, true)];
+    if (Number.isInteger(rounds) && rounds <= steps && weight >= 0 && weight <= rounds) return { site, rounds, weight };
+    throw new TaskRefused(`the state claims that ${site} weighs ${weight} in ${rounds} of ${steps} rounds`);
+  });
   const [floats, length] = [floatsOfBytes(bytes.subarray(headerBytes)), parameterCount(model)];
   const vectorAt = (place: number): Float32Array => floats.subarray(place * length, (place + 1) * length);
   return {
     weights: vectorAt(0),
     moments: Array.from({ length: moments }, (_, place) => vectorAt(place + 1)),
     steps,
-    counts: { samples, ...(countsSteps && { stepsCharged }) },
+    counts: { samples, ...(countsSteps && { stepsCharged }), ...(contributions && { contributions }) },
   };
 }
 
 const isFinite = ({ weights, moments }: SharedState): boolean =>
   [weights, ...moments].every((vector) => vector.every(Number.isFinite));
 
-const shape = { model: Model, moments: integer(1, 2), countsSteps: Schema.optionalKey(Schema.Literal(true)) };
+const shape = {
+  model: Model,
+  moments: integer(1, 2),
+  countsSteps: Schema.optionalKey(Schema.Literal(true)),
+  countedSites: Schema.optionalKey(Schema.Array(Schema.String)),
+};
 const copyingWork = (input: Shape): number => stateBytes(input) / 4;
 
 const firstState = defineLearningTask({
@@ -101,7 +135,12 @@ const firstState = defineLearningTask({
   run(input, context) {
     const weights = readVector(input.model, input.weights, 'weights', context);
     const moments = Array.from({ length: input.moments }, () => new Float32Array(weights.length));
-    const counts = { samples: 0, ...(input.countsSteps && { stepsCharged: 0 }) };
+    const contributions = input.countedSites?.map((site) => findContribution([], site));
+    const counts = {
+      samples: 0,
+      ...(input.countsSteps && { stepsCharged: 0 }),
+      ...(contributions && { contributions }),
+    };
     return writeState({ weights, moments, steps: 0 }, counts, context);
   },
 });
@@ -132,6 +171,7 @@ const stepState = defineLearningTask({
     mean: Blob,
     samples: integer(1, Number.MAX_SAFE_INTEGER),
     stepsCharged: Schema.optionalKey(integer(0, Number.MAX_SAFE_INTEGER)),
+    counted: Schema.optionalKey(Schema.Array(WeighedSiteSchema)),
     optimizer: Schema.Literals([...optimizerNames, 'nesterov']),
     rate: Schema.Finite,
     momentum: Schema.Finite,
@@ -151,7 +191,9 @@ const stepState = defineLearningTask({
     }
     const samples = Math.min(Number.MAX_SAFE_INTEGER, before.counts.samples + input.samples);
     const stepsCharged = Math.max(before.counts.stepsCharged ?? 0, input.stepsCharged ?? 0);
-    return writeState(after, { samples, ...(input.countsSteps && { stepsCharged }) }, context);
+    const contributions = countRound(before.counts.contributions ?? null, input.counted ?? []);
+    const counts = { samples, ...(input.countsSteps && { stepsCharged }), ...(contributions && { contributions }) };
+    return writeState(after, counts, context);
   },
 });
 

@@ -42,7 +42,7 @@ class RoundCounter {
     if (job === undefined || round === undefined) return observation;
 
     job.rounds = Math.max(job.rounds, round);
-    return { ...observation, data: { ...data, round: job.offset + round } };
+    return { ...observation, data: { ...data, round: job.offset + round }, job: { number: job.number, round } };
   }
 
   #assign(node: string, { id, number }: ValueMap, begunAt: Micros): void {

@@ -54,6 +54,8 @@ export const runFiles = Object.freeze({
   bestModel: 'best-model.safetensors',
   /** What the protocol states about the model, such as its privacy. */
   artifact: 'artifact.json',
+  /** The figures of the model, and what it has learned from. */
+  metrics: 'metrics.json',
   /** In place of a model, where the rounds compute statistics. */
   statistics: 'statistics.json',
   statisticsText: 'statistics.txt',

@@ -196,7 +196,8 @@ describe('a site that cannot train', () => {
       const fails = context.self === third && event.type === 'computed' && event.task === 'learning/train-privately';
       return honestly({ context, event: fails ? { ...event, type: 'computeFailed', reason: 'row of Ann' } : event });
     });
-    const { at, models } = await passing({ swarm: { ...ample, minGroup: 3 }, roles: [failing] });
+    const { at, models, verdict } = await run({ swarm: { ...ample, minGroup: 3 }, roles: [failing] });
+    expect(verdict.findings).toMatchObject([{ property: 'something was learned' }]);
     expect([at(third, 'budget-charged').length, at(third, 'swarm-charge-lost').length]).toEqual([3, 3]);
     expect(at(first, 'budget-charged')).toHaveLength(1);
     expect(models).toMatchObject(atAll({ round: 0, stopped: expect.stringContaining('failed 3 times') }));

@@ -212,6 +212,7 @@ const leading = {
     on: {
       ...welcome,
       computed: [
+        { guard: 'firstMergeIsEmpty', target: 'stopping', actions: 'noteEmptyMerge' },
         { guard: 'assessmentIsDue', actions: 'assess' },
         { guard: 'mergeAddsUp', target: 'replicating', actions: 'proposeRound' },
         { guard: 'isMerge', target: 'stopping', actions: 'noteWrongMerge' },

@@ -20,7 +20,6 @@ import { faultOfCount } from '../../../protocols/learning/training/site-options.
 import { updateFields } from '../../../protocols/learning/training/strategy.ts';
 import { trialsPerPartMax, utilityMax, type PartOffered } from '../../../protocols/learning/work-sharing/messages.ts';
 import {
-  failedAmong,
   faultOfUpdate,
   isAcknowledged,
   isTaken,
@@ -45,6 +44,7 @@ import {
   type Draft,
   type Summed,
 } from './context.ts';
+import { listFailed } from './contributions.ts';
 import { knowing } from './dividing.ts';
 import { hold } from './exchanging.ts';
 import { noteFailedWorkers, refuse } from './failures.ts';
@@ -276,7 +276,7 @@ function offer(
   const isKnown = offers.some((earlier) => earlier.samples === samples && earlier.fingerprint === fingerprint);
   const added = isKnown && making.attempt > requestsSummedAgain ? [] : [{ round: making.round, samples, fingerprint }];
   patch(draft, { offered, offers: [...offers, ...added] });
-  const failed = failedAmong(draft.context.workers.rows);
+  const failed = listFailed(draft.context);
   if (leads(draft.context)) {
     patch(draft, { parts: withRow(draft.context.parts, failed === undefined ? offered : { ...offered, failed }) });
     noteFailedWorkers(draft);

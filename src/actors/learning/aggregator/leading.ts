@@ -37,6 +37,7 @@ import {
   type OfferedPart,
   type Summing,
 } from './context.ts';
+import { listRoundSites } from './contributions.ts';
 import { fetchUpdates, heldUpdates } from './exchanging.ts';
 import { noteFailedWorkers } from './failures.ts';
 import { enoughApplied } from './joining.ts';
@@ -261,7 +262,15 @@ export const proposeRound = step((draft, event) => {
   if (findings.clip !== undefined) draft.commands.push(record('clip-adapted', { round, clip: findings.clip }));
   proposeCommand(
     draft,
-    { kind: 'roundClosed', round, model, attendance, admitted, ...findings },
+    {
+      kind: 'roundClosed',
+      round,
+      model,
+      attendance,
+      admitted,
+      ...findings,
+      ...listRoundSites(draft.context, parts, weights),
+    },
     evidence,
     weights,
     merged,

@@ -11,7 +11,7 @@ import { figuresRefused } from '../../../protocols/learning/training/site-delive
 import {
   faultOfFigures,
   joinPools,
-  poolOf,
+  poolOfSite,
   shownEvaluation,
   type SiteReport,
 } from '../../../protocols/learning/training/site-figures.ts';
@@ -36,9 +36,13 @@ export const isSameErrand = (a: Errand, b: Errand | undefined): boolean =>
 
 /** The result of a training of sites that is over. */
 export function finishedModelOf(context: AggregatorContext): FinishedModel | undefined {
-  const { round, model, bestModel = context.options.resumed?.best, evaluation, stopReason } = context.ledger;
+  const { round, model, bestModel = context.options.resumed?.best, evaluation, lineage, stopReason } = context.ledger;
   if (errandOf(context)?.purpose !== 'keep' || model === null) return undefined;
-  return { round, weights: model, ...defined({ best: bestModel, evaluation, stopped: stopReason ?? undefined }) };
+  return {
+    round,
+    weights: model,
+    ...defined({ best: bestModel, evaluation, lineage, stopped: stopReason ?? undefined }),
+  };
 }
 
 /** The sites that seem alive and have yet to answer the errand. */
@@ -51,9 +55,9 @@ export const awaitedSites = ({ workers }: AggregatorContext, { reports }: Survey
 function offerPool(draft: Draft, survey: Survey): void {
   const { context } = draft;
   const { self, leader } = context.agreement;
-  const reports = context.workers.rows.flatMap(({ node }) => survey.reports[node] ?? []);
+  const pools = context.workers.rows.map(({ node }) => poolOfSite(node, survey.reports[node] ?? {}));
   const complete = awaitedSites(context, survey).length === 0;
-  const offer = { ...survey.errand, ...context.dividedBy, complete, pool: joinPools(reports.map(poolOf)) };
+  const offer = { ...survey.errand, ...context.dividedBy, complete, pool: joinPools(pools) };
   if (leads(context)) patch(draft, { pools: { ...context.pools, [self]: offer } });
   else if (leader !== null) draft.commands.push(send(leader, { kind: 'PoolOffered', ...offer }));
 }

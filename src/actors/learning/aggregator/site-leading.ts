@@ -12,6 +12,7 @@ import { sizeOf } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
 import { proposeCommand } from './agreement.ts';
 import { applicantsOf, leads, patch, step, type AggregatorArguments, type AggregatorContext } from './context.ts';
+import { firstMergeIsEmpty, noteEmptyMerge } from './contributions.ts';
 import type { OfferedPool } from './site-context.ts';
 import { errandActions, errandOf, isSameErrand } from './site-errands.ts';
 
@@ -115,6 +116,7 @@ export const siteGuards = {
     errandOf(context)?.purpose === 'keep' && context.isDelivered !== true,
   sitesHaveReported: ({ context }: AggregatorArguments): boolean => allHaveReported(context) || isStopHeldUp(context),
   workContinues,
+  firstMergeIsEmpty,
 };
 
 export const siteActions = {
@@ -125,6 +127,7 @@ export const siteActions = {
   endDelivery,
   noteAbsentSites,
   hearOfWork,
+  noteEmptyMerge,
 };
 
 /** For the root of the aggregator's chart. */

@@ -4,6 +4,7 @@
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { failedTrainingsMax } from '../../../protocols/learning/learner/attendance.ts';
 import * as learner from '../../../protocols/learning/learner/local-learner.ts';
 import { taskFailed } from '../../../protocols/learning/learner/observations.ts';
 import {
@@ -31,8 +32,9 @@ export function evaluate(turn: Turn): void {
   if (underWay.length >= evaluationsMax && !isLast(peer)) {
     return void commands.push(reject('tooManyEvaluations', { round }));
   }
-  // A site that was left out before it paid for any step does not use its rows at all.
-  if (peer.options.sites !== undefined && isLeftOut(peer) && peer.local!.stepsCharged === 0) return;
+  // A site that was left out before it paid for any step does not use its rows at all, unless only its training fails.
+  const isUnused = peer.options.sites !== undefined && isLeftOut(peer) && peer.local!.stepsCharged === 0;
+  if (isUnused && peer.site!.chargedFailures < failedTrainingsMax) return;
 
   const key = nextKey(turn);
   const model = { round, weights };

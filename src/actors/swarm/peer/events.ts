@@ -18,7 +18,7 @@ import { closePools, evaluate, pooledFiguresOf, finishEvaluation } from './evalu
 import { announce, forget, noteStanding, othersOf, peersAhead, silentPeers } from './presence.ts';
 import { isStranded, retreatIfStranded } from './retreats.ts';
 import { match, proceed, reduce, rest, reviseSearch } from './rounds.ts';
-import { localStep, stepsChargedOf, stoppedField } from './site.ts';
+import { lineageField, localStep, stepsChargedOf, stoppedField } from './site.ts';
 import {
   finishSaving,
   finishTask,
@@ -197,6 +197,7 @@ function deliverModel({ peer, commands }: Turn): void {
       stepsCharged,
       ...(evaluation && { evaluation }),
       ...stoppedField(peer),
+      ...lineageField(peer),
     }),
   );
 }

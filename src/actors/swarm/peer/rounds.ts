@@ -1,10 +1,12 @@
 /** The loop of a peer: train, find a group, reduce, step. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { uniform } from '../../../kernel/draws.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import { releaseUpdate, requestTraining } from '../../../protocols/learning/learner/local-learner.ts';
 import { roundOpened } from '../../../protocols/learning/learner/observations.ts';
+import type { WeighedSite } from '../../../protocols/learning/training/contributions.ts';
 import { stepAllReduce, type AllReduceInput } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
+import type { Reduced } from '../../../protocols/swarm/all-reduce/session.ts';
 import { stepMatchmaking, type MatchmakingInput } from '../../../protocols/swarm/matchmaking/matchmaking.ts';
 import type { Group } from '../../../protocols/swarm/matchmaking/messages.ts';
 import type { SwarmOptions } from '../../../protocols/swarm/options.ts';
@@ -58,12 +60,13 @@ function seek(turn: Turn): void {
     update,
     speed,
     setup,
-    options: { bandwidth, countsSteps },
+    options: { bandwidth, countsSteps, countedSites },
   } = peer;
   const bitsPerSecond =
     typeof bandwidth === 'number' ? bandwidth : bandwidth[setup.peers.indexOf(self) % bandwidth.length]!;
   const charged = countsSteps && { stepsCharged: stepsChargedOf(peer) };
-  const profile = { bitsPerSecond, speed, samples: update!.samples, digest: held!.state.blob, ...charged };
+  const weight = countedSites && { weight: update!.rows! };
+  const profile = { bitsPerSecond, speed, samples: update!.samples, digest: held!.state.blob, ...charged, ...weight };
   enter(turn, 'grouping');
   peer.candidates = candidatesOf(peer);
   match(turn, { type: 'seek', step: held!.round + 1, profile, candidates: peer.candidates });
@@ -131,7 +134,7 @@ export function reduce(turn: Turn, input: AllReduceInput): void {
   if (outcome.kind === 'refused') return rest(turn, outcome.words);
   if (outcome.weight === 0) return proceed(turn);
   peer.residual = outcome.residual;
-  step(turn, outcome.mean, outcome.lostLength, outcome.lost.length + outcome.corrupt.length === 0);
+  step(turn, outcome, outcome.lost.length + outcome.corrupt.length === 0);
 }
 
 function sharedOptimizerOf(options: SwarmOptions, round: number) {
@@ -141,8 +144,17 @@ function sharedOptimizerOf(options: SwarmOptions, round: number) {
   return { optimizer: options.optimizer, rate, momentum, weightDecay };
 }
 
+/** A Byzantine reducer could tell each member of other contributors, and so split their states. */
+function listCounted({ options, group }: Peer, contributors: readonly NodeId[]): { counted?: WeighedSite[] } {
+  const { countedSites, byzantine } = options;
+  if (countedSites === undefined) return {};
+  const members = group!.members.filter(({ peer }) => countedSites.includes(peer));
+  const counted = byzantine > 0 ? members : members.filter(({ peer }) => contributors.includes(peer));
+  return { counted: counted.map(({ peer, weight = 0 }) => ({ site: peer, weight })) };
+}
+
 /** Lost parts lower the samples of the new state, so that the member that got most has the best one. */
-function step(turn: Turn, mean: BlobRef, lostLength: number, isWhole: boolean): void {
+function step(turn: Turn, { mean, lostLength, contributors }: Reduced, isWhole: boolean): void {
   const { options, held, group } = turn.peer;
   const mostOfOne = stepsFactorMax * options.localSteps * options.batch;
   const offered = group!.members.reduce((sum, member) => sum + Math.min(member.samples, mostOfOne), 0);
@@ -150,7 +162,8 @@ function step(turn: Turn, mean: BlobRef, lostLength: number, isWhole: boolean): 
   enter(turn, 'stepping');
   const stepsCharged = Math.max(...group!.members.map((member) => member.stepsCharged ?? 0));
   const charged = options.countsSteps && { stepsCharged };
-  const input = { state: held!.state, mean, samples, ...charged, ...sharedOptimizerOf(options, group!.step) };
+  const counts = { samples, ...charged, ...listCounted(turn.peer, contributors) };
+  const input = { state: held!.state, mean, ...counts, ...sharedOptimizerOf(options, group!.step) };
   awaitTask(turn, { purpose: 'step', isWhole }, stateCommand(options, 'step', input));
 }
 

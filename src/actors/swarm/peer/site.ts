@@ -5,7 +5,8 @@ import { printable } from '../../../kernel/plain-words.ts';
 import { siteRefused } from '../../../protocols/learning/learner/delivery.ts';
 import type { LocalStep } from '../../../protocols/learning/learner/local-learner.ts';
 import { addReport } from '../../../protocols/learning/learner/pooling.ts';
-import { sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
+import { addReasons, failingReason, type Lineage } from '../../../protocols/learning/training/contributions.ts';
+import { hasFullResult, sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import type { SiteStanding } from '../../../protocols/swarm/messages.ts';
 import type { Peer, SiteState, Turn } from './turn.ts';
@@ -44,6 +45,16 @@ export function stoppedField({ site, held, options }: Peer): { readonly stopped?
   return typeof site?.stopped === 'string' && held!.round < options.rounds ? { stopped: site.stopped } : {};
 }
 
+/** Under `result: full`: what has made the state that the peer holds. */
+export function lineageField({ self, site, held }: Peer): { readonly lineage?: Lineage } {
+  const { contributions, weights } = held!;
+  if (contributions === undefined) return {};
+  const lineage = { hasMoved: weights.blob !== site!.firstDigest, sites: contributions };
+  const failing = [...(site!.failing ?? []), ...(site!.chargedFailures > 0 ? [self] : [])];
+  const reasons = [...failing.map((node) => [node, failingReason] as const), ...Object.entries(site!.leftOut)];
+  return { lineage: addReasons(lineage, reasons) };
+}
+
 /** The most noisy steps that any site is known to have paid for, also in rounds whose state was given up. */
 export const stepsChargedOf = ({ site, local, held }: Peer): number =>
   Math.max(site?.stepsCharged ?? 0, local?.stepsCharged ?? 0, held?.stepsCharged ?? 0);
@@ -53,13 +64,14 @@ export const owesFigures = ({ options, evaluations }: Peer): boolean =>
   options.sites !== undefined && sharesMetrics(options) && Object.keys(evaluations).length > 0;
 
 /** What a site adds to its heartbeats. */
-export function siteStandingOf(peer: Peer, { leftOut, reports }: SiteState): SiteStanding {
+export function siteStandingOf(peer: Peer, { leftOut, reports, chargedFailures }: SiteState): SiteStanding {
   const reason = leftOut[peer.self];
   const evaluated = reports[peer.self]?.at(-1);
   return {
     stepsCharged: stepsChargedOf(peer),
     ...(reason !== undefined && { leftOut: reason }),
     ...(evaluated && { evaluated }),
+    ...(hasFullResult(peer.options) && chargedFailures > 0 && { isFailing: true }),
   };
 }
 
@@ -70,6 +82,11 @@ export function noteSiteStanding(turn: Turn, from: NodeId, standing: SiteStandin
   changeSite(turn, { stepsCharged: Math.max(site.stepsCharged, standing.stepsCharged) });
   if (standing.evaluated !== undefined && options.sites !== undefined) {
     changeSite(turn, { reports: addReport(site.reports, from, standing.evaluated, options.sites) });
+  }
+
+  if (hasFullResult(options)) {
+    const failing = (site.failing ?? []).filter((node) => node !== from);
+    changeSite(turn, { failing: standing.isFailing === true ? [...failing, from] : failing });
   }
 
   const { [from]: known, ...others } = site.leftOut;

@@ -13,6 +13,7 @@ import {
 import { checkSiteFits } from '../../../protocols/learning/learner/local-learner.ts';
 import { roundFinished } from '../../../protocols/learning/learner/observations.ts';
 import { isEvaluated } from '../../../protocols/learning/learner/options.ts';
+import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
 import { compareRanks, stepsBySpeed } from '../../../protocols/swarm/rules.ts';
 import { stepCheckpoints, type CheckpointInput } from '../../../protocols/swarm/shared-checkpoints/checkpoints.ts';
 import type { Held } from '../../../protocols/swarm/state.ts';
@@ -195,6 +196,7 @@ export function finishTask(turn: Turn, awaited: Awaited, result: Value): void {
       return resume(turn);
     case 'first state':
       peer.held = result as Held;
+      if (hasFullResult(peer.options)) changeSite(turn, { firstDigest: peer.held.weights.blob });
       commands.push(observe('swarm-started', rankOf(peer.held)));
       announce(turn, othersOf(peer), true);
       resume(turn);

@@ -53,7 +53,7 @@ export type SiteState = {
   readonly leftOut: Readonly<Record<NodeId, string>>;
   /** The highest count that a heartbeat has named. */
   readonly stepsCharged: number;
-  /** This site's trainings in a row that were charged and then failed. */
+  /** This site's trainings in a row that have failed. Under `result: brief`, only charged ones count. */
   readonly chargedFailures: number;
   readonly reports: Reports;
   /** The models whose figures are awaited from `members`, the oldest first. */
@@ -62,6 +62,9 @@ export type SiteState = {
   readonly tooFewSince: Micros | null;
   /** Why the training ends before its last round. */
   readonly stopped: string | null;
+  /** Under `result: full`: the digest of the first weights, and the others whose latest training has failed. */
+  readonly firstDigest?: string;
+  readonly failing?: readonly NodeId[];
 };
 
 export interface Peer {
@@ -188,6 +191,12 @@ export function awaitTask(turn: Turn, purpose: Purpose, commandOf: (key: string)
 
 /** A task of protocols/swarm/state. */
 export const stateCommand =
-  ({ model, moments, countsSteps }: SwarmOptions, verb: 'first' | 'open' | 'step', input: ValueMap) =>
+  ({ model, moments, countsSteps, countedSites }: SwarmOptions, verb: 'first' | 'open' | 'step', input: ValueMap) =>
   (key: string) =>
-    compute(`learning/${verb}-swarm-state`, key, { model, moments, ...(countsSteps && { countsSteps }), ...input });
+    compute(`learning/${verb}-swarm-state`, key, {
+      model,
+      moments,
+      ...(countsSteps && { countsSteps }),
+      ...(countedSites && { countedSites }),
+      ...input,
+    });

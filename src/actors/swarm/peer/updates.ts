@@ -1,12 +1,15 @@
 /** How a peer's training ends: with an update, a refusal of the local learner, or a failed task. */
+import { deviceFailed } from '../../../kernel/tasks.ts';
 import { failedTrainingsMax, failedTrainingsReason } from '../../../protocols/learning/learner/attendance.ts';
 import type { Trained } from '../../../protocols/learning/learner/commands.ts';
-import { checkUpdate, type Refusal } from '../../../protocols/learning/learner/local-learner.ts';
+import { checkUpdate, releaseRefusal, type Refusal } from '../../../protocols/learning/learner/local-learner.ts';
 import { costsBudget } from '../../../protocols/learning/learner/site.ts';
+import { failingReason } from '../../../protocols/learning/training/contributions.ts';
+import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
 import { speedOf } from '../../../protocols/swarm/rules.ts';
 import { observe } from '../../define.ts';
 import { leaveOut, warnAndLeaveOut } from './leaving.ts';
-import { announce } from './presence.ts';
+import { announce, othersOf } from './presence.ts';
 import { proceed, rest } from './rounds.ts';
 import { changeSite, localStep } from './site.ts';
 import type { Peer, Turn } from './turn.ts';
@@ -47,15 +50,19 @@ export function takeRefusal(turn: Turn, { reason, isFinal }: Refusal): void {
   proceed(turn);
 }
 
-/** Each attempt of a private training is charged, so a site warns of every failure and soon gives up. */
+/** A site soon gives up and says so. Each attempt of a private training is charged, so it warns of every such failure. */
 export function takeFailedTraining(turn: Turn, reason: string): void {
-  const { options, site, steps } = turn.peer;
-  if (!costsBudget(options)) return rest(turn, reason);
+  const { options, site, steps, held } = turn.peer;
+  const isCounted = costsBudget(options) || (hasFullResult(options) && reason !== deviceFailed);
+  if (!isCounted) return rest(turn, reason);
 
   const chargedFailures = site!.chargedFailures + 1;
   changeSite(turn, { chargedFailures });
+  if (hasFullResult(options)) {
+    releaseRefusal(localStep(turn), { round: held!.round + 1, to: othersOf(turn.peer), reason: failingReason });
+  }
   const warning = `a training failed after its budget was charged (attempt ${chargedFailures} of ${failedTrainingsMax})`;
-  turn.commands.push(observe('swarm-charge-lost', { steps, warning }));
+  if (costsBudget(options)) turn.commands.push(observe('swarm-charge-lost', { steps, warning }));
   if (chargedFailures < failedTrainingsMax) return rest(turn, reason);
 
   warnAndLeaveOut(turn, failedTrainingsReason);

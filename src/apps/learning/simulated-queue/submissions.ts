@@ -38,8 +38,10 @@ function keysOfTraining(vocabulary: Registry): string[] {
   return ['name', 'network', ...sections.flatMap(({ key, topLevel = {} }) => [key, ...Object.keys(topLevel)])];
 }
 
+/** From 5 on, `draws` decides defaults of a training, and is always kept. */
 function wordsWhere(root: SourceNode, isKept: (key: string) => boolean): ValueMap {
-  return Object.fromEntries(Object.entries(plainValue(root) as ValueMap).filter(([key]) => isKept(key)));
+  const entries = Object.entries(plainValue(root) as ValueMap);
+  return Object.fromEntries(entries.filter(([key, value]) => isKept(key) || (key === 'draws' && Number(value) >= 5)));
 }
 
 /** Replaces a path, or a missing `scenario`, by the text. A stored run then needs no other file. */

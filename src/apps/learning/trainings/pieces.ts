@@ -11,7 +11,13 @@ export async function sha256OfFile(path: string): Promise<string | undefined> {
   const stats = await stat(path).catch(() => {});
   if (stats?.isFile() !== true) return undefined;
   const digest = createHash('sha256');
-  for await (const piece of createReadStream(path, { highWaterMark: pieceBytes })) digest.update(piece);
+  try {
+    for await (const piece of createReadStream(path, { highWaterMark: pieceBytes })) digest.update(piece);
+  } catch (error) {
+    // A staged result may have moved meanwhile.
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw error;
+  }
   return digest.digest('hex');
 }
 

@@ -74,8 +74,15 @@ export class TrainingFiles {
     const input = inputsOf(training).find(({ name }) => name === fileName);
     if (input !== undefined) return readPiece(this.inputPath(input), offset);
     const result = this.#resultsOf(training).find(({ name }) => name === fileName);
-    const path = join(this.modelFolder(training), fileName);
-    return result !== undefined && (await this.#holds(path, result)) ? readPiece(path, offset) : undefined;
+    if (result === undefined) return undefined;
+
+    // The list says that a training has ended a moment before its files have moved to the owner's folder.
+    for (const folder of [this.#stagingFolder(training.number), this.modelFolder(training)]) {
+      const path = join(folder, fileName);
+      const piece = (await this.#holds(path, result)) ? await readPiece(path, offset) : undefined;
+      if (piece !== undefined) return piece;
+    }
+    return undefined;
   }
 
   async #holds(path: string, { sha256, bytes }: TrainingFile): Promise<boolean> {

@@ -25,6 +25,8 @@ export interface SiteParts {
   readonly test: Dataset;
   /** Whether enough persons are behind the figures of `test` for them to leave the site. */
   readonly isTestReleasable: boolean;
+  /** Whether each class of `test` has at least `groupMin` persons. */
+  readonly areClassesReleasable: boolean;
   /** Sentences for the site's owner alone. */
   readonly notes: readonly string[];
   readonly warnings: readonly string[];
@@ -87,12 +89,14 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
   const source = treatsRowsSingly === true ? withDrawnLabels(opened, reading) : samples;
   const train = treatsRowsSingly === true ? split.train : withCopies(split.train, isUsable);
   const test = treatsRowsSingly === true ? split.test.filter(isUsable) : withCopies(split.test, isUsable);
+  const testedClasses = [...Map.groupBy(split.test.filter(isUsable), (row) => samples.labels[row]).values()];
   const ofPersons =
     persons.ids === undefined ? [] : [`These are of ${counted(trained, 'person')} and ${tested} others.`];
   return {
     train: scaledPart(source, train, encoding, vocabulary),
     test: scaledPart(source, test, encoding, vocabulary),
     isTestReleasable,
+    areClassesReleasable: testedClasses.every((rows) => countPersons(rows, persons) >= policy.groupMin),
     notes: [...ofPersons, ...opened.notes],
     warnings,
   };

@@ -41,7 +41,7 @@ export function readUnprotected(site: FolderEntry, reading: SiteReading, chosen:
     const { samples, split, notes, warnings } = openUnprotected(site, reading, chosen);
     const train = scaledPart(samples, split.train, reading.encoding, reading.vocabulary);
     const test = scaledPart(samples, split.test, reading.encoding, reading.vocabulary);
-    return { train, test, isTestReleasable: true, notes, warnings };
+    return { train, test, isTestReleasable: true, areClassesReleasable: true, notes, warnings };
   });
 }
 

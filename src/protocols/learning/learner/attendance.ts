@@ -9,6 +9,7 @@ import { idleIf, type IdleKeys } from '../../idle-keys.ts';
 import { described, DurationUs } from '../../quantities.ts';
 import { wordsOf, WordsSchema } from '../training/messages.ts';
 import { declinersOf } from '../training/options.ts';
+import { hasFullResult } from '../training/site-metrics.ts';
 import { releaseRefusal, type LocalStep } from './local-learner.ts';
 import { observation } from './observations.ts';
 import { learnersOf, type LearnerOptions } from './options.ts';
@@ -52,7 +53,12 @@ export function sitesAbsent(options: LearnerOptions, absent: readonly NodeId[]):
 
 /** Why a site trains no more. One that has trained before still evaluates, and gets the model. */
 export type LeftOut = typeof LeftOutSchema.Type;
-export const LeftOutSchema = Schema.Struct({ reason: WordsSchema, wantsModel: Schema.Boolean });
+export const LeftOutSchema = Schema.Struct({
+  reason: WordsSchema,
+  wantsModel: Schema.Boolean,
+  /** Under `result: full`: only its training fails, so its held-out rows still count. */
+  evaluates: Schema.optionalKey(Schema.Literal(true)),
+});
 
 /** Each attempt costs budget, so a site gives up once its task has refused so many trainings in a row. */
 export const failedTrainingsMax = 3;
@@ -67,7 +73,9 @@ export function leaveTraining(step: LocalStep, { hasTrained, ...refusal }: Leavi
   const { options, local } = step.state;
   releaseRefusal(step, refusal);
   const hasTakenPart = hasTrained || (local?.stepsCharged ?? 0) > 0;
-  return { reason: wordsOf(refusal.reason), wantsModel: hasTakenPart && whyNoUpdate(options) === undefined };
+  const evaluates = hasFullResult(options) && refusal.reason === failedTrainingsReason;
+  const wantsModel = hasTakenPart && whyNoUpdate(options) === undefined;
+  return { reason: wordsOf(refusal.reason), wantsModel, ...(evaluates && { evaluates }) };
 }
 
 /** A site that does not train: it is left out, or else silent. */

@@ -10,7 +10,9 @@ import type { RunOutcome } from '../../define.ts';
 import type { DeliveryDefinition } from '../../delivery.ts';
 import { hasPrivacy, trainingArtifact } from '../private-training/artifact.ts';
 import { federatedModelFile } from '../private-training/terms.ts';
-import { metricsFileOf, modelReceived, siteRecords } from '../training/site-delivery.ts';
+import { makeResult, readReceived, type ResultWay } from '../result/training-result.ts';
+import { defineResult } from '../result/watch.ts';
+import { modelReceived, siteRecords } from '../training/site-delivery.ts';
 import type { FinishedModel } from '../training/site-messages.ts';
 import type { LocalStep } from './local-learner.ts';
 import { learnerOutcome, observation } from './observations.ts';
@@ -45,7 +47,7 @@ export const siteRefused = (worker: NodeId, reason: string): RecordCommand =>
 
 const optionsOf = (section: ValueMap): LearnerOptions => section as ValueMap & LearnerOptions;
 
-function deliveryOf(sectionKey: string): DeliveryDefinition {
+function deliveryOf(way: ResultWay): DeliveryDefinition {
   return {
     kind: 'model-received',
     bestField: 'best',
@@ -53,16 +55,17 @@ function deliveryOf(sectionKey: string): DeliveryDefinition {
     isFor: (_, section) => guardsRows(optionsOf(section)),
     roundsBegun: ({ stepsCharged = 0 }, section) =>
       hasPrivacy(section) ? Math.ceil(Number(stepsCharged) / section.privacy.steps) : 0,
-    metrics: (data, section) => metricsFileOf(data, section, sectionKey),
+    metrics: (data, section) => makeResult(readReceived(data), section, way),
   };
 }
 
 /** In place of `learnerOutcome`, for a protocol whose role trains through the local learner. */
-export const localLearnerOutcome = (sectionKey: string): RunOutcome => ({
+export const localLearnerOutcome = (key: string, traits: Omit<ResultWay, 'key'> = {}): RunOutcome => ({
   ...learnerOutcome,
   modelFile: (section, weights) =>
     hasPrivacy(section) ? federatedModelFile(section, weights) : learnerOutcome.modelFile!(section, weights),
-  delivery: deliveryOf(sectionKey),
+  delivery: deliveryOf({ key, ...traits }),
+  result: defineResult({ key, ...traits }),
   artifact: trainingArtifact,
   warned: 'site-refused',
 });

@@ -252,8 +252,8 @@ export function releaseRefusal(step: LocalStep, { round, to, reason }: Destinati
   step.commands.push(...logRelease(step.state.options, to, { what: 'refusal', round, reason }));
 }
 
-/** The model of a round. */
-type Evaluated = { readonly round: number; readonly weights: BlobRef };
+/** The model of a round. It has an `owner` if it is another site's own. */
+type Evaluated = { readonly round: number; readonly weights: BlobRef; readonly owner?: NodeId };
 
 /** Begins an evaluation, at a site on its held-out rows. False if there is nothing to evaluate on, and so no task. */
 export function requestEvaluation({ state, commands }: LocalStep, key: string, model: Evaluated): boolean {
@@ -278,7 +278,7 @@ export function finishEvaluation(step: LocalStep, model: Evaluated & Destination
 
   const { report, warnings } = judgeEvaluation(state, round, result);
   const releasable = releasableReport(state.options, report);
-  commands.push(...warnings, observeEvaluation(round, report));
+  commands.push(...warnings, observeEvaluation(round, report, model.owner));
   commands.push(...logRelease(state.options, to, reportEntry(round, releasable)));
   return releasable;
 }

@@ -43,7 +43,12 @@ import {
   type LearningOptions,
 } from '../training/learning.ts';
 import { modelModules } from '../training/model.ts';
-import { refuseUnmeasurable, siteMetricsAdvice, siteMetricsWords } from '../training/site-metrics.ts';
+import {
+  refuseUnmeasurable,
+  siteMetricsAdvice,
+  siteMetricsWords,
+  withDefaultResult,
+} from '../training/site-metrics.ts';
 import type { TrainingWay } from '../training/site-options.ts';
 import { hasSites, siteWords, withPrediction } from '../training/site-shape.ts';
 import { refuseBesideSites, siteHooks } from '../training/sites.ts';
@@ -100,7 +105,7 @@ export interface Learners {
   readonly indices?: readonly number[];
 }
 
-interface Prepared extends LearningOptions, PrivateOptions, Pick<LocalWords, 'siteMetrics'> {
+interface Prepared extends LearningOptions, PrivateOptions, Pick<LocalWords, 'siteMetrics' | 'result'> {
   readonly compression: Compression | null;
   /** The nodes of this role share the training set. */
   readonly learners: Learners;
@@ -170,6 +175,7 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
     simulatedKeys: simulatedTrainerKeys,
     ...siteHooks(way, (section) => learningFiles(wordsOf(section))),
     ...(isLocal && privacyHooks(way)),
+    ...(isLocal && { withDefaults: withDefaultResult }),
     summaryFor: (section, node) => summaryUseOf(wordsOf(section), parseNodeId(node)?.role === role),
     modules: (section) => [...modelModules(wordsOf(section)), ...(definition.modules?.(wordsOf(section)) ?? [])],
     notesOnFiles(section, input) {

@@ -11,7 +11,7 @@ import {
   evaluationOf,
   faultOfFigures,
   joinPools,
-  poolOf,
+  poolOfSite,
   shownEvaluation,
   SiteReportSchema,
   type PooledEvaluation,
@@ -54,8 +54,9 @@ export const hasReported = (reports: Reports, site: NodeId, round: number): bool
 export function poolReports(reports: Reports, model: ModelName): PooledEvaluation | undefined {
   const pools = Object.keys(reports)
     .sort(compareNodeIds)
-    .flatMap((site) => reports[site]!.filter((report) => isSameModel(report, model)))
-    .map(({ report }) => poolOf(report));
+    .flatMap((site) =>
+      reports[site]!.filter((one) => isSameModel(one, model)).map(({ report }) => poolOfSite(site, report)),
+    );
   const evaluation = evaluationOf(model.round, joinPools(pools));
   return evaluation.means.length === 0 ? undefined : evaluation;
 }

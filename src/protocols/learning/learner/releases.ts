@@ -9,6 +9,7 @@ import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/plain-words.ts';
 import { allows, defaultPolicy } from '../../../ml/data/sites/site-policy.ts';
+import type { HeldOutSums } from '../../../ml/training/held-out-sums.ts';
 import { byName, type Figures, type SiteReport } from '../training/site-figures.ts';
 import { sharesMetrics } from '../training/site-metrics.ts';
 import { faultOfCount, policyOf, siteDataOf } from '../training/site-options.ts';
@@ -57,13 +58,26 @@ export function releasableReport(options: LocalOptions, report: SiteReport): Sit
 function releasableFigures(options: LocalOptions, figures: Figures | undefined, prefix: string): Figures | undefined {
   const { metrics: allowed } = policyOf(options);
   if (figures === undefined || figures.samples < samplesMinOf(options)) return undefined;
-  if (allowed === undefined) return figures;
+  const { samples, metrics = {}, sums, isNamed, ...common } = figures;
+  const beside = { ...(sums && { sums: releasableSums(options, sums) }), ...(isNamed && { isNamed }) };
+  if (allowed === undefined) return { ...figures, ...beside };
 
-  const { samples, metrics = {}, ...common } = figures;
   const allowedOf = (all: Readonly<Record<string, number>>): Record<string, number> =>
     Object.fromEntries(Object.entries(all).filter(([name]) => allowed.includes(prefix + name)));
   const [kept, own] = [allowedOf(common), allowedOf(metrics)];
-  return Object.keys({ ...kept, ...own }).length === 0 ? undefined : { samples, ...kept, metrics: own };
+  return Object.keys({ ...kept, ...own }).length === 0 ? undefined : { samples, ...kept, metrics: own, ...beside };
+}
+
+/** `baseline` allows what describes the labels. One small class keeps all at the site, since the rest would show it. */
+function releasableSums(options: LocalOptions, { isRegression, classRows, recall, targets }: HeldOutSums): HeldOutSums {
+  const isAllowed = (name: string): boolean => allows(policyOf(options).metrics, name);
+  const { releasesClasses = false } = siteDataOf(options);
+  return {
+    isRegression,
+    ...(classRows && releasesClasses && isAllowed('baseline') && { classRows }),
+    ...(recall && releasesClasses && isAllowed('recall') && { recall }),
+    ...(targets && isAllowed('baseline') && isAllowed('accuracy') && { targets }),
+  };
 }
 
 /** Observes an entry of the log, if there is one. A simulated site without a policy.yaml has no owner to tell. */
@@ -103,6 +117,7 @@ export function reportEntry(round: number, report: SiteReport): ValueMap | undef
     round,
     figures: byName(report),
     ...(test && { testSamples: test.samples }),
+    ...(test?.sums && { sums: test.sums }),
     ...(training && { samples: training.samples }),
     ...(hasFailed && { hasFailed }),
   };

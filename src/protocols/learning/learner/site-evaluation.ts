@@ -3,9 +3,11 @@ import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { ComputeCommand, RecordCommand } from '../../../kernel/contract.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
 import type { TrainerReport } from '../../../ml/training/trainer-reports.ts';
 import { figuresRefused } from '../training/site-delivery.ts';
 import { byName, faultOfFigures, figuresOf, type SiteReport } from '../training/site-figures.ts';
+import { hasFullResult, sharesMetrics } from '../training/site-metrics.ts';
 import { siteDataOf } from '../training/site-options.ts';
 import { observation } from './observations.ts';
 import { warnOfSmallCount } from './releases.ts';
@@ -21,7 +23,8 @@ export function siteEvaluationCommand(
   const { test } = siteDataOf(options);
   const trainerHasData = sites?.format === null && !('refused' in site);
   if (test === null && !trainerHasData) return undefined;
-  const input = { model, weights, test, seed, worker: self, round, ...(kept && { kept }) };
+  const sums = hasFullResult(options) && sharesMetrics(options) && test !== null && { wantsSums: true };
+  const input = { model, weights, test, seed, worker: self, round, ...(kept && { kept }), ...sums };
   return { type: 'compute', task: 'learning/evaluate', key, input };
 }
 
@@ -38,9 +41,15 @@ export function judgeEvaluation(
 
   const fault = faultOfFigures(test, present(site.options.sites, 'the options of sites'));
   if (fault !== undefined) return { report: { hasFailed: true }, warnings: [figuresRefused(round, site.self, fault)] };
-  return { report: { test }, warnings: warnOfSmallCount(site, test.samples) };
+  const named = hasFullResult(site.options) && { isNamed: true as const };
+  return { report: { test: { ...test, ...named } }, warnings: warnOfSmallCount(site, test.samples) };
 }
 
-/** Shows the site's owner all figures, also those that stay at the site. */
-export const observeEvaluation = (round: number, report: SiteReport): RecordCommand =>
-  observation('site-evaluated', { round, samples: report.test?.samples ?? 0, figures: byName(report) });
+/** Shows the site's owner all figures, also those that stay at the site. `owner` has the model, if not this site. */
+export const observeEvaluation = (round: number, report: SiteReport, owner?: NodeId): RecordCommand =>
+  observation('site-evaluated', {
+    round,
+    samples: report.test?.samples ?? 0,
+    figures: byName(report),
+    ...(owner && { owner }),
+  });

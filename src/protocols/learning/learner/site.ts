@@ -13,6 +13,7 @@ export type LocalOptions = SiteOptions &
     readonly model: Model;
     readonly seed: number;
     readonly siteMetrics?: 'shared' | 'local';
+    readonly result?: 'full' | 'brief';
   };
 
 /** What the host of a deployed node adds to its configuration, or its site's policy, and no scenario can set. */

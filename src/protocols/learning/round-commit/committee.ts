@@ -104,22 +104,46 @@ export const committeeLog: LogContents<RoundCommitState> = {
   }),
   describeCheckpoint: ({ round }) => ({ round }),
 
-  split({ round, model, modelBefore, stopReason, workers, list, carried, selection, earlyEnd, evaluation, bestModel }) {
+  split({
+    round,
+    model,
+    modelBefore,
+    stopReason,
+    workers,
+    list,
+    carried,
+    selection,
+    earlyEnd,
+    evaluation,
+    bestModel,
+    lineage,
+  }) {
     return {
       header: {
         round,
         model,
         modelBefore,
         stopReason,
-        ...defined({ list, carried, selection, earlyEnd, evaluation, bestModel }),
+        ...defined({ list, carried, selection, earlyEnd, evaluation, bestModel, lineage }),
       },
       rows: rowsOf(workers),
     };
   },
   joined(place, { header, rows }) {
-    const { round, model, modelBefore, stopReason, list, carried, selection, earlyEnd, evaluation, bestModel } =
-      header as unknown as CheckpointState;
-    const optional = defined({ list, carried, selection, earlyEnd, evaluation, bestModel });
+    const {
+      round,
+      model,
+      modelBefore,
+      stopReason,
+      list,
+      carried,
+      selection,
+      earlyEnd,
+      evaluation,
+      bestModel,
+      lineage,
+    } = header as unknown as CheckpointState;
+    const optional = defined({ list, carried, selection, earlyEnd, evaluation, bestModel, lineage });
     return { ...place, round, model, modelBefore, workers: workersIn(rows), stopReason, ...optional };
   },
 };

@@ -7,9 +7,10 @@
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { addReasons, countRound, failingReason, firstLineage, type Lineage } from '../training/contributions.ts';
 import { defined, type Selection } from './carried.ts';
 import type { HeldEntry } from './committee.ts';
-import type { AdmittedWorker, CheckpointState } from './messages.ts';
+import type { AdmittedWorker, CheckpointState, RoundSites } from './messages.ts';
 import { workersMax } from './sizes.ts';
 
 export function firstLedger(): CheckpointState {
@@ -44,7 +45,8 @@ export function applyEntry(
       const { round, history, best, clip, earlyEnd } = decree;
       const handedOn = defined({ state, broadcast, history, best, clip });
       const carried = ledger.carried === undefined && Object.keys(handedOn).length === 0 ? undefined : handedOn;
-      return { ...next, round, model, modelBefore: ledger.model, ...defined({ carried, earlyEnd }) };
+      const lineage = decree.sites === undefined ? undefined : extendLineage(ledger, decree.sites, decree.model.digest);
+      return { ...next, round, model, modelBefore: ledger.model, ...defined({ carried, earlyEnd, lineage }) };
     }
     case 'roundEvaluated': {
       const { evaluation, best, earlyEnd } = decree;
@@ -59,6 +61,18 @@ export function applyEntry(
       return { ...rest, stopReason: decree.reason };
     }
   }
+}
+
+function extendLineage(ledger: CheckpointState, round: RoundSites, digest: string): Lineage {
+  const { lineage = firstLineage, model, workers } = ledger;
+  const hasMoved = lineage.hasMoved || digest !== model?.blob;
+  if (round === null) return { hasMoved, sites: null };
+
+  const removed = workers.filter((row) => row.removed !== '');
+  return addReasons({ hasMoved, sites: countRound(lineage.sites, round.counted) }, [
+    ...removed.map(({ worker }) => [worker, 'it left the training, or was removed'] as const),
+    ...round.failed.map((site) => [site, failingReason] as const),
+  ]);
 }
 
 /** The selection of the open round; undefined until one is decided, and where all workers train in every round. */

@@ -20,6 +20,7 @@ import {
 } from '../../raft/messages.ts';
 import { clientsMax } from '../secure-sum/options.ts';
 import { largestModel, largestState, largestSum } from '../training/blob-sizes.ts';
+import { listedSitesMax, WeighedSiteSchema } from '../training/contributions.ts';
 import { BestSchema, EarlyEndSchema, EvaluationSchema } from '../training/early-stopping.ts';
 import { PooledEvaluationSchema } from '../training/site-figures.ts';
 import { FinishedModelSchema } from '../training/site-messages.ts';
@@ -61,6 +62,12 @@ const roundFindings = {
   earlyEnd: Schema.optionalKey(EarlyEndSchema),
 };
 
+/** Under `result: full`: the sites that count in a round, and those that failed. Null if they are too many to list. */
+export type RoundSites = typeof RoundSitesSchema.Type;
+const RoundSitesSchema = Schema.NullOr(
+  Schema.Struct({ counted: listOf(WeighedSiteSchema, listedSitesMax), failed: listOf(NodeIdSchema, listedSitesMax) }),
+);
+
 export type RemovalReason = typeof RemovalReasonSchema.Type;
 const RemovalReasonSchema = Schema.Literals(['left', 'emptyShare', 'equivocation']);
 
@@ -97,6 +104,7 @@ export const LogCommandSchema = Schema.Union([
     attendance: CountSchema,
     admitted: CountSchema,
     ...roundFindings,
+    sites: Schema.optionalKey(RoundSitesSchema),
   }),
   /** What the sites found of the newest model. */
   Schema.Struct({
@@ -198,6 +206,7 @@ const checkpointFields = {
   /** Only with sites: their newest evaluation, and the model that early stopping found best. */
   evaluation: Schema.optionalKey(PooledEvaluationSchema),
   bestModel: FinishedModelSchema.fields.best,
+  lineage: FinishedModelSchema.fields.lineage,
   earlyEnd: Schema.optionalKey(EarlyEndSchema),
 };
 

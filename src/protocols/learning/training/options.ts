@@ -60,7 +60,13 @@ import {
 import { notesOnResume, resumeFiles, resumeWords, withResumed } from './resume.ts';
 import { withoutResumedWorkers, type ResumeOptions } from './resumed.ts';
 import { quorumOf } from './rules.ts';
-import { refuseUnmeasurable, siteMetricsAdvice, siteMetricsWords } from './site-metrics.ts';
+import {
+  hasFullResult,
+  refuseUnmeasurable,
+  siteMetricsAdvice,
+  siteMetricsWords,
+  withDefaultResult,
+} from './site-metrics.ts';
 import { federatedRounds } from './site-options.ts';
 import { hasSites, siteWords, withPrediction } from './site-shape.ts';
 import { policyFiles, refuseBesideSites, siteHooks } from './sites.ts';
@@ -236,6 +242,7 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
   });
   // Under any rule but the mean, members exchange the updates themselves.
   if (takesEachUpdate(strategy.strategy)) learning.aggregate = { name: 'average', byzantine: 0 };
+  const indices = input.indices?.['worker'];
   const { compression: _, sites: __, ...rest } = section;
   return {
     ...rest,
@@ -245,6 +252,9 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
     ...prepareParticipation(words, input),
     ...secrecy,
     ...compressed,
+    ...(hasFullResult(words) && {
+      learners: { role: 'worker', count: indices?.length ?? workers, ...(indices && { indices }) },
+    }),
   };
 }
 
@@ -260,7 +270,7 @@ export const trainingSection: SectionDefinition = {
   about: 'What is trained, by whom, and in how many rounds.',
   schema: TrainingWords,
   sizes: ['rounds'],
-  withDefaults: (section, input) => withDefaultTimeouts(asStatistics(section), input),
+  withDefaults: (section, input) => withDefaultTimeouts(withDefaultResult(asStatistics(section), input), input),
   ...siteHooks(federatedRounds, sharedFiles),
   takesSiteRules: (section) => hasSites(section as unknown as Words) && section['statistics'] !== 'columns',
   optionalFiles: (section) => [...resumeFiles(section), ...policyFiles(section as unknown as Words)],

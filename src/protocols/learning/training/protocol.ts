@@ -1,9 +1,12 @@
 /** The training protocol: aggregators, their workers, and the clients that want a model. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { defineProtocol } from '../../define.ts';
+import type { DeliveryDefinition } from '../../delivery.ts';
 import { commonRecords, learnerMeasures } from '../learner/observations.ts';
 import { trainingArtifact } from '../private-training/artifact.ts';
 import { federatedModelFile } from '../private-training/terms.ts';
+import { makeResult, readReceived } from '../result/training-result.ts';
+import { defineResult } from '../result/watch.ts';
 import { isBestRound, trainingCheckpoints } from './checkpoints.ts';
 import {
   closedWithoutFullAttendance,
@@ -20,8 +23,18 @@ import {
 } from './invariants.ts';
 import { trainingMessages } from './messages.ts';
 import { trainingSection, type TrainingOptions } from './options.ts';
-import { everySiteServed, onlyFinalModel, siteDelivery, siteRecords } from './site-delivery.ts';
+import { everySiteServed, onlyFinalModel, siteRecords } from './site-delivery.ts';
+import { federatedRounds } from './site-options.ts';
 import { pooledStatistics } from './statistics-results.ts';
+
+const siteDelivery: DeliveryDefinition = {
+  kind: 'model-received',
+  bestField: 'best',
+  isFor: (role, { sites }) => role === 'client' || (role === 'worker' && sites !== undefined),
+  // Aggregators may have seen the updates of the round in which a training stopped.
+  roundsBegun: ({ round, stopped }) => Number(round) + (stopped === undefined ? 0 : 1),
+  metrics: (data, section) => makeResult(readReceived(data), section, federatedRounds),
+};
 
 export const trainingProtocol = defineProtocol({
   name: 'training',
@@ -103,6 +116,7 @@ export const trainingProtocol = defineProtocol({
     isBest: isBestRound,
     evaluatedKind: 'evaluation-committed',
     delivery: siteDelivery,
+    result: defineResult(federatedRounds),
     statistics: pooledStatistics,
   },
 });

@@ -1,4 +1,4 @@
-/** What is observed of the sites' errands, and the files and properties of a delivered model. */
+/** What is observed of the sites' errands, and the properties of a delivered model. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import {
@@ -11,10 +11,9 @@ import {
   type Observation,
   type Property,
 } from '../../../kernel/properties.ts';
-import type { DeliveryDefinition } from '../../delivery.ts';
+import { defined } from '../round-commit/carried.ts';
 import { shownEvaluation } from './site-figures.ts';
 import type { FinishedModel } from './site-messages.ts';
-import { sharesMetrics } from './site-metrics.ts';
 import { findWayOfRole } from './site-options.ts';
 
 export const siteRecords = {
@@ -36,6 +35,8 @@ export type SiteEvaluated = {
   readonly round: number;
   readonly samples: number;
   readonly figures?: Readonly<Record<string, number>>;
+  /** In gossip: the other site whose last model it is. */
+  readonly owner?: string;
 };
 
 export const { isKind } = observing<{
@@ -48,40 +49,17 @@ export function figuresRefused(round: number, worker: string, reason: string): R
   return { type: 'record', kind: 'figures-refused', data: { round, worker, warning } };
 }
 
-export function modelReceived({ round, weights, best, evaluation, stopped }: FinishedModel): RecordCommand {
+export function modelReceived({ round, weights, best, evaluation, lineage, stopped }: FinishedModel): RecordCommand {
   const data = {
     round,
     weights: weights.blob,
     ...(best && { best: best.weights.blob, bestRound: best.round }),
     ...(evaluation && { evaluation: shownEvaluation(evaluation) }),
     ...(stopped !== undefined && { stopped }),
+    ...defined({ lineage, sums: evaluation?.sums, evaluators: evaluation?.evaluators }),
   };
   return { type: 'record', kind: 'model-received', data };
 }
-
-function noteOnMetrics(section: ValueMap, key: string): string | undefined {
-  if (section['sites'] === undefined || sharesMetrics(section)) return undefined;
-  const why = section['privacy'] === undefined ? `${key}.siteMetrics is local` : `${key}.privacy adds no noise to them`;
-  return `No figures leave a site, because ${why}. Each site's own are in its log, in the lines site-evaluated.`;
-}
-
-/** The content of metrics.json, from the data of `model-received` and the prepared section of this key. */
-export function metricsFileOf(
-  { round, bestRound, stopped, evaluation }: ValueMap,
-  section: ValueMap,
-  key: string,
-): object {
-  return { format: 1, round, bestRound, stopped, evaluation, note: noteOnMetrics(section, key) };
-}
-
-export const siteDelivery: DeliveryDefinition = {
-  kind: 'model-received',
-  bestField: 'best',
-  isFor: (role, { sites }) => role === 'client' || (role === 'worker' && sites !== undefined),
-  // Aggregators may have seen the updates of the round in which a training stopped.
-  roundsBegun: ({ round, stopped }) => Number(round) + (stopped === undefined ? 0 : 1),
-  metrics: (data, section) => metricsFileOf(data, section, 'training'),
-};
 
 type Newest = { round: number; weights: string; isDelivered: boolean };
 

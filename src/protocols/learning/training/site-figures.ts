@@ -1,12 +1,14 @@
 /**
  * The figures that sites report of a model, and how they are pooled: each as a mean over the sites that report it,
- * weighted by their counts of samples.
+ * weighted by their counts of samples. R² is no such mean, and follows from the sites' sums.
  */
 import * as Schema from 'effect/Schema';
-import { compareText } from '../../../kernel/ids.ts';
+import { compareText, inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import { areSumsPossible, computeRSquared, HeldOutSums, joinSums } from '../../../ml/training/held-out-sums.ts';
 import { OwnMetrics, type TrainerReport } from '../../../ml/training/trainer-reports.ts';
-import { CountSchema, listOf } from '../../define.ts';
+import { CountSchema, listOf, NodeIdSchema } from '../../define.ts';
 import { defined } from '../round-commit/carried.ts';
+import { listedSitesMax } from './contributions.ts';
 import { faultOfCount, type Sites } from './site-options.ts';
 
 /** No weighted sum of such figures overflows. */
@@ -24,6 +26,9 @@ const FiguresSchema = Schema.Struct({
   loss: optionalFigure,
   accuracy: optionalFigure,
   metrics: Schema.optionalKey(OwnMetrics),
+  /** These two come only with `result: full`. `isNamed` asks a pool to list the site. */
+  sums: Schema.optionalKey(HeldOutSums),
+  isNamed: Schema.optionalKey(Schema.Literal(true)),
 });
 
 /** Of a round's model on held-out data, and of the site's training in that round. It is empty if none may leave. */
@@ -38,7 +43,14 @@ type Total = typeof TotalSchema.Type;
 const TotalSchema = Schema.Struct({ name: Name, sum: Schema.Finite, samples: CountSchema, sites: CountSchema });
 
 /** `sites` evaluated the model on `samples`, and `failed` others could not. */
-const counts = { sites: CountSchema, samples: CountSchema, failed: CountSchema } as const;
+const counts = {
+  sites: CountSchema,
+  samples: CountSchema,
+  failed: CountSchema,
+  sums: FiguresSchema.fields.sums,
+  /** Those sites by name, unless they are too many. */
+  evaluators: Schema.optionalKey(listOf(NodeIdSchema, listedSitesMax)),
+} as const;
 
 /** The sums of some sites' reports. */
 export type Pool = typeof PoolSchema.Type;
@@ -53,12 +65,13 @@ export const PooledEvaluationSchema = Schema.Struct({
 });
 
 /** The figures that a trainer or a built-in model has really measured. */
-export function figuresOf({ loss, accuracy, metrics, unmeasured = [] }: TrainerReport, samples: number): Figures {
+export function figuresOf({ loss, accuracy, metrics, sums, unmeasured = [] }: TrainerReport, samples: number): Figures {
   return {
     samples,
     ...(Number.isFinite(loss) && !unmeasured.includes('loss') && { loss }),
     ...(Number.isFinite(accuracy) && !unmeasured.includes('accuracy') && { accuracy }),
     ...(metrics && { metrics }),
+    ...(sums && { sums }),
   };
 }
 
@@ -73,6 +86,7 @@ export function byName({ test, training }: SiteReport): Record<string, number> {
 
 /** Why figures do not count; undefined if they do. An accuracy below 0 is the R² of a bad regression. */
 export function faultOfFigures(figures: Figures, sites: Sites): string | undefined {
+  if (figures.sums && !areSumsPossible(figures.sums, figures.samples)) return 'its sums do not fit its count';
   const absurd = entriesOf(figures).find(
     ([name, figure]) => Math.abs(figure) > magnitudeMax || (name === 'accuracy' && figure > 1),
   );
@@ -96,6 +110,12 @@ const isOfTraining = ({ name }: Total): number => Number(name.startsWith(ofTrain
 const byImportance = (a: Total, b: Total): number =>
   isCommon(b) - isCommon(a) || b.sites - a.sites || isOfTraining(a) - isOfTraining(b) || compareText(a.name, b.name);
 
+/** The pool of one site's report, with its sums and its name if it has given them. */
+export function poolOfSite(site: NodeId, report: SiteReport): Pool {
+  const { sums, isNamed } = report.test ?? {};
+  return { ...poolOf(report), ...(sums && { sums }), ...(isNamed && { evaluators: [site] }) };
+}
+
 export function joinPools(pools: readonly Pool[]): Pool {
   const sumOf = <Key extends string>(rows: readonly Record<Key, number>[], key: Key): number =>
     rows.reduce((sum, row) => sum + row[key], 0);
@@ -106,7 +126,12 @@ export function joinPools(pools: readonly Pool[]): Pool {
     samples: sumOf(alike, 'samples'),
     sites: sumOf(alike, 'sites'),
   }));
+  const sums = pools.flatMap((pool) => pool.sums ?? []);
+  const evaluators = inIdOrder(pools.flatMap((pool) => pool.evaluators ?? []));
+  const areAllNamed = evaluators.length > 0 && evaluators.length === sumOf(pools, 'sites');
   return {
+    ...(sums.length > 0 && { sums: joinSums(sums) }),
+    ...(areAllNamed && evaluators.length <= listedSitesMax && { evaluators }),
     sites: sumOf(pools, 'sites'),
     samples: sumOf(pools, 'samples'),
     failed: sumOf(pools, 'failed'),
@@ -114,8 +139,27 @@ export function joinPools(pools: readonly Pool[]): Pool {
   };
 }
 
+/** The names of means that describe no one model on all rows: those over the sites' own models, or of their R². */
+export const siteMeanNames = { accuracy: 'meanSiteAccuracy', loss: 'meanSiteLoss' } as const;
+
+type Mean = PooledEvaluation['means'][number];
+
+function meanOf({ name, sum, samples }: Total, sums: HeldOutSums | undefined): Mean {
+  if (name !== 'accuracy' || sums?.isRegression !== true) return { name, mean: sum / samples };
+  if (sums.targets?.rows === samples) return { name, mean: computeRSquared(sums.targets) };
+  return { name: siteMeanNames.accuracy, mean: sum / samples };
+}
+
+/** Renames the pooled figures of sites that have each evaluated a model of their own. */
+export function asOwnFigures({ round, sites, samples, failed, means }: PooledEvaluation): PooledEvaluation {
+  const renamed = means.flatMap(({ name, mean }) =>
+    name === 'accuracy' || name === 'loss' ? [{ name: siteMeanNames[name], mean }] : [],
+  );
+  return { round, sites, samples, failed, means: renamed };
+}
+
 export function evaluationOf(round: number, { totals, ...counted }: Pool): PooledEvaluation {
-  const means = totals.map(({ name, sum, samples }) => ({ name, mean: sum / samples }));
+  const means = totals.map((total) => meanOf(total, counted.sums));
   return { round, ...counted, means: means.filter(({ mean }) => Number.isFinite(mean)) };
 }
 

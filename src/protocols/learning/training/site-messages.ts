@@ -7,6 +7,7 @@
 import * as Schema from 'effect/Schema';
 import { BlobRefSchema, CountSchema, defineMessage } from '../../define.ts';
 import { largestModel } from './blob-sizes.ts';
+import { LineageSchema } from './contributions.ts';
 import { PooledEvaluationSchema, PoolSchema, SiteReportSchema } from './site-figures.ts';
 
 /** What is asked of the sites: to evaluate the model of a round, or to keep it as the training's result. */
@@ -21,6 +22,7 @@ export const FinishedModelSchema = Schema.Struct({
   weights: BlobRefSchema,
   best: Schema.optionalKey(Schema.Struct({ round: CountSchema, weights: BlobRefSchema })),
   evaluation: Schema.optionalKey(PooledEvaluationSchema),
+  lineage: Schema.optionalKey(LineageSchema),
   stopped: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(512))),
 });
 

@@ -1,12 +1,17 @@
 /** Whether the figures that a site measures may leave it. Neither masks nor noise cover them. */
 import * as Schema from 'effect/Schema';
+import type { ValueMap } from '../../../kernel/codec.ts';
 import { SectionRefused } from '../../define.ts';
+import type { DefaultsInput } from '../../section-defaults.ts';
 import type { SiteRules } from '../../sites.ts';
 import type { EarlyStopping } from './early-stopping.ts';
 
 export const siteMetricsWords = {
   siteMetrics: Schema.optionalKey(Schema.Literals(['shared', 'local'])).annotateKey({
     description: 'Whether sites send their metrics to be pooled; local with privacy, and otherwise shared.',
+  }),
+  result: Schema.optionalKey(Schema.Literals(['full', 'brief'])).annotateKey({
+    description: "With full, sites pool sums and each one's share is counted. From draws 5 on, that is the default.",
   }),
 } as const;
 
@@ -21,6 +26,15 @@ type Words = Schema.Struct.Type<typeof siteMetricsWords> & {
 export const sharesMetrics = ({ siteMetrics, privacy }: Words): boolean =>
   siteMetrics === undefined ? privacy === undefined : siteMetrics === 'shared';
 
+/** Whether nodes exchange what a full result needs. Those of a release without `draws: 5` cannot. */
+export const hasFullResult = ({ result }: Pick<Words, 'result'>): boolean => result === 'full';
+
+/** Adds the default of `result` to a section. */
+export function withDefaultResult(section: ValueMap, { draws = 1 }: DefaultsInput): ValueMap {
+  const isWanted = draws >= 5 && section['dataset'] === 'sites' && section['statistics'] === undefined;
+  return isWanted ? { result: 'full', ...section } : section;
+}
+
 /** Throws `SectionRefused`. */
 export function refuseUnmeasurable(words: Words): void {
   const { dataset, siteMetrics, earlyStopping } = words;
@@ -31,6 +45,7 @@ export function refuseUnmeasurable(words: Words): void {
     throw new SectionRefused(`${why}: leave it out, and choose the number of rounds`, ['earlyStopping']);
   }
   if (siteMetrics !== undefined) throw new SectionRefused('needs dataset: sites', ['siteMetrics']);
+  if (words.result !== undefined) throw new SectionRefused('needs dataset: sites', ['result']);
   if (earlyStopping?.metric?.startsWith('metrics.') !== true) return;
   throw new SectionRefused("a trainer's own metric needs dataset: sites", ['earlyStopping', 'metric']);
 }

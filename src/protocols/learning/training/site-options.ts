@@ -47,6 +47,8 @@ export type SiteData = {
   readonly testSamples: number;
   /** Set if too few persons are held out for their figures to leave the site. */
   readonly keepsTestFigures?: true;
+  /** Set under `result: full` if each held-out class has enough persons for its counts to leave the site. */
+  readonly releasesClasses?: true;
 };
 
 /** Why a site's data do not fit the scenario. It quotes nothing of them, so other nodes may hear it. */

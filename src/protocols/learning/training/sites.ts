@@ -33,7 +33,7 @@ import { ownOptionsOf } from '../../data-sets/words.ts';
 import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import type { SiteDefinition, SiteOwner, SiteRead, SiteRules } from '../../sites.ts';
 import { earlierMarks, encodingIn, trainedOf, type StartWords } from './provenance.ts';
-import { heldOutAdvice } from './site-metrics.ts';
+import { hasFullResult, heldOutAdvice } from './site-metrics.ts';
 import {
   batchAtSite,
   faultOfCount,
@@ -58,6 +58,7 @@ import { learningModelOf, wantedStatistics, type StatisticsWords } from './stati
 type Words = SiteWords &
   StartWords &
   JudgedWords &
+  Parameters<typeof hasFullResult>[0] &
   StatisticsWords & { readonly seed: number; readonly batch?: number; readonly localSteps?: number };
 type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>>;
 
@@ -285,13 +286,14 @@ function simulatedSites(
   return sites;
 }
 
-function written(parts: ReadSite | SiteRefused, write: PrepareInput['write']): SiteData | SiteRefusal {
+function written(words: Words, parts: ReadSite | SiteRefused, write: PrepareInput['write']): SiteData | SiteRefusal {
   if (parts instanceof SiteRefused) return { refused: parts.message };
   if ('packed' in parts) return { train: write(parts.packed), test: null, samples: 0, testSamples: 0 };
   const [samples, testSamples] = [parts.train.labels.length, parts.test.labels.length];
   const test = testSamples === 0 ? null : write(encodeDataset(parts.test));
   const kept = test !== null && !parts.isTestReleasable && ({ keepsTestFigures: true } as const);
-  return { train: write(encodeDataset(parts.train)), test, samples, testSamples, ...kept };
+  const classes = hasFullResult(words) && parts.areClassesReleasable && ({ releasesClasses: true } as const);
+  return { train: write(encodeDataset(parts.train)), test, samples, testSamples, ...kept, ...classes };
 }
 
 /** Gives each worker of a run its site. Throws `SectionRefused`. */
@@ -317,7 +319,7 @@ export function dealSites(
     }
     const { policy, parts, ifDeployed } = site;
     const protection = { ...(policy && { policy }), ...(ifDeployed && { siteRules }) };
-    return [worker, { ...(parts && { site: written(parts, input.write) }), ...protection }] as const;
+    return [worker, { ...(parts && { site: written(words, parts, input.write) }), ...protection }] as const;
   });
   return { ofNodes: Object.fromEntries(entries) };
 }
@@ -430,7 +432,7 @@ function siteOfNode(words: Words, node: string, way: TrainingWay): SiteDefinitio
     if (parts instanceof SiteRefused) return { refused: parts.message, notes: [parts.detail] };
     const warnings = parts.warnings.map((warning) => `warning: ${site.name}: ${warning}`);
     const notes = [`This site has ${describeParts(parts, words, policy)}`, ...warnings];
-    return { options: { site: written(parts, write) }, notes };
+    return { options: { site: written(words, parts, write) }, notes };
   };
   return { ...common, data: { fileOf: (name) => packedName(words, name, 'site')!, read } };
 }

@@ -17,7 +17,7 @@ import {
 } from '../private-training/options.ts';
 import { flowerStrategy, flowerStrategyName, type FlowerWords } from './flower.ts';
 import type { TrainingOptions } from './options.ts';
-import { sharesMetrics } from './site-metrics.ts';
+import { hasFullResult, sharesMetrics } from './site-metrics.ts';
 import type { StatisticsWords } from './statistics.ts';
 import { keepsWorkerState, vectorsOfUpdate } from './strategy.ts';
 
@@ -81,6 +81,7 @@ export function contradictedProtection<Written extends PrivateWords & Parameters
     secureAggregation: isSame(masksOf(prepared), masksOf(expected)),
     consent: prepared.consent === undefined,
     siteMetrics: sharesMetrics(prepared) === sharesMetrics(words),
+    result: hasFullResult(prepared) === hasFullResult(words),
   });
 }
 

@@ -20,6 +20,7 @@ import { SignedFrameSchema } from '../../signed-frames.ts';
 import { CountedUpdateSchema, workersPerFrameMax } from '../round-commit/messages.ts';
 import { orList } from '../round-commit/sizes.ts';
 import { largestModel, largestSum } from '../training/blob-sizes.ts';
+import { listedSitesMax } from '../training/contributions.ts';
 import { WordsSchema } from '../training/messages.ts';
 
 /** Updates that one answer may bring. */
@@ -31,7 +32,12 @@ export const trialsPerPartMax = 3_000;
 export const utilityMax = 1e30;
 
 export type FailedWorkers = typeof FailedWorkersSchema.Type;
-const FailedWorkersSchema = Schema.Struct({ workers: CountSchema, reason: WordsSchema });
+const FailedWorkersSchema = Schema.Struct({
+  workers: CountSchema,
+  reason: WordsSchema,
+  /** Under `result: full`: the first of them by name. */
+  sites: Schema.optionalKey(listOf(NodeIdSchema, listedSitesMax)),
+});
 
 /**
  * Member to leader: the merged updates of my workers for this round, in the leader's own term and version of the

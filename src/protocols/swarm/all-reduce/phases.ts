@@ -3,7 +3,7 @@
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
-import { compareNodeIds } from '../../../kernel/ids.ts';
+import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
 import type { AllReduceContext } from './all-reduce.ts';
 import { weightMax } from './messages.ts';
 import { refusalOfGroup } from './options.ts';
@@ -309,7 +309,7 @@ function end(turn: Turn, { mean, residual, unfit }: JoinResult): void {
     invalid: session.invalid.toSorted((a, b) => compareNodeIds(a.node, b.node)),
   };
   session.phase = 'ended';
-  turn.outcome = { kind: 'reduced', ...facts, mean, residual } satisfies Reduced;
+  turn.outcome = { kind: 'reduced', ...facts, mean, residual, contributors: listContributors(turn) } satisfies Reduced;
   const course = {
     tookUs: turn.nowUs - session.beganUs,
     members: spans.length,
@@ -317,4 +317,14 @@ function end(turn: Turn, { mean, residual, unfit }: JoinResult): void {
     lostReducers: lost.map((part) => nodeAt(turn, part)),
   };
   turn.commands.push({ type: 'record', kind: 'all-reduce-ended', data: { ...facts, ...course } });
+}
+
+function listContributors(turn: Turn): NodeId[] {
+  const { parts } = turn.session;
+  const results = parts.map(({ result }) => result!).filter(({ values }) => values !== null);
+  const counts = parts.map(() => 0);
+  for (const { contributors } of results) for (const member of contributors) counts[member]! += 1;
+  return [...parts.keys()]
+    .filter((member) => 2 * counts[member]! > results.length)
+    .map((member) => nodeAt(turn, member));
 }

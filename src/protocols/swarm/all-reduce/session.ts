@@ -43,6 +43,8 @@ export type Reduced = {
    * lost.
    */
   readonly weight: number;
+  /** The members whose values are in most parts of the mean. */
+  readonly contributors: readonly NodeId[];
   readonly lost: readonly number[];
   /** The coordinates in the lost parts. */
   readonly lostLength: number;

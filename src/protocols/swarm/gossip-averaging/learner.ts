@@ -32,6 +32,7 @@ import {
 } from '../../learning/learner/local-learner.ts';
 import { roundEvaluated, roundFinished, roundOpened, taskFailed } from '../../learning/learner/observations.ts';
 import { isEvaluated, lengthOf } from '../../learning/learner/options.ts';
+import { countOwnUpdate, holdCounts, mixCounts } from './contributions.ts';
 import { gossipDifferenceTask } from './differences.ts';
 import { firstLink, hearModel, heededOf, refused, roundOfNeighbours, type Link } from './links.ts';
 import { gossipMixTask, type Mixed, type MixInput } from './mixing.ts';
@@ -179,7 +180,8 @@ export function sum(learner: Learner): LearnerStep {
   return run(learner, { type: 'compute', task: gossipDifferenceTask.name, key: 'sum', input: input as ValueMap });
 }
 
-function publish(learner: Learner): LearnerStep {
+function publish(trained: Learner): LearnerStep {
+  const learner = countOwnUpdate(trained);
   const { round, copy, difference, links, update, site } = learner;
   const name = `${learner.incarnation}.${round}`;
   const common = {
@@ -241,7 +243,7 @@ export function mixIfComplete(learner: Learner): LearnerStep {
     key: 'mix',
     input: input as ValueMap & MixInput,
   };
-  return run({ ...learner, links: taken, mixed: mixed.map(({ node }) => node), catchesUp }, task);
+  return run({ ...holdCounts(learner), links: taken, mixed: mixed.map(({ node }) => node), catchesUp }, task);
 }
 
 /** Saves the model. A site adds its counts, and at the end the pooled figures. */
@@ -313,7 +315,7 @@ export function computed(learner: Learner, result: Value): LearnerStep {
     case 'compress':
       return publish({ ...learner, difference: (result as Compressed).update });
     case 'mix':
-      return closeRound(learner, result as Mixed);
+      return closeRound(mixCounts(learner, result as Mixed), result as Mixed);
     default:
       return after([roundEvaluated(round, learner.weights!, result)], openRound(learner));
   }

@@ -3,6 +3,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { RecordCommand, RejectCommand, SendCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { updateBytes } from '../../../ml/tasks/compressed-updates.ts';
+import type { Contributions } from '../../learning/training/contributions.ts';
 import { faultOfCount } from '../../learning/training/site-options.ts';
 import type { Difference } from './mixing.ts';
 import type { GossipOptions } from './options.ts';
@@ -30,6 +31,8 @@ export type Link = {
   readonly wantsWhole: boolean;
   /** At sites: its count of rows, once it has trained. */
   readonly samples?: number;
+  /** Under `result: full`: which sites are in its model. */
+  readonly contributions?: Contributions;
 };
 
 export interface LinkStep {
@@ -83,10 +86,11 @@ function faultOfLengths(
 /** `round` is the receiver's. Even a refused message ends the wait for its sender. */
 export function hearModel(options: GossipOptions, round: number, before: Link, message: ModelGossiped): LinkStep {
   const { sites } = options;
-  const { samples } = message;
+  const { samples, contributions } = message;
   const link = {
     ...before,
     ...(sites && samples !== undefined && { samples }),
+    ...(contributions && { contributions }),
     round: message.round,
     isLate: before.isLate && message.round < round - 1,
     isAlone: message.alone === true,

@@ -96,7 +96,10 @@ function upToDate(input: MixInput, { node, copy, differences }: Public, context:
  * A complete graph reaches that mean in one step. Other graphs take the weights of Metropolis and Hastings (Hastings,
  * Biometrika 1970), min(1, nⱼ / nᵢ) / (degree + 1), which need no count but the neighbour's.
  */
-function sharesByRows({ own, ofNeighbours, isGraphComplete }: typeof Rows.Type, nodes: readonly string[]): number[] {
+export function sharesByRows(
+  { own, ofNeighbours, isGraphComplete }: typeof Rows.Type,
+  nodes: readonly string[],
+): number[] {
   const counts = nodes.map((node) => ofNeighbours[node] ?? 0);
   const total = counts.reduce((sum, count) => sum + count, own);
   if (isGraphComplete && total > 0) return counts.map((count) => count / total);

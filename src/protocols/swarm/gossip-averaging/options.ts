@@ -181,3 +181,9 @@ export const gossipAveragingSection = learnerSection({
 
 export const gossipOptionsOf = (config: ValueMap): GossipOptions =>
   learnerOptionsOf<GossipOptions>(config, gossipAveragingSection.key);
+
+/** Whether all nodes have the same model after a round in which none is late, but for rounding. */
+export function mixesToOneModel(options: GossipOptions): boolean {
+  const { learners, mixing, compression, rule } = options;
+  return degreeOf(options) === learners.count - 1 && mixing === 1 && compression === null && rule.name === 'average';
+}

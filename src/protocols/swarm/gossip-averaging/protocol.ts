@@ -1,14 +1,24 @@
 /** Gossip averaging: each node trains a model of its own, and moves it towards those of its neighbours. */
 import * as Schema from 'effect/Schema';
-import { between, BlobRefSchema, CountSchema, defineMessage, defineProtocol, type Writable } from '../../define.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import {
+  between,
+  BlobRefSchema,
+  CountSchema,
+  defineMessage,
+  defineProtocol,
+  type MessageIn,
+  type Writable,
+} from '../../define.ts';
 import { LeftOutSchema } from '../../learning/learner/attendance.ts';
 import { deliveryRecords, localLearnerOutcome } from '../../learning/learner/delivery.ts';
 import { learnerMeasures, learnerRecords } from '../../learning/learner/observations.ts';
 import { lengthOf } from '../../learning/learner/options.ts';
 import { ModelReportSchema } from '../../learning/learner/pooling.ts';
+import { ContributionsSchema } from '../../learning/training/contributions.ts';
 import { everySiteServed, siteRecords } from '../../learning/training/site-delivery.ts';
 import { sometimes } from '../../sometimes.ts';
-import { gossipAveragingSection, gossipOptionsOf } from './options.ts';
+import { gossipAveragingSection, gossipOptionsOf, mixesToOneModel, type GossipOptions } from './options.ts';
 
 const Name = Schema.String.check(Schema.isMaxLength(40));
 const Alone = Schema.optionalKey(Schema.Literal(true));
@@ -22,6 +32,8 @@ const siteFields = {
   stepsCharged: Schema.optionalKey(CountSchema),
   /** Its latest evaluation, if figures may leave it. */
   figures: Schema.optionalKey(ModelReportSchema),
+  /** Under `result: full`: which sites are in the model. */
+  contributions: Schema.optionalKey(ContributionsSchema),
 } as const;
 
 /**
@@ -64,12 +76,25 @@ const siteStatusSent = defineMessage(
     hasEnded: Schema.Boolean,
     wantsAnswer: Schema.Boolean,
     figures: siteFields.figures,
+    /** Asks the receiver to score that model, of which it was sent so many copies (scoring.ts). */
+    copiesToScore: Schema.optionalKey(CountSchema),
   },
   ['round'],
   { exact: true },
 );
 
-export const gossipAveragingMessages = [modelGossiped, wholeModelWanted, siteStatusSent];
+/** A scorer says that none of so many copies has come, gets the model, and sends its figures. */
+export type ScoringMessage = Writable<MessageIn<typeof scoringMessages>>;
+const scoringMessages = [
+  defineMessage('LastModelWanted', { copies: CountSchema }, ['copies']),
+  defineMessage('LastModelOffered', { round: between(1, 1_000_000), weights: BlobRefSchema }, ['round'], {
+    exact: true,
+    largestBlob: (config) => 4 * lengthOf(gossipOptionsOf(config)),
+  }),
+  defineMessage('LastModelScored', { figures: ModelReportSchema }, [], { exact: true }),
+];
+
+export const gossipAveragingMessages = [modelGossiped, wholeModelWanted, siteStatusSent, ...scoringMessages];
 /** The messages between neighbours. */
 export type GossipAveragingMessage = ModelGossiped | WholeModelWanted;
 
@@ -107,7 +132,9 @@ export const gossipAveragingProtocol = defineProtocol({
   ],
   measures: learnerMeasures,
   outcome: {
-    ...localLearnerOutcome(gossipAveragingSection.key),
+    ...localLearnerOutcome(gossipAveragingSection.key, {
+      hasOwnModels: (section) => !mixesToOneModel(section as ValueMap & GossipOptions),
+    }),
     stopped: { kind: 'gossip-stopped', words: ({ words }) => String(words) },
   },
 });

@@ -30,7 +30,9 @@ import { roundOpened, taskFailed } from '../../learning/learner/observations.ts'
 import { isEvaluated } from '../../learning/learner/options.ts';
 import { poolReports, roundPooled } from '../../learning/learner/pooling.ts';
 import { logRelease, updateEntry } from '../../learning/learner/releases.ts';
-import type { PooledEvaluation, SiteReport } from '../../learning/training/site-figures.ts';
+import { addReasons, type Lineage } from '../../learning/training/contributions.ts';
+import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
+import { hasFullResult } from '../../learning/training/site-metrics.ts';
 import {
   computed,
   deviceFails,
@@ -45,7 +47,9 @@ import {
   taskRefused,
   type Learner,
 } from './learner.ts';
+import { mixesToOneModel } from './options.ts';
 import type { ModelGossiped } from './protocol.ts';
+import { awaitsScores, canScore, poolScores } from './scoring.ts';
 import {
   adopt,
   beatsAwaited,
@@ -77,6 +81,7 @@ export function restoreSite(step: SiteStep, event: Extract<LearnerEvent, { type:
   const saved: Saved = step.state.round === 0 ? {} : (event.records[recordName] as ValueMap & Saved);
   const { samples = null, stepsCharged = 0, figures = null, evaluation = null } = saved;
   changeSite(step, { samples, stepsHeard: stepsCharged, figures, evaluation, savedRound: step.state.round });
+  if (saved.contributions !== undefined) changeSite(step, { contributions: saved.contributions });
   keepFigures(step, step.state.self, saved.figures);
   announceStatus(step);
   relink(step);
@@ -222,7 +227,10 @@ function poolWithNeighbours(step: SiteStep): void {
   if (unpooled === null) return;
   const { round, weights } = unpooled;
   changeSite(step, { unpooled: null });
-  step.issue(roundPooled(round, weights, poolReports(reports, { round })));
+  const { options } = step.state;
+  const pooled = poolReports(reports, { round });
+  const isRenamed = pooled !== undefined && hasFullResult(options) && !mixesToOneModel(options);
+  step.issue(roundPooled(round, weights, isRenamed ? asOwnFigures(pooled) : pooled));
 }
 
 // Between rounds
@@ -296,23 +304,37 @@ function observeStop(step: SiteStep, reason: string): void {
   step.observe('gossip-stopped', { round, words: `${self} stopped after round ${round}: ${reason}` });
 }
 
+function lineageField(learner: Learner): { readonly lineage?: Lineage } {
+  const { options, self, weights, first } = learner;
+  if (!hasFullResult(options)) return {};
+  const { contributions = null, leftOut, others } = siteOf(learner);
+  const reasons = [{ site: self, leftOut }, ...others].map((one) => [one.site, one.leftOut?.reason] as const);
+  return { lineage: addReasons({ hasMoved: weights!.blob !== first!.blob, sites: contributions }, reasons) };
+}
+
 /** Observes the site's last model with the figures of all sites, once those that are alive have ended too. */
 function deliverIfDue(step: SiteStep): void {
   const { state } = step;
   const { options, round, weights } = state;
   const site = siteOf(state);
-  const isAwaited = membersOf(state).some(({ hasEnded }) => !hasEnded) && site.idleBeats <= beatsAwaited(options);
+  const isIncomplete = membersOf(state).some(({ hasEnded }) => !hasEnded) || awaitsScores(state);
+  const isAwaited = isIncomplete && site.idleBeats <= beatsAwaited(options);
   if (site.isDelivered || isExcluded(site) || isAwaited) return;
 
   // After a restart, the other sites may be gone with their figures.
-  const evaluation = site.evaluation?.round === round ? site.evaluation : poolReports(site.reports, { round });
+  const evaluation = site.evaluation?.round === round ? site.evaluation : poolScores(state);
   changeSite(step, { isDelivered: true, evaluation: evaluation ?? null });
   if (round > 0) {
-    const details = { ...(evaluation && { evaluation }), ...(site.stopped !== null && { stopped: site.stopped }) };
+    const details = {
+      ...(evaluation && { evaluation }),
+      ...(site.stopped !== null && { stopped: site.stopped }),
+      ...lineageField(state),
+    };
     step.issue(saveCommand(state));
     if (options.sites !== undefined) step.issue(roundPooled(round, weights!, evaluation));
     step.issue(...observeFinalModel(state, { round, weights: weights!, stepsCharged: site.stepsHeard, ...details }));
   }
+  if (site.scoring !== undefined) announceStatus(step);
   if (site.stopped !== null) observeStop(step, site.stopped);
 }
 
@@ -320,7 +342,7 @@ function deliverIfDue(step: SiteStep): void {
 function exitIfUnneeded(step: SiteStep): void {
   const { options } = step.state;
   const site = siteOf(step.state);
-  const isNeeded = site.others.some((other) => !other.hasEnded && !isAbsent(options, other));
+  const isNeeded = site.others.some((other) => (!other.hasEnded || other.wantsScore) && !isAbsent(options, other));
   const isUnsaved = !hasSafelyEnded(step.state);
   if (isUnsaved) step.issue(saveCommand(step.state));
   if ((isNeeded || isUnsaved) && site.idleBeats <= beatsAwaited(options)) return;
@@ -330,12 +352,19 @@ function exitIfUnneeded(step: SiteStep): void {
   step.set({ phase: 'done' });
 }
 
+/** A site that only scores stays for as long as others train. */
+function waitsToScore(learner: Learner): boolean {
+  const site = siteOf(learner);
+  if (site.scoring === undefined || !isExcluded(site) || !canScore(site)) return false;
+  return membersOf(learner).some(({ hasEnded }) => !hasEnded);
+}
+
 /** Once in every `wait`: sends the status, gives up silent neighbours, and repeats failed work. */
 export function beat(step: SiteStep): void {
   const { state } = step;
   const site = siteOf(state);
   const others = site.others.map((other) => ({ ...other, silentBeats: other.silentBeats + 1 }));
-  const isIdle = state.phase === 'ended' || state.links.every(({ isLate }) => isLate);
+  const isIdle = (state.phase === 'ended' || state.links.every(({ isLate }) => isLate)) && !waitsToScore(state);
   changeSite(step, { others, idleBeats: isIdle ? site.idleBeats + 1 : 0, isTaskLost: false });
   announceStatus(step);
   relink(step);

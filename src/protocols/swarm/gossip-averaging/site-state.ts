@@ -8,11 +8,14 @@ import { isExpected, periodsAwaited, type LeftOut } from '../../learning/learner
 import { startLearner } from '../../learning/learner/local-learner.ts';
 import { learnersOf } from '../../learning/learner/options.ts';
 import type { ModelReport, Reports } from '../../learning/learner/pooling.ts';
+import { listedSitesMax, type Contributions } from '../../learning/training/contributions.ts';
 import type { PooledEvaluation } from '../../learning/training/site-figures.ts';
+import { hasFullResult, sharesMetrics } from '../../learning/training/site-metrics.ts';
 import type { Learner, LearnerStep } from './learner.ts';
 import type { MixInput } from './mixing.ts';
 import type { GossipOptions } from './options.ts';
-import type { GossipAveragingMessage, ModelGossiped, SiteStatusSent } from './protocol.ts';
+import type { GossipAveragingMessage, ModelGossiped, ScoringMessage, SiteStatusSent } from './protocol.ts';
+import type { Scoring } from './scoring.ts';
 
 /** Another site, by its latest status. */
 export type OtherSite = {
@@ -22,6 +25,8 @@ export type OtherSite = {
   readonly round: number;
   readonly leftOut: LeftOut | null;
   readonly hasEnded: boolean;
+  /** Set while it asks this site to score its last model. */
+  readonly wantsScore?: true;
 };
 
 export type SiteState = {
@@ -45,16 +50,21 @@ export type SiteState = {
   /** The model of that evaluation, until it is pooled with the neighbours' figures. */
   readonly unpooled: { readonly round: number; readonly weights: BlobRef } | null;
   readonly reports: Reports;
-  /** The figures of all sites' last models. */
+  /** The figures that it has delivered. */
   readonly evaluation: PooledEvaluation | null;
   /** Why the site ends before its last round. */
   readonly stopped: string | null;
   /** The round of the model on its disk. */
   readonly savedRound: number;
   readonly isDelivered: boolean;
+  /** Under `result: full`: which sites are in its model, and by neighbour in the models of its latest mix. */
+  readonly contributions?: Contributions;
+  readonly countsInMix?: Readonly<Record<NodeId, Contributions>>;
+  /** Under `result: full`, if figures may leave sites. */
+  readonly scoring?: Scoring;
 };
 
-export type SiteStep = Step<Learner, GossipAveragingMessage | SiteStatusSent>;
+export type SiteStep = Step<Learner, GossipAveragingMessage | SiteStatusSent | ScoringMessage>;
 
 /** The graph closes around a site that is silent for more beats. */
 export const silentBeatsMax = 3;
@@ -91,6 +101,8 @@ export function startSite(learner: Learner, config: ValueMap): Learner {
     stopped: null,
     savedRound: 0,
     isDelivered: false,
+    ...(hasFullResult(options) && options.learners.count <= listedSitesMax && { contributions: [] }),
+    ...(hasFullResult(options) && sharesMetrics(options) && { scoring: { copies: {}, scores: {}, taken: {} } }),
   };
   return { ...learner, local, site };
 }
@@ -135,13 +147,14 @@ export function siteFieldsOf({
   site,
   local,
   options,
-}: Learner): Pick<ModelGossiped, 'samples' | 'stepsCharged' | 'figures'> {
+}: Learner): Pick<ModelGossiped, 'samples' | 'stepsCharged' | 'figures' | 'contributions'> {
   if (site === undefined) return {};
-  const { samples, stepsHeard, figures } = site;
+  const { samples, stepsHeard, figures, contributions } = site;
   return {
     ...(samples !== null && { samples }),
     ...(options.privacy && { stepsCharged: Math.max(stepsHeard, local!.stepsCharged) }),
     ...(figures && { figures }),
+    ...(contributions && { contributions }),
   };
 }
 

@@ -8,6 +8,7 @@ import { addReport, type ModelReport } from '../../learning/learner/pooling.ts';
 import type { Learner } from './learner.ts';
 import { firstLink, type Link } from './links.ts';
 import type { SiteStatusSent } from './protocol.ts';
+import { answerOwner, askForScore } from './scoring.ts';
 import { changeSite, hasSafelyEnded, isExcluded, isSilent, membersOf, siteOf, type SiteStep } from './site-state.ts';
 import { neighboursOf } from './topology.ts';
 
@@ -26,6 +27,7 @@ function sendStatus(step: SiteStep, to: NodeId, wantsAnswer: boolean): void {
     hasEnded,
     wantsAnswer,
     ...(hasEnded && figures && { figures }),
+    ...askForScore(step.state, to),
   });
 }
 
@@ -64,13 +66,15 @@ export function takeStatus(step: SiteStep, from: NodeId, status: SiteStatusSent)
   const index = others.findIndex(({ site }) => site === from);
   if (index < 0) return step.reject('gossipNotNeighbour', from);
 
-  const { round, leftOut, hasEnded } = status;
+  const { round, leftOut, hasEnded, copiesToScore } = status;
+  const asking = copiesToScore !== undefined && ({ wantsScore: true } as const);
   if (leftOut !== null && others[index]!.leftOut === null) step.issue(siteRefused(from, leftOut.reason));
   changeSite(step, {
-    others: others.with(index, { site: from, hasSpoken: true, silentBeats: 0, round, leftOut, hasEnded }),
+    others: others.with(index, { site: from, hasSpoken: true, silentBeats: 0, round, leftOut, hasEnded, ...asking }),
   });
   keepFigures(step, from, status.figures);
   if (status.wantsAnswer) sendStatus(step, from, false);
+  if (copiesToScore !== undefined) answerOwner(step, from, round, copiesToScore);
 
   if (lacksModel(step.state, from, round)) step.send(from, { kind: 'WholeModelWanted' });
   relink(step);

@@ -3,7 +3,15 @@
  * `GroupFormed`.
  */
 import * as Schema from 'effect/Schema';
-import { CountSchema, defineMessage, listOf, NodeIdSchema, type MessageIn, type Writable } from '../../define.ts';
+import {
+  between,
+  CountSchema,
+  defineMessage,
+  listOf,
+  NodeIdSchema,
+  type MessageIn,
+  type Writable,
+} from '../../define.ts';
 
 /** The most peers that know each other, and the most members of one group. Both lists fit into one frame. */
 export const peersMax = 256;
@@ -22,6 +30,8 @@ const profile = {
   samples: CountSchema,
   /** In a private training: the most noisy steps that the member knows any site to have paid for. */
   stepsCharged: Schema.optionalKey(CountSchema),
+  /** Under `result: full`: what its update weighs in the mean. */
+  weight: Schema.optionalKey(between(0, 1e12)),
   /** Names the member's state, in at most 64 characters. Only peers with the same step and digest form a group. */
   digest: text(64),
 };

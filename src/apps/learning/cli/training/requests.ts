@@ -6,6 +6,8 @@ import type { NodeId } from '../../../../kernel/ids.ts';
 import { counted, printable, printableJson } from '../../../../kernel/plain-words.ts';
 import type { LoadedScenario } from '../../../../live/service/node-needs.ts';
 import { unappliedKeyNotes } from '../../../../live/service/unapplied-keys.ts';
+import type { TrainingResult } from '../../../../protocols/learning/result/training-result.ts';
+import { isTrainingResult, listResultLines } from '../../../../protocols/learning/result/words.ts';
 import { hasEnded, pieceBytes, type ListedTraining } from '../../../../protocols/learning/training-operations.ts';
 import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
 import { deploymentProblems } from '../../../../scenario/live-refusals.ts';
@@ -159,9 +161,11 @@ async function follow({ number }: ListedTraining, command: TrainingCommand): Pro
   }).catch((error: unknown) => {
     throw terminal.interrupted.aborted ? new CommandRefused(`interrupted, but training ${number} goes on`) : error;
   });
-  show([ended], command);
+  await show([ended], command);
   if (command.flags.json !== true) await showStatistics(ended, command);
-  return ended.state === 'finished' || ended.files.length > 0 ? exitCodes.pass : exitCodes.fail;
+  // A swarm that stops before its first round delivers the first weights.
+  const hasModel = ended.files.length > 0 && ended.round !== 0;
+  return ended.state === 'finished' || hasModel ? exitCodes.pass : exitCodes.fail;
 }
 
 async function showStatistics({ number, files }: ListedTraining, { client, terminal }: TrainingCommand): Promise<void> {
@@ -176,12 +180,40 @@ async function showStatistics({ number, files }: ListedTraining, { client, termi
   for (const line of Buffer.concat(pieces).toString().trimEnd().split('\n')) terminal.result(printable(line));
 }
 
-function show(trainings: readonly ListedTraining[], { flags, terminal }: TrainingCommand): number {
+/** Undefined if the training has no metrics.json that this node can give, as before it has fetched the files. */
+async function readResult(
+  { number, files }: ListedTraining,
+  { client, terminal }: TrainingCommand,
+): Promise<TrainingResult | undefined> {
+  const file = files.find(({ name, bytes }) => name === 'metrics.json' && bytes <= pieceBytes);
+  if (file === undefined) return undefined;
+  try {
+    const request = { number, file: file.name, offset: 0 };
+    const { content } = await client.call('training.read', request, { signal: terminal.interrupted });
+    const document: unknown = JSON.parse(Buffer.from(content).toString());
+    return isTrainingResult(document) ? document : undefined;
+  } catch (error) {
+    if (terminal.interrupted.aborted) throw error;
+    terminal.words(printable(`The result of training ${number} cannot be read here now: ${(error as Error).message}`));
+    return undefined;
+  }
+}
+
+/** Each result takes a request, so a list has those of its last trainings only. */
+const shownResultsMax = 20;
+
+async function show(trainings: readonly ListedTraining[], command: TrainingCommand): Promise<number> {
+  const { flags, terminal } = command;
   const nameWidth = Math.max(...trainings.map(({ name }) => name.length));
-  const lines = trainings.flatMap((training) =>
-    flags.json === true ? [printableJson(training)] : linesOf(training, nameWidth),
-  );
-  for (const line of lines) terminal.result(line);
+  for (const [place, training] of trainings.entries()) {
+    const result = trainings.length - place <= shownResultsMax ? await readResult(training, command) : undefined;
+    const ofResult = result === undefined ? [] : listResultLines(result).map((line) => `   ${line}`);
+    const lines =
+      flags.json === true
+        ? [printableJson({ ...training, ...(result && { result }) })]
+        : [...linesOf(training, nameWidth), ...ofResult];
+    for (const line of lines) terminal.result(line);
+  }
   return exitCodes.pass;
 }
 

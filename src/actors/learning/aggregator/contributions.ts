@@ -1,0 +1,52 @@
+/** How a committee finds out which sites count in a round, and whether any does. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
+import type { RoundSites } from '../../../protocols/learning/round-commit/messages.ts';
+import { listedSitesMax } from '../../../protocols/learning/training/contributions.ts';
+import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
+import type { FailedWorkers } from '../../../protocols/learning/work-sharing/messages.ts';
+import { failedAmong } from '../../../protocols/learning/work-sharing/rules.ts';
+import { mergedWith } from './assessing.ts';
+import { patch, step, type AggregatorArguments, type AggregatorContext, type OfferedPart } from './context.ts';
+
+/** A member's workers that cannot deliver in the open round. */
+export function listFailed({ workers, options }: AggregatorContext): FailedWorkers | undefined {
+  const failed = failedAmong(workers.rows);
+  if (failed === undefined || !hasFullResult(options)) return failed;
+  const sites = workers.rows.filter(({ failure }) => typeof failure === 'string').map(({ node }) => node);
+  return { ...failed, sites: sites.slice(0, listedSitesMax) };
+}
+
+/** A site that requires masks hides a failure as an update of zero. If all do, the model shows it. */
+function isMaskedZero({ options, ledger }: AggregatorContext, merged: BlobRef): boolean {
+  const { sites, secureAggregation, statistics } = options;
+  if (sites === undefined || secureAggregation === undefined || statistics !== undefined) return false;
+  return merged.blob === ledger.model?.blob && hyperparametersOf(options, ledger.round + 1).rate > 0;
+}
+
+/** The field `sites` of the command that closes a round. */
+export function listRoundSites(
+  context: AggregatorContext,
+  parts: readonly OfferedPart[],
+  merged: BlobRef,
+): { readonly sites?: RoundSites } {
+  if (!hasFullResult(context.options)) return {};
+  if (context.ledger.workers.length > listedSitesMax) return { sites: null };
+
+  const updates = isMaskedZero(context, merged) ? [] : parts.flatMap((part) => part.counted);
+  const counted = updates.map(({ worker, samples }) => ({ site: worker, weight: samples }));
+  return { sites: { counted, failed: parts.flatMap(({ failed }) => failed?.sites ?? []).slice(0, listedSitesMax) } };
+}
+
+/** Whether no site has contributed to the first round. A later model may also stand still because it has converged. */
+export function firstMergeIsEmpty({ context, event }: AggregatorArguments): boolean {
+  if (event.type !== 'computed' || event.key !== context.merging?.key) return false;
+  const isFirst = context.ledger.round === (context.options.resumed?.round ?? 0);
+  return isFirst && isMaskedZero(context, mergedWith(context, event.result).weights);
+}
+
+/** Stops the training, as without masks when every site fails. */
+export const noteEmptyMerge = step((draft) => {
+  const stopReason = "no site contributed: the masked updates add up to zero, as when every site's training fails";
+  patch(draft, { stopReason: `${stopReason} (their own logs say why)`, merging: null });
+});

@@ -1,0 +1,203 @@
+/** The result of a training in any way: the figures of the delivered model, and the sites that it has learned from. */
+import * as Schema from 'effect/Schema';
+import { assert } from '../../../kernel/assert.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { inIdOrder, makeNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { parseEncoding } from '../../../ml/data/encoding.ts';
+import { addUp, HeldOutSums } from '../../../ml/training/held-out-sums.ts';
+import type { Learners } from '../learner/options.ts';
+import { defined } from '../round-commit/carried.ts';
+import { findContribution, LineageSchema, sumWeights } from '../training/contributions.ts';
+import { trainedOf } from '../training/provenance.ts';
+import { siteMeanNames } from '../training/site-figures.ts';
+import { hasFullResult, sharesMetrics } from '../training/site-metrics.ts';
+import { listWarnings } from './warnings.ts';
+
+const { optionalKey: optional, Finite, Int } = Schema;
+
+/** Each figure states its `samples`, because a policy may keep some figures at a site. */
+export type ResultFigures = typeof ResultFigures.Type;
+const ResultFigures = Schema.Struct({
+  round: Int,
+  sites: Int,
+  samples: Finite,
+  loss: optional(Finite),
+  /** R² for a regression. */
+  accuracy: optional(Finite),
+  isRegression: optional(Schema.Boolean),
+  /** Means of the sites' own figures. */
+  metrics: optional(Schema.Record(Schema.String, Finite)),
+  /** The score of always predicting the most common `class`, or the mean. */
+  baseline: optional(Schema.Struct({ accuracy: Finite, samples: Finite, class: optional(Schema.String) })),
+  classes: optional(Schema.Array(Schema.Struct({ class: Schema.String, samples: Finite, recall: Finite }))),
+});
+
+/** Masks and robust rules leave `share` unknown. `isEvaluated` says whether the figures include the site's rows. */
+export type SiteResult = typeof SiteResult.Type;
+const SiteResult = Schema.Struct({
+  site: Schema.String,
+  rounds: Int,
+  share: optional(Finite),
+  isEvaluated: optional(Schema.Boolean),
+  reason: optional(Schema.String),
+});
+
+/** The content of metrics.json. */
+export type TrainingResult = typeof TrainingResult.Type;
+export const TrainingResult = Schema.Struct({
+  format: Schema.Literal(1),
+  round: Int,
+  /** The rounds of an earlier run, which `sites` does not count. */
+  resumedRounds: optional(Int),
+  bestRound: optional(Int),
+  stopped: optional(Schema.String),
+  evaluation: optional(ResultFigures),
+  note: optional(Schema.String),
+  /** Whether the weights differ from the first ones. */
+  hasMoved: optional(Schema.Boolean),
+  sites: optional(Schema.Array(SiteResult)),
+  warnings: optional(Schema.Array(Schema.String)),
+});
+
+/** The data of the observation `model-received`. */
+export type Received = typeof Received.Type;
+const Received = Schema.Struct({
+  round: Int,
+  bestRound: optional(Int),
+  stopped: optional(Schema.String),
+  evaluation: optional(ResultFigures),
+  sums: optional(HeldOutSums),
+  evaluators: optional(Schema.Array(Schema.String)),
+  lineage: optional(Schema.Struct({ ...LineageSchema.fields, hasMoved: optional(Schema.Boolean) })),
+});
+
+/** Checks the data of such an observation. */
+export function readReceived(data: unknown): Received {
+  assert(Schema.is(Received)(data), 'a node observes a received model in the form of its result');
+  return data;
+}
+
+/** What the result must know of a way of training. */
+export interface ResultWay {
+  /** That of its section. */
+  readonly key: string;
+  /** Whether its sites end with different models. */
+  readonly hasOwnModels?: (section: ValueMap) => boolean;
+}
+
+/** Makes the result of a received model. `section` is the prepared one. */
+export function makeResult(received: Received, section: ValueMap, way: ResultWay): TrainingResult {
+  const { round, bestRound, stopped, lineage } = received;
+  const evaluation = makeFigures(received, section, way);
+  const sites = listSites(received, section, evaluation);
+  const resumedRounds = sites && (section['resumed'] as { readonly round: number } | undefined)?.round;
+  const note = writeNote(section, way, evaluation);
+  const details = defined({ resumedRounds, bestRound, stopped, evaluation, note, hasMoved: lineage?.hasMoved, sites });
+  const result = { format: 1, round, ...details } as const;
+
+  const warnings = listWarnings(result, { key: way.key, selectsSites: section['selection'] !== undefined });
+  return warnings.length === 0 ? result : { ...result, warnings };
+}
+
+/** The figures which, under `result: brief`, are means that describe no model on all rows. */
+export function listMisnamed(section: ValueMap, way: ResultWay): (keyof typeof siteMeanNames)[] {
+  if (hasFullResult(section)) return [];
+  if (way.hasOwnModels?.(section) === true) return ['accuracy', 'loss'];
+  return parseEncoding(trainedOf(section).modelProvenance?.encoding)?.predicts === 'numbers' ? ['accuracy'] : [];
+}
+
+function makeFigures(
+  { round, evaluation, sums }: Received,
+  section: ValueMap,
+  way: ResultWay,
+): ResultFigures | undefined {
+  // A training that stops may have evaluated only an earlier model.
+  if (evaluation?.round !== round) return undefined;
+
+  const figures = { ...evaluation };
+  for (const name of listMisnamed(section, way)) {
+    const mean = figures[name];
+    if (mean !== undefined) figures.metrics = { ...figures.metrics, [siteMeanNames[name]]: mean };
+    delete figures[name];
+  }
+  if (sums === undefined) return figures;
+
+  const names = parseEncoding(trainedOf(section).modelProvenance?.encoding)?.outputs ?? [];
+  return { ...figures, ...readSums(sums, names) };
+}
+
+function readSums(
+  { isRegression, classRows, recall, targets }: HeldOutSums,
+  names: readonly string[],
+): Partial<ResultFigures> {
+  if (isRegression) return { isRegression, ...(targets && { baseline: { accuracy: 0, samples: targets.rows } }) };
+
+  const nameOf = (label: number): string => names[label] ?? String(label);
+  const classes = recall?.rows.flatMap((samples, label) =>
+    samples === 0 ? [] : [{ class: nameOf(label), samples, recall: recall.correct[label]! / samples }],
+  );
+  if (classRows === undefined) return defined({ classes });
+
+  const [most, samples] = [Math.max(...classRows), addUp(classRows)];
+  return defined({ baseline: { accuracy: most / samples, samples, class: nameOf(classRows.indexOf(most)) }, classes });
+}
+
+function listExpectedSites(section: ValueMap): NodeId[] {
+  const { role = '', count = 0, indices } = (section['learners'] ?? {}) as Partial<Learners>;
+  return Array.from({ length: count }, (_, place) => makeNodeId(role, indices?.[place] ?? place));
+}
+
+function hasShares({ aggregate, preAggregate, secureAggregation }: ValueMap): boolean {
+  const rule = typeof aggregate === 'string' ? aggregate : (aggregate as ValueMap)['name'];
+  return rule === 'mean' && [preAggregate ?? []].flat().length === 0 && secureAggregation === undefined;
+}
+
+function listSites(
+  received: Received,
+  section: ValueMap,
+  figures: ResultFigures | undefined,
+): SiteResult[] | undefined {
+  const contributions = received.lineage?.sites ?? undefined;
+  if (contributions === undefined) return undefined;
+
+  const total = hasShares(section) ? sumWeights(contributions) : 0;
+  const names = new Set([...listExpectedSites(section), ...contributions.map(({ site }) => site)]);
+  return inIdOrder([...names]).map((site) => {
+    const { rounds, weight, reason } = findContribution(contributions, site);
+    const isEvaluated = figures && received.evaluators?.includes(site);
+    return { site, rounds, ...defined({ share: total > 0 ? weight / total : undefined, isEvaluated, reason }) };
+  });
+}
+
+function writeNote(section: ValueMap, way: ResultWay, figures: ResultFigures | undefined): string | undefined {
+  if (section['sites'] === undefined) return undefined;
+  const isMasked = hasFullResult(section) && section['secureAggregation'] !== undefined;
+  const ofMasks = "Masks hide each site's share. Where a site hides a failed training, that round counts for it too.";
+  const notes = [noteOnFigures(section, way, figures) ?? [], isMasked ? ofMasks : []].flat();
+  return notes.length === 0 ? undefined : notes.join(' ');
+}
+
+function noteOnFigures(section: ValueMap, way: ResultWay, figures: ResultFigures | undefined): string | undefined {
+  const { key } = way;
+  if (!sharesMetrics(section)) {
+    const why =
+      section['privacy'] === undefined ? `${key}.siteMetrics is local` : `${key}.privacy adds no noise to them`;
+    return `No figures leave a site, because ${why}. Each site's own are in its log, in the lines site-evaluated.`;
+  }
+  if (figures === undefined || figures.sites === 0) return undefined;
+
+  const ofMean = `${siteMeanNames.accuracy} is a mean of the sites' own scores, not this model's score on all rows.`;
+  if (listMisnamed(section, way).length > 0) return `${ofMean} For that, write ${key}.result: full.`;
+  if (!hasFullResult(section) || (section['sites'] as ValueMap)['format'] === null) return undefined;
+
+  const needs = "a trainer that gives its outputs (predict), and each site's policy to allow";
+  if (figures.isRegression === true) {
+    return siteMeanNames.accuracy in (figures.metrics ?? {}) && figures.accuracy === undefined
+      ? `${ofMean} That needs ${needs} baseline.`
+      : undefined;
+  }
+  const covered = addUp((figures.classes ?? []).map(({ samples }) => samples));
+  if (covered === figures.samples) return undefined;
+  const remedy = `It needs ${needs} it (metrics, and groupMin in each class).`;
+  return `Recall covers ${covered} of ${figures.samples} rows. ${remedy}`;
+}

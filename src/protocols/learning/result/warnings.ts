@@ -1,0 +1,65 @@
+/** What a user must not overlook in the result of a training. */
+import { counted } from '../../../kernel/plain-words.ts';
+import { fewOf } from '../../../ml/data/own-samples.ts';
+import { siteMeanNames } from '../training/site-figures.ts';
+import type { ResultFigures, SiteResult, TrainingResult } from './training-result.ts';
+
+/** A site hardly counts below this part of the median site's rounds, or below this part of an equal share. */
+const roundsPartMin = 0.5;
+const sharePartMin = 0.04;
+/** By how much gossiping sites' own models may score better at home than the delivered one does on all rows. */
+const disagreementMax = 0.03;
+const namedSitesMax = 10;
+
+/** `key` is that of the training's section. A training that `selectsSites` leaves them out of rounds on purpose. */
+type Training = { readonly key: string; readonly selectsSites: boolean };
+
+/** One sentence for each. */
+export function listWarnings(result: TrainingResult, training: Training): string[] {
+  const { hasMoved, evaluation, sites = [] } = result;
+  const unevaluated = sites.filter(({ isEvaluated }) => isEvaluated === false).map(({ site }) => site);
+  return [
+    ...(hasMoved === false ? ['The weights have not moved: this is the model that the training began with.'] : []),
+    ...warnOfSites(result, training),
+    ...(unevaluated.length > 0 ? [`The figures lack the held-out rows of ${fewOf(unevaluated)}.`] : []),
+    ...(evaluation === undefined ? [] : warnOfFigures(evaluation, training)),
+  ];
+}
+
+function warnOfSites({ round, resumedRounds = 0, sites = [] }: TrainingResult, { selectsSites }: Training): string[] {
+  const counts = sites.map(({ rounds }) => rounds).filter((rounds) => rounds > 0);
+  const median = counts.sort((a, b) => a - b)[counts.length >>> 1] ?? 0;
+  const describe = ({ site, rounds, share = 1, reason }: SiteResult): string[] => {
+    const why = reason === undefined ? '' : `: ${reason}`;
+    if (rounds === 0) return [`${site} counted in no round, so the model has learned nothing from its rows${why}.`];
+    if (rounds < median * roundsPartMin && !selectsSites) {
+      return [`${site} counted in only ${rounds} of ${counted(round - resumedRounds, 'round')}${why}.`];
+    }
+    return share * sites.length < sharePartMin ? [`${site} has a share of only ${(100 * share).toPrecision(2)}%.`] : [];
+  };
+
+  const warnings = sites.flatMap(describe);
+  const more = warnings.splice(namedSitesMax).length;
+  return more === 0 ? warnings : [...warnings, `${counted(more, 'more site')} hardly counted.`];
+}
+
+function warnOfFigures(
+  { accuracy, samples, baseline, classes = [], metrics }: ResultFigures,
+  { key }: Training,
+): string[] {
+  const warnings: string[] = [];
+  const missed = classes.filter(({ recall }) => recall === 0).map((one) => one.class);
+  if (missed.length > 0) warnings.push(`The model recognises no held-out row of ${fewOf(missed)}.`);
+  if (accuracy === undefined) return warnings;
+
+  // A pooled mean carries errors of rounding.
+  if (baseline?.samples === samples && accuracy <= baseline.accuracy + 1e-9) {
+    warnings.push('The model is no better than the trivial predictor.');
+  }
+  const atHome = metrics?.[siteMeanNames.accuracy] ?? accuracy;
+  if (atHome > accuracy + disagreementMax) {
+    const found = `they score ${atHome.toFixed(3)} at their own sites, and this one ${accuracy.toFixed(3)} on all rows`;
+    warnings.push(`The sites' models disagree: ${found}. Set ${key}.topology to all, or lower localSteps.`);
+  }
+  return warnings;
+}

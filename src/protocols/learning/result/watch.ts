@@ -1,0 +1,121 @@
+/** Finds the result of a training in the observations of a run. */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Observation } from '../../../kernel/properties.ts';
+import { deviceFailed } from '../../../kernel/tasks.ts';
+import type { DeliveredResult, ResultDefinition, ResultWatch } from '../../result.ts';
+import { defined } from '../round-commit/carried.ts';
+import { siteMeanNames } from '../training/site-figures.ts';
+import { hasFullResult } from '../training/site-metrics.ts';
+import { ObservedRounds } from './observed-rounds.ts';
+import {
+  listMisnamed,
+  makeResult,
+  readReceived,
+  type Received,
+  type ResultFigures,
+  type ResultWay,
+} from './training-result.ts';
+import { describeResult, isTrainingResult, listResultLines } from './words.ts';
+
+type Measures = DeliveredResult['measures'];
+
+const fruitless = 'no site contributed to the training';
+
+/** Replaces the figures of whichever model was evaluated last. */
+function replaceFigures(latest: Measures, { accuracy, loss, metrics = {} }: Partial<ResultFigures> = {}): Measures {
+  const others = Object.entries(latest).filter(([name]) => !(name in siteMeanNames) && !name.startsWith('metrics.'));
+  const named = Object.entries(metrics).map(([name, mean]) => [`metrics.${name}`, mean] as const);
+  return { ...Object.fromEntries([...others, ...named]), ...defined({ accuracy, loss }) };
+}
+
+class SitesWatch implements ResultWatch {
+  readonly #section: ValueMap;
+  readonly #way: ResultWay;
+  readonly #rounds = new ObservedRounds();
+  /** By model: the receipt whose figures cover the most rows. A late site may have heard of no others. */
+  readonly #receipts = new Map<unknown, { readonly node: NodeId; readonly received: Received }>();
+  #firstFailure: string | undefined;
+
+  constructor(section: ValueMap, way: ResultWay) {
+    this.#section = section;
+    this.#way = way;
+  }
+
+  observe(observation: Observation): void {
+    const { kind, node, data, honest } = observation;
+    this.#rounds.observe(observation);
+    if (kind === 'task-failed' || kind === 'site-left') this.#firstFailure ??= `${node}: ${String(data['reason'])}`;
+    if (kind !== 'model-received' || !honest) return;
+
+    const received = readReceived(data);
+    const known = this.#receipts.get(data['weights'])?.received;
+    const isBetter =
+      known === undefined ||
+      received.round > known.round ||
+      (received.evaluation?.samples ?? 0) > (known.evaluation?.samples ?? 0);
+    if (isBetter) this.#receipts.set(data['weights'], { node, received });
+  }
+
+  end(model: string | null, latest: Measures): DeliveredResult {
+    const whyFruitless = this.#firstFailure === undefined ? fruitless : `${fruitless} (${this.#firstFailure})`;
+    const receipt = this.#receipts.get(model);
+    if (receipt === undefined) {
+      // An earlier scenario may rehearse a training that visibly ends without a model.
+      const isJudged = hasFullResult(this.#section) || this.#rounds.hasHiddenFailures;
+      const hasFailed = isJudged && model === null && this.#firstFailure !== undefined;
+      return { measures: this.#renameMeans(latest), ...(hasFailed && { whyFruitless }) };
+    }
+
+    const { node, received } = receipt;
+    const ofNodes = this.#rounds.hasHiddenFailures ? undefined : received.lineage?.sites;
+    const sites = ofNodes ?? this.#rounds.count(node, received.round);
+    const result = makeResult({ ...received, lineage: { ...received.lineage, sites } }, this.#section, this.#way);
+    const isEmpty = sites.every(({ rounds }) => rounds === 0) && result.round !== result.resumedRounds;
+    return {
+      stated: { document: result, lines: listResultLines(result) },
+      measures: replaceFigures(latest, result.evaluation),
+      ...(isEmpty && { whyFruitless }),
+    };
+  }
+
+  #renameMeans(latest: Measures): Measures {
+    const names = new Map<string, string>(
+      listMisnamed(this.#section, this.#way).map((name) => [name, `metrics.${siteMeanNames[name]}`]),
+    );
+    return Object.fromEntries(Object.entries(latest).map(([name, value]) => [names.get(name) ?? name, value]));
+  }
+}
+
+/** Nodes that gossip on a common data set evaluate different models, and go on when their training fails. */
+class OwnModelsWatch implements ResultWatch {
+  #furthest: ValueMap | undefined;
+  /** The nodes whose training has failed in their open round, and whether any round has closed without that. */
+  readonly #failing = new Set<NodeId>();
+  #hasLearned = false;
+
+  observe({ kind, node, data, honest }: Observation): void {
+    if (kind === 'task-failed' && data['task'] === 'learning/train' && data['reason'] !== deviceFailed) {
+      this.#failing.add(node);
+    } else if (kind === 'round-finished' && !this.#failing.delete(node)) this.#hasLearned = true;
+    else if (kind === 'round-evaluated' && honest && Number(data['round']) >= Number(this.#furthest?.['round'] ?? 0)) {
+      this.#furthest = data;
+    }
+  }
+
+  end(model: string | null, latest: Measures): DeliveredResult {
+    if (model === null) return { measures: latest };
+    const measures = this.#furthest?.['weights'] === model ? replaceFigures(latest, this.#furthest) : latest;
+    return { measures, ...(!this.#hasLearned && { whyFruitless: 'the training failed at every node in every round' }) };
+  }
+}
+
+/** The `result` of a protocol's outcome. */
+export const defineResult = (way: ResultWay): ResultDefinition => ({
+  watch(section) {
+    if (section['statistics'] !== undefined) return undefined;
+    if (section['sites'] !== undefined) return new SitesWatch(section, way);
+    return way.hasOwnModels && new OwnModelsWatch();
+  },
+  describe: (document) => (isTrainingResult(document) ? describeResult(document) : undefined),
+});

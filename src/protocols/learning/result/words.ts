@@ -1,0 +1,68 @@
+/** The result of a training for a terminal or a report. Its texts come from other nodes. */
+import * as Schema from 'effect/Schema';
+import { counted, printable } from '../../../kernel/plain-words.ts';
+import { alignedLines, tableOf, type Table } from '../../../kernel/table.ts';
+import type { ResultWords } from '../../result.ts';
+import { TrainingResult, type ResultFigures, type SiteResult } from './training-result.ts';
+
+/** The rows of a table on a terminal. */
+const shownRowsMax = 20;
+
+/** Whether the content of a metrics.json is a result that this release can read. */
+export const isTrainingResult = (document: unknown): document is TrainingResult => Schema.is(TrainingResult)(document);
+
+/** One sentence; none if the model has no figures. */
+function describeFigures(figures: ResultFigures | undefined): string[] {
+  if (figures === undefined) return [];
+  const { sites, samples, accuracy, loss, isRegression } = figures;
+  const parts = [
+    ...(accuracy === undefined
+      ? []
+      : [`${isRegression === true ? 'R²' : 'accuracy'} ${accuracy.toFixed(3)}${describeBaseline(figures)}`]),
+    ...(loss === undefined ? [] : [`loss ${loss.toFixed(3)}`]),
+  ];
+  return parts.length === 0
+    ? []
+    : [`On ${counted(samples, 'held-out row')} of ${counted(sites, 'site')}: ${parts.join(', ')}.`];
+}
+
+function describeBaseline({ baseline, samples }: ResultFigures): string {
+  if (baseline === undefined) return '';
+  const prediction = baseline.class === undefined ? 'the mean' : `"${baseline.class}"`;
+  const part = baseline.samples === samples ? '' : ` on ${baseline.samples} of them`;
+  return ` (always ${prediction}: ${baseline.accuracy.toFixed(3)}${part})`;
+}
+
+const rounded = (figure: number): number => Number(figure.toFixed(3));
+
+function tabulateSites(sites: readonly SiteResult[]): Table {
+  const columns = ['site', 'rounds', ...(sites.some(({ share }) => share !== undefined) ? ['share'] : [])];
+  return tableOf(
+    columns,
+    sites.map(({ site, rounds, share = 0 }) => ({ site: printable(site), rounds, share: rounded(share) })),
+  );
+}
+
+/** All that the result states. */
+export function describeResult({ evaluation, note, sites = [], warnings = [] }: TrainingResult): ResultWords {
+  const classes = (evaluation?.classes ?? []).map((one) => ({
+    class: printable(one.class),
+    rows: one.samples,
+    recall: rounded(one.recall),
+  }));
+  return {
+    sentences: [...describeFigures(evaluation), ...(note === undefined ? [] : [note])].map((text) => printable(text)),
+    tables: [tableOf(['class', 'rows', 'recall'], classes), tabulateSites(sites)].filter(({ rows }) => rows.length > 0),
+    warnings: warnings.map((text) => printable(text)),
+  };
+}
+
+/** The same as lines of a terminal. */
+export function listResultLines(result: TrainingResult): string[] {
+  const { sentences, tables, warnings } = describeResult(result);
+  const tableLines = tables.flatMap(({ columns, rows }) => [
+    ...alignedLines({ columns, rows: rows.slice(0, shownRowsMax) }),
+    ...(rows.length > shownRowsMax ? [`and ${rows.length - shownRowsMax} more in metrics.json`] : []),
+  ]);
+  return [...sentences, ...tableLines, ...warnings.map((warning) => `warning: ${warning}`)];
+}

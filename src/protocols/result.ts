@@ -1,0 +1,38 @@
+/** How a protocol states what its work has delivered, for a run's summary, its report and its metrics.json. */
+import type { ValueMap } from '../kernel/codec.ts';
+import type { Observation } from '../kernel/properties.ts';
+import type { Table } from '../kernel/table.ts';
+
+/** A result for a reader. All texts are safe to print. */
+export interface ResultWords {
+  readonly sentences: readonly string[];
+  readonly tables: readonly Table[];
+  readonly warnings: readonly string[];
+}
+
+type Measures = Readonly<Record<string, number>>;
+
+/** What a run has delivered. */
+export interface DeliveredResult {
+  /** The content of metrics.json, and the same as lines of a terminal. */
+  readonly stated?: { readonly document: object; readonly lines: readonly string[] };
+  /** The run's measures, of which those of a model describe the delivered one. */
+  readonly measures: Measures;
+  /** Set if nothing was learned, so that the run must not pass. */
+  readonly whyFruitless?: string;
+}
+
+/** Follows one training of a run. It also gets the observations of adversaries. */
+export interface ResultWatch {
+  observe(observation: Observation): void;
+  /** `model` is the SHA-256 of the run's model, and `latest` has the last value of each measure. */
+  end(model: string | null, latest: Measures): DeliveredResult;
+}
+
+/** `section` is the protocol's prepared section. */
+export interface ResultDefinition {
+  /** Undefined if the section has no such result. */
+  readonly watch: (section: ValueMap) => ResultWatch | undefined;
+  /** Undefined for a document that is damaged, or another protocol's. */
+  readonly describe: (document: unknown) => ResultWords | undefined;
+}

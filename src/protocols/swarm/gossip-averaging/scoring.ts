@@ -1,0 +1,148 @@
+/**
+ * Gossiping sites end with different models. With `result: full`, each has its own scored by all the others, so that
+ * its figures describe its file on the rows of all sites.
+ *
+ * The owner asks in its status, which counts the copies of the model that it has sent. A stream keeps its order, so a
+ * scorer that lacks the model knows that it was lost, and no slow line carries a needless copy.
+ */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { deviceFailed } from '../../../kernel/tasks.ts';
+import { finishEvaluation, requestEvaluation } from '../../learning/learner/local-learner.ts';
+import { taskFailed } from '../../learning/learner/observations.ts';
+import { addReport, poolReports, type ModelReport, type Reports } from '../../learning/learner/pooling.ts';
+import { logRelease, updateEntry } from '../../learning/learner/releases.ts';
+import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
+import type { Learner } from './learner.ts';
+import {
+  changeSite,
+  hasSafelyEnded,
+  isAbsent,
+  isExcluded,
+  isSilent,
+  siteOf,
+  type OtherSite,
+  type SiteStep,
+} from './site-state.ts';
+
+type LastModel = { readonly round: number; readonly weights: BlobRef };
+
+/** A restart loses all of it, and the statuses ask again. */
+export type Scoring = {
+  /** By scorer: how often it was sent this site's model, and its figures of that model. */
+  readonly copies: Readonly<Record<NodeId, number>>;
+  readonly scores: Reports;
+  /** By owner: its model, with this site's figures once it has them. */
+  readonly taken: Readonly<Record<NodeId, LastModel & { readonly report: SiteReport | null }>>;
+};
+
+const keyPrefix = 'score ';
+
+/** Whether a task scores the model of another site. */
+export const isScoringKey = (key: string): boolean => key.startsWith(keyPrefix);
+
+function change(step: SiteStep, changes: Partial<Scoring>): void {
+  changeSite(step, { scoring: { ...siteOf(step.state).scoring!, ...changes } });
+}
+
+/** A site whose training fails gets no model to keep, but its held-out rows count. */
+export const canScore = (site: Pick<OtherSite, 'leftOut'>): boolean =>
+  !isExcluded(site) || site.leftOut!.evaluates === true;
+
+// The owner of a model
+
+function lacksScore(learner: Learner, scorer: NodeId): boolean {
+  const { scoring, isDelivered, evaluation, others } = siteOf(learner);
+  if (scoring === undefined || isDelivered || learner.round === 0 || evaluation?.round === learner.round) return false;
+  return !(scorer in scoring.scores) && others.some((other) => other.site === scorer && canScore(other));
+}
+
+/** The field of a status that asks its receiver for a score. Only a saved model is final. */
+export function askForScore(learner: Learner, scorer: NodeId): { readonly copiesToScore?: number } {
+  if (!hasSafelyEnded(learner) || !lacksScore(learner, scorer)) return {};
+  return { copiesToScore: siteOf(learner).scoring!.copies[scorer] ?? 0 };
+}
+
+/** Whether a score may still come. A site that has ended seems silent while its line carries its own model. */
+export function awaitsScores(learner: Learner): boolean {
+  const isAlive = (other: OtherSite): boolean =>
+    other.hasEnded ? !isAbsent(learner.options, other) : !isSilent(other);
+  return siteOf(learner).others.some((other) => isAlive(other) && lacksScore(learner, other.site));
+}
+
+/** Sends the last model to a site that has none of so many copies. */
+export function offerModel(step: SiteStep, to: NodeId, copies: number): void {
+  const { state } = step;
+  if (askForScore(state, to).copiesToScore !== copies) return;
+
+  const { options, round, weights } = state;
+  const { samples, scoring } = siteOf(state);
+  change(step, { copies: { ...scoring!.copies, [to]: copies + 1 } });
+  step.issue(...logRelease(options, to, updateEntry(options, { round, update: weights!, samples: samples ?? 0 })));
+  step.send(to, { kind: 'LastModelOffered', round, weights: weights! });
+}
+
+/** Keeps another site's figures of this site's last model. */
+export function takeScore(step: SiteStep, from: NodeId, { round, weights, report }: ModelReport): void {
+  const { state } = step;
+  if (!lacksScore(state, from) || round !== state.round || weights !== state.weights?.blob) return;
+  change(step, { scores: addReport(siteOf(state).scoring!.scores, from, { round, report }, state.options.sites!) });
+}
+
+/** The figures of this site's last model, and beside them those that the sites found of their own models. */
+export function poolScores(learner: Learner): PooledEvaluation | undefined {
+  const { self, round } = learner;
+  const { scoring, reports } = siteOf(learner);
+  const ofOwnModels = poolReports(reports, { round });
+  if (scoring === undefined) return ofOwnModels;
+
+  const pooled = poolReports({ ...scoring.scores, [self]: reports[self] ?? [] }, { round });
+  if (pooled === undefined || ofOwnModels === undefined) return pooled;
+  return { ...pooled, means: [...pooled.means, ...asOwnFigures(ofOwnModels).means] };
+}
+
+// The scorer
+
+function sendScore(step: SiteStep, owner: NodeId, { round, weights }: LastModel, report: SiteReport): void {
+  change(step, { taken: { ...siteOf(step.state).scoring!.taken, [owner]: { round, weights, report } } });
+  step.send(owner, { kind: 'LastModelScored', figures: { round, weights: weights.blob, report } });
+}
+
+/** Answers a status that asks for a score of its sender's model of this round. */
+export function answerOwner(step: SiteStep, owner: NodeId, round: number, copies: number): void {
+  const site = siteOf(step.state);
+  if (site.scoring === undefined || !canScore(site)) return;
+
+  const taken = site.scoring.taken[owner];
+  if (taken === undefined || taken.round < round) step.send(owner, { kind: 'LastModelWanted', copies });
+  else if (taken.report !== null) sendScore(step, owner, taken, taken.report);
+}
+
+/** Scores at most one model of a site for each round, since every score is a release. */
+export function scoreModel(step: SiteStep, owner: NodeId, { round, weights }: LastModel): void {
+  const site = siteOf(step.state);
+  const isAsked = site.others.some((other) => other.site === owner && other.wantsScore === true);
+  if (site.scoring === undefined || !canScore(site) || !isAsked || round > step.state.options.rounds) return;
+  const earlier = site.scoring.taken[owner];
+  if (earlier !== undefined && (earlier.round >= round || earlier.report === null)) return;
+
+  const model = { round, weights };
+  if (!requestEvaluation(step, keyPrefix + owner, model)) return sendScore(step, owner, model, {});
+  change(step, { taken: { ...site.scoring.taken, [owner]: { ...model, report: null } } });
+}
+
+type Ended = { readonly key: string; readonly task: string } & ({ result: Value } | { reason: string });
+
+/** Sends the figures that may leave. After a failure of the device, the owner's next status begins it all again. */
+export function finishScoring(step: SiteStep, ended: Ended): void {
+  const owner = ended.key.slice(keyPrefix.length);
+  const { [owner]: model, ...others } = siteOf(step.state).scoring!.taken;
+  if ('result' in ended) {
+    return sendScore(step, owner, model!, finishEvaluation(step, { ...model!, to: owner, owner }, ended.result));
+  }
+
+  step.issue(taskFailed(ended.task, ended.reason, model!.round));
+  if (ended.reason === deviceFailed) change(step, { taken: others });
+  else sendScore(step, owner, model!, {});
+}

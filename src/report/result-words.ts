@@ -1,0 +1,40 @@
+/** What a run has delivered, for its report. */
+import { readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { html } from 'htm/preact';
+import type { VNode } from 'preact';
+import type { ResultWords } from '../protocols/result.ts';
+import { runFiles } from '../run/folder/place.ts';
+import type { Registry } from '../scenario/registry.ts';
+import type { PageSection } from './page.ts';
+import { listingOf } from './run-words.ts';
+
+const resultBytesMax = 4_194_304;
+const damaged: ResultWords = {
+  sentences: [`${runFiles.metrics} is damaged or of a later Orrery.`],
+  tables: [],
+  warnings: [],
+};
+
+/** Undefined for a run without a result. A damaged one does not prevent the report. */
+export function readResultWords(folder: string, { protocols }: Registry): ResultWords | undefined {
+  const file = join(folder, runFiles.metrics);
+  let document: unknown;
+  try {
+    const found = statSync(file, { throwIfNoEntry: false });
+    if (found === undefined) return undefined;
+    if (!found.isFile() || found.size > resultBytesMax) return damaged;
+    document = JSON.parse(readFileSync(file, 'utf8'));
+  } catch {
+    return damaged;
+  }
+  return [...protocols.values()].flatMap(({ outcome }) => outcome?.result?.describe(document) ?? [])[0] ?? damaged;
+}
+
+/** The section of the report. */
+export function resultSection({ sentences, tables, warnings }: ResultWords): PageSection {
+  const body = html`<div>${sentences.map((sentence) => html`<p>${sentence}</p>`)}
+    ${warnings.map((warning) => html`<p><strong>Warning:</strong> ${warning}</p>`)}
+    ${tables.map((table) => listingOf(table))}</div>` as VNode;
+  return { title: 'The delivered model', lead: `From ${runFiles.metrics}.`, body };
+}

@@ -1,0 +1,260 @@
+/** What every way of training states of its model, compared with what this file computes from the saved model. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import type { TrainingResult } from '../../../../src/protocols/learning/result/training-result.ts';
+import { runScenario } from '../../../../src/testing/run-scenario.ts';
+import { readingSites, SiteProject } from '../../../support/learning/site-project.ts';
+import {
+  classes,
+  classification,
+  makeRows,
+  regression,
+  trainedRows,
+  ways,
+  writeTable,
+  type Row,
+  type Way,
+} from '../../../support/learning/unequal-sites.ts';
+
+const [rounds, swarm, , gossip] = ways;
+const sites = [0, 1, 2, 3];
+const heldOut = (some: readonly number[] = sites): Row[] => some.flatMap((site) => makeRows(site, 'test'));
+const classifier = { ...classification, model: { layers: ['dense 3'] } };
+const regressor = { ...regression, model: { layers: ['dense 1'] } };
+
+/** Each site adds 1 to a weight of its own, so the model shows their shares. The sites of `config.failing` fail. */
+const markingTrainer = `
+import { readSync, writeFileSync } from 'node:fs';
+const say = (head) => writeFileSync(1, JSON.stringify(head) + '\\n');
+const byte = Buffer.alloc(1);
+const read = () => (readSync(0, byte) === 0 ? process.exit(0) : byte[0]);
+say({ orrery: 1 });
+for (;;) {
+  let line = '';
+  while (!line.endsWith('\\n')) line += String.fromCharCode(read());
+  const { id, call, bytes = 0, worker = '', config, localSteps: steps } = JSON.parse(line);
+  const body = Buffer.alloc(Math.max(16, bytes));
+  for (let at = 0; at < bytes; ) at += readSync(0, body, at, bytes - at);
+  const site = Number(worker.slice(-1));
+  const weights = Float32Array.from([0, 1, 2, 3], (at) => call === 'train' ? body.readFloatLE(4 * at) + (at === site) : 0);
+  if (call === 'evaluate') say({ id, loss: 1, accuracy: 0.5 });
+  else if (call === 'train' && config.failing.includes(site)) say({ id, error: 'planted' });
+  else {
+    say({ id, bytes: 16, loss: 1, steps, tensors: [{ name: 'w', shape: [4] }] });
+    writeFileSync(1, weights);
+  }
+}`;
+const marking = (failing: string) => ({ ...classification, trainer: readingSites.trainer, trainerConfig: { failing } });
+
+function prepare({ key, role, servers }: Way, section: object, words: object = {}, files: Record<string, string> = {}) {
+  const project = new SiteProject({}, []);
+  for (const site of sites) {
+    for (const part of ['train', 'test'] as const) {
+      project.write(`sites/s${site}/${part}.csv`, writeTable(makeRows(site, part)));
+    }
+  }
+  for (const [name, text] of Object.entries({ 'reading.mjs': markingTrainer, ...files })) project.write(name, text);
+  const scenario = {
+    name: 'sites',
+    draws: 5,
+    nodes: { ...servers, [role]: 4 },
+    [key]: { rounds: 6, ...section },
+    limits: { virtualTime: '30m' },
+    expect: [{ sometimes: 'round-opened' }],
+    ...words,
+  };
+  return { project, scenario };
+}
+
+async function train(...given: Parameters<typeof prepare>) {
+  const { project, scenario } = prepare(...given);
+  const run = await runScenario(scenario, { folder: project.folder });
+  const { result, modelFile } = run.execution.outcome;
+  return { ...run, result: result?.document as TrainingResult, file: Buffer.from(modelFile ?? []) };
+}
+
+function readTensor(file: Buffer, name: string): number[] {
+  const start = 8 + file.readUInt32LE(0);
+  const [from, to] = JSON.parse(file.toString('utf8', 8, start))[name].data_offsets as [number, number];
+  return Array.from({ length: (to - from) / 4 }, (_, at) => file.readFloatLE(start + from + 4 * at));
+}
+
+function predict(file: Buffer, { u, v }: Row): number[] {
+  const weights = readTensor(file, '0.weight');
+  return readTensor(file, '0.bias').map((bias, at) => bias + u * weights[2 * at]! + v * weights[2 * at + 1]!);
+}
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0);
+const mean = (rows: readonly Row[], figure: (row: Row) => number): number => sum(rows.map(figure)) / rows.length;
+const near = (figure: number): number => expect.closeTo(figure, 6);
+
+function rescore(file: Buffer, rows: readonly Row[] = heldOut()) {
+  const hit = (row: Row): number => Number(predict(file, row)[row.label] === Math.max(...predict(file, row)));
+  const loss = (row: Row): number => Math.log(sum(predict(file, row).map(Math.exp))) - predict(file, row)[row.label]!;
+  const byClass = classes.map((_, label) => rows.filter((row) => row.label === label));
+  return {
+    samples: rows.length,
+    accuracy: near(mean(rows, hit)),
+    loss: near(mean(rows, loss)),
+    baseline: { accuracy: near(Math.max(...byClass.map(({ length }) => length)) / rows.length), samples: rows.length },
+    classes: byClass.map((own, label) => ({
+      class: classes[label],
+      samples: own.length,
+      recall: near(mean(own, hit)),
+    })),
+  };
+}
+
+describe.each(ways)('$key', (way) => {
+  const nameOf = (site: number): string => `${way.role}-0${site}`;
+
+  test.each([
+    ['without faults', []],
+    ['after a restart', [{ id: 'crash', at: 'round 3', kill: { id: nameOf(1) }, restart: '100ms' }]],
+  ])('states the figures of its classifier on all rows, %s', async (_, faults) => {
+    const { result, file, measures, findings } = await train(way, classifier, { faults, network: { latency: '50ms' } });
+    const figures = rescore(file);
+    expect(findings).toEqual([]);
+    expect(result).toMatchObject({ round: 6, hasMoved: true, evaluation: figures });
+    expect(measures).toMatchObject({ accuracy: figures.accuracy, loss: figures.loss });
+  });
+
+  test.each([1, 2, 3])('states the figures of the sites that it names, under the chaos of seed %i', async (seed) => {
+    const kinds = ['kill', 'powerOff', 'pause', 'partition', 'link', 'disk', 'compute'];
+    const chaos = {
+      until: '15s',
+      strikes: '4..12',
+      lasting: '100ms..8s',
+      kinds,
+      atOnce: { ...way.servers, [way.role]: 2 },
+      at: ['site-evaluated', 'model-received'],
+    };
+    const words = { seed, chaos, network: { latency: '150ms' }, disk: { save: '100ms' } };
+    const { result, file, findings } = await train(way, classifier, words);
+    expect(findings).toEqual([]);
+    expect(result.evaluation).toMatchObject(
+      rescore(file, heldOut(sites.filter((site) => result.sites![site]!.isEvaluated))),
+    );
+  });
+
+  test('states the R² of all rows, and renames the mean that an earlier file has', async () => {
+    const { result, file, measures } = await train(way, regressor);
+    const centre = mean(heldOut(), ({ amount }) => amount);
+    const error = mean(heldOut(), (row) => (predict(file, row)[0]! - row.amount) ** 2);
+    const accuracy = near(1 - error / mean(heldOut(), ({ amount }) => (amount - centre) ** 2));
+    expect(result.evaluation).toMatchObject({ accuracy, loss: near(error), baseline: { accuracy: 0 } });
+    expect(measures['accuracy']).toEqual(accuracy);
+
+    const earlier = await train(way, regressor, { draws: 4 });
+    expect(earlier.measures).not.toHaveProperty('accuracy');
+    expect(earlier.measures['metrics.meanSiteAccuracy']).toBeGreaterThan(0);
+    expect(earlier.result.note).toContain(`write ${way.key}.result: full`);
+  });
+
+  test.each(['', '2'])('states the shares that are in the weights, if the sites [%s] fail', async (failing) => {
+    const { result, file } = await train(way, { ...marking(failing), ...(way === swarm && { outerMomentum: 0 }) });
+    const weights = readTensor(file, 'w');
+    const shares = weights.map((weight) => expect.closeTo(weight / sum(weights), 4));
+    expect(result.sites!.map(({ share }) => share)).toEqual(shares);
+    expect(result.evaluation).toMatchObject({ sites: 4, samples: heldOut().length });
+    const named = (result.warnings ?? []).filter((warning) => warning.includes('in no round'));
+    expect(named).toEqual(Array.from(failing, (site) => expect.stringMatching(`-0${site} .*its training failed`)));
+  });
+
+  test.each([4, 5])('names a site that never came, with draws %i', async (draws) => {
+    const faults = [{ id: 'absent', at: '16ms', kill: { id: nameOf(3) } }];
+    const { result, file } = await train(way, classifier, { draws, faults, network: { latency: '50ms' } });
+    expect(result.sites!.map((site) => site.rounds > 0)).toEqual([true, true, true, false]);
+    expect(result.warnings![0]).toContain(`${nameOf(3)} counted in no round`);
+    if (draws === 4) return;
+    expect(result.evaluation).toMatchObject(rescore(file, heldOut([0, 1, 2])));
+    expect(result.warnings).toContain(`The figures lack the held-out rows of "${nameOf(3)}".`);
+  });
+
+  test('does not pass if every site fails', async () => {
+    const { findings } = await train(way, marking('0123'));
+    expect(findings).toMatchObject([
+      { class: 'fail', message: expect.stringMatching(/no site contributed.*planted/u) },
+    ]);
+  });
+
+  test('says that the weights have not moved', async () => {
+    const { result } = await train(way, { ...classifier, rate: 0, rounds: 2 });
+    expect(result.hasMoved).toBe(false);
+    expect(result.warnings![0]).toContain('have not moved');
+  });
+
+  test('keeps the counts of classes at a site that forbids them, or has a small class', async () => {
+    const policies = { 'sites/s0/policy.yaml': 'metrics: [loss, accuracy]', 'sites/s1/policy.yaml': 'groupMin: 5' };
+    const { result, file } = await train(way, { ...classifier, rounds: 2 }, {}, policies);
+    const { classes: ofClasses, baseline } = rescore(file, heldOut([2, 3]));
+    expect(result.evaluation).toMatchObject({ ...rescore(file), classes: ofClasses, baseline });
+    expect(result.note).toContain('Recall covers 220 of 360 rows');
+  });
+});
+
+describe('behind masks', () => {
+  const masked = { secureAggregation: { protocol: 'secagg' }, siteMetrics: 'local' };
+  const policy = { 'sites/policy.yaml': 'masks: required' };
+
+  test.each([4, 5])('a training in which all sites fail stops in its first round, with draws %i', async (draws) => {
+    const { observations, file, verdict } = await train(rounds, { ...marking('0123'), ...masked }, { draws }, policy);
+    const ends = observations.filter(({ kind }) => kind === 'training-stopped' || kind === 'training-finished');
+    expect(ends).toMatchObject([{ data: { round: 0, reason: expect.stringContaining('no site contributed') } }]);
+    expect(observations.filter(({ kind }) => kind === 'failure-hidden')).toHaveLength(4);
+    expect([verdict, file.length]).toEqual(['fail', 0]);
+  });
+
+  test('only a run sees that one site fails, and no share is stated', async () => {
+    const { result, observations } = await train(rounds, { ...marking('1'), ...masked, rounds: 2 }, {}, policy);
+    expect(result.sites).toEqual([2, 0, 2, 2].map((count, site) => ({ site: `worker-0${site}`, rounds: count })));
+    const told = observations.find(({ kind }) => kind === 'model-received')!.data['lineage'];
+    expect(told).toEqual({
+      hasMoved: true,
+      sites: sites.map((site) => ({ site: `worker-0${site}`, rounds: 2, weight: 0.5 })),
+    });
+  });
+
+  test('a model of noise alone does not pass', async () => {
+    const privacy = { mechanism: 'dp-fedavg', epsilon: 8, noiseMultiplier: 3 };
+    const { findings } = await train(rounds, { ...marking('0123'), ...masked, privacy, rounds: 2 });
+    expect(findings).toMatchObject([{ property: 'something was learned' }]);
+  });
+});
+
+test('a committee keeps its count when all members restart', async () => {
+  const faults = [{ id: 'crash', at: 'round 12', kill: { aggregator: 3 }, restart: '1s' }];
+  const nodes = { ...rounds.servers, aggregator: 3, worker: 4 };
+  const { result, file } = await train(rounds, { ...classifier, rounds: 14, quorum: '100%' }, { nodes, faults });
+  expect(result.sites).toMatchObject(trainedRows.map((rows) => ({ rounds: 14, share: near(rows / sum(trainedRows)) })));
+  expect(result.evaluation).toMatchObject(rescore(file));
+});
+
+test("a regression has no pooled R² if a policy keeps the targets' sums", async () => {
+  const { result } = await train(rounds, regressor, {}, { 'sites/s0/policy.yaml': 'metrics: [loss, accuracy]' });
+  expect(result.evaluation).not.toHaveProperty('accuracy');
+  expect(result.note).toContain('allow baseline');
+});
+
+test('gossip on a common data set does not pass if every training fails', async () => {
+  const section = { ...marking('0123'), dataset: 'csv:table.csv', sites: undefined, label: undefined, rounds: 2 };
+  expect((await train(gossip, section)).findings).toMatchObject([{ property: 'something was learned' }]);
+});
+
+test('the summary, the report and metrics.json state each training of a queue by itself', async () => {
+  const operate = [
+    { id: 'next', node: 'client-00', name: 'training.submit', input: { set: ['name=next', 'training.rounds=2'] } },
+  ];
+  const { project, scenario } = prepare(rounds, classifier, { invite: 'worker', operate });
+  project.write('sites.yaml', JSON.stringify(scenario));
+  const { stdout, stderr } = await project.orrery('run', 'sites.yaml', '--out', 'run', '--threads', '1');
+
+  for (const folder of ['run', 'run/trained-models/first', 'run/trained-models/next']) {
+    const { evaluation } = JSON.parse(project.read(`${folder}/metrics.json`)) as TrainingResult;
+    expect(evaluation).toMatchObject(rescore(readFileSync(join(project.folder, folder, 'model.safetensors'))));
+    const sentence = `On 360 held-out rows of 4 sites: accuracy ${evaluation!.accuracy!.toFixed(3)} (always`;
+    expect(folder === 'run' ? project.read('run/report.html') : stdout + stderr).toContain(sentence);
+  }
+  expect(stdout + stderr).toMatch(/ 1 +worker-00 +6 +60 [^]* 2 +worker-00 +2 +60 /u);
+});
