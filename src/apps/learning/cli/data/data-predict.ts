@@ -60,6 +60,11 @@ function* resultPieces(table: ModelInputs, width: number, keep: readonly string[
   yield text;
 }
 
+/** A terminal would obey control characters. A file or a pipe gets them as they are. */
+function* encodePieces(pieces: Iterable<string>, isTerminal: boolean): Generator<Uint8Array> {
+  for (const text of pieces) yield Buffer.from(isTerminal ? printableLines(text) : text);
+}
+
 async function readInputs(
   { encoding, metadata }: TableModel,
   paths: readonly string[],
@@ -92,9 +97,8 @@ export async function predictTable(
     const table = await readInputs(model, paths, flags);
     for (const note of table.notes) terminal.words(printable(note));
     const pieces = resultPieces(table, inputsOf(model.encoding), flags.keep, result);
-    // A terminal would obey control characters. A file or a pipe gets them as they are.
     const isTerminal = terminal.resultColumns !== undefined;
-    await terminal.bytes(pieces.map((text) => Buffer.from(isTerminal ? printableLines(text) : text)));
+    await terminal.bytes(encodePieces(pieces, isTerminal));
     return exitCodes.pass;
   } catch (error) {
     throw error instanceof DatasetRefused ? new CommandRefused(error.message) : error;
