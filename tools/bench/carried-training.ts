@@ -13,11 +13,12 @@ import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
 import { reservePorts } from '../../src/run/live/ports.ts';
 import { inTemporaryFolder, launcher } from './commands.ts';
 import type { Figure } from './figure.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
 
-const workers = 4;
+const workers = bySize(4, 1);
 const all = `0..${workers - 1}`;
-const rounds = 20;
+const rounds = bySize(20, 1);
 const coordinators = { bootstrap: 0, aggregator: 0, client: 0 };
 
 /** The 784–100–10 network, of 318 kB. */
@@ -90,7 +91,7 @@ function train(scenarioOf: (port: number) => object): Promise<{ seconds: number;
 export async function carriedTrainingFigures(repeat: number): Promise<readonly Figure[]> {
   const pairs: (readonly [direct: number, carried: number])[] = [];
   // The first pair fills the cache of compiled code.
-  for (let pair = 0; pair <= repeat; pair += 1) {
+  for (let pair = bySize(0, 1); pair <= repeat; pair += 1) {
     const plain = await train(() => direct);
     const carried = await train((port) => tunnelled(`websocket://127.0.0.1:${port}/feed`));
     if (plain.model !== carried.model) throw new Error('the two trainings gave different models');

@@ -12,6 +12,7 @@ import type { Model } from '../../src/checker/model.ts';
 import { paxos, twoPhaseCommit } from './examples.ts';
 import type { Figure } from './figure.ts';
 import { collectGarbage } from './heap-bytes.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 export interface CheckerWorkload {
@@ -22,11 +23,15 @@ export interface CheckerWorkload {
 }
 
 export const checkerWorkloads: readonly CheckerWorkload[] = [
-  { name: 'two-phase commit, 7 managers', unique: 296_448, build: () => twoPhaseCommit.build({ managers: 7 }) },
+  {
+    name: 'two-phase commit, 7 managers',
+    unique: bySize(296_448, 288),
+    build: () => twoPhaseCommit.build({ managers: bySize(7, 3) }),
+  },
   {
     name: 'Paxos, 3 servers and 2 clients, as actors',
-    unique: 16_668,
-    build: () => paxos.build({ servers: 3, clients: 2 }),
+    unique: bySize(16_668, 265),
+    build: () => paxos.build({ servers: 3, clients: bySize(2, 1) }),
   },
 ];
 
@@ -56,7 +61,7 @@ export async function measureBytes({ unique, build }: CheckerWorkload): Promise<
   const exploration = new BreadthFirst(build(), wholeExploration);
   let most = 0;
   do most = Math.max(most, aliveBytes() - before);
-  while (!exploration.advance(Math.ceil(unique / 100)));
+  while (!exploration.advance(Math.ceil(unique / bySize(100, 2))));
   return most / unique;
 }
 

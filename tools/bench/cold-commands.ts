@@ -3,8 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, readdirSync, symlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import Papa from 'papaparse';
-import { inTemporaryFolder, systemPath } from './commands.ts';
+import { inTemporaryFolder, setIfTiny, systemPath, tinyTraining } from './commands.ts';
 import { measureTree, type TreeUsage } from './process-tree.ts';
+import { bySize, isTiny } from './size.ts';
 
 export interface ColdCommand {
   readonly name: string;
@@ -29,13 +30,23 @@ const orrery =
   (verb: string, scenario: string, ...flags: readonly string[]): ColdCommand['words'] =>
   (root) => [process.execPath, join(root, 'bin', 'orrery.mjs'), verb, located(root, scenario), ...flags];
 
-/** The number of workers is fixed, because each pays for its own start. */
-const hunt = (scenario: string, seeds: number): ColdCommand => ({
-  name: `hunt-${scenario}`,
-  words: orrery('hunt', `scenarios/${scenario}.yaml`, '--seeds', `1..${seeds}`, '--jobs', '2'),
-});
+const firstBlocks = ['limits.virtualTime=1s', 'faults=[]', 'expect=[{ sometimes: block-finalized }]'];
 
-const npmStart: ColdCommand['words'] = (root) => ['npm', '--prefix', root, '--no-update-notifier', 'start', '--'];
+/** The number of workers is fixed, because each pays for its own start. */
+function hunt(scenario: string, seeds: number): ColdCommand {
+  const flags = ['--seeds', `1..${bySize(seeds, 1)}`, '--jobs', bySize('2', '1'), ...setIfTiny(firstBlocks)];
+  return { name: `hunt-${scenario}`, words: orrery('hunt', `scenarios/${scenario}.yaml`, ...flags) };
+}
+
+const npmStart: ColdCommand['words'] = (root) => [
+  'npm',
+  '--prefix',
+  root,
+  '--no-update-notifier',
+  'start',
+  '--',
+  ...setIfTiny(tinyTraining),
+];
 
 const ring = 'examples/ring/lossy-ring.yaml';
 
@@ -45,7 +56,10 @@ export const coldCommands: readonly ColdCommand[] = [
   { name: 'lossy-ring', words: orrery('run', ring, '--no-report') },
   { name: 'lossy-ring-installed', isInstalled: true, words: orrery('run', `dist/${ring}`, '--no-report') },
   { name: 'lossy-ring-report', words: orrery('run', ring) },
-  { name: 'rumours-1000', words: orrery('run', 'rumours', '--set', 'nodes.gossiper=1000', '--no-report') },
+  {
+    name: 'rumours-1000',
+    words: orrery('run', 'rumours', '--set', `nodes.gossiper=${bySize(1_000, 100)}`, '--no-report'),
+  },
   hunt('lazy-workers', 10),
   hunt('training-on-chain', 10),
 ];
@@ -84,14 +98,22 @@ export function runCold({ words, isFirstStart }: ColdCommand, root: string): Pro
   });
 }
 
+/** Gives the path of a checkout's tarball. A tiny run takes the one that the tests have built, if there is one. */
+function pack(checkout: string, folder: string): string {
+  const built = process.env['ORRERY_TEST_TARBALL'];
+  if (isTiny && built !== undefined) return built;
+
+  const packing = ['pack', '--silent', '--no-update-notifier', '--pack-destination', folder];
+  execFileSync('npm', packing, { cwd: checkout, stdio: 'pipe' });
+  const tarball = readdirSync(folder).find((name) => name.endsWith('.tgz'))!;
+  return join(folder, tarball);
+}
+
 /** Packs a checkout and unpacks it in a project, beside links to its dependencies. Gives the package's folder. */
 export function installPackage(checkout: string, project: string): string {
   const installed = join(project, 'node_modules', 'orrery');
   mkdirSync(installed, { recursive: true });
-  const packing = ['pack', '--silent', '--no-update-notifier', '--pack-destination', project];
-  execFileSync('npm', packing, { cwd: checkout, stdio: 'pipe' });
-  const tarball = readdirSync(project).find((name) => name.endsWith('.tgz'))!;
-  execFileSync('tar', ['-xzf', join(project, tarball), '--strip-components=1', '-C', installed]);
+  execFileSync('tar', ['-xzf', pack(checkout, project), '--strip-components=1', '-C', installed]);
   for (const name of readdirSync(join(checkout, 'node_modules'))) {
     if (name === 'orrery' || name.startsWith('.')) continue;
     symlinkSync(join(checkout, 'node_modules', name), join(project, 'node_modules', name));

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { installPackage, runCold, type ColdCommand, type ColdRun } from './cold-commands.ts';
 import { inTemporaryFolder } from './commands.ts';
 import { takeTurns } from './comparison.ts';
+import { isTiny } from './size.ts';
 import { spreadOf, spreadText, type Spread } from './spread.ts';
 
 type Measure = 'processorSeconds' | 'wallSeconds';
@@ -39,8 +40,10 @@ export async function compareRuns(
   measure: Measure = 'processorSeconds',
 ): Promise<ColdComparison> {
   // A first run fills the caches of compiled code, and is not counted.
-  await runOther();
-  await runOwn();
+  if (!isTiny) {
+    await runOther();
+    await runOwn();
+  }
   const pairs = await takeTurns(repeat, runOwn, runOther);
   return {
     name,

@@ -8,12 +8,26 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Figure } from './figure.ts';
+import { isTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 /** The command line's own file, and the scenario that stands for a whole job. */
 export const launcher = fileURLToPath(new URL('../../bin/orrery.mjs', import.meta.url));
 export const scenario = fileURLToPath(new URL('../../scenarios/kill-five-workers.yaml', import.meta.url));
 export const reporter = new URL('./report-usage.ts', import.meta.url).href;
+
+/** Overrides that make that scenario a short training of five nodes, without faults or time-outs. */
+export const tinyTraining: readonly string[] = [
+  'nodes={ bootstrap: 1, aggregator: 1, worker: 2, client: 1 }',
+  'training={ model: bowl, rounds: 2, quorum: 100%, roundTimeout: off, joinTimeout: off }',
+  'faults=[]',
+  'expect=[{ eventually: training finished }]',
+];
+
+/** Gives the `--set` flags for these overrides in a tiny run, and none otherwise. */
+export function setIfTiny(overrides: readonly string[]): string[] {
+  return isTiny ? overrides.flatMap((override) => ['--set', override]) : [];
+}
 
 interface Usage {
   readonly wallSeconds: number;
@@ -63,7 +77,7 @@ export function mainJob(repeat: number): Promise<readonly Figure[]> {
     const userShare: number[] = [];
     const peakMebibytes: number[] = [];
     for (let repetition = 0; repetition < repeat; repetition += 1) {
-      const parameters = ['--import', reporter, launcher, 'run', scenario, '--quiet'];
+      const parameters = ['--import', reporter, launcher, 'run', scenario, '--quiet', ...setIfTiny(tinyTraining)];
       const { wallSeconds, report } = await runCommand(process.execPath, parameters, folder);
       const { userCPUTime, maxRSS } = JSON.parse(report) as NodeJS.ResourceUsage;
       wall.push(wallSeconds);

@@ -14,6 +14,12 @@ import type { Repetition } from './repetition.ts';
 import { spreadOf, spreadText, type Spread } from './spread.ts';
 import { WorkloadProcess, benchFolderOf } from './workload-process.ts';
 
+/** A checkout with which this one is compared. */
+export interface Version {
+  readonly revision: string;
+  readonly root: string;
+}
+
 export interface Comparison {
   readonly name: string;
   /** File or revision. */
@@ -28,7 +34,8 @@ export interface Comparison {
 
 /** The figures of a file that `--json` wrote, by workload. Throws for any other file. */
 export function keptFigures(file: string): ReadonlyMap<string, Pick<WorkloadFigures, 'bareShare' | 'bytesPerEvent'>> {
-  const { workloads } = JSON.parse(readFileSync(file, 'utf8')) as { workloads?: readonly WorkloadFigures[] };
+  const { workloads, tiny }: { workloads?: WorkloadFigures[]; tiny?: boolean } = JSON.parse(readFileSync(file, 'utf8'));
+  if (tiny === true) throw new Error(`${file} is of a tiny run; measure again without --tiny`);
   const isKept = (one: WorkloadFigures) => typeof one.name === 'string' && one.bareShare > 0 && one.bytesPerEvent > 0;
   if (!Array.isArray(workloads) || !workloads.every(isKept)) throw new Error(`${file} was not written by --json`);
   return new Map(workloads.map((one) => [one.name, one]));
@@ -77,7 +84,7 @@ export async function takeTurns<T>(repeat: number, own: () => Promise<T>, other:
 export async function measureInTurns(
   workload: string,
   { root, repeat, long }: Measuring,
-  other: { readonly root: string; readonly revision: string },
+  other: Version,
 ): Promise<Comparison> {
   const ours = new WorkloadProcess({ root, workload, long });
   const theirs = new WorkloadProcess({ root: other.root, workload, long });

@@ -2,6 +2,7 @@
 import type { Observation } from '../../src/kernel/properties.ts';
 import type { Figure } from './figure.ts';
 import { inputCounts, observedRun } from './scenario-runs.ts';
+import { bySize, firstIfTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const small = new URL('./scenarios/consensus.yaml', import.meta.url);
@@ -50,7 +51,7 @@ export async function consensusFigures(): Promise<readonly Figure[]> {
   const figures: Figure[] = [];
   const add = (what: string, unit: string, values: readonly number[]): void =>
     void figures.push({ name: 'consensus', what, unit, digits: 2, spread: spreadOf(values) });
-  for (const n of [4, 16, 31]) {
+  for (const n of firstIfTiny([4, 16, 31])) {
     const { votes, certificates } = await messagesOfBlock(n);
     add(`${n} validators, proposals and votes a block, of ${(n - 1) * (2 * n + 1)} allowed`, 'messages', [votes]);
     add(`${n} validators, certificates a block, of ${2 * n * (n - 1)} allowed`, 'messages', [certificates]);
@@ -64,20 +65,28 @@ export async function consensusFigures(): Promise<readonly Figure[]> {
 }
 
 export async function largeChainFigures(repeat: number): Promise<readonly Figure[]> {
+  const { validators, clients, blocks } = bySize(
+    { validators: 100, clients: 1_000, blocks: 100 },
+    { validators: 4, clients: 2, blocks: 3 },
+  );
+  const overrides = bySize(
+    [],
+    [`nodes={ validator: ${validators}, light-client: ${clients} }`, 'limits.virtualTime=3s'],
+  );
   const seconds: number[] = [];
   for (let run = 0; run < repeat; run += 1) {
     const start = performance.now();
-    const { observations } = await observedRun(large, []);
+    const { observations } = await observedRun(large, overrides);
     seconds.push((performance.now() - start) / 1_000);
     const reached = (kind: string): number =>
       new Set(
         ofKind(observations, kind)
-          .filter(({ data }) => (data['height'] as number) >= 100)
+          .filter(({ data }) => (data['height'] as number) >= blocks)
           .map(({ node }) => node),
       ).size;
-    if (reached('block-finalized') !== 100 || reached('head-verified') !== 1_000) {
+    if (reached('block-finalized') !== validators || reached('head-verified') !== clients) {
       throw new Error(
-        `only ${reached('block-finalized')} validators and ${reached('head-verified')} light clients reached block 100`,
+        `only ${reached('block-finalized')} validators and ${reached('head-verified')} light clients reached block ${blocks}`,
       );
     }
   }

@@ -9,9 +9,10 @@ import { fittedTo, type Model } from '../../src/ml/models/models.ts';
 import { trainPrivately } from '../../src/ml/privacy/dp-sgd.ts';
 import { trainLocally } from '../../src/ml/training/local-training.ts';
 import type { Figure } from './figure.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
 
-const [rows, batch] = [1_024, 64];
+const [rows, batch] = [bySize(1_024, 128), 64];
 const { train } = drawDigits(1, rows, 1);
 
 /** With the epochs of one measurement. */
@@ -61,5 +62,5 @@ function figuresOf(model: Model, epochs: number, repeat: number): readonly Figur
 }
 
 export function dpSgdFigures(repeat: number): readonly Figure[] {
-  return models.flatMap(([model, epochs]) => figuresOf(model, epochs, repeat));
+  return models.flatMap(([model, epochs]) => figuresOf(model, bySize(epochs, 1), repeat));
 }

@@ -5,4 +5,3 @@ findMovedModules();
 
 export const { default: paxos } = await import('../../examples/paxos.ts');
 export const { default: twoPhaseCommit } = await import('../../examples/two-phase-commit.ts');
-export const { ringMember, ringProtocol } = await import('../../examples/ring/ring.ts');

@@ -7,9 +7,10 @@ import type { Page } from 'playwright-core';
 import { carefulRing } from '../../test/support/explorer/explorer-scenarios.ts';
 import { ExplorerFolder, openBrowser } from '../../test/support/explorer/served-explorer.ts';
 import type { Figure } from './figure.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
 
-const panSeconds = 3;
+const panSeconds = bySize(3, 0.1);
 
 /** Stretches of time that are panned, by the number of presses of `+` that lead there from the whole run. */
 const zooms = [
@@ -19,7 +20,7 @@ const zooms = [
 ] as const;
 
 export async function explorerFigures(repeat: number): Promise<Figure[]> {
-  const folder = new ExplorerFolder({ 'long-ring': carefulRing.replace('laps: 3', 'laps: 1000') });
+  const folder = new ExplorerFolder({ 'long-ring': carefulRing.replace('laps: 3', bySize('laps: 1000', 'laps: 5')) });
   await folder.run('long-ring');
   const served = await folder.serve();
   // A checkout builds the page at the first request, which a package has done.

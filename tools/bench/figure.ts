@@ -12,8 +12,7 @@ export interface Figure {
 
 export interface FigureSource {
   readonly name: string;
-  /** `minutes` are for what lasts as long as it is told to. */
-  readonly take: (repeat: number, minutes: number) => Promise<readonly Figure[]>;
+  readonly take: (repeat: number) => Promise<readonly Figure[]>;
   /** Measured only when requested by name: it lasts minutes, or wants the machine for itself. */
   readonly byNameOnly?: true;
 }

@@ -1,11 +1,8 @@
 /** Figures that are not events a second: whole commands, a process that runs many times, and rules of aggregation. */
 import { checkerFigures } from './checker.ts';
 import { helpCommand, mainJob } from './commands.ts';
-import { eventParts } from './event-parts.ts';
 import type { FigureSource } from './figure.ts';
-import { hundredRuns } from './hundred-runs.ts';
 import { huntMemory, huntSpeed } from './hunt.ts';
-import { learningSpeed } from './learning.ts';
 import { longLog } from './long-log.ts';
 import { longRun } from './long-run.ts';
 import { besidePyTorch } from './pytorch.ts';
@@ -19,25 +16,15 @@ export const figures: readonly FigureSource[] = [
   { name: 'main-job', take: mainJob },
   { name: 'help', take: helpCommand },
   { name: 'report', take: reportCommand },
-  { name: 'hundred-runs', take: hundredRuns },
   { name: 'rules', take: ruleFigures },
-  { name: 'learning', take: learningSpeed },
   { name: 'pytorch', take: besidePyTorch },
   { name: 'table', take: tableFigures },
   { name: 'study', take: studySpeed },
-  { name: 'event-parts', take: eventParts },
   { name: 'hunt', take: huntSpeed },
   { name: 'hunt-memory', take: huntMemory },
   { name: 'checker', take: checkerFigures },
-  { name: 'cryptography', take: async (repeat) => (await import('./cryptography.ts')).cryptographyFigures(repeat) },
   { name: 'sphinx', take: async (repeat) => (await import('./sphinx.ts')).sphinxFigures(repeat) },
   { name: 'webgpu', take: async (repeat) => (await import('./webgpu.ts')).webGpuFigures(repeat) },
-  { name: 'layer-steps', take: async (repeat) => (await import('./layer-steps.ts')).layerStepFigures(repeat) },
-  { name: 'erasure-code', take: async (repeat) => (await import('./erasure-code.ts')).erasureCodeFigures(repeat) },
-  { name: 'compression', take: async (repeat) => (await import('./compression.ts')).compressionFigures(repeat) },
-  { name: 'htx', take: async (repeat) => (await import('./htx.ts')).htxFigures(repeat) },
-  { name: 'capture', take: async (repeat) => (await import('./capture.ts')).captureFigures(repeat) },
-  { name: 'accountant', take: async (repeat) => (await import('./accountant.ts')).accountantFigures(repeat) },
   { name: 'vm', take: async (repeat) => (await import('./vm.ts')).vmFigures(repeat) },
   { name: 'vm-gas', byNameOnly: true, take: async (repeat) => (await import('./vm.ts')).vmGasFigures(repeat) },
   { name: 'dp-sgd', take: async (repeat) => (await import('./dp-sgd.ts')).dpSgdFigures(repeat) },
@@ -57,14 +44,11 @@ export const figures: readonly FigureSource[] = [
     byNameOnly: true,
     take: async (repeat) => (await import('./market.ts')).marketJobsFigures(repeat),
   },
-  { name: 'market-study', byNameOnly: true, take: async () => (await import('./market.ts')).marketStudyFigures() },
-  { name: 'chat', take: async (repeat) => (await import('./chat.ts')).chatFigures(repeat) },
   {
     name: 'libp2p-programs',
     byNameOnly: true,
     take: async (repeat) => (await import('./libp2p-programs.ts')).libp2pProgramFigures(repeat),
   },
-  { name: 'mixnet', take: async (repeat) => (await import('./mixnet.ts')).mixnetFigures(repeat) },
   { name: 'consensus', take: async () => (await import('./consensus.ts')).consensusFigures() },
   {
     name: 'large-chain',
@@ -100,11 +84,8 @@ export const figures: readonly FigureSource[] = [
     byNameOnly: true,
     take: async (repeat) => (await import('./flower-project.ts')).compareRuns(repeat),
   },
-  { name: 'scale', byNameOnly: true, take: async (repeat) => (await import('./scale.ts')).scaleCurve(repeat) },
   { name: 'long-log', byNameOnly: true, take: longLog },
   { name: 'long-run', byNameOnly: true, take: longRun },
-  // Loaded when it is wanted: libp2p would weigh on the memory of all others.
-  { name: 'frames', take: async (repeat) => (await import('./live-frames.ts')).liveFrames(repeat) },
   {
     name: 'fifty-processes',
     byNameOnly: true,
@@ -157,6 +138,4 @@ export const figures: readonly FigureSource[] = [
     byNameOnly: true,
     take: async (repeat) => (await import('./explorer.ts')).explorerFigures(repeat),
   },
-  { name: 'soak', byNameOnly: true, take: async (_, minutes) => (await import('./live-processes.ts')).soak(minutes) },
-  { name: 'chain-soak', byNameOnly: true, take: async () => (await import('./chain-soak.ts')).chainSoak() },
 ];

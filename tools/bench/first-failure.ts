@@ -9,8 +9,10 @@ import { fileURLToPath } from 'node:url';
 import { canaries, canaryPath } from '../../test/support/bugs/canaries.ts';
 import { publishedBugs, smallBugs, type PublishedBug } from '../../test/support/bugs/published-bugs.ts';
 import { inTemporaryFolder } from './commands.ts';
+import type { Version } from './comparison.ts';
 import type { Figure } from './figure.ts';
 import { measureTree } from './process-tree.ts';
+import { bySize, firstIfTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 export const firstFailureNames: readonly string[] = [
@@ -30,7 +32,7 @@ export interface HuntPlan {
   /** For one bug: the number of guided searches, and of hunts of seeds of each density. */
   readonly repeats: { readonly guided: number; readonly seeds: number };
   /** A temporary checkout whose guided search is measured too. */
-  readonly other?: { readonly revision: string; readonly root: string };
+  readonly other?: Version;
   readonly print: (line: string) => void;
 }
 
@@ -94,10 +96,10 @@ function parametersOf(
   number: number,
   budgetSeconds: number,
 ): string[] {
-  const seeds = seedsPerSecond * budgetSeconds;
+  const seeds = bySize(seedsPerSecond * budgetSeconds, 2);
   const start =
     search === 'guided'
-      ? ['--search', 'guided', '--seed', String(number)]
+      ? ['--search', 'guided', '--seed', String(number), ...bySize([], ['--runs', '2'])]
       : ['--seeds', `${(number - 1) * seeds + 1}..${number * seeds}`];
   // A role file must import the `orrery` of the checkout that runs it.
   const path = root === undefined ? file : join(root, relative(ownRoot, file));
@@ -207,12 +209,14 @@ export async function* measureFirstFailures(name: string, plan: HuntPlan): Async
   if (unknown !== undefined) {
     throw new Error(`--bug ${unknown} matches none of ${all.map((bug) => bug.name).join(', ')}`);
   }
-  const bugs = all.filter((bug) => plan.bugs.length === 0 || plan.bugs.some((part) => bug.name.includes(part)));
+  const bugs = firstIfTiny(
+    all.filter((bug) => plan.bugs.length === 0 || plan.bugs.some((part) => bug.name.includes(part))),
+  );
   if (plan.other !== undefined) {
     cpSync(join(ownRoot, 'canaries'), join(plan.other.root, 'canaries'), { recursive: true });
   }
 
   // One short, uncounted hunt of each kind fills the caches of compiled code.
-  for (const one of contestantsOf(plan)) await huntCold(parametersOf(bugs[0]!, one, 1, 1), one.root);
+  for (const one of bySize(contestantsOf(plan), [])) await huntCold(parametersOf(bugs[0]!, one, 1, 1), one.root);
   yield* name.endsWith('-twins') ? searchTwins(bugs, plan, huntCold) : measureBugs(name, bugs, plan, huntCold);
 }

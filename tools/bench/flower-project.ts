@@ -8,11 +8,12 @@ import { join } from 'node:path';
 import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import type { Figure } from './figure.ts';
 import { hasPackages, measureCommand, orrery, python } from './flower.ts';
+import { bySize, isTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const project = join(import.meta.dirname, '..', '..', 'test', 'actors', 'flower', 'projects', 'numpy');
 /** As many as a hunt has by default. */
-const huntedSeeds = 1_000;
+const huntedSeeds = bySize(1_000, 2);
 const failedShareMax = 0.02;
 const weightTolerance = 1e-5;
 
@@ -43,7 +44,7 @@ export function measureHunts(repeat: number): readonly Figure[] {
   const name = 'flower-hunt';
   if (!hasPackages(name, ['flwr'])) return [];
 
-  measureHunt(1); // Fills the caches of compiled code.
+  if (!isTiny) measureHunt(1); // Fills the caches of compiled code.
   const spread = spreadOf(Array.from({ length: repeat }, () => measureHunt(huntedSeeds)));
   return [{ name, what: `${huntedSeeds} seeds`, unit: 'runs a processor second', digits: 1, spread }];
 }
@@ -69,7 +70,7 @@ export function compareRuns(repeat: number): readonly Figure[] {
   const name = 'flower-run';
   if (!hasPackages(name, ['flwr', 'ray'])) return [];
 
-  inNewFolder(measurePair); // Fills the caches of compiled code on both sides.
+  if (!isTiny) inNewFolder(measurePair); // Fills the caches of compiled code on both sides.
   const pairs = Array.from({ length: repeat }, () => inNewFolder(measurePair));
   const rows = [
     { side: 'Orrery', unit: 's', values: pairs.map(({ ours }) => ours) },

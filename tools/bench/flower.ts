@@ -15,15 +15,17 @@ import { findDataset } from '../../src/ml/data/datasets.ts';
 import { samplesOfShares } from '../../src/ml/data/partitions.ts';
 import { firstWeights } from '../../src/ml/models/first-weights.ts';
 import type { Figure } from './figure.ts';
+import { bySize, isTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const name = 'flower';
 export const python = process.env['ORRERY_PYTHON'] ?? 'python3';
 export const orrery = join(import.meta.dirname, '..', '..', 'bin', 'orrery.mjs');
-const isolated = process.getuid?.() === 0 ? ['--net'] : ['--net', '--map-root-user'];
+/** The flags of `unshare` for a network namespace. */
+export const isolated = process.getuid?.() === 0 ? ['--net'] : ['--net', '--map-root-user'];
 const training = { hidden: 100, localEpochs: 2, batch: 32, rate: 0.1, momentum: 0.9, seed: 1 };
-/** The two sides draw different batches. */
-const accuracyTolerance = 0.02;
+/** The two sides draw different batches. A tiny run ends before they converge, so it allows any difference. */
+const accuracyTolerance = bySize(0.02, 1);
 
 interface Usage {
   readonly seconds: number;
@@ -142,8 +144,8 @@ export function hasPackages(benchmark: string, packages: readonly string[]): boo
 
 export async function besideFlower(repeat: number): Promise<readonly Figure[]> {
   if (!hasPackages(name, ['flwr', 'ray', 'torch'])) return [];
-  measurePair(2, 2); // Fills the caches of compiled code on both sides.
-  const pairs = Array.from({ length: repeat }, () => measurePair(40, 20));
+  if (!isTiny) measurePair(2, 2); // Fills the caches of compiled code on both sides.
+  const pairs = Array.from({ length: repeat }, () => measurePair(bySize(40, 2), bySize(20, 2)));
   return comparedFigures(name, pairs, accuracyTolerance);
 }
 

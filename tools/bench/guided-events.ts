@@ -7,16 +7,17 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inTemporaryFolder } from './commands.ts';
-import { takeTurns, withRevision } from './comparison.ts';
+import { takeTurns, type Version } from './comparison.ts';
 import type { Figure } from './figure.ts';
 import { measureTree } from './process-tree.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 /** The benchmark's name after `--only`. */
 export const guidedEventsName = 'guided-events';
 
 /** About as many runs as a slow machine makes in the minute that a search takes by default. */
-const runs = 500;
+const runs = bySize(500, 2);
 /** An uncounted hunt of so many runs fills the caches of compiled code. */
 const warmUpRuns = 5;
 
@@ -48,32 +49,33 @@ function figuresOf(what: string, hunts: readonly Hunted[]): Figure[] {
 }
 
 /** Measures this checkout and a revision in alternating pairs. */
-export function measureGuidedEvents(root: string, repeat: number, revision: string | undefined): Promise<Figure[]> {
-  if (revision === undefined) throw new Error(`${guidedEventsName} needs --compare REVISION`);
-  return withRevision(root, revision, (checkout) =>
-    inTemporaryFolder(async (project) => {
-      cpSync(join(checkout, 'examples', 'kv-store'), project, { recursive: true });
-      writeFileSync(join(project, 'package.json'), '{ "type": "module" }\n');
-      for (const side of [checkout, root]) await hunt(side, project, warmUpRuns);
+export function measureGuidedEvents(
+  root: string,
+  repeat: number,
+  { revision, root: checkout }: Version,
+): Promise<Figure[]> {
+  return inTemporaryFolder(async (project) => {
+    cpSync(join(checkout, 'examples', 'kv-store'), project, { recursive: true });
+    writeFileSync(join(project, 'package.json'), '{ "type": "module" }\n');
+    for (const side of bySize([checkout, root], [])) await hunt(side, project, warmUpRuns);
 
-      const pairs = await takeTurns(
-        repeat,
-        () => hunt(root, project, runs),
-        () => hunt(checkout, project, runs),
-      );
-      const ratios = pairs.map(([own, other]) => own.eventsPerSecond / other.eventsPerSecond);
-      const [ownHunts, otherHunts] = [pairs.map(([own]) => own), pairs.map(([, other]) => other)];
-      return [
-        ...figuresOf(revision, otherHunts),
-        ...figuresOf('this checkout', ownHunts),
-        {
-          name: guidedEventsName,
-          what: `events/s against ${revision}`,
-          unit: '×',
-          digits: 2,
-          spread: spreadOf(ratios),
-        },
-      ];
-    }),
-  );
+    const pairs = await takeTurns(
+      repeat,
+      () => hunt(root, project, runs),
+      () => hunt(checkout, project, runs),
+    );
+    const ratios = pairs.map(([own, other]) => own.eventsPerSecond / other.eventsPerSecond);
+    const [ownHunts, otherHunts] = [pairs.map(([own]) => own), pairs.map(([, other]) => other)];
+    return [
+      ...figuresOf(revision, otherHunts),
+      ...figuresOf('this checkout', ownHunts),
+      {
+        name: guidedEventsName,
+        what: `events/s against ${revision}`,
+        unit: '×',
+        digits: 2,
+        spread: spreadOf(ratios),
+      },
+    ];
+  });
 }

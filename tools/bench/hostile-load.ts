@@ -11,13 +11,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { loadsOfListeners, openFloodedListener, type Client } from '../../test/support/live/flooded-listener.ts';
 import type { ListenerName } from '../../test/support/live/flooding-program.ts';
 import type { Figure } from './figure.ts';
+import { bySize, firstIfTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 /**
  * A shorter load would measure only the bursts that the limits allow. After 18 s the WebSocket listener would ban the
  * dialling clients.
  */
-const loadMs = 10_000;
+const loadMs = bySize(10_000, 250);
 const deadlineMs = 1_000;
 
 /** Asks at fixed times. A question counts from its due time, so that a stalled process cannot hide a delay. */
@@ -43,7 +44,7 @@ const mean = (values: readonly number[]): number => values.reduce((sum, value) =
 export async function hostileLoadFigures(loads = loadsOfListeners): Promise<readonly Figure[]> {
   const figures: Figure[] = [];
   for (const name of Object.keys(loads) as ListenerName[]) {
-    for (const kind of loads[name]) {
+    for (const kind of firstIfTiny(loads[name])) {
       const listener = await openFloodedListener(name);
       try {
         const attempts = await listener.flood(kind);

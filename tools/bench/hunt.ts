@@ -20,16 +20,17 @@ import { startBackends } from '../../src/compute/backends.ts';
 import { installNodeTripwires } from '../../src/platform/tripwires.ts';
 import type { Figure } from './figure.ts';
 import { collectGarbage } from './heap-bytes.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const file = fileURLToPath(new URL('../../scenarios/fifty-nodes-chaos.yaml', import.meta.url));
 
 /** Runs of a process before its pace counts. */
-const warmRuns = 6;
-const runsOfProcess = 30;
+const warmRuns = bySize(6, 1);
+const runsOfProcess = bySize(30, 2);
 
 /** The same nodes for ten times as long. */
-const longRun = ['training.rounds=50', 'limits.virtualTime=1h'];
+const longRun = [bySize('training.rounds=50', 'training.rounds=5'), 'limits.virtualTime=1h'];
 
 interface Pace {
   readonly runsPerSecond: number;
@@ -139,7 +140,7 @@ async function processorMsOfRun(): Promise<number> {
 /** Takes hunt and long run in turn, so that a machine that slows down slows both. */
 export async function huntSpeed(repeat: number): Promise<readonly Figure[]> {
   const folder = mkdtempSync(join(tmpdir(), 'orrery-bench-'));
-  const jobs = availableParallelism();
+  const jobs = bySize(availableParallelism(), 1);
   try {
     const [runs, events, share, virtual]: [number[], number[], number[], number[]] = [[], [], [], []];
     for (let repetition = 0; repetition < repeat; repetition += 1) {
@@ -165,8 +166,8 @@ export async function huntSpeed(repeat: number): Promise<readonly Figure[]> {
 }
 
 /** Runs in one process; the first fifth warms it up and is left out of the slope. */
-const memoryRuns = 10_000;
-const memoryEvery = 500;
+const memoryRuns = bySize(10_000, 4);
+const memoryEvery = bySize(500, 2);
 const mebibyte = 1_048_576;
 
 /**

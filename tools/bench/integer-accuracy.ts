@@ -15,9 +15,10 @@ import { accuracyOf, jobDefaults, makeJob } from '../../src/protocols/market/wor
 import { stateAfter } from '../../src/protocols/market/work-proof/training.ts';
 import { dataFoldersOf, splitFolders } from '../../src/scenario/data/data-folders.ts';
 import type { Figure } from './figure.ts';
+import { bySize, firstIfTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
-const epochs = 16;
+const epochs = bySize(16, 1);
 type Kind = 'softmax' | 'mlp';
 
 function splitOf({ files: names, load }: DatasetDefinition): DatasetSplit | undefined {
@@ -48,7 +49,7 @@ function inFloats(kind: Kind, { train, test }: DatasetSplit, seed: number): numb
 
 /** Each repetition has its own seed for the first weights and the order of the samples. */
 export function integerAccuracyFigures(repeat: number): readonly Figure[] {
-  return datasets.flatMap((dataset) => {
+  return firstIfTiny(datasets).flatMap((dataset) => {
     const split = splitOf(dataset);
     if (split === undefined) return [];
     const ways = Object.entries({ integers: inIntegers, floats: inFloats });

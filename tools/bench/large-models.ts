@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { temporaryPlace } from '../../src/platform/guard.ts';
 import type { Figure } from './figure.ts';
 import { comparedFigures, hasPackages, measureBoth, python, type Pair } from './flower.ts';
+import { bySize, isTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const name = 'large-models';
@@ -18,6 +19,7 @@ interface Job {
   readonly changes: boolean;
 }
 
+const smallJob: Job = { millions: 1, changes: true };
 const jobs: readonly Job[] = [
   { millions: 11, changes: false },
   { millions: 11, changes: true },
@@ -56,8 +58,8 @@ function measureJob(job: Job): { readonly pair: Pair; readonly diskBytes: number
 
 export function largeModelFigures(repeat: number): readonly Figure[] {
   if (!hasPackages(name, ['flwr', 'ray'])) return [];
-  measureJob({ millions: 1, changes: true }); // Fills the caches of compiled code on both sides.
-  return jobs.flatMap((job) => {
+  if (!isTiny) measureJob(smallJob); // Fills the caches of compiled code on both sides.
+  return bySize(jobs, [smallJob]).flatMap((job) => {
     const title = `${job.millions} million weights, ${job.changes ? 'all' : 'none'} changed`;
     const runs = Array.from({ length: repeat }, () => measureJob(job));
     const spread = spreadOf(runs.map(({ diskBytes }) => diskBytes / 1e6));

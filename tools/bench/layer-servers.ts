@@ -10,13 +10,16 @@ import { layerCount, layerFlops, type Precision } from '../../src/ml/transformer
 import { LayerCluster, outputOf, serverAt, type ClusterPlan } from '../../test/support/inference/layer-cluster.ts';
 import { inTemporaryFolder } from './commands.ts';
 import type { Figure } from './figure.ts';
+import { bySize, firstIfTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
-const named = process.env['ORRERY_BENCH_MODEL'] ?? 'openai-community/gpt2';
+const named = bySize(process.env['ORRERY_BENCH_MODEL'] ?? 'openai-community/gpt2', 'tiny');
 const model = existsSync(named) ? resolve(named) : named;
-const tokensMax = 128;
+const tokensMax = bySize(128, 4);
 /** Requests before the first measured one, while the engine compiles the nodes' code. */
-const warmUps = 3;
+const warmUps = bySize(3, 0);
+/** A tiny run must also end on a busy machine. */
+const deadlines = bySize({}, { deadlineMin: '120s', patience: '300s' });
 
 type Span = ClusterPlan['spans'][number];
 
@@ -93,7 +96,7 @@ function withCluster<Result>(
   work: (api: OpenAI, cluster: LayerCluster) => Promise<Result>,
 ) {
   return inTemporaryFolder(async (folder) => {
-    const cluster = new LayerCluster(folder, { model, ...plan });
+    const cluster = new LayerCluster(folder, { model, ...plan, inference: { ...plan.inference, ...deadlines } });
     try {
       return await work(await cluster.start(), cluster);
     } finally {
@@ -109,7 +112,7 @@ function withCluster<Result>(
 export async function layerServerFigures(repeat: number): Promise<readonly Figure[]> {
   const thirds = await thirdsOf();
   const figures: Figure[] = [];
-  for (const precision of ['float32', 'int8'] as const) {
+  for (const precision of firstIfTiny(['float32', 'int8'] as const)) {
     const inference = { precision, verifyEvery: 'off' };
     const runs: { readonly three: number; readonly one: number; readonly alone: number }[] = [];
     await withCluster({ spans: thirds, inference }, (ofThree) =>
@@ -147,11 +150,11 @@ export async function layerServerFigures(repeat: number): Promise<readonly Figur
 export async function layerFailOverFigures(repeat: number): Promise<readonly Figure[]> {
   const thirds = await thirdsOf();
   const figures: Figure[] = [];
-  for (const verifyEvery of ['off', 4] as const) {
+  for (const verifyEvery of firstIfTiny(['off', 4] as const)) {
     const spans = [...thirds, ...(verifyEvery === 'off' ? [] : thirds), thirds[1]];
     const middle = spans.flatMap((span, index) => (span === thirds[1] ? [serverAt(index)] : []));
     await withCluster({ spans, inference: { verifyEvery } }, async (api, cluster) => {
-      for (const sentences of [1, 56]) {
+      for (const sentences of firstIfTiny([1, 56])) {
         const pauses: number[] = [];
         let tokens = 0;
         for (let run = 0; run < repeat; run += 1) {

@@ -4,11 +4,17 @@ import { pathToFileURL } from 'node:url';
 import { installPackages, packagesFolder } from '../../test/support/programs/published-packages.ts';
 import type { Figure } from './figure.ts';
 import { scenarioRun } from './scenario-runs.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
+
+const tinyNetwork = ['nodes.peer=2', 'faults=[]', 'limits.virtualTime=12s', 'expect=[{ sometimes: status }]'];
 
 export async function libp2pProgramFigures(repeat: number): Promise<readonly Figure[]> {
   installPackages();
-  const run = await scenarioRun(pathToFileURL(join(packagesFolder, 'networks', 'gossipsub.yaml')), []);
+  const run = await scenarioRun(
+    pathToFileURL(join(packagesFolder, 'networks', 'gossipsub.yaml')),
+    bySize([], tinyNetwork),
+  );
   const speeds: number[] = [];
   while (speeds.length < repeat) {
     const before = process.cpuUsage();

@@ -15,6 +15,7 @@ import { enableWideVectors } from '../../src/platform/wide-vectors.ts';
 import { randomLayer, randomTensors } from '../../test/support/inference/random-transformer.ts';
 import type { Figure } from './figure.ts';
 import { writeGguf } from './gguf.ts';
+import { bySize, isTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const common = { headWidth: 64, contextTokens: 1_024, normEpsilon: 1e-5, isHeadTied: true };
@@ -42,6 +43,7 @@ const shapes: Readonly<Record<string, TransformerShape>> = {
     rotaryFrequencies: Array.from({ length: 32 }, (_, at) => 10_000 ** (-at / 32)),
   },
 };
+const tinyShape = { blocks: 1, vocabulary: 512, hiddenWidth: 256 };
 
 /** Q8_0 has 8.5 bits a weight, as int8 has. TQ2_0 has 2.06, and needs widths that are multiples of 256. */
 const theirTypes: Readonly<Record<Precision, string>> = { float32: 'F32', int8: 'Q8_0', ternary: 'TQ2_0' };
@@ -81,8 +83,14 @@ function theirSeconds(file: string, work: Work, repetitions: number): number {
   );
 }
 
+/** Without the start of the process. A tiny run includes it, because noise could make the difference zero. */
+function theirSecondsOfRounds(file: string, work: Work): number {
+  const startSeconds = isTiny ? 0 : theirSeconds(file, work, 1);
+  return theirSeconds(file, work, 1 + rounds) - startSeconds;
+}
+
 function ownRate(model: Transformer, work: Work): number {
-  const tokens = Array.from({ length: works[work].tokens }, (_, at) => 100 * at);
+  const tokens = Array.from({ length: works[work].tokens }, (_, at) => bySize(100, 1) * at);
   const before = process.cpuUsage();
   for (let round = 0; round < rounds; round += 1) {
     const sequence = model.newSequence();
@@ -96,7 +104,7 @@ function ownRate(model: Transformer, work: Work): number {
 function compared(title: string, model: Transformer, file: string, work: Work, repeat: number): Figure[] {
   ownRate(model, work);
   const pairs = Array.from({ length: repeat }, () => ({
-    theirs: (rounds * works[work].tokens) / (theirSeconds(file, work, 1 + rounds) - theirSeconds(file, work, 1)),
+    theirs: (rounds * works[work].tokens) / theirSecondsOfRounds(file, work),
     own: ownRate(model, work),
   }));
   const figure = (what: string, unit: string, digits: number, values: number[]): Figure => ({
@@ -144,10 +152,11 @@ export function besideLlamaCpp(repeat: number): readonly Figure[] {
   enableWideVectors(); // As `orrery infer` and inference nodes do.
   const folder = mkdtempSync(join(tmpdir(), 'orrery-llama-cpp-'));
   try {
-    return Object.entries(shapes).flatMap(([name, shape]) => {
+    return Object.entries(shapes).flatMap(([name, fullShape]) => {
+      const shape = bySize(fullShape, { ...fullShape, ...tinyShape });
       const floats = join(folder, 'float32.gguf');
       writeGguf(floats, shape, (layer) => randomTensors(shape, layer, 0));
-      requireVectorBuild(floats);
+      if (!isTiny) requireVectorBuild(floats);
       return precisions
         .filter((precision) => precision !== 'ternary' || shape.width % 256 === 0)
         .flatMap((precision) => {

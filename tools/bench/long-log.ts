@@ -7,10 +7,11 @@
 import { fileURLToPath } from 'node:url';
 import { inTemporaryFolder, launcher, reporter, runCommand } from './commands.ts';
 import type { Figure } from './figure.ts';
+import { bySize, isTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const scenario = fileURLToPath(new URL('./scenarios/long-log.yaml', import.meta.url));
-const appendsByWorld = { sim: 50_000, memory: 20_000 };
+const appendsByWorld = bySize<Record<string, number>>({ sim: 50_000, memory: 20_000 }, { sim: 100 });
 
 /** The parameters of Node for one run. */
 export function logRun(world: string, entries: number, appends: number): readonly string[] {
@@ -39,12 +40,12 @@ export async function longLog(repeat: number): Promise<readonly Figure[]> {
   const name = 'long-log';
   const figures: Figure[] = [];
   for (const [world, appends] of Object.entries(appendsByWorld)) {
-    await runUs(world, 1_000, 0); // Fills the code cache.
+    if (!isTiny) await runUs(world, 1_000, 0); // Fills the code cache.
     const short: number[] = [];
     const long: number[] = [];
     for (let repetition = 0; repetition < repeat; repetition += 1) {
       short.push(await stepUs(world, 1_000, appends));
-      long.push(await stepUs(world, 100_000, appends));
+      long.push(await stepUs(world, bySize(100_000, 2_000), appends));
     }
     const ratios = long.map((us, index) => us / short[index]!);
     figures.push(

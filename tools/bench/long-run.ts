@@ -10,12 +10,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { inTemporaryFolder, launcher, runCommand } from './commands.ts';
 import type { Figure } from './figure.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const ring = fileURLToPath(new URL('../../examples/ring/lossy-ring.yaml', import.meta.url));
-const laps = 8_800;
+const laps = bySize(8_800, 5);
 /** Too short for all laps, so that the run ends as stalled after nearly as many events. */
-const tooShort = '6h';
+const tooShort = bySize('6h', '5s');
 const stalled = 22;
 
 const formats = ['perfetto', 'shiviz', 'otel', 'jsonl'] as const;
@@ -36,7 +37,7 @@ export function longRun(repeat: number): Promise<readonly Figure[]> {
       return wallSeconds;
     };
     for (let repetition = 0; repetition < repeat; repetition += 1) {
-      for (const draws of [1, 2]) {
+      for (const draws of bySize([1, 2], [2])) {
         const runRing = (out: string, virtualTime: string): string[] => [
           'run',
           ring,

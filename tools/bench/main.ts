@@ -19,13 +19,15 @@ import {
   measureInTurns,
   withRevision,
   type Comparison,
+  type Version,
 } from './comparison.ts';
 import type { Figure } from './figure.ts';
 import { figures } from './figures.ts';
 import { firstFailureNames, measureFirstFailures, type HuntPlan } from './first-failure.ts';
 import { guidedEventsName, measureGuidedEvents } from './guided-events.ts';
-import { huntRunName, measureHuntRun } from './hunt-run.ts';
 import { describeWorkload, measure, type WorkloadFigures } from './measure.ts';
+import { benchmarkNames, groups } from './names.ts';
+import { bySize } from './size.ts';
 import { spreadText } from './spread.ts';
 import { whole } from './whole.ts';
 import { workloads } from './workloads.ts';
@@ -37,12 +39,12 @@ function readFlags() {
       options: {
         json: { type: 'string' },
         only: { type: 'string', multiple: true, default: [] },
-        repeat: { type: 'string', default: '5' },
-        minutes: { type: 'string', default: '30' },
+        repeat: { type: 'string', default: bySize('5', '1') },
         bug: { type: 'string', multiple: true, default: [] },
         'budget-seconds': { type: 'string', default: '60' },
         'repeat-seeds': { type: 'string' },
         long: { type: 'boolean', default: false },
+        tiny: { type: 'boolean', default: false },
         compare: { type: 'string' },
         'cpu-prof': { type: 'boolean', default: false },
       },
@@ -60,15 +62,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 /** Where profiles go; git leaves it alone. */
 const profiles = 'profiles';
 
-/** Names of `--only` that stand for several benchmarks. */
-const groups = new Map([
-  ['commands', coldCommands.map(({ name }) => name)],
-  ['workloads', workloads.filter(({ byNameOnly }) => byNameOnly !== true).map(({ name }) => name)],
-]);
-const listed = [...workloads, ...figures, ...coldCommands].map(({ name }) => name);
-const names = [
-  ...new Set([...listed, committeeName, huntRunName, guidedEventsName, ...firstFailureNames, ...groups.keys()]),
-];
+const names = [...benchmarkNames, ...groups.keys()];
 
 /** What `--compare` names, unless that is a file. */
 function revisionOf({ compare }: Flags): string | undefined {
@@ -148,13 +142,19 @@ async function measureWorkloads(wanted: readonly string[], repeat: number, flags
   return measured;
 }
 
+/** For a benchmark that needs two versions. A tiny run without a revision has this checkout on both sides. */
+function withOtherVersion<T>(name: string, flags: Flags, work: (other: Version) => Promise<T>): Promise<T> {
+  const revision = revisionOf(flags);
+  if (revision !== undefined) return withRevision(root, revision, (checkout) => work({ revision, root: checkout }));
+  if (flags.tiny) return work({ revision: 'the same checkout', root });
+  throw new Error(`${name} needs --compare REVISION`);
+}
+
 /** Prints the table of whole commands, each row when it is done. */
 async function measureCommands(selected: readonly string[], repeat: number, flags: Flags): Promise<ColdComparison[]> {
   const wanted = coldCommands.filter(({ name }) => selected.includes(name));
   if (wanted.length === 0) return [];
-  const revision = revisionOf(flags);
-  if (revision === undefined) throw new Error(`${wanted[0]!.name} needs --compare REVISION`);
-  return withRevision(root, revision, async (checkout) => {
+  return withOtherVersion(wanted[0]!.name, flags, async ({ revision, root: checkout }) => {
     const rows: ColdComparison[] = [];
     print(coldHeading(revision));
     for (const command of wanted) {
@@ -203,10 +203,10 @@ async function main(): Promise<void> {
     process.exitCode = 2;
     return;
   }
-  const [repeat, minutes] = [Number(flags.repeat), Number(flags.minutes)];
+  const repeat = Number(flags.repeat);
   const unknown = flags.only.filter((name) => !names.includes(name));
-  if (![repeat, minutes].every((count) => Number.isSafeInteger(count) && count >= 1) || unknown.length > 0) {
-    process.stderr.write(`bench: expected --repeat and --minutes of at least 1 and --only of ${names.join(', ')}\n`);
+  if (!Number.isSafeInteger(repeat) || repeat < 1 || unknown.length > 0) {
+    process.stderr.write(`bench: expected --repeat of at least 1 and --only of ${names.join(', ')}\n`);
     process.exitCode = 2;
     return;
   }
@@ -214,6 +214,7 @@ async function main(): Promise<void> {
   const isWanted = ({ name, byNameOnly = false }: { readonly name: string; readonly byNameOnly?: boolean }): boolean =>
     selected.includes(name) || (selected.length === 0 && !byNameOnly);
   print(`${machine.processors} × ${machine.processor}, Node ${machine.node}, ${repeat} repetitions, min–median–max`);
+  if (flags.tiny) print('This is a tiny run. Its figures mean nothing, and its sizes differ from those in the labels.');
   const commands = await measureCommands(selected, repeat, flags);
   const measured = await measureWorkloads(
     workloads.filter(isWanted).map(({ name }) => name),
@@ -224,25 +225,20 @@ async function main(): Promise<void> {
   // Figures are neither compared nor profiled.
   const others = flags.compare === undefined && !flags['cpu-prof'];
   for (const { take } of figures.filter((one) => others && isWanted(one))) {
-    for (const figure of await take(repeat, minutes)) {
+    for (const figure of await take(repeat)) {
       print(describeFigure(figure));
       taken.push(figure);
     }
   }
-  if (flags.only.includes(huntRunName)) {
-    const ofHunt = await measureHuntRun(root, repeat, flags.compare);
-    print(ofHunt.map(describeFigure).join('\n'));
-    taken.push(...ofHunt);
-  }
   if (flags.only.includes(guidedEventsName)) {
-    const rates = await measureGuidedEvents(root, repeat, revisionOf(flags));
+    const rates = await withOtherVersion(guidedEventsName, flags, (other) => measureGuidedEvents(root, repeat, other));
     print(rates.map(describeFigure).join('\n'));
     taken.push(...rates);
   }
   const committee = others && isWanted({ name: committeeName }) ? await measureCommittee() : undefined;
   if (committee !== undefined) print(describeCommittee(committee));
   if (flags.json !== undefined) {
-    const all = { machine, commands, ...measured, figures: taken, ...(committee === undefined ? {} : { committee }) };
+    const all = { machine, tiny: flags.tiny, commands, ...measured, figures: taken, committee };
     writeFileSync(flags.json, `${JSON.stringify(all, undefined, 2)}\n`);
   }
 }

@@ -5,9 +5,10 @@ import { installPackages, packagesFolder } from '../../test/support/programs/pub
 import { inTemporaryFolder, launcher } from './commands.ts';
 import type { Figure } from './figure.ts';
 import { measureTree, type MeasuredCommand } from './process-tree.ts';
+import { bySize, isTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
-const [fewSeeds, manySeeds] = [10, 40];
+const [fewSeeds, manySeeds] = [bySize(10, 1), 40];
 const scenario = join(packagesFolder, 'postgres', 'shop.yaml');
 
 type Sample = readonly [what: string, unit: string, value: number];
@@ -29,7 +30,8 @@ async function takeSamples(folder: string): Promise<Sample[]> {
 
   const cold = await orrery('run');
   const folderBytes = countBytes(join(folder, 'runs'));
-  const [few, many] = [await hunt(fewSeeds), await hunt(manySeeds)];
+  const few = await hunt(fewSeeds);
+  const many = isTiny ? few : await hunt(manySeeds);
   return [
     ['the first run, with empty caches', 's', cold.processorSeconds],
     ['its run folder', 'MB', folderBytes / 1e6],

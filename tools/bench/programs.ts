@@ -9,10 +9,11 @@ import { inTemporaryFolder, launcher } from './commands.ts';
 import type { Figure } from './figure.ts';
 import { collectGarbage } from './heap-bytes.ts';
 import { measureTree } from './process-tree.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
 
-const nodes = 100;
-const seeds = 100;
+const nodes = bySize(100, 2);
+const seeds = bySize(100, 2);
 
 /** By the module that they serve with. */
 const servers = {

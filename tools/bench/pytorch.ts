@@ -18,6 +18,7 @@ import { networkOf } from '../../src/ml/models/network.ts';
 import { sampleOrder, trainNetwork } from '../../src/ml/training/training.ts';
 import { enableWideVectors } from '../../src/platform/wide-vectors.ts';
 import type { Figure } from './figure.ts';
+import { bySize, firstIfTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const name = 'pytorch';
@@ -25,8 +26,8 @@ const models: readonly NetworkModel[] = [
   { name: 'mlp', inputs: 784, hidden: 100, classes: 10 },
   { name: 'cnn', channels: 1, height: 28, width: 28, classes: 10 },
 ];
-const batches = [32, 256];
-const samples = 4_096;
+const batches = firstIfTiny([32, 256]);
+const samples = bySize(4_096, 2_048);
 /** Rounding differs between the two, and the difference grows from step to step. */
 const lossTolerance = 0.02;
 

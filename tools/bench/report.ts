@@ -6,7 +6,7 @@
  */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { inTemporaryFolder, launcher, runCommand, scenario } from './commands.ts';
+import { inTemporaryFolder, launcher, runCommand, scenario, setIfTiny, tinyTraining } from './commands.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 
@@ -15,7 +15,7 @@ const megabyte = 1_000_000;
 export function reportCommand(repeat: number): Promise<readonly Figure[]> {
   return inTemporaryFolder(async (folder) => {
     const surrogate = ['--set', 'training.model=bowl', '--out', 'run', '--quiet', '--no-report'];
-    await runCommand(process.execPath, [launcher, 'run', scenario, ...surrogate], folder);
+    await runCommand(process.execPath, [launcher, 'run', scenario, ...surrogate, ...setIfTiny(tinyTraining)], folder);
     const wall: number[] = [];
     for (let repetition = 0; repetition < repeat; repetition += 1) {
       wall.push((await runCommand(process.execPath, [launcher, 'report', 'run'], folder)).wallSeconds);

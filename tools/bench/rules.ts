@@ -9,11 +9,12 @@ import { applySum, sumUpdates } from '../../src/ml/merging/merge.ts';
 import { aggregateUpdates, aggregationRuleNames, aggregationRuleOf } from '../../src/ml/rules/aggregation-rule.ts';
 import { between, streamOf } from '../../src/ml/streams.ts';
 import type { Figure } from './figure.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const vectors = 50;
-const dimensions = 100_000;
-const repetitionsLeast = 7;
+const dimensions = bySize(100_000, 1_000);
+const repetitionsLeast = bySize(7, 1);
 const settings = { byzantine: 10, clippingRadius: 1, clippingIterations: 3, smoothing: 1e-6, smoothingIterations: 8 };
 
 /** The updates of one round; their coordinates are uniform in ±1. */
@@ -25,7 +26,7 @@ function drawUpdates(): Float32Array[] {
 }
 
 /** Systems count processor time in steps of up to 4 ms, so that a call is repeated until this is past. */
-const measuredMsMin = 120;
+const measuredMsMin = bySize(120, 1);
 
 /** Processor time of this thread for one call. */
 function milliseconds(work: () => unknown): number {

@@ -6,10 +6,17 @@ import { openRunFolder } from '../../src/run/folder/open.ts';
 import { inTemporaryFolder, launcher, runCommand } from './commands.ts';
 import type { Figure } from './figure.ts';
 import { timedObservations, type TimedObservation } from './scenario-runs.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const file = new URL('./scenarios/secure-sum.yaml', import.meta.url);
-const protocols = ['no masks', 'secagg', 'secagg+', 'lightsecagg'] as const;
+const protocols = bySize(['no masks', 'secagg', 'secagg+', 'lightsecagg'], ['secagg']);
+const workers = bySize(40, 4);
+const stepTimeout = bySize('20s', '5m');
+const sizes = bySize(
+  [],
+  [`nodes.worker=${workers}`, 'nodes.aggregator=1', 'training.dimensions=100', 'training.joinTimeout=off'],
+);
 
 function liveRun(world: readonly string[], set: readonly string[]): Promise<readonly TimedObservation[]> {
   return inTemporaryFolder(async (folder) => {
@@ -44,13 +51,13 @@ const worlds: Readonly<Record<string, (set: readonly string[]) => Promise<readon
   'simulated with real cryptography': (set) => timedObservations(file, [...set, 'cryptography=real']),
 };
 
-/** Undefined unless all forty updates were summed at the first attempt, as they may not be on a busy machine. */
+/** Undefined unless all updates were summed at the first attempt, as they may not be on a busy machine. */
 function secondsOfRound(observations: readonly TimedObservation[], isMasked: boolean): number | undefined {
   const ofKind = (wanted: string): readonly TimedObservation[] => observations.filter(({ kind }) => kind === wanted);
   const isWhole =
     ofKind('round-skipped').length === 0 &&
     ofKind('sum-step-begun').length === 6 &&
-    ofKind('update-masked').length === 40;
+    ofKind('update-masked').length === workers;
   if (isMasked && !isWhole) return undefined;
   return ofKind('round-closed')[0]!.seconds - ofKind(isMasked ? 'sum-step-begun' : 'round-opened')[0]!.seconds;
 }
@@ -60,13 +67,15 @@ export async function secureSumFigures(repeat: number): Promise<readonly Figure[
   for (const [world, run] of Object.entries(worlds)) {
     for (const protocol of protocols) {
       const set =
-        protocol === 'no masks' ? [] : [`training.secureAggregation={ protocol: ${protocol}, stepTimeout: 20s }`];
+        protocol === 'no masks'
+          ? []
+          : [`training.secureAggregation={ protocol: ${protocol}, stepTimeout: ${stepTimeout} }`];
       const seconds: number[] = [];
       for (let runs = 0; seconds.length < repeat; runs += 1) {
         if (runs === repeat + 3) {
           throw new Error(`${world}, ${protocol}: sums keep losing workers or beginning again; use a quieter machine`);
         }
-        const taken = secondsOfRound(await run(set), set.length > 0);
+        const taken = secondsOfRound(await run([...sizes, ...set]), set.length > 0);
         if (taken !== undefined) seconds.push(taken);
       }
       figures.push({

@@ -12,11 +12,12 @@ import {
   type ShapedCarrier,
 } from '../../test/support/traffic/tunnel-use.ts';
 import type { Figure } from './figure.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
 
-const exchanges = 5;
+const exchanges = bySize(5, 1);
 /** A download ends at this size, or with the first bytes after this time. */
-const download = { bytes: 16 * 1_048_576, ms: 5_000 };
+const download = { bytes: bySize(16 * 1_048_576, 1_024), ms: 5_000 };
 
 async function measure(
   shaped: ShapedCarrier,

@@ -5,12 +5,14 @@ An input is a message that arrives or a timer that fires; SimPy cannot cancel a 
 """
 import json
 import random
+import sys
 import time
 from collections import deque
 
 import simpy
 
-MEMBERS, TOKENS, LAPS = 200, 200, 2
+MEMBERS, LAPS = 200, 2
+TOKENS = 20 if '--tiny' in sys.argv else 200
 world = simpy.Environment()
 chance = random.Random(1)
 counts = {'inputs': 0, 'home': 0}

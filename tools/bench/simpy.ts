@@ -2,10 +2,13 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { Figure } from './figure.ts';
+import { bySize, sizeFlags } from './size.ts';
 import { spreadOf } from './spread.ts';
 import { WorkloadProcess } from './workload-process.ts';
 
 const name = 'simpy';
+/** The two sides lose different messages, and SimPy counts no starts of nodes. Both matter more in a tiny run. */
+const eventsTolerance = bySize(0.02, 0.05);
 const pathOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
 
 /** No figures, and a line that says so, where SimPy is not installed. */
@@ -17,17 +20,17 @@ export async function besideSimPy(repeat: number): Promise<readonly Figure[]> {
     );
     return [];
   }
-  const runner = new WorkloadProcess({ root: pathOf('..'), workload: 'ring-200', long: false });
+  const runner = new WorkloadProcess({ root: pathOf('../..'), workload: 'ring-200', long: false });
   const [ours, theirs]: [number[], number[]] = [[], []];
   try {
     await runner.warmUp();
     for (let count = 0; count < repeat; count += 1) {
       const { events, threadSeconds } = await runner.repeat();
-      const other = JSON.parse(execFileSync(python, [pathOf('simpy-ring.py')]).toString()) as {
+      const other = JSON.parse(execFileSync(python, [pathOf('simpy-ring.py'), ...sizeFlags]).toString()) as {
         events: number;
         seconds: number;
       };
-      if (Math.abs(other.events / events - 1) > 0.02) {
+      if (Math.abs(other.events / events - 1) > eventsTolerance) {
         throw new Error(`the rings differ: ${events} inputs here, ${other.events} in SimPy`);
       }
       ours.push(events / threadSeconds);

@@ -11,8 +11,8 @@ import { primitivesNode } from '../../src/platform/primitives.ts';
 import { primitivesSodium } from '../../src/platform/sodium.ts';
 import { geometryOf, type SphinxFormat } from '../../src/protocols/mixnet/sphinx/geometry.ts';
 import { unwrap, wrap } from '../../src/protocols/mixnet/sphinx/packet.ts';
-import { microseconds } from './cryptography.ts';
 import type { Figure } from './figure.ts';
+import { bySize, sizeFlags } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 interface Case {
@@ -25,8 +25,9 @@ const libraries: Readonly<Record<Case['library'], Primitives | undefined>> = {
   'node:crypto': primitivesNode,
 };
 const random = (bytes: number): Uint8Array => new Uint8Array(randomBytes(bytes));
-const warmUpCalls = 3_000;
-const spanMs = 500;
+const warmUpCalls = bySize(3_000, 1);
+const spanMs = bySize(500, 10);
+const measuredUsMin = bySize(120_000, 1);
 
 type Task = 'wrap' | 'unwrap' | 'multiply';
 
@@ -41,7 +42,7 @@ function workOf({ format, library }: Case): Readonly<Record<Task, () => unknown>
   }));
   const payload = random(geometry.payloadBytes);
   const wrapOne = (): Uint8Array => wrap(primitives, geometry, path, payload, random);
-  const packets = Array.from({ length: 64 }, wrapOne);
+  const packets = Array.from({ length: bySize(64, 2) }, wrapOne);
   let turn = 0;
   const work = {
     wrap: wrapOne,
@@ -51,6 +52,17 @@ function workOf({ format, library }: Case): Readonly<Record<Task, () => unknown>
   };
   for (let call = 0; call < warmUpCalls; call += 1) work.unwrap();
   return work;
+}
+
+/** The processor time of this thread for one call. */
+function microseconds(work: () => unknown): number {
+  const batch = 50;
+  const before = process.threadCpuUsage();
+  for (let calls = batch; ; calls += batch) {
+    for (let call = 0; call < batch; call += 1) work();
+    const { user, system } = process.threadCpuUsage(before);
+    if (user + system >= measuredUsMin) return (user + system) / calls;
+  }
 }
 
 function callsPerSecond(work: () => unknown): number {
@@ -69,7 +81,7 @@ async function rateOf(task: Task, workers: readonly Worker[]): Promise<number> {
 async function figuresOf(one: Case, repeat: number): Promise<Figure[]> {
   const work = workOf(one);
   const multiplications = one.format === 'nike' ? 2 : 1;
-  const workers = [0, 1].map(() => new Worker(new URL(import.meta.url), { workerData: one }));
+  const workers = [0, 1].map(() => new Worker(new URL(import.meta.url), { workerData: one, argv: [...sizeFlags] }));
   const runs: Record<'time' | 'ratio' | 'wrap' | 'one' | 'two' | 'allowed', number>[] = [];
   await rateOf('unwrap', workers);
   while (runs.length < repeat) {

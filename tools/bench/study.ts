@@ -13,6 +13,7 @@ import { planStudy, type StudyPlan } from '../../src/analysis/study/plan.ts';
 import { readStudy } from '../../src/analysis/study/study-file.ts';
 import { problemText } from '../../src/scenario/problems.ts';
 import type { Figure } from './figure.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const file = fileURLToPath(new URL('../../sims/rounds-to-90-against-loss.yaml', import.meta.url));
@@ -21,11 +22,11 @@ const file = fileURLToPath(new URL('../../sims/rounds-to-90-against-loss.yaml', 
  * Real training of the larger model, each run from a first model of its own, so that no run remembers another's work.
  */
 const overrides = [
-  'set.training.rounds=4',
+  bySize('set.training.rounds=4', 'set.training.rounds=1'),
   'axes.roundTimeout.values=[4s]',
   'axes.loss.values=[{ label: 5, set: { network.loss: 5% } }]',
 ];
-const seeds = '1..16';
+const seeds = bySize('1..16', '1..2');
 
 async function planned(): Promise<StudyPlan> {
   const read = await readStudy({ file, overrides, seeds, grid: 'full' });

@@ -14,9 +14,10 @@ import Papa from 'papaparse';
 import { parseCsv } from '../../src/ml/data/csv-file.ts';
 import { between, streamOf } from '../../src/ml/streams.ts';
 import type { Figure } from './figure.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
 
-const rows = 100_000;
+const rows = bySize(100_000, 1_000);
 const columns = 100;
 
 /** A table of numbers with four decimals and five classes: 83 MB. */

@@ -17,6 +17,7 @@ import { sha256Node } from '../../src/platform/sha256.ts';
 import { AnswersInFolder } from '../../src/platform/subprocesses/kept-answers.ts';
 import { ProgramPool } from '../../src/platform/subprocesses/program-pool.ts';
 import type { Figure } from './figure.ts';
+import { firstIfTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const echo = `import numpy, orrery_trainer, time
@@ -91,11 +92,11 @@ async function timesOf(count: number, calls: number): Promise<Record<string, rea
 
 export async function trainerFigures(repeat: number): Promise<readonly Figure[]> {
   const figures: Figure[] = [];
-  for (const [size, count, calls] of [
+  for (const [size, count, calls] of firstIfTiny([
     ['1k', 1e3, 200],
     ['1M', 1e6, 30],
     ['10M', 1e7, 7],
-  ] as const) {
+  ] as const)) {
     for (const [what, times] of Object.entries(await timesOf(count, Math.max(repeat, calls)))) {
       figures.push({
         name: `trainer, ${size} weights`,

@@ -11,6 +11,7 @@ import { carrierNames, type CarrierName } from '../../src/protocols/tunnels/tunn
 import { LiveTunnel, hasWarmRoute, type EndProcess, type TunnelPlan } from '../../test/support/tunnels/live-tunnel.ts';
 import { inTemporaryFolder } from './commands.ts';
 import type { Figure } from './figure.ts';
+import { bySize, firstIfTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 interface Joined {
@@ -141,7 +142,7 @@ export function failOvers(failures: number, carriers: readonly CarrierName[]): P
 }
 
 export async function failOverFigures(): Promise<readonly Figure[]> {
-  const { delaysMs, ...counts } = await failOvers(1_000, ['websocket', 'h2']);
+  const { delaysMs, ...counts } = await failOvers(bySize(1_000, 2), ['websocket', 'h2']);
   const name = 'tunnel-fail-over';
   const p99 = delaysMs.toSorted((a, b) => a - b)[Math.ceil(0.99 * delaysMs.length) - 1]!;
   return [
@@ -176,7 +177,7 @@ function megabytesPerSecond(carrier: CarrierName, repeat: number): Promise<numbe
     const rates: number[] = [];
     while (rates.length <= repeat) {
       const [bytes, fromMs] = [near.bytesRead, performance.now()];
-      await sleep(1_000);
+      await sleep(bySize(1_000, 100));
       rates.push((near.bytesRead - bytes) / (performance.now() - fromMs) / 1_000);
     }
     return rates.slice(1);
@@ -185,7 +186,7 @@ function megabytesPerSecond(carrier: CarrierName, repeat: number): Promise<numbe
 
 export async function throughputFigures(repeat: number): Promise<readonly Figure[]> {
   const figures: Figure[] = [];
-  for (const what of carrierNames) {
+  for (const what of firstIfTiny(carrierNames)) {
     figures.push({
       name: 'tunnel-throughput',
       what,

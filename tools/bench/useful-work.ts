@@ -24,10 +24,11 @@ import { refereeStep, witnessOf } from '../../src/protocols/market/work-proof/re
 import { segmentOf, stateDigest, termsOf, type Span } from '../../src/protocols/market/work-proof/terms.ts';
 import { checkpointsOf, stateAfter } from '../../src/protocols/market/work-proof/training.ts';
 import type { Figure } from './figure.ts';
+import { bySize } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const model = { name: 'mlp', inputs: 784, hidden: 64, classes: 10 } as const;
-const [batch, steps, epochs, rate] = [128, 1024, 16, 0.1];
+const [batch, steps, epochs, rate] = [128, bySize(1024, 64), bySize(16, 4), 0.1];
 const parameters = Object.fromEntries(
   Object.entries(marketParameterRules).map(([name, { usual }]) => [name, usual]),
 ) as MarketParameters;
@@ -47,7 +48,7 @@ function timed<Result>(work: () => Result): [Result, number] {
 }
 
 /** The clock may advance in ticks of some milliseconds, so short work is done `briefTimes` times. */
-const briefTimes = 40;
+const briefTimes = bySize(40, 1);
 
 function charged<Result>(costs: Costs, activity: keyof Costs, work: () => Result, times = 1): Result {
   const [results, ms] = timed(() => Array.from({ length: times }, work));
@@ -115,7 +116,7 @@ function overheadRows({ integers, floats, data, commitments, opening, checking }
 }
 
 function partRows({ work, state }: Job): Row[] {
-  const [tries, times] = [4000, 200];
+  const [tries, times] = [4000, bySize(200, 30)];
   const [terms, before, witness] = [
     termsOf(work, sha256Node),
     stateDigest(state),

@@ -11,6 +11,7 @@ import { execute } from '../../src/protocols/market/vm/machine.ts';
 import { scalar, type Tensor } from '../../src/protocols/market/vm/tensors.ts';
 import { surrogateSource, trainingSource } from '../../src/protocols/market/work-proof/contracts.ts';
 import type { Figure } from './figure.ts';
+import { bySize, firstIfTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const shapes = [
@@ -24,7 +25,7 @@ const shapes = [
   [1024, 1024],
   [16, 65_536],
 ] as const;
-const gasOfCase = 4_000_000;
+const gasOfCase = bySize(4_000_000, 100_000);
 
 /** Values from 1 to `most`, in no order that a processor predicts. */
 function matrix(rows: number, columns: number, most = 7): Tensor {
@@ -93,7 +94,7 @@ const measuredKinds = instructionKinds.filter(
 
 function gasFigures(repeat: number): Figure[] {
   return measuredKinds.map((kind) => {
-    const cases = shapes.flatMap(([rows, columns]) => casesOf(kind, rows, columns));
+    const cases = firstIfTiny(shapes).flatMap(([rows, columns]) => casesOf(kind, rows, columns));
     // The first try pays for the compiler.
     nanosPerGas(cases[0]!);
     const timed = cases.map((one) => ({ one, nanos: nanosPerGas(one) ?? 0 }));
@@ -163,12 +164,12 @@ export function vmFigures(repeat: number): readonly Figure[] {
   ).map(([rows, columns]) => narrow(rows, columns, Int16Array));
   const training = trainingSource({ layers: 2, classes: 10, batch: 128, rate: 0.1 });
   const cases = [
-    ['surrogate step', surrogateSource, [matrix(1, 4), matrix(1, 4), scalar(1)], 50_000],
+    ['surrogate step', surrogateSource, [matrix(1, 4), matrix(1, 4), scalar(1)], bySize(50_000, 10)],
     [
       'step of 784-64-10, batch 128',
       training,
       [...weights, narrow(128, 784, Int8Array), narrow(128, 1, Int8Array), scalar(1)],
-      200,
+      bySize(200, 1),
     ],
   ] as const;
   return cases.map(([what, source, inputs, runs]) => {

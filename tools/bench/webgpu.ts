@@ -8,6 +8,7 @@ import { drawDigits } from '../../src/ml/data/digits.ts';
 import { firstWeights } from '../../src/ml/models/first-weights.ts';
 import { trainLocally } from '../../src/ml/training/local-training.ts';
 import type { Figure } from './figure.ts';
+import { bySize, firstIfTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const models = [
@@ -32,8 +33,8 @@ export async function webGpuFigures(repeat: number): Promise<readonly Figure[]> 
   const figures: Figure[] = [];
   try {
     const name = await device.open(() => {});
-    for (const model of models) {
-      const samples = model.name === 'cnn' ? 64 : 1_024;
+    for (const model of firstIfTiny(models)) {
+      const samples = model.name === 'cnn' ? 64 : bySize(1_024, 32);
       const [weights, data] = [firstWeights(model, 1), drawDigits(1, samples, 10).train];
       const ways = {
         [name]: () => device.train({ model, weights, data, options }),

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { WorkloadAnswer, WorkloadOrder } from './lane-process.ts';
 import type { Repetition } from './repetition.ts';
+import { bySize, sizeFlags } from './size.ts';
 import { workloads } from './workloads.ts';
 
 /** The folder of a checkout's benchmarks. Commit 1f64f5b0 has it at the top. */
@@ -20,7 +21,7 @@ export interface LaneOptions {
   readonly long: boolean;
 }
 
-const warmUpEvents = 200_000;
+const warmUpEvents = bySize(200_000, 1);
 
 export class WorkloadProcess {
   readonly #child: ChildProcess;
@@ -29,11 +30,15 @@ export class WorkloadProcess {
   constructor({ root, workload, long }: LaneOptions) {
     this.#name = workload;
     const memoryMebibytes = workloads.find(({ name }) => name === workload)?.memoryMebibytes;
-    const execArgv = memoryMebibytes === undefined ? [] : [`--max-old-space-size=${memoryMebibytes}`];
-    this.#child = fork(join(benchFolderOf(root), 'lane-process.ts'), [workload, long ? 'long' : 'short'], {
-      cwd: root,
-      execArgv,
-    });
+    const heapFlags = memoryMebibytes === undefined ? [] : [`--max-old-space-size=${memoryMebibytes}`];
+    this.#child = fork(
+      join(benchFolderOf(root), 'lane-process.ts'),
+      [workload, long ? 'long' : 'short', ...sizeFlags],
+      {
+        cwd: root,
+        execArgv: [...process.execArgv, ...heapFlags],
+      },
+    );
   }
 
   /** Repeats the workload once. Throws when that fails, since its time would mean nothing. */

@@ -7,8 +7,10 @@
  */
 import { BreadthFirst } from '../../src/checker/breadth-first.ts';
 import { wholeExploration } from '../../src/checker/exploration.ts';
+import { tinyTraining } from './commands.ts';
 import { twoPhaseCommit } from './examples.ts';
 import { scenarioRun, type RepeatableRun } from './scenario-runs.ts';
+import { bySize } from './size.ts';
 
 export interface Workload {
   readonly name: string;
@@ -21,53 +23,19 @@ export interface Workload {
   readonly memoryMebibytes?: number;
 }
 
-/** A scenario, with values as `--set` takes them, and further ones of `--long`. */
-function ofScenario(
-  name: string,
-  about: string,
-  path: string,
-  overrides: readonly string[],
-  long: readonly string[],
-): Workload {
+/** Values as `--set` takes them: those of every run, and further ones of `--long` and of `--tiny`. */
+interface Overrides {
+  readonly always?: readonly string[];
+  readonly long?: readonly string[];
+  readonly tiny: readonly string[];
+}
+
+function ofScenario(name: string, about: string, path: string, { always = [], long = [], tiny }: Overrides): Workload {
   const file = new URL(path, import.meta.url);
-  return { name, about, prepare: (isLong) => scenarioRun(file, isLong ? [...overrides, ...long] : overrides) };
+  return { name, about, prepare: (isLong) => scenarioRun(file, [...always, ...bySize(isLong ? long : [], tiny)]) };
 }
 
-/** The nodes of gossip-1000, many times as many, and two rumours that go round. */
-function crowd(nodes: number, memoryMebibytes: number): Workload {
-  const name = `gossip-${nodes}`;
-  const sizes = [
-    `nodes.gossiper=${nodes}`,
-    'start.stagger=5us',
-    'gossip.rumours=1',
-    'faults=[]',
-    'limits.virtualTime=4s',
-  ];
-  const about = `${nodes} nodes in one process, each of which hears two rumours`;
-  const workload = ofScenario(name, about, './scenarios/gossip-1000.yaml', sizes, [
-    'gossip.rumours=8',
-    'limits.virtualTime=12s',
-  ]);
-  return { ...workload, byNameOnly: true, memoryMebibytes };
-}
-
-export const scaleSystems = ['gossip', 'training'] as const;
-export const scaleSizes: readonly number[] = [50, 500, 5_000];
-const largeTraining = './scenarios/training-10000.yaml';
-
-/** One point of the curve of tools/bench/scale.ts. */
-function ofScale(system: (typeof scaleSystems)[number], nodes: number): Workload {
-  const aggregators = nodes > 1_000 ? 20 : 5;
-  const cut = `faults=[{ id: cut, at: 1s, partition: [{ gossiper: ${nodes * 0.9}..${nodes - 1} }, rest], for: 1s }]`;
-  const [file, sizes] =
-    system === 'gossip'
-      ? ['./scenarios/gossip-1000.yaml', [`nodes.gossiper=${nodes}`, cut, 'gossip.rumours=3', 'limits.virtualTime=6s']]
-      : [largeTraining, [`nodes.aggregator=${aggregators}`, `nodes.worker=${nodes - aggregators - 4}`]];
-  return {
-    ...ofScenario(`scale-${system}-${nodes}`, `${system} of ${nodes} nodes`, file, sizes, []),
-    byNameOnly: true,
-  };
-}
+const tinyGossip = ['nodes.gossiper=200', 'gossip.rumours=1', 'gossip.fanOut=3', 'faults=[]', 'limits.virtualTime=4s'];
 
 /** Explores two-phase commit, whole, in a fresh model each time. */
 function exploration(managers: number): RepeatableRun {
@@ -90,47 +58,62 @@ export const workloads: readonly Workload[] = [
     'ring-200',
     '200 tokens round a ring of 200 over lossy datagrams, with one partition',
     './scenarios/ring-200.yaml',
-    [],
-    ['ring.laps=20'],
+    { long: ['ring.laps=20'], tiny: ['ring.tokens=20'] },
   ),
   ofScenario(
     'gossip-1000',
     '1,000 nodes that send ten datagrams a second each, with one partition',
     './scenarios/gossip-1000.yaml',
-    [],
-    ['limits.virtualTime=100s', 'gossip.rumours=98'],
+    { long: ['limits.virtualTime=100s', 'gossip.rumours=98'], tiny: tinyGossip },
   ),
   ofScenario(
     'training-50-surrogate',
     'federated training of 50 nodes, five of which die, with the quadratic model',
     '../../scenarios/kill-five-workers.yaml',
-    ['training.model=bowl', 'draws=2'],
-    ['training.rounds=200'],
+    {
+      always: ['training.model=bowl', 'draws=2'],
+      long: ['training.rounds=200'],
+      tiny: [...tinyTraining, 'nodes.worker=20'],
+    },
   ),
-  ofScenario(
-    'timers',
-    '500 nodes that arm three timers a step and cancel two',
-    './scenarios/timers.yaml',
-    [],
-    ['limits.virtualTime=5m'],
-  ),
+  ofScenario('timers', '500 nodes that arm three timers a step and cancel two', './scenarios/timers.yaml', {
+    long: ['limits.virtualTime=5m'],
+    tiny: ['nodes.alarm-clock=50'],
+  }),
   ofScenario(
     'handlers',
     'five nodes whose roles are written as handlers exchange pings',
     '../../examples/ping/ping.yaml',
-    ['nodes.pinger=4', 'limits.virtualTime=10m'],
-    ['limits.virtualTime=100m'],
+    {
+      always: ['nodes.pinger=4', 'limits.virtualTime=10m'],
+      long: ['limits.virtualTime=100m'],
+      tiny: ['limits.virtualTime=2m'],
+    },
   ),
+  ofScenario('chat', 'twenty people chat in five groups', './scenarios/chat.yaml', {
+    tiny: ['chat.messages=5', 'limits.virtualTime=30s'],
+  }),
   {
     name: 'checker',
     about: 'every state of two-phase commit with seven managers, breadth-first; an event is a state visited',
-    prepare: (long) => Promise.resolve(exploration(long ? 8 : 7)),
+    prepare: (long) => Promise.resolve(exploration(bySize(long ? 8 : 7, 6))),
   },
-  crowd(10_000, 4_096),
-  crowd(100_000, 12_288),
-  ...scaleSystems.flatMap((system) => scaleSizes.map((nodes) => ofScale(system, nodes))),
   {
-    ...ofScenario('training-10000', '10,000 workers and 20 aggregators train the surrogate', largeTraining, [], []),
+    ...ofScenario('gossip-100000', '100,000 nodes, each of which hears two rumours', './scenarios/gossip-1000.yaml', {
+      always: ['nodes.gossiper=100000', 'start.stagger=5us', 'gossip.rumours=1', 'faults=[]', 'limits.virtualTime=4s'],
+      long: ['gossip.rumours=8', 'limits.virtualTime=12s'],
+      tiny: tinyGossip,
+    }),
+    byNameOnly: true,
+    memoryMebibytes: 12_288,
+  },
+  {
+    ...ofScenario(
+      'training-10000',
+      '10,000 workers and 20 aggregators train the surrogate',
+      './scenarios/training-10000.yaml',
+      { tiny: ['nodes.aggregator=3', 'nodes.worker=50'] },
+    ),
     byNameOnly: true,
   },
 ];

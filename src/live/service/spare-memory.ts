@@ -3,7 +3,7 @@
  *
  * By default V8 does so only after seconds with almost no allocation, which never happens on an active node.
  * Until then it keeps every page that was ever needed, so that the memory use of a live node keeps growing.
- * The benchmark `soak` measures it.
+ * `orrery soak` measures it.
  */
 import { setFlagsFromString } from 'node:v8';
 

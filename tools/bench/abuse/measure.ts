@@ -12,11 +12,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { writeLiveNetwork } from '../../../test/support/live/live-network-folder.ts';
 import type { Figure } from '../figure.ts';
+import { bySize, firstIfTiny } from '../size.ts';
 import { spreadOf } from '../spread.ts';
 import { askOnce, loads, type Asked } from './loads.ts';
 
 const token = 'the-token-of-the-benchmark';
-const [rounds, roundMs, deadlineMs] = [60, 50, 2_000];
+const [rounds, roundMs, deadlineMs] = [bySize(60, 2), 50, 2_000];
 
 /** Nothing tells this caller from the abuser. */
 export const twin = "guest at the abuser's address";
@@ -126,12 +127,12 @@ function figuresOf(what: string, served: ReadonlyMap<string, number[]>): Figure[
 
 export async function abuseFigures(): Promise<readonly Figure[]> {
   const figures: Figure[] = [];
-  for (const limits of ['standard', 'off']) {
+  for (const limits of firstIfTiny(['standard', 'off'])) {
     await withNode(limits, async (port) => {
       const measure = (): ReturnType<typeof servedLatencies> => servedLatencies(port, rounds, deadlineMs);
       await measure(); // The node finishes its start, and the compiler warms up.
       figures.push(...figuresOf(`${limits}, no load`, await measure()));
-      for (const load of Object.keys(loads)) {
+      for (const load of firstIfTiny(Object.keys(loads))) {
         figures.push(...figuresOf(`${limits}, ${load}`, await underLoad(load, port, measure)));
       }
     });

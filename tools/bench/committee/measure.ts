@@ -8,6 +8,7 @@ import type { CommitteeOptions } from '../../../src/protocols/learning/round-com
 import type { ResolvedScenario } from '../../../src/scenario/resolved.ts';
 import type { Figure } from '../figure.ts';
 import { observedRun } from '../scenario-runs.ts';
+import { bySize, firstIfTiny } from '../size.ts';
 import { spreadOf } from '../spread.ts';
 import { commitDelays } from './commit-delays.ts';
 import { failOver } from './fail-over.ts';
@@ -45,13 +46,13 @@ const calmCases: readonly CalmCase[] = [
 const failOverSeeds = 30;
 const bytesPerParameter = 4;
 
-const firstSeeds = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
+const firstSeeds = (count: number): number[] => Array.from({ length: bySize(count, 1) }, (_, index) => index + 1);
 
 export async function measureCommittee(): Promise<CommitteeFigures> {
   await startBackend();
   const figures: Figure[] = [];
   const traffic: CommitteeFigures['traffic'][number][] = [];
-  for (const calm of calmCases) {
+  for (const calm of firstIfTiny(calmCases)) {
     const taken = await measureCalm(calm);
     figures.push(...taken.figures);
     traffic.push({ model: calm.model, ...taken.traffic });
