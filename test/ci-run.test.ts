@@ -285,6 +285,7 @@ describe('outside software', () => {
     expect(stdout.match(/^(?:apt-get (?!update)|dpkg-deb|micromamba).*$/gmu)).toEqual([
       'apt-get install -y -qq --no-install-recommends tinyproxy-bin',
       expect.stringMatching(/^micromamba create .* -c conda-forge go-nocgo/u),
+      expect.stringMatching(/^micromamba create .* -c conda-forge llama\.cpp/u),
       'apt-get download -qq prometheus',
       expect.stringMatching(/^dpkg-deb --extract /u),
       expect.stringMatching(/^micromamba create .* -c conda-forge kubernetes-server.* docker-compose$/u),
