@@ -1,4 +1,3 @@
-import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 /**
  * Runs the tasks that call a user's program, beside the runner of all other tasks.
  *
@@ -6,6 +5,7 @@ import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
  * input that comes again, from a node that restarted or in a replay, gets the same answer; a fault is an answer too.
  * The task's own arithmetic around the call is done on this thread.
  */
+import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import { createAbort, findAbort, RunAborted, type Abort } from '../kernel/aborts.ts';
 import { present } from '../kernel/assert.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/blobs.ts';

@@ -1,11 +1,11 @@
-import { Script } from 'node:vm';
-import { takeSubject } from '../host/tripwires.ts';
 /**
  * A watchdog for steps that never end: `while (true)` in a role would block the event loop forever.
  *
  * The loop runs synchronously, so only another thread can stop it; node:vm has one. A slice of the loop lasts
  * about 20 ms, so a slice that reaches this limit is stuck in one step.
  */
+import { Script } from 'node:vm';
+import { takeSubject } from '../host/tripwires.ts';
 import { createAbort, RunAborted } from '../kernel/aborts.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 

@@ -1,3 +1,10 @@
+/**
+ * Executes a scenario in the simulator: scenario × seed → trace → findings.
+ *
+ * The only place that awaits between slices of the loop (for signals, progress, and results of
+ * compute threads), and the only place that catches an `InvariantViolation`. It imports nothing of
+ * Node: clock, yielding, hashing, threads and folder are ports, so it runs in a browser too.
+ */
 import { sha256Pure } from '../crypto/digest.ts';
 import { ed25519Pure } from '../crypto/ed25519.ts';
 import type { SignatureScheme } from '../crypto/identity.ts';
@@ -11,13 +18,6 @@ import type { TaskRunner } from '../host/task-runner.ts';
 import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
 import { withRunClock } from '../host/tripwires.ts';
 import { calledWords, concludedWords, type Finding } from '../judge/verdict.ts';
-/**
- * Executes a scenario in the simulator: scenario × seed → trace → findings.
- *
- * The only place that awaits between slices of the loop (for signals, progress, and results of
- * compute threads), and the only place that catches an `InvariantViolation`. It imports nothing of
- * Node: clock, yielding, hashing, threads and folder are ports, so it runs in a browser too.
- */
 import { createAbort, findAbort, quotesFailedAllocation, type Abort } from '../kernel/aborts.ts';
 import { InvariantViolation, present } from '../kernel/assert.ts';
 import { BlobStore, diskBytesFor, largestBlobBytesIn, type Sha256 } from '../kernel/blobs.ts';

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 /**
  * Executes the runs of a hunt in processes of this machine: work in, ledger entries out.
  *
@@ -6,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
  * Calls on behalf of one process never overlap, but the sink may be called for several processes concurrently. A run
  * yields only a fingerprint; a failing run is repeated in full before the sink receives it.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { wasStuck } from '../../platform/watchdog.ts';
 import { abortedFigures, abortShape, lostFigures } from '../processes/lost.ts';
 import { makeRuns, type LostRun, type MadeRun, type OrderedRun } from '../processes/worker-pool.ts';

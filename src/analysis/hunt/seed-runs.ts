@@ -1,5 +1,3 @@
-import { programFileName } from '../../kernel/programs.ts';
-import { wasStuck } from '../../platform/watchdog.ts';
 /**
  * Runs the seeds of a hunt: looks up known runs in the ledger, executes and records the rest, and repeats some runs
  * to check that they are deterministic.
@@ -7,6 +5,8 @@ import { wasStuck } from '../../platform/watchdog.ts';
  * A run is written to the ledger as soon as it ends, so a stopped hunt resumes where it left off. The outcome does not
  * depend on the order of execution or the number of processes.
  */
+import { programFileName } from '../../kernel/programs.ts';
+import { wasStuck } from '../../platform/watchdog.ts';
 import { abortShape, isAborted } from '../processes/lost.ts';
 import type { LedgerEntry } from '../results/entry.ts';
 import type { Ledger } from '../results/ledger.ts';

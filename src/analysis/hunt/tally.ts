@@ -1,10 +1,10 @@
-import { compareText } from '../../kernel/ids.ts';
 /**
  * Aggregates the runs of one scenario: verdict classes, failures by shape, and what was never exercised.
  *
  * A single run of a hunt need not satisfy every `sometimes`, trigger every fault or fire every antecedent, but all runs
  * together must. Entries may be added in any order; one example is kept per failure.
  */
+import { compareText } from '../../kernel/ids.ts';
 import { isAborted } from '../processes/lost.ts';
 import type { LedgerEntry } from '../results/entry.ts';
 import { findUnjudged, noEvidence, sumEvidence, type Evidence } from '../results/evidence.ts';

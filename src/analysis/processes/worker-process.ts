@@ -1,6 +1,6 @@
+/** The parent's side of a worker process: it asks one question at a time, and says why no answer came. */
 import type { ChildProcess } from 'node:child_process';
 import { finished } from 'node:stream';
-/** The parent's side of a worker process: it asks one question at a time, and says why no answer came. */
 import { createAbort, findTroubleInOutput, type Abort, type AbortCode } from '../../kernel/aborts.ts';
 import { guardProcess } from '../../platform/guard.ts';
 import { forkOwn, wasmFlags } from '../../platform/own-processes.ts';

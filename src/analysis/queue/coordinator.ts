@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 /**
  * The coordinator: puts the work of a hunt into a queue and collects the workers' results.
  *
@@ -6,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
  * batches in flight, so that a stopped hunt leaves few behind. The results do not depend on which worker executed a run
  * or how often the run was started.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createAbort } from '../../kernel/aborts.ts';
 import { noId } from '../hunt/make-work.ts';
 import type { HuntPlan, RunSink, WorkSource } from '../hunt/work.ts';

@@ -1,4 +1,3 @@
-import type { DatabaseSync, StatementSync } from 'node:sqlite';
 /**
  * The ledger: which runs were executed, how they ended, and their results.
  *
@@ -6,6 +5,7 @@ import type { DatabaseSync, StatementSync } from 'node:sqlite';
  * key must have the same trace; otherwise it is marked nondeterministic. Several processes may share a ledger. It runs
  * nothing itself and stores no run folders.
  */
+import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { wasStuck } from '../../platform/watchdog.ts';
 import { asNondeterministic, endWordsOf, entryOfRow, rowOfEntry, type LedgerEntry, type RunKey } from './entry.ts';
 import { LedgerRefused, openDatabase } from './sqlite.ts';

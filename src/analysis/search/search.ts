@@ -1,13 +1,13 @@
-import { ProgramRunner } from '../../compute/program-runner.ts';
-import type { Fault } from '../../faults/faults.ts';
-import { wordsOfThrown } from '../../host/thrown-words.ts';
-import type { Finding } from '../../judge/verdict.ts';
 /**
  * A guided search: mixes whole runs with branches from rare situations. strategies.ts divides the work among them.
  *
  * A run that stops in the middle is judged by safety alone, and one that reaches the scenario's end by liveness too. A
  * failure counts once it has been repeated from a cold start. Work is measured in events, so no choice reads a clock.
  */
+import { ProgramRunner } from '../../compute/program-runner.ts';
+import type { Fault } from '../../faults/faults.ts';
+import { wordsOfThrown } from '../../host/thrown-words.ts';
+import type { Finding } from '../../judge/verdict.ts';
 import { findAbort, RunAborted } from '../../kernel/aborts.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import { AnswersInMemory } from '../../platform/subprocesses/kept-answers.ts';

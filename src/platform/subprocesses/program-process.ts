@@ -1,3 +1,9 @@
+/**
+ * One process of a user's program, and the framing of its protocol (docs/learning/trainers.md).
+ *
+ * The process leads a group of its own, so that its children end with it. Every way in which it fails becomes the
+ * answer of the call under way, and ends the process: after a broken frame nothing that it writes can be placed.
+ */
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { delimiter } from 'node:path';
@@ -13,12 +19,6 @@ import {
   type ProgramReply,
   type ProgramRequest,
 } from '../../kernel/programs.ts';
-/**
- * One process of a user's program, and the framing of its protocol (docs/learning/trainers.md).
- *
- * The process leads a group of its own, so that its children end with it. Every way in which it fails becomes the
- * answer of the call under way, and ends the process: after a broken frame nothing that it writes can be placed.
- */
 import { warnOnce } from '../../kernel/user-calls.ts';
 import { guardProcess } from '../guard.ts';
 import { programEnvironment } from './program-environment.ts';

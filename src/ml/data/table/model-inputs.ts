@@ -1,5 +1,5 @@
-import { present } from '../../../kernel/assert.ts';
 /** Reads a table as the inputs of a trained model, by the reader of the sites and the rule for gaps that it stores. */
+import { present } from '../../../kernel/assert.ts';
 import { counted } from '../../../kernel/plain-words.ts';
 import { DatasetRefused } from '../dataset.ts';
 import type { Gunzip } from '../datasets.ts';

@@ -229,7 +229,7 @@ export class Compiler {
   readonly #builds = new Map<string, ReadonlyMap<string, Output>>();
 
   /** `usualFormat` is for files whose package.json has no `type`. */
-  constructor(_root: string, inputs: Set<string>, usualFormat: Format) {
+  constructor(inputs: Set<string>, usualFormat: Format) {
     this.#inputs = inputs;
     this.#usualFormat = usualFormat;
   }

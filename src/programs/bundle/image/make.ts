@@ -81,7 +81,7 @@ export async function makeImage(program: string, dataFiles: readonly string[], i
   const outputs = build === undefined ? new Map<string, Output>() : buildProject(build, inputs, notes);
   const first = findMain(plan, outputs);
   const format = chooseFormat(known.length > 0 ? known : listNeighbours(root, first, modules ?? []));
-  const compiler = new Compiler(root, inputs, format);
+  const compiler = new Compiler(inputs, format);
   const collector = new Collector({ root, outputs, compiler, inputs });
   const main = collector.findBuilt(first);
 

@@ -1,5 +1,5 @@
-import { formatCsvRow } from '../../../../kernel/csv.ts';
 /** `orrery data predict MODEL DATA`: a CSV file with a line for each row of a table or each image, in the same order. */
+import { formatCsvRow } from '../../../../kernel/csv.ts';
 import { printable, printableLines } from '../../../../kernel/plain-words.ts';
 import { DatasetRefused } from '../../../../ml/data/dataset.ts';
 import { inputsOf, type Encoding } from '../../../../ml/data/encoding.ts';
