@@ -47,6 +47,7 @@ test('slow files come round sooner than long ones', () => {
     [b, install],
     [a, node],
   ]);
+  expect(turnsOf([a, chain!], { [a]: 150, [chain!]: 400 })).toEqual([[a], [chain]]);
 });
 
 describe('a proof', () => {

@@ -2,12 +2,13 @@
  * Which slow and long files a run of CI takes within its budget: those near a change, and those whose turn it is.
  *
  * The files form two cycles: a short one of the slow files and journeys, and a long one of the others. Each is cut
- * into shares in the order of the names, so new costs keep their order. Turn N takes share N of both, wrapping around.
+ * into shares in the order of the names, so new costs keep their order. A turn takes the next share of both.
  */
 import { posix } from 'node:path';
 import { isFrequent, isProof, secondsOf, sumSeconds, type Costs } from './tiers.ts';
 
 const shareSecondsMax = 175;
+const turnSecondsMax = 2 * shareSecondsMax;
 
 /** What a run of CI knows of the runs before it. */
 export interface History {
@@ -52,11 +53,12 @@ function sharesOf(files: readonly string[], costs: Costs): string[][] {
   return shares;
 }
 
-/** The files of each turn, until both cycles are complete. */
+/** The files of each turn, until both cycles are complete. Two shares that cost too much together get a turn each. */
 export function turnsOf(files: readonly string[], costs: Costs): string[][] {
   const cycles = Array.from(Map.groupBy(files, isFrequent).values(), (cycle) => sharesOf(cycle, costs));
   const length = Math.max(1, ...cycles.map((shares) => shares.length));
-  return Array.from({ length }, (_, turn) => cycles.flatMap((shares) => shares[turn % shares.length]!));
+  const pairs = Array.from({ length }, (_, index) => cycles.map((shares) => shares[index % shares.length]!));
+  return pairs.flatMap((pair) => (sumSeconds(pair.flat(), costs) <= turnSecondsMax ? [pair.flat()] : pair));
 }
 
 /** Turns a path into one that code and its tests have in common. The rules apply one after the other. */
