@@ -68,7 +68,7 @@ function judgeFinalValue(name: string, bound: MeasureBound, end: FinalMeasures, 
   }
   if (compares(value, bound.comparison, limit)) return satisfied;
   const baseline = bound.baseline?.value;
-  const origin = baseline === undefined ? '' : `; without faults and adversaries it ends at ${rounded(baseline)}`;
+  const origin = baseline === undefined ? '' : `; the baseline is ${rounded(baseline)}`;
   const because = `${name} ended at ${rounded(value)}, not ${bound.comparison} ${rounded(limit)}${origin}`;
   return { ...unmet, expired: true, because };
 }

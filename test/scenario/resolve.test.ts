@@ -45,7 +45,7 @@ describe('a resolved scenario', () => {
     expect(scenario.expect).toEqual([
       { kind: 'always', phrase: 'one model per round' },
       { kind: 'sometimes', phrase: 'a round closed without full attendance' },
-      { kind: 'eventually', measure: 'accuracy', comparison: '>=', bound: 0.9, withinRounds: 20 },
+      { kind: 'eventually', measure: 'accuracy', comparison: '>=', bound: 0.9, isAtEnd: true },
     ]);
   });
 
