@@ -118,7 +118,7 @@ describe('the copies of role files', () => {
       ['other.ts', 'outside of'],
     ] as const) {
       const copies = copiesOfRoles({ role: join(root, file) }, join(root, 'run'), join(root, 'project', 'x.yaml'));
-      expect(copies).toEqual({ files: [], paths: {}, notes: [expect.stringContaining(why)] });
+      expect(copies).toEqual({ files: [], paths: {}, notes: [expect.stringContaining(why)], ignored: [] });
     }
   });
 
