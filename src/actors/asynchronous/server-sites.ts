@@ -212,7 +212,7 @@ export function stopForLackOfSites(step: ServerStep): void {
 }
 
 /** Fixes the reasons of the sites that are left out, so that all get the same result. */
-function fixLineage(step: ServerStep): void {
+function freezeLineage(step: ServerStep): void {
   const { state } = step;
   const { ending } = attendanceOf(state);
   if (state.model!.lineage === undefined || ending.lineage !== undefined) return;
@@ -225,7 +225,7 @@ function fixLineage(step: ServerStep): void {
 
 /** The sites leave once they have the model, so a restarted server could not ask them again. */
 export function saveEnding(step: ServerStep): void {
-  fixLineage(step);
+  freezeLineage(step);
   const { version, stepsCharged: stepsInModel = 0 } = step.state.model!;
   const { stepsCharged = 0, ...ending } = attendanceOf(step.state).ending;
   step.save(endingKey, { ...ending, version, ...(stepsCharged > stepsInModel && { stepsCharged }) });

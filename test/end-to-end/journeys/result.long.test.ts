@@ -70,14 +70,14 @@ test.for(ways)(
 
     const tables = owners.map(({ folder }) => join(folder, 'rows/test.csv'));
     const model = join(coordinator.folder, 'models/study/model.safetensors');
-    const { accuracy, loss, baseline, recall } = JSON.parse(outputOf(python, ['-B', script, model, ...tables]));
+    const { accuracy, loss, trivial, recall } = JSON.parse(outputOf(python, ['-B', script, model, ...tables]));
     expect(result.evaluation).toMatchObject({
       sites: 4,
       accuracy: near(accuracy),
       loss: near(loss),
-      baseline: { accuracy: near(baseline) },
+      trivial: { accuracy: near(trivial) },
       classes: recall.map((share: number) => ({ recall: near(share) })),
     });
-    expect(accuracy).toBeGreaterThan(baseline);
+    expect(accuracy).toBeGreaterThan(trivial);
   },
 );

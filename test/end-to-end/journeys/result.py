@@ -51,7 +51,7 @@ def score(model, *tables):
     return {
         "accuracy": accuracy_score(y, chances.argmax(1)),
         "loss": log_loss(y, chances),
-        "baseline": DummyClassifier().fit(x, y).score(x, y),
+        "trivial": DummyClassifier().fit(x, y).score(x, y),
         "recall": recall_score(y, chances.argmax(1), average=None).tolist(),
     }
 

@@ -68,15 +68,15 @@ function releasableFigures(options: LocalOptions, figures: Figures | undefined, 
   return Object.keys({ ...kept, ...own }).length === 0 ? undefined : { samples, ...kept, metrics: own, ...beside };
 }
 
-/** `baseline` allows what describes the labels. One small class keeps all at the site, since the rest would show it. */
+/** `trivial` allows what describes the labels. One small class keeps all at the site, since the rest would show it. */
 function releasableSums(options: LocalOptions, { isRegression, classRows, recall, targets }: HeldOutSums): HeldOutSums {
   const isAllowed = (name: string): boolean => allows(policyOf(options).metrics, name);
   const { releasesClasses = false } = siteDataOf(options);
   return {
     isRegression,
-    ...(classRows && releasesClasses && isAllowed('baseline') && { classRows }),
+    ...(classRows && releasesClasses && isAllowed('trivial') && { classRows }),
     ...(recall && releasesClasses && isAllowed('recall') && { recall }),
-    ...(targets && isAllowed('baseline') && isAllowed('accuracy') && { targets }),
+    ...(targets && isAllowed('trivial') && isAllowed('accuracy') && { targets }),
   };
 }
 

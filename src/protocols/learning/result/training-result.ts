@@ -28,7 +28,7 @@ const ResultFigures = Schema.Struct({
   /** Means of the sites' own figures. */
   metrics: optional(Schema.Record(Schema.String, Finite)),
   /** The score of always predicting the most common `class`, or the mean. */
-  baseline: optional(Schema.Struct({ accuracy: Finite, samples: Finite, class: optional(Schema.String) })),
+  trivial: optional(Schema.Struct({ accuracy: Finite, samples: Finite, class: optional(Schema.String) })),
   classes: optional(Schema.Array(Schema.Struct({ class: Schema.String, samples: Finite, recall: Finite }))),
 });
 
@@ -130,7 +130,7 @@ function readSums(
   { isRegression, classRows, recall, targets }: HeldOutSums,
   names: readonly string[],
 ): Partial<ResultFigures> {
-  if (isRegression) return { isRegression, ...(targets && { baseline: { accuracy: 0, samples: targets.rows } }) };
+  if (isRegression) return { isRegression, ...(targets && { trivial: { accuracy: 0, samples: targets.rows } }) };
 
   const nameOf = (label: number): string => names[label] ?? String(label);
   const classes = recall?.rows.flatMap((samples, label) =>
@@ -139,7 +139,7 @@ function readSums(
   if (classRows === undefined) return defined({ classes });
 
   const [most, samples] = [Math.max(...classRows), addUp(classRows)];
-  return defined({ baseline: { accuracy: most / samples, samples, class: nameOf(classRows.indexOf(most)) }, classes });
+  return defined({ trivial: { accuracy: most / samples, samples, class: nameOf(classRows.indexOf(most)) }, classes });
 }
 
 function listExpectedSites(section: ValueMap): NodeId[] {
@@ -193,7 +193,7 @@ function noteOnFigures(section: ValueMap, way: ResultWay, figures: ResultFigures
   const needs = "a trainer that gives its outputs (predict), and each site's policy to allow";
   if (figures.isRegression === true) {
     return siteMeanNames.accuracy in (figures.metrics ?? {}) && figures.accuracy === undefined
-      ? `${ofMean} That needs ${needs} baseline.`
+      ? `${ofMean} That needs ${needs} trivial.`
       : undefined;
   }
   const covered = addUp((figures.classes ?? []).map(({ samples }) => samples));

@@ -44,7 +44,7 @@ function warnOfSites({ round, resumedRounds = 0, sites = [] }: TrainingResult, {
 }
 
 function warnOfFigures(
-  { accuracy, samples, baseline, classes = [], metrics }: ResultFigures,
+  { accuracy, samples, trivial, classes = [], metrics }: ResultFigures,
   { key }: Training,
 ): string[] {
   const warnings: string[] = [];
@@ -53,7 +53,7 @@ function warnOfFigures(
   if (accuracy === undefined) return warnings;
 
   // A pooled mean carries errors of rounding.
-  if (baseline?.samples === samples && accuracy <= baseline.accuracy + 1e-9) {
+  if (trivial?.samples === samples && accuracy <= trivial.accuracy + 1e-9) {
     warnings.push('The model is no better than the trivial predictor.');
   }
   const atHome = metrics?.[siteMeanNames.accuracy] ?? accuracy;

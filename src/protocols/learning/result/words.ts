@@ -18,7 +18,7 @@ function describeFigures(figures: ResultFigures | undefined): string[] {
   const parts = [
     ...(accuracy === undefined
       ? []
-      : [`${isRegression === true ? 'R²' : 'accuracy'} ${accuracy.toFixed(3)}${describeBaseline(figures)}`]),
+      : [`${isRegression === true ? 'R²' : 'accuracy'} ${accuracy.toFixed(3)}${describeTrivial(figures)}`]),
     ...(loss === undefined ? [] : [`loss ${loss.toFixed(3)}`]),
   ];
   return parts.length === 0
@@ -26,11 +26,11 @@ function describeFigures(figures: ResultFigures | undefined): string[] {
     : [`On ${counted(samples, 'held-out row')} of ${counted(sites, 'site')}: ${parts.join(', ')}.`];
 }
 
-function describeBaseline({ baseline, samples }: ResultFigures): string {
-  if (baseline === undefined) return '';
-  const prediction = baseline.class === undefined ? 'the mean' : `"${baseline.class}"`;
-  const part = baseline.samples === samples ? '' : ` on ${baseline.samples} of them`;
-  return ` (always ${prediction}: ${baseline.accuracy.toFixed(3)}${part})`;
+function describeTrivial({ trivial, samples }: ResultFigures): string {
+  if (trivial === undefined) return '';
+  const prediction = trivial.class === undefined ? 'the mean' : `"${trivial.class}"`;
+  const part = trivial.samples === samples ? '' : ` on ${trivial.samples} of them`;
+  return ` (always ${prediction}: ${trivial.accuracy.toFixed(3)}${part})`;
 }
 
 const rounded = (figure: number): number => Number(figure.toFixed(3));

@@ -97,7 +97,7 @@ function rescore(file: Buffer, rows: readonly Row[] = heldOut()) {
     samples: rows.length,
     accuracy: near(mean(rows, hit)),
     loss: near(mean(rows, loss)),
-    baseline: { accuracy: near(Math.max(...byClass.map(({ length }) => length)) / rows.length), samples: rows.length },
+    trivial: { accuracy: near(Math.max(...byClass.map(({ length }) => length)) / rows.length), samples: rows.length },
     classes: byClass.map((own, label) => ({
       class: classes[label],
       samples: own.length,
@@ -143,7 +143,7 @@ describe.each(ways)('$key', (way) => {
     const centre = mean(heldOut(), ({ amount }) => amount);
     const error = mean(heldOut(), (row) => (predict(file, row)[0]! - row.amount) ** 2);
     const accuracy = near(1 - error / mean(heldOut(), ({ amount }) => (amount - centre) ** 2));
-    expect(result.evaluation).toMatchObject({ accuracy, loss: near(error), baseline: { accuracy: 0 } });
+    expect(result.evaluation).toMatchObject({ accuracy, loss: near(error), trivial: { accuracy: 0 } });
     expect(measures['accuracy']).toEqual(accuracy);
 
     const earlier = await train(way, regressor, { draws: 4 });
@@ -188,8 +188,8 @@ describe.each(ways)('$key', (way) => {
   test('keeps the counts of classes at a site that forbids them, or has a small class', async () => {
     const policies = { 'sites/s0/policy.yaml': 'metrics: [loss, accuracy]', 'sites/s1/policy.yaml': 'groupMin: 5' };
     const { result, file } = await train(way, { ...classifier, rounds: 2 }, {}, policies);
-    const { classes: ofClasses, baseline } = rescore(file, heldOut([2, 3]));
-    expect(result.evaluation).toMatchObject({ ...rescore(file), classes: ofClasses, baseline });
+    const { classes: ofClasses, trivial } = rescore(file, heldOut([2, 3]));
+    expect(result.evaluation).toMatchObject({ ...rescore(file), classes: ofClasses, trivial });
     expect(result.note).toContain('Recall covers 220 of 360 rows');
   });
 });
@@ -234,7 +234,7 @@ test('a committee keeps its count when all members restart', async () => {
 test("a regression has no pooled R² if a policy keeps the targets' sums", async () => {
   const { result } = await train(rounds, regressor, {}, { 'sites/s0/policy.yaml': 'metrics: [loss, accuracy]' });
   expect(result.evaluation).not.toHaveProperty('accuracy');
-  expect(result.note).toContain('allow baseline');
+  expect(result.note).toContain('allow trivial');
 });
 
 test('gossip on a common data set does not pass if every training fails', async () => {
