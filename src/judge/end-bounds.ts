@@ -22,6 +22,8 @@ export const finalMeasuresKind = 'world-measures-final';
 /** The data of that observation. */
 export type FinalMeasures = {
   readonly values: Readonly<Record<string, number>>;
+  /** Why an observed measure has no final value, and what to do. */
+  readonly whyOmitted?: Readonly<Record<string, string>>;
   /** The round of the delivered model; null where the scenario has no rounds. */
   readonly round: number | null;
   /** Whether every node that the run waits for has finished. */
@@ -55,7 +57,7 @@ export function endProperty(measure: MeasureSource, bound: MeasureBound, isOfMod
 
 function judgeFinalValue(name: string, bound: MeasureBound, end: FinalMeasures, ofModel: Measurement | null): Outcome {
   const value = end.values[name];
-  if (value === undefined) return { ...unmet, because: `${name} was never measured` };
+  if (value === undefined) return { ...unmet, because: end.whyOmitted?.[name] ?? `${name} was never measured` };
   if (!end.isFinished) return { ...unmet, because: `the work was unfinished, with ${name} at ${rounded(value)}` };
   if ((ofModel?.round ?? Infinity) < (end.round ?? 0)) {
     return { ...unmet, because: `the delivered model, of round ${end.round}, was not evaluated` };

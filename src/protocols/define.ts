@@ -280,6 +280,8 @@ export interface SectionDefinition {
     section: ValueMap,
     input: Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>,
   ) => readonly string[];
+  /** What a run does without those `optionalFiles` that are missing. A deployed node does not ask. */
+  readonly notesOnMissingFiles?: NonNullable<SectionDefinition['notesOnFiles']>;
   /**
    * Turns the decoded section and its files into what actors are configured with. May write blobs. Throws
    * `SectionRefused` if the section is unusable. Options under `ofNodes`, by node, go to that node alone.

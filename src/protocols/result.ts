@@ -18,6 +18,10 @@ export interface DeliveredResult {
   readonly stated?: { readonly document: object; readonly lines: readonly string[] };
   /** The run's measures, of which those of a model describe the delivered one. */
   readonly measures: Measures;
+  /** For an earlier scenario, the values that its studies and tests have always read. */
+  readonly legacyMeasures?: Measures;
+  /** For a measure that was observed but is left out of `measures`: why, and what to do. */
+  readonly whyOmitted?: Readonly<Record<string, string>>;
   /** Set if nothing was learned, so that the run must not pass. */
   readonly whyFruitless?: string;
 }

@@ -290,7 +290,8 @@ export class JudgedRun {
     const outcome = this.#outcome.end(blobs);
     if (end.complete) {
       const isFinished = (end.unfinished ?? []).length === 0;
-      const data: FinalMeasures = { values: outcome.measures, round: outcome.rounds, isFinished };
+      const { measures: values, whyOmitted = {}, rounds: round } = outcome;
+      const data: FinalMeasures = { values, whyOmitted, round, isFinished };
       this.#evaluation.observe({ ...ofWorld, kind: finalMeasuresKind, data });
       this.#triggerFields.warnOfUnseen();
     }

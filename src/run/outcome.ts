@@ -18,11 +18,12 @@ import { namedValuesIn } from '../protocols/named-measures.ts';
 import type { DeliveredResult, ResultWatch } from '../protocols/result.ts';
 import type { RunStatistics, StatisticsDefinition } from '../protocols/statistics.ts';
 import type { JobWatch } from '../scenario/invitations/stewardship.ts';
+import { propertyOfPhrase } from '../scenario/properties/expectations.ts';
 import { vocabularyOf, type Registry } from '../scenario/registry.ts';
 import type { Expectation, ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
 
-export interface Outcome {
+export interface Outcome extends Pick<DeliveredResult, 'legacyMeasures' | 'whyOmitted'> {
   /** Rounds that were finished; null where the scenario has none. */
   readonly rounds: number | null;
   /** The last value of the measure that says how good the result is; null where there is none. */
@@ -63,9 +64,15 @@ function figuresOf(scorer: Scorer, observations: readonly Observation[]): Readon
   }
 }
 
-/** Whether a line of `expect` says that the work fails, as `breaks` and `sometimes: training was stopped` do. */
-const isAboutFailure = (line: Expectation): boolean =>
-  line.kind === 'breaks' || ('phrase' in line && line.phrase.endsWith('stopped'));
+/** Whether a line of `expect` says that the work stops, or breaks a promise that it finishes. */
+function isAboutFailure(line: Expectation, vocabulary: Registry, outcome: ProtocolDefinition['outcome']): boolean {
+  if (line.kind !== 'breaks') return 'phrase' in line && line.phrase.endsWith('stopped');
+
+  const property = propertyOfPhrase(vocabulary, line.phrase, 'eventually');
+  const showsProgress = (kind: string): boolean =>
+    kind === outcome?.kind || kind === outcome?.delivery?.kind || kind.endsWith('-finished');
+  return property?.kind === 'eventually' && property.watches.some(showsProgress);
+}
 
 const warningsMax = 20;
 
@@ -119,7 +126,7 @@ export class OutcomeWatch {
     this.#artifact = outcome?.artifact?.isWanted(this.#section) === true ? outcome.artifact : undefined;
     this.#statistics = outcome?.statistics?.isWanted(this.#section) === true ? outcome.statistics : undefined;
     this.#result = outcome?.result?.watch(this.#section);
-    this.#expectsFailure = scenario.expect.some(isAboutFailure);
+    this.#expectsFailure = scenario.expect.some((line) => isAboutFailure(line, vocabulary, outcome));
     const projectKinds = registry.own.size === 0 ? registry.systems.flatMap((system) => system.projectKind ?? []) : [];
     this.#wroteKind = projectKinds.find(({ section }) => section in scenario.sections)?.wrote;
     this.#kinds = new Set([
@@ -219,7 +226,8 @@ export class OutcomeWatch {
       const kept = blobs.named(content.blob);
       return kept === undefined ? [] : { path, bytes: kept };
     });
-    const { measures = this.#latest, stated, whyFruitless } = this.#result?.end(this.#model, this.#latest) ?? {};
+    const delivered: DeliveredResult = this.#result?.end(this.#model, this.#latest) ?? { measures: this.#latest };
+    const { measures, stated, whyFruitless, ...aboutMeasures } = delivered;
     const isExcused = this.#isStopRequested || this.#expectsFailure;
     return {
       ...(stated && { result: stated }),
@@ -231,6 +239,7 @@ export class OutcomeWatch {
       rounds: this.#finished,
       quality: measures[this.#quality] ?? null,
       measures,
+      ...aboutMeasures,
       modelHash: this.#model,
       modelFile: bytes === undefined || write === undefined ? null : write(this.#section, bytes),
     };

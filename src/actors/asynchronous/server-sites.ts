@@ -211,7 +211,7 @@ export function stopForLackOfSites(step: ServerStep): void {
   keepStopReason(step, describeLackOfSites(missing.map((site) => ({ site, leftOut: siteOf(state, site).leftOut }))));
 }
 
-/** Fixes the reasons of the sites that are left out, so that all get the same result. */
+/** Freezes the reasons of the sites that are left out, so that all get the same result. */
 function freezeLineage(step: ServerStep): void {
   const { state } = step;
   const { ending } = attendanceOf(state);

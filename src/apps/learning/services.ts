@@ -119,7 +119,7 @@ function policySourceOf(name: string): FolderSource | undefined {
     name: folder,
     async pack(parent) {
       const { readPolicies } = await import('./site-policies.ts');
-      return readPolicies(join(parent, folder));
+      return readPolicies(parent, folder);
     },
   };
 }

@@ -1,5 +1,6 @@
 /** Reads the policies of a run's sites into one data file, so that they enter its id and are stored with it. */
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
+import { printable } from '../../kernel/plain-words.ts';
 import type { PoliciesOfSites, SitePolicy } from '../../ml/data/sites/site-policy.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { isFolder, siteNamesIn } from '../../platform/site-folders.ts';
@@ -7,13 +8,29 @@ import { PolicyWords } from '../../protocols/learning/training/site-policy-words
 import type { FoundFile } from '../../scenario/services.ts';
 import { readSitePolicy } from '../../scenario/site-policy-file.ts';
 
+const namesShownMax = 10;
+
+function listNames(names: readonly string[]): string {
+  const more = names.length > namesShownMax ? ` and ${names.length - namesShownMax} more` : '';
+  return printable(names.slice(0, namesShownMax).join(', ')) + more;
+}
+
+function describePolicies(files: ReadonlySet<string>, sites: PoliciesOfSites): string {
+  const others = sites.filter(({ policy }) => policy === undefined).map(({ name }) => name);
+  const ofOthers = others.length === 0 ? '' : ` The defaults apply to ${listNames(others)}.`;
+  return `Site policies: ${listNames([...files])}.${ofOthers}`;
+}
+
 /** Undefined if no site in the folder has a policy. A text says why one cannot be read. */
-export async function readPolicies(folder: string): Promise<FoundFile | string | undefined> {
+export async function readPolicies(parent: string, path: string): Promise<FoundFile | string | undefined> {
+  const folder = join(parent, path);
   if (!isFolder(folder)) return undefined;
   const sites: PoliciesOfSites[number][] = [];
+  const files = new Set<string>();
   try {
     for (const name of orRefuse('read', folder, () => siteNamesIn(folder))) {
       const read = await readSitePolicy({ site: join(folder, name) }, PolicyWords);
+      if (read !== undefined) files.add(relative(parent, read.file));
       sites.push({ name, ...(read && { policy: read.policy as SitePolicy }) });
     }
   } catch (error) {
@@ -21,5 +38,5 @@ export async function readPolicies(folder: string): Promise<FoundFile | string |
     throw error;
   }
   if (sites.every(({ policy }) => policy === undefined)) return undefined;
-  return { bytes: new TextEncoder().encode(JSON.stringify(sites)), notes: [] };
+  return { bytes: new TextEncoder().encode(JSON.stringify(sites)), notes: [describePolicies(files, sites)] };
 }

@@ -99,9 +99,10 @@ export async function readDataFiles(
     );
     for (const [name, bytes] of read.files) files.set(name, bytes);
     said.push(...read.notes);
-    problems.push(...read.problems.map((message) => ({ ...place([key]), message: `needs the data file ${message}` })));
+    problems.push(...read.problems.map((message) => ({ ...place([key]), message: describeNeed(message, names) })));
     if (read.problems.length === 0) {
       const input = { files: read.files, gunzip: gunzipData, indices: scenario.nodes, siteRules: scenario.siteRules };
+      if (ofNode === undefined) said.push(...(definition?.notesOnMissingFiles?.(section, input) ?? []));
       said.push(...(definition?.notesOnFiles?.(section, input) ?? []));
     }
   }
@@ -117,6 +118,12 @@ export async function readDataFiles(
     else files.set(recordingName, bytes);
   }
   return problems.length > 0 ? { kind: 'refused', problems } : { kind: 'read', files, notes };
+}
+
+/** `problem` is one of `readNamedFiles`, and so begins with one of the names. */
+function describeNeed(problem: string, names: readonly string[]): string {
+  const source = names.map((name) => dataSourceOf(name)).find(({ name }) => problem.startsWith(`${name}, `));
+  return `needs the ${source?.kind === 'folder' ? 'folder' : 'data file'} ${problem}`;
 }
 
 /** The bytes of a recording, or what is wrong with the file, as the end of a sentence. */

@@ -53,7 +53,7 @@ export type SiteState = {
   readonly leftOut: Readonly<Record<NodeId, string>>;
   /** The highest count that a heartbeat has named. */
   readonly stepsCharged: number;
-  /** This site's trainings in a row that have failed. Under `result: brief`, only charged ones count. */
+  /** Consecutive failed trainings. Under `result: full` uncharged ones count too; the name is a stored key. */
   readonly chargedFailures: number;
   readonly reports: Reports;
   /** The models whose figures are awaited from `members`, the oldest first. */

@@ -35,7 +35,7 @@ export function studyMeasures(registry: Registry): ReadonlyMap<string, StudyMeas
     isShare: false,
     ...(bounds === undefined ? {} : { bounds }),
     parameters: noParameters,
-    start: () => ({ end: ({ outcome }) => outcome.measures[name] ?? null }),
+    start: () => ({ end: ({ outcome }) => outcome.legacyMeasures?.[name] ?? outcome.measures[name] ?? null }),
   }));
   const builtIn = builtInMeasures.map((measure): StudyMeasure => ({ bounds: { min: 0 }, ...measure }));
   return new Map([...ofRoles, ...builtIn].map((measure) => [measure.name, measure]));

@@ -68,7 +68,10 @@ function releasableFigures(options: LocalOptions, figures: Figures | undefined, 
   return Object.keys({ ...kept, ...own }).length === 0 ? undefined : { samples, ...kept, metrics: own, ...beside };
 }
 
-/** `trivial` allows what describes the labels. One small class keeps all at the site, since the rest would show it. */
+/**
+ * The metric `trivial` allows the sums that describe the labels. If one class is small, all class counts are withheld,
+ * since subtraction would reveal the small one.
+ */
 function releasableSums(options: LocalOptions, { isRegression, classRows, recall, targets }: HeldOutSums): HeldOutSums {
   const isAllowed = (name: string): boolean => allows(policyOf(options).metrics, name);
   const { releasesClasses = false } = siteDataOf(options);

@@ -58,6 +58,16 @@ class SitesWatch implements ResultWatch {
   }
 
   end(model: string | null, latest: Measures): DeliveredResult {
+    const delivered = this.#describeModel(model, latest);
+    const isFull = hasFullResult(this.#section);
+    const remedy = isFull ? 'see the note in metrics.json' : `write ${this.#way.key}.result: full`;
+    const reasons = Object.entries(siteMeanNames)
+      .filter(([name, mean]) => !(name in delivered.measures) && `metrics.${mean}` in delivered.measures)
+      .map(([name]) => [name, `${name} is known only as a mean of the sites' own scores; ${remedy}`] as const);
+    return { ...delivered, whyOmitted: Object.fromEntries(reasons), ...(!isFull && { legacyMeasures: latest }) };
+  }
+
+  #describeModel(model: string | null, latest: Measures): DeliveredResult {
     const whyFruitless = this.#firstFailure === undefined ? fruitless : `${fruitless} (${this.#firstFailure})`;
     const receipt = this.#receipts.get(model);
     if (receipt === undefined) {

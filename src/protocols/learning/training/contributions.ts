@@ -57,7 +57,7 @@ export function countRound(
 /** What some updates or contributions weigh together. */
 export const sumWeights = (all: readonly WeighedSite[]): number => all.reduce((sum, { weight }) => sum + weight, 0);
 
-/** The reason of a site that has not given up. The task's own may quote rows. */
+/** Reported while a failing site retries. The real error may quote rows, so it stays local. */
 export const failingReason = 'its training failed (its own log says why)';
 
 /** Notes why sites do not train. Only the reasons of those that counted least are kept. */

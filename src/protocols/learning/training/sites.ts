@@ -381,6 +381,13 @@ function notesOnRules(words: Words, input: Files): string[] {
   ];
 }
 
+function notesOnMissingPolicies(words: Words, input: Files): string[] {
+  if (policyFiles(words).every((name) => input.files.has(name))) return [];
+  const effect = rulesOf(words, input) === 'protected' ? ', so the defaults apply' : '';
+  const places = `${folderOf(words)}/policy.yaml or ${folderOf(words)}/NAME/policy.yaml`;
+  return [printable(`Site policies: none found${effect}. A policy belongs in ${places}.`)];
+}
+
 /** Which worker has which site, and what is wrong with it. Throws `SectionRefused`. */
 export function notesOnSites(words: Words, input: Files): readonly string[] {
   const { encoding, notes = [] } = fittedShape(words, input.files) ?? {};
@@ -401,12 +408,13 @@ const refusing = (refused: string): ValueMap => ({ site: { refused }, policy: de
 export function siteHooks(
   way: TrainingWay,
   sharedFiles: (section: ValueMap) => readonly string[],
-): Pick<SectionDefinition, 'files' | 'filesOfNode' | 'optionalFiles' | 'siteOf'> {
+): Pick<SectionDefinition, 'files' | 'filesOfNode' | 'optionalFiles' | 'notesOnMissingFiles' | 'siteOf'> {
   const wordsOf = (section: ValueMap): Words => section as ValueMap & Words;
   return {
     files: (section) => [...sharedFiles(section), ...simulatedFiles(wordsOf(section))],
     filesOfNode: sharedFiles,
     optionalFiles: (section) => policyFiles(wordsOf(section)),
+    notesOnMissingFiles: (section, input) => notesOnMissingPolicies(wordsOf(section), { ...input, way }),
     siteOf: (section, node) => siteOfNode(wordsOf(section), node, way),
   };
 }

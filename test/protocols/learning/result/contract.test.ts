@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { studyMeasures } from '../../../../src/analysis/study/measures/registry.ts';
 import type { TrainingResult } from '../../../../src/protocols/learning/result/training-result.ts';
 import { runScenario } from '../../../../src/testing/run-scenario.ts';
 import { readingSites, SiteProject } from '../../../support/learning/site-project.ts';
@@ -146,8 +147,14 @@ describe.each(ways)('$key', (way) => {
     expect(result.evaluation).toMatchObject({ accuracy, loss: near(error), trivial: { accuracy: 0 } });
     expect(measures['accuracy']).toEqual(accuracy);
 
-    const earlier = await train(way, regressor, { draws: 4 });
-    expect(earlier.measures).not.toHaveProperty('accuracy');
+    const earlier = await train(way, regressor, { draws: 4, expect: [{ atEnd: { accuracy: '>= 0' } }] });
+    const { execution, registry, observations } = earlier;
+    const { kind } = registry.measures.get('accuracy')!;
+    const last = observations.findLast((one) => one.kind === kind)!.data['accuracy'];
+    const studied = studyMeasures(registry).get('accuracy')!.start({}, registry).end(execution, true);
+    expect([earlier.measures['accuracy'], studied]).toEqual([last, last]);
+    expect(execution.outcome.measures).not.toHaveProperty('accuracy');
+    expect(earlier.findings).toMatchObject([{ message: expect.stringContaining(`write ${way.key}.result: full`) }]);
     expect(earlier.measures['metrics.meanSiteAccuracy']).toBeGreaterThan(0);
     expect(earlier.result.note).toContain(`write ${way.key}.result: full`);
   });
@@ -221,6 +228,28 @@ describe('behind masks', () => {
     const { findings } = await train(rounds, { ...marking('0123'), ...masked, privacy, rounds: 2 });
     expect(findings).toMatchObject([{ property: 'something was learned' }]);
   });
+});
+
+test.each([
+  ['training finished', []],
+  ['model-received', []],
+  ['a bootstrap returned', ['something was learned']],
+  ['training finished early', ['something was learned']],
+])('if every site fails, breaks: %s leaves the findings %j', async (breaks, properties) => {
+  const { findings } = await train(rounds, marking('0123'), { expect: [{ sometimes: 'round-opened' }, { breaks }] });
+  expect(findings.map(({ property }) => property)).toEqual(properties);
+});
+
+test.each([
+  [{ 'sites/rules.yaml': '{}', 'policy.yaml': '{}' }, 'the defaults apply. A policy belongs in sites/policy.yaml'],
+  [{ 'sites/s1/policy.yaml': '{}' }, 'Site policies: sites/s1/policy.yaml. The defaults apply to s0, s2, s3.'],
+  [{ 'sites/policy.yaml': '{}', 'sites/s1/policy.yml': '{}' }, 'policies: sites/policy.yaml, sites/s1/policy.yml.\n'],
+  [{ 'sites/policy.yaml': '' }, 'needs the folder sites, which has an invalid policy'],
+])('a run names the policies in use, given %j', async (files, line) => {
+  const { project, scenario } = prepare(gossip, { ...classifier, rounds: 1 }, {}, files);
+  project.write('sites.yaml', JSON.stringify(scenario));
+  const { stdout, stderr } = await project.orrery('run', 'sites.yaml', '--out', 'run', '--no-report', '--threads', '1');
+  expect((stdout + stderr).replaceAll('\\', '/')).toContain(line);
 });
 
 test('a committee keeps its count when all members restart', async () => {

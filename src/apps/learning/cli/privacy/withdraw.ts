@@ -64,7 +64,7 @@ export async function revoke(
 }
 
 function destroyKey(subject: string, folder: string, worker: StoppedWorker): { hadKey: boolean; isEnrolled: boolean } {
-  // A copy of a folder should have no vault, and its rows are still to be removed.
+  // A copied folder may lack its vault. Delete the person's rows anyway.
   if (isVaultLost(folder)) return { hadKey: false, isEnrolled: false };
   return worker.change((vault) => {
     const persons = enrolledPersons(vault, subject);
