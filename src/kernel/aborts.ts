@@ -51,15 +51,39 @@ export class RunAborted extends Error {
 const allocationFailure =
   /Array buffer allocation failed|WebAssembly\.\w+\(\): (?:could not allocate|Out of) memory|ERR_WORKER_OUT_OF_MEMORY|Failed to allocate memory|not enough memory on this machine/u;
 
-/** Whether a message quotes a failed allocation of the JavaScript engine. */
-export const quotesFailedAllocation = (message: string): boolean => allocationFailure.test(message);
+/** A machine that grants a buffer of this size does not lack memory. Its pages are never touched. */
+const probeBytes = 2 ** 32;
+
+function hasSpareMemory(): boolean {
+  try {
+    return new ArrayBuffer(probeBytes).byteLength > 0;
+  } catch {
+    return false;
+  }
+}
+
+/** Whether a message quotes an allocation that failed for lack of memory, and not for an absurd length. */
+export function showsLackOfMemory(message: string): boolean {
+  const failure = allocationFailure.exec(message)?.[0];
+  return failure === 'Array buffer allocation failed' ? !hasSpareMemory() : failure !== undefined;
+}
+
+/** The messages of systems and runtimes. Other errors may mention the same words in a name or within a clause. */
+const troubleMessages: readonly (readonly [AbortCode, RegExp])[] = [
+  ['disk', /(?:^|[:\]] |\(|message: ")(?:no space left on device|disk quota exceeded)/imu],
+  ['openFiles', /(?:^|[:\]] |\(|message: ")too many open files/imu],
+  ['memory', /(?:^|" )[\w.]*MemoryError(?::|$)|std::bad_alloc/mu],
+  ['memory', /(?:^|[:\]] )(?:cannot allocate memory|memory allocation .{0,40}failed|CUDA out of memory)/imu],
+  ['memory', /(?:^|(?:\berror|fatal|runtime): |(?:heap|process) )out of memory/imu],
+  ['memory', allocationFailure],
+];
+/** Python's errors for mistakes in the code, as in aborts.py. */
+const pythonMistake = /^(?:Assertion|Attribute|Index|Key|Name|Syntax|Type)Error: /u;
 
 /** The trouble that the last words of a real process name. Never for a simulated program, whose disk may be full. */
 export function findTroubleInOutput(output: string): AbortCode | undefined {
-  if (/no space left on device|disk quota exceeded/iu.test(output)) return 'disk';
-  if (/too many open files/iu.test(output)) return 'openFiles';
-  const memory = /MemoryError|out of memory|cannot allocate memory|bad_alloc|memory allocation .{0,40}failed/iu;
-  return memory.test(output) || quotesFailedAllocation(output) ? 'memory' : undefined;
+  if (pythonMistake.test(output)) return undefined;
+  return troubleMessages.find(([, pattern]) => pattern.test(output))?.[0];
 }
 
 const bySystemCode: ReadonlyMap<unknown, AbortCode> = new Map([
@@ -78,7 +102,7 @@ export function findAbort(error: unknown): Abort | undefined {
   let cause: unknown = error;
   for (let depth = 0; depth < causesMax && cause instanceof Error; depth += 1) {
     if (cause instanceof RunAborted) return cause.abort;
-    if (quotesFailedAllocation(cause.message)) return createAbort('memory', error.message);
+    if (showsLackOfMemory(cause.message)) return createAbort('memory', error.message.split('\n')[0]!);
     const code = 'syscall' in cause && 'code' in cause ? bySystemCode.get(cause.code) : undefined;
     if (code !== undefined) return createAbort(code, error.message);
     cause = cause.cause;

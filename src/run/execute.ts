@@ -18,7 +18,7 @@ import type { TaskRunner } from '../host/task-runner.ts';
 import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
 import { withRunClock } from '../host/tripwires.ts';
 import { calledWords, concludedWords, type Finding } from '../judge/verdict.ts';
-import { createAbort, findAbort, quotesFailedAllocation, type Abort } from '../kernel/aborts.ts';
+import { createAbort, findAbort, showsLackOfMemory, type Abort } from '../kernel/aborts.ts';
 import { InvariantViolation, present } from '../kernel/assert.ts';
 import { BlobStore, diskBytesFor, largestBlobBytesIn, type Sha256 } from '../kernel/blobs.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../kernel/ids.ts';
@@ -206,6 +206,8 @@ class RunningScenario {
   readonly #findings: Finding[] = [];
   readonly #signer: SignerPort;
   #abort: Abort | undefined;
+  /** The virtual time at which trouble of the real machine first failed a task. */
+  #taskTroubleUs: number | undefined;
   #pendingPeak = 0;
   #sliceEvents = 0;
   /** Set while the run is in a warm start that it will save. */
@@ -287,7 +289,9 @@ class RunningScenario {
       ...(recreation === undefined ? {} : { recreation }),
     };
     const abort = this.#abort ?? this.#findTroubleBehind([...execution.findings, ...execution.summary.findings]);
-    if (abort !== undefined && !this.#ports.signal.aborted) return asAborted(execution, abort);
+    if (abort !== undefined && !this.#ports.signal.aborted) {
+      return asAborted(execution, abort, this.#taskTroubleUs ?? now);
+    }
     if (this.#judged.waitObservations.length === 0) return execution;
     return (await import('./unexplored.ts')).excuseDelays(execution, this.#judged.waitObservations);
   }
@@ -295,8 +299,8 @@ class RunningScenario {
   /** Properties and programs that restart turn their errors into findings, and so does a task that fails. */
   #findTroubleBehind(findings: readonly Finding[]): Abort | undefined {
     if (findings.length === 0) return undefined;
-    const starved = findings.find(({ message }) => quotesFailedAllocation(message));
-    return starved === undefined ? this.#ports.taskTrouble?.() : createAbort('memory', starved.message);
+    const starved = findings.find(({ message }) => showsLackOfMemory(message));
+    return starved === undefined ? this.#ports.taskTrouble?.() : createAbort('memory', starved.message.split('\n')[0]!);
   }
 
   /** Advances until the world is done; every way to end early becomes a finding. */
@@ -310,6 +314,7 @@ class RunningScenario {
     }
     for (;;) {
       if (signal.aborted) return this.#interrupted();
+      if (this.#ports.taskTrouble?.() !== undefined) this.#taskTroubleUs ??= this.#world.now;
       let progress: Progress;
       try {
         progress = withRunClock(clock, () => watched(() => this.#slice()));
@@ -415,11 +420,23 @@ class RunningScenario {
   }
 }
 
-/** Replaces the findings of a run, since the trouble may have caused each of them. */
-function asAborted(execution: Execution, abort: Abort): Execution {
+/** Keeps only the violations from before the trouble, which may have caused any later finding. */
+function asAborted(execution: Execution, abort: Abort, troubleUs: number): Execution {
   const { virtualUs: at, lastEvent: event = 0, summary } = execution;
-  const finding: Finding = { class: 'aborted', property: '', at, node: '', event, message: abort.message, facts: [] };
-  return { ...execution, abort, complete: false, findings: [finding], summary: { ...summary, findings: [] } };
+  const starved = [...execution.findings, ...summary.findings].filter((one) => showsLackOfMemory(one.message));
+  const soundUntilUs = Math.min(troubleUs, ...starved.map((one) => one.at));
+  const earlier = summary.findings.filter((one) => one.class === 'fail' && one.at < soundUntilUs);
+
+  // A hunt shows only the message.
+  const remark = earlier[0] === undefined ? '' : `. Before that, the run violated "${earlier[0].property}"`;
+  const message = abort.message + remark;
+  return {
+    ...execution,
+    abort: { ...abort, message },
+    complete: false,
+    findings: [{ class: 'aborted', property: '', at, node: '', event, message, facts: [] }],
+    summary: { ...summary, findings: earlier },
+  };
 }
 
 /** Waits for a promise, or for the signal if that comes first. */

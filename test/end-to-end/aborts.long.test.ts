@@ -29,13 +29,36 @@ test('a program that gets no memory is an error for CI, and has written no real 
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'notes.txt'), 'old');
   const write = `require('fs').writeFileSync(require('path').resolve('notes.txt'), 'new')`;
-  writeFileSync(join(folder, 'app.cjs'), `${write}; new Uint8Array(2 ** 52).at(0);`);
+  writeFileSync(
+    join(folder, 'app.cjs'),
+    `${write}; throw new RangeError('WebAssembly.Memory(): could not allocate memory');`,
+  );
   const words = { roles: { app: { program: 'app.cjs' } }, nodes: { app: 1 }, expect: [{ sometimes: 'program-log' }] };
   writeScenario(folder, { name: 'app', ...words }, 'app.yaml');
 
   await run(folder, 'hunt app.yaml --jobs 1 --junit junit.xml', 26);
   expect(readFileSync(join(folder, 'junit.xml'), 'utf8')).toMatch(/failures="0" errors="1".*lacks memory/su);
   expect(readFileSync(join(folder, 'notes.txt'), 'utf8')).toBe('old');
+});
+
+test('a violation from before the trouble is kept', async () => {
+  const folder = temporaryFolder();
+  const fail = `throw new RangeError('WebAssembly.Memory(): could not allocate memory')`;
+  writeFileSync(join(folder, 'app.cjs'), `setTimeout(() => { ${fail} }, 1000);`);
+  writeFileSync(join(folder, 'early.cjs'), `throw new Error('early');`);
+  const roles = { app: { program: 'app.cjs' }, early: { program: 'early.cjs', restart: 'always' } };
+  const words = {
+    roles,
+    nodes: { app: 1, early: 1 },
+    expect: [{ always: 'no program crashes' }, { sometimes: 'program-log' }],
+  };
+  writeScenario(folder, { name: 'app', ...words }, 'app.yaml');
+
+  expect(await run(folder, 'run app.yaml --out run --no-report', 26)).toMatch(
+    /the run violated ".*no program crashes/u,
+  );
+  const verdict: unknown = JSON.parse(readFileSync(join(folder, 'run/verdict.json'), 'utf8'));
+  expect(verdict).toMatchObject({ findings: [{ class: 'aborted' }, { class: 'fail' }] });
 });
 
 test('a trainer that dies for lack of memory aborts a hunt, and a run that then fails', async () => {

@@ -11,15 +11,20 @@ FREE_BYTES_MIN = 64 * 1024
 _BY_ERRNO = {
     errno.ENOSPC: "disk", errno.EDQUOT: "disk", errno.ENOMEM: "memory", errno.EMFILE: "openFiles", errno.ENFILE: "openFiles",
 }
-# Compiled libraries and error replies have only words.
+# Compiled libraries and error replies have only words. These must begin a clause, as they do in the real messages.
+_CLAUSE_START = r"(?:^|[:.,\]] +|<'|<class '|\(|= ')"
 _BY_WORDS = {
     "disk": r"no space left on device|disk quota exceeded|database or disk is full|not enough (?:free|disk) space"
-            r"|\d requested and \d+ written|PytorchStreamWriter failed writing",
-    "memory": r"MemoryError|out of memory|can(?:no|')t allocate memory|not enough memory|bad_alloc|OOM when allocating"
-              r"|(?:unable to|failed to|could not) allocate (?:[\d.]+ ?(?:[KMGTPE]i?B|bytes)|memory)|_ALLOC_FAILED"
-              r"|can't start new thread|failed to map segment|killed by signal: Killed|<Signals.SIGKILL|SIGKILL\(-9\)",
+            r"|\d+ requested and \d+ written|PytorchStreamWriter failed writing",
+    "memory": r"[\w.]*MemoryError(?:$|[:(]|'>)|(?:CUDA|HIP|XPU|MPS backend|C|RESOURCE_EXHAUSTED:)(?: error:)? out of memory"
+              r"|can(?:no|')t allocate memory|DefaultCPUAllocator: not enough memory|std::bad_alloc|OOM when allocating"
+              r"|(?:unable to|failed to|could not) allocate (?:[\d.]+ ?(?:[KMGTPE]i?B|bytes)|memory)|\w+_ALLOC_FAILED"
+              r"|can't start new thread|failed to map segment",
     "openFiles": r"too many open files",
 }
+_KILLED_CHILD = re.compile(r"killed by signal: Killed|<Signals.SIGKILL|SIGKILL\(-9\)")
+# These are mistakes in the code, even if they quote trouble or occur in its handler.
+_MISTAKES = (ArithmeticError, AssertionError, AttributeError, LookupError, NameError, SyntaxError, TypeError)
 
 
 class Abort(BaseException):
@@ -32,18 +37,23 @@ class Abort(BaseException):
 
 def find_trouble_in_text(text: str) -> "str | None":
     """The code of the trouble that a message names."""
-    return next((code for code, words in _BY_WORDS.items() if re.search(words, text, re.IGNORECASE)), None)
+    for code, words in _BY_WORDS.items():
+        if re.search(f"{_CLAUSE_START}(?:{words})", text, re.IGNORECASE | re.MULTILINE):
+            return code
+    return "memory" if _KILLED_CHILD.search(text) else None
 
 
 def find_trouble(error: "BaseException | None") -> "str | None":
     """The code of the trouble that has caused an exception."""
     errors = [] if error is None else [error]
     for one in errors:
-        if isinstance(one, MemoryError):
+        if isinstance(one, MemoryError) or type(one).__name__ == "OutOfMemoryError":
             return "memory"
         if isinstance(one, OSError) and one.errno in _BY_ERRNO:
             return _BY_ERRNO[one.errno]
-        if code := find_trouble_in_text(f"{type(one).__name__}: {one}"):
+        if isinstance(one, _MISTAKES) and one.__cause__ is None:
+            continue
+        if code := find_trouble_in_text(str(one)):
             return code
 
         members = one.exceptions if type(one).__name__.endswith("ExceptionGroup") else ()

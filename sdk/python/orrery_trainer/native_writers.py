@@ -34,18 +34,18 @@ def _list_database_files(name: str) -> "list[str]":
 
 
 def watch_native_writers(before_write: Callable) -> None:
-    """Calls `before_write` with the path of each such file."""
-    def report(path: object) -> None:
+    """Calls `before_write` with the path of each such file, and with `destroys` if its content is replaced."""
+    def report(path: object, destroys: bool) -> None:
         if isinstance(path, (str, bytes, os.PathLike)):
-            before_write(path)
+            before_write(path, destroys=destroys)
 
     def save(parameter: str, original: Callable, *arguments, **named) -> object:
-        report(arguments[1] if len(arguments) > 1 else named.get(parameter))
+        report(arguments[1] if len(arguments) > 1 else named.get(parameter), destroys=True)
         return original(*arguments, **named)
 
     def open_hdf5(original: Callable, file: object, name: object, mode: str = "r", *rest, **named) -> None:
         if mode != "r":
-            report(name)
+            report(name, destroys=mode == "w")
         original(file, name, mode, *rest, **named)
 
     def report_database(name: object) -> None:

@@ -31,7 +31,7 @@ _WRITING_EVENTS = {
 }
 _ABSOLUTE_PATH = re.compile(r"""(?<![^\s"'!=])(/\w+)[^\s"']*""")
 _PATH_WORDS = re.compile(r"\.\.|/|parent|dirname|join")
-_LIBRARY_FOLDER = re.compile(r"/(?:\.|__pycache__|site-packages)")
+_LIBRARY_FOLDER = re.compile(r"/(?:\.cache|__pycache__|site-packages)(?:/|$)")
 _SYSTEM_FOLDERS = {"/dev", "/proc", "/run", "/sys", "/tmp", "/usr", "/var"}
 
 realpath = os.path.realpath  # The user's code gets another.
@@ -77,6 +77,7 @@ class Overlay:
         )
         self._is_strict = "ORRERY_PROTECT_FILES" in os.environ
         self._protected = set(sources)  # The real files and folders that a hunt must not change.
+        self._appended: set[str] = set()  # Real files that may grow, and stay protected.
         self._neighbours: dict[str, list[Path]] = {}  # By name, the links that no path has named yet.
         self._watch = FileWatch(sources)
         self._refused: "Abort | None" = None
@@ -189,17 +190,21 @@ class Overlay:
     def _guard_real_file(self, path: str, destroys: bool, appends: bool) -> None:
         """By its absolute path, code may create a file and append to one. In a hunt it may not destroy any."""
         roots = [root for root in self._protected if is_within(path, root)]
-        if not roots or not self._watch.is_watched(path):
+        if not roots or not (self._watch.is_watched(path) or path in self._appended):
             return
         if _LIBRARY_FOLDER.search(path, max(map(len, roots))):
             return
-        if appends or not os.path.exists(path) or os.path.getsize(path) == 0 or not self._is_strict:
+        if not os.path.exists(path) or os.path.getsize(path) == 0 or not self._is_strict:
             if not os.path.isdir(path):
                 self._watch.ignored.add(path)
         elif destroys:
             self._refused = Abort("userFile", f"the code was about to overwrite or remove your real file {path}")
             raise self._refused
+        elif appends:
+            self._appended.add(path)
+            self._watch.ignored.add(path)
         elif os.path.isfile(path):
+            self._watch.ignored.discard(path)
             self._watch.add(path)
 
     def _note_write(self, path: str) -> None:

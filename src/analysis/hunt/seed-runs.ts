@@ -66,7 +66,7 @@ const seedsInTurn = 64;
 /** A busy machine may lose a run of a sound project, so its hunt ends only at this many. */
 const lostRunsMax = 3;
 /** These aborts may concern only one seed. Any other ends the hunt of its scenario. */
-const passingAborts: ReadonlySet<string | null> = new Set((['slowRun', 'heap', 'killed'] as const).map(abortShape));
+const perSeedAborts: ReadonlySet<string | null> = new Set((['slowRun', 'heap', 'killed'] as const).map(abortShape));
 
 class SeedRuns {
   readonly #plan: HuntPlan;
@@ -209,7 +209,7 @@ class SeedRuns {
 
   #count(entry: LedgerEntry): void {
     if (!isFailedRun(entry)) return;
-    const endsScenario = isAborted(entry) && !passingAborts.has(entry.shape);
+    const endsScenario = isAborted(entry) && !perSeedAborts.has(entry.shape);
     if (endsScenario || this.#showsBrokenProject(entry)) this.#broken.add(entry.scenario);
     this.#control.noteFailure({ isFatal: this.#broken.size === this.#plan.scenarios.length });
     const verdict = isAborted(entry) ? 'aborted' : entry.verdict;

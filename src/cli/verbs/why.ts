@@ -19,7 +19,7 @@ import { shownMoments, whyLines } from '../../analysis/explain/words.ts';
 import { startBackends } from '../../compute/backends.ts';
 import { counted, printableJson } from '../../kernel/plain-words.ts';
 import { withTimerNames } from '../../kernel/timer-names.ts';
-import { maskKnown } from '../../platform/masking.ts';
+import { maskKnown, maskText } from '../../platform/masking.ts';
 import { writeResults, type OnKept, type OwnFile } from '../../platform/own-files.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { SectionRefused } from '../../protocols/define.ts';
@@ -263,11 +263,14 @@ export async function writePictures(
   const picture = await drawWhy(explanation.cut, scenario.faults);
   const files = svg === undefined ? [] : [chartFile(svg, picture)];
   if (out === undefined) return writeResults(files, onKept);
+  // A sentence may quote a password that is a plain word. Keys and names stay.
+  const maskSentence = (_key: string, value: unknown): unknown =>
+    typeof value === 'string' && /[ =:]/u.test(value) ? maskText(value) : value;
   const graph = { ...whyGraph(explanation, { scenario: scenario.name }), certainty: certainty ?? null };
   files.push(chartFile(join(out, 'why.svg'), picture), {
     path: join(out, 'why.json'),
     kind: jsonKind('explanation', 'scenario', 'verdict', 'ancestors'),
-    content: `${maskKnown(JSON.stringify(graph, undefined, 2))}\n`,
+    content: `${maskKnown(JSON.stringify(graph, maskSentence, 2))}\n`,
   });
   if (certainty !== undefined) files.push(chartFile(join(out, 'inevitable.svg'), await drawInevitable(certainty)));
   return writeResults(files, onKept);

@@ -41,7 +41,10 @@ function findSecret(text: string, secret: string): Range[] {
   return found;
 }
 
-/** Whether a secret can be replaced in any output, without harm to a word or a number that only equals it. */
+/** Orrery's own output may have such a word as a key, a column or a name. */
+const isPlainWord = (secret: string): boolean => /^(?:[A-Za-z][a-z]{0,14}|[A-Z]{1,15})$/u.test(secret);
+
+/** Whether a secret is neither a number nor so short that texts have it by chance. */
 export function isDistinct(secret: string): boolean {
   if (/^[\d.]{0,17}$/u.test(secret)) return false;
   return secret.length >= distinctLengthMin || /^(?=.*\d).{6}/u.test(secret);
@@ -68,7 +71,8 @@ export class Masker {
   constructor(secrets: readonly string[] = []) {
     this.secrets = [...new Set(secrets.filter(({ length }) => length >= secretLengthMin))];
     this.#spellings = [...new Set(this.secrets.flatMap(listSpellings))];
-    this.#distinctSpellings = [...new Set(this.secrets.filter(isDistinct).flatMap(listSpellings))];
+    const distinct = this.secrets.filter((secret) => isDistinct(secret) && !isPlainWord(secret));
+    this.#distinctSpellings = [...new Set(distinct.flatMap(listSpellings))];
   }
 
   /** A masker that knows further secrets. */
@@ -117,7 +121,7 @@ export class Masker {
     const fields = Object.entries(value as object).map(([name, part]: [string, unknown]) => {
       const isNested = typeof part === 'object' && part !== null;
       const isSecret = isSecretName(name) && (isNested || !isHarmless(name, String(part)));
-      const isNameSecret = name.length >= distinctLengthMin && this.#spellings.includes(name);
+      const isNameSecret = name.length >= distinctLengthMin && !isPlainWord(name) && this.#spellings.includes(name);
       return [isNameSecret ? mask : name, isSecret ? mask : this.maskValue(part)];
     });
     return Object.fromEntries(fields) as Data;

@@ -1,5 +1,5 @@
 /** Tells platform/masking.ts the credentials in all that a run is given. */
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import type { Value } from '../../kernel/codec.ts';
@@ -44,9 +44,15 @@ export function learnFromOverrides(overrides: readonly string[]): void {
   }
 }
 
+/** A key in base64 may begin with a slash too, but not with the name of a folder. */
+function isPath(text: string): boolean {
+  const top = /^\/+[^/]*/u.exec(text)?.[0];
+  return /^(?:~\/|\w:\\|\/[a-z]{3,}\/)/u.test(text) || (top !== undefined && existsSync(top));
+}
+
 /** Variables such as PWD and SSH_KEY hold paths. */
 function listSecretVariables(variables: NodeJS.Dict<string>): string[] {
-  return listSecrets(variables).filter((secret) => !/^(?:[/~]|\w:\\)/u.test(secret));
+  return listSecrets(variables).filter((secret) => !isPath(secret));
 }
 
 function readEnvironmentFile(path: string): NodeJS.Dict<string> {
@@ -61,7 +67,7 @@ function readEnvironmentFile(path: string): NodeJS.Dict<string> {
 export function learnFromEnvironment(folders: readonly string[]): void {
   const ofFiles = folders.map((folder) => readEnvironmentFile(join(folder, '.env')));
   const secrets = [programEnvironment(process.env), ...ofFiles].flatMap(listSecretVariables);
-  addMasker(makeMasker(secrets.filter(isDistinct)));
+  addMasker(makeMasker(secrets));
 }
 
 /** In code, only a literal with a digit counts: `password: body.password` and `credentials: 'same-origin'` do not. */

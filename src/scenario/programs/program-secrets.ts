@@ -12,12 +12,20 @@ import { isProgramPath, programAt, roleWordsOf } from './program-roles.ts';
 const skippedKeys = new Set(['about', 'description', 'expect', 'faults']);
 const usualWords = new Set(['password', 'postgres']);
 
+/** A part of a name such as `top5_accuracy` or `createdAt`. */
+const namePart = /^(?:[A-Z]{0,15}|[A-Za-z][a-z]{0,14}(?:[A-Z][a-z]{1,14}){0,2})\d{0,2}$/u;
+
+function looksLikeToken(value: string): boolean {
+  return /^[sr]k[_-]|secret/iu.test(value) || !value.split(/[ _.,:/-]/u).every((part) => namePart.test(part));
+}
+
 function isSecretSetting(name: string, value: string): boolean {
   if (isHarmless(name, value)) return false;
   if (isSecretName(name) || /(?:^|_)(?:SECRET_|SALT$)/u.test(name)) return true;
   if (/(?:idempotency|public|partition|cache)[_-]?key$/iu.test(name)) return false;
   // `wandb-key` holds a credential, and `label-key` the name of a column.
-  return name.endsWith('_KEY') || (/\w(?:[_-]k|K)ey$/u.test(name) && /^(?=.*\d)\S{16,}$/u.test(value));
+  if (name.endsWith('_KEY')) return looksLikeToken(value);
+  return /\w(?:[_-]k|K)ey$/u.test(name) && /^(?=.*\d)\S{16,}$/u.test(value);
 }
 
 function decodePercents(text: string): string {

@@ -49,7 +49,7 @@ function doDeed(deed: Deed): void {
     throw new Error('mischief was asked for, once a process');
   }
   if (deed === 'throw') throw new Error('mischief was asked for');
-  if (deed === 'allocate') new Uint8Array(2 ** 52).at(0);
+  if (deed === 'allocate') throw new RangeError('WebAssembly.Memory(): could not allocate memory');
   if (deed === 'fill') throw Object.assign(new Error('full'), { code: 'ENOSPC', syscall: 'write' });
   if (deed === 'die') process.kill(process.pid, 'SIGKILL');
   // Waits for what nobody will ever say, without taking the processor from other tests.

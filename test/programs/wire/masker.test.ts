@@ -1,8 +1,10 @@
 /** What counts as a credential in texts, in SQL and in the settings of a program, and what does not. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { maskText, startMasking } from '../../../src/platform/masking.ts';
 import { Masker } from '../../../src/programs/wire/masker.ts';
 import { describeRows, describeStatement, isChange, type SqlParameters } from '../../../src/programs/wire/sql.ts';
-import { maskerOfText } from '../../../src/scenario/programs/program-secrets.ts';
+import { learnFromEnvironment } from '../../../src/scenario/programs/learn-secrets.ts';
+import { listSecrets, maskerOfText } from '../../../src/scenario/programs/program-secrets.ts';
 
 const masker = new Masker();
 
@@ -85,6 +87,26 @@ test.each(['shop', 'password'])('the password %s, which is a name too, is masked
   const own = maskerOfText(`name: shop\nroles: { api: { program: ./api.ts, env: { PGPASSWORD: ${word} } } }`)!;
   const text = 'orrery run shop.yaml: wrong password, PGPASSWORD=';
   expect(own.maskText(text + word)).toBe(`${text}***`);
+});
+
+test.each(['accuracy', 'top5_accuracy', 'createdAt', 'eval/f1', 'USER_ID'])('SORT_KEY=%s is no secret', (value) => {
+  expect(listSecrets({ SORT_KEY: value })).toEqual([]);
+});
+
+test("a password that is a plain word is masked in users' texts, and stays in Orrery's own", () => {
+  const own = new Masker(['accuracy']);
+  expect(own.maskText('refused accuracy')).toBe('refused ***');
+  expect(own.maskKnown('round,accuracy')).toBe('round,accuracy');
+  expect(own.maskValue({ accuracy: 1 })).toEqual({ accuracy: 1 });
+});
+
+test('short and numeric secrets of the environment are masked, and paths are not', () => {
+  const variables = { DB_PASSWORD: 'letmein', API_TOKEN: '839201746501', A_KEY: '/k3J/9xQ+w==', PWD: '/srv/app' };
+  onTestFinished(startMasking());
+  onTestFinished(() => void vi.unstubAllEnvs());
+  for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
+  learnFromEnvironment([]);
+  expect(maskText(Object.values(variables).join(' '))).toBe('*** *** *** /srv/app');
 });
 
 test('a long secret is masked where it was cut without an ellipsis', () => {

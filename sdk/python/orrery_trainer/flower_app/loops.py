@@ -2,7 +2,6 @@
 import ast
 import functools
 import linecache
-from types import CodeType
 from typing import Iterator
 
 from .problems import is_library
@@ -17,20 +16,19 @@ def find_endless_loop(frames: list) -> "ast.AST | None":
         if line is None or is_library(frame.f_code.co_filename):
             continue
         for loop in _list_loops(frame.f_code.co_filename):
-            if frame.f_code.co_firstlineno <= loop.lineno <= line <= loop.end_lineno and _is_endless(loop, frame.f_code):
+            if frame.f_code.co_firstlineno <= loop.lineno <= line <= loop.end_lineno and _is_endless(loop):
                 return loop
     return None
 
 
 @functools.cache
 def _list_loops(path: str) -> list:
-    """The unbounded loops of a file, but for those that an expected exception may end."""
+    """The unbounded loops of a file, but for those with a call, which may raise an exception or block."""
     try:
         nodes = list(ast.walk(ast.parse("".join(linecache.getlines(path)))))
     except (SyntaxError, ValueError, RecursionError):
         return []
-    tried = {part for node in nodes if isinstance(node, ast.Try) and node.handlers for part in node.body}
-    return [node for node in nodes if _is_unbounded(node) and not (node in tried and _has_call(ast.walk(node)))]
+    return [node for node in nodes if _is_unbounded(node) and not _has_call(node)]
 
 
 def _is_unbounded(node: ast.AST) -> bool:
@@ -39,8 +37,10 @@ def _is_unbounded(node: ast.AST) -> bool:
     return isinstance(node, ast.While)
 
 
-def _has_call(nodes) -> bool:
-    return any(isinstance(node, ast.Call) and ast.unparse(node.func) not in _PURE_FUNCTIONS for node in nodes)
+def _has_call(loop: ast.AST) -> bool:
+    parts = [loop] if isinstance(loop, ast.While) else loop.body
+    calls = [node for part in parts for node in ast.walk(part) if isinstance(node, ast.Call)]
+    return any(ast.unparse(call.func) not in _PURE_FUNCTIONS for call in calls)
 
 
 def _list_conditions(node: ast.AST) -> "Iterator[ast.AST | None]":
@@ -52,7 +52,7 @@ def _list_conditions(node: ast.AST) -> "Iterator[ast.AST | None]":
         yield from _list_conditions(part)
 
 
-def _is_endless(loop: ast.AST, code: CodeType) -> bool:
+def _is_endless(loop: ast.AST) -> bool:
     """Whether nothing in the loop can change a value that decides about its end."""
     conditions = [loop.test] if isinstance(loop, ast.While) else []
     conditions += [condition for statement in loop.body for condition in _list_conditions(statement)]
@@ -62,12 +62,6 @@ def _is_endless(loop: ast.AST, code: CodeType) -> bool:
     deciding = {node for condition in conditions for node in ast.walk(condition)}
     others = set(ast.walk(loop)) - deciding
     names = {node.id for node in deciding if isinstance(node, ast.Name)} - _PURE_FUNCTIONS
-    if _has_call(deciding) or any(isinstance(node, ast.NamedExpr) for node in deciding):
+    if any(isinstance(node, ast.NamedExpr) for node in deciding):
         return False
-    if any(isinstance(node, ast.Name) and node.id in names for node in others):
-        return False
-
-    # A call may change a global, or the inside of an object.
-    looks_inside = any(isinstance(node, (ast.Attribute, ast.Subscript, ast.Call)) for node in deciding)
-    are_local = names <= set(code.co_varnames) - set(code.co_cellvars)
-    return not _has_call(others) or (are_local and not looks_inside)
+    return not any(isinstance(node, ast.Name) and node.id in names for node in others)

@@ -59,6 +59,8 @@ class Workspace(Overlay):
         self._downloader = None  # The frame of the app's function that last made a GET request.
         self._downloaded: set[str] = set()
         self._restored: set[str] = set()
+        self._opened_beside: set[str] = set()  # The paths in ../ that the current call may have written.
+        self._has_warned = False
 
         self._copy("")
         self._link_neighbours()
@@ -128,6 +130,21 @@ class Workspace(Overlay):
             shutil.copytree(real, shared, symlinks=True)
         return str(shared)
 
+    def check_real_files(self, is_forced: bool) -> dict:
+        """Outside a hunt, also warns of the first write beside the project, which is discarded."""
+        warning = super().check_real_files(is_forced)
+        opened, self._opened_beside = self._opened_beside, set()
+        if warning or self._is_strict or self._has_warned:
+            return warning
+
+        for path in sorted(opened):
+            copy, real = Path(self.root, path), self._source / path
+            if copy.is_file() and not (real.exists() and real.stat().st_mtime_ns == copy.stat().st_mtime_ns):
+                self._has_warned = True
+                remedy = "To keep the file, write to an absolute path"
+                return {"fileWarning": f"the app runs in a copy, so its write to {path} is discarded. {remedy}"}
+        return {}
+
     def _observe(self, event: str, arguments: tuple) -> None:
         if event == "urllib.Request" and arguments[3] == "GET":
             self._downloader = next((frame for frame in _stack() if is_app(frame.f_code.co_filename)), None)
@@ -137,12 +154,14 @@ class Workspace(Overlay):
     def _note_write(self, real: str) -> None:
         """Watches the folder of a write."""
         inner = real.removeprefix(self.root + "/")
+        if inner.startswith(f"{self.top}/up/") and "__pycache__" not in inner:
+            self._opened_beside.add(os.path.relpath(real, self.root))
         self._watched.update(one for one in (inner, os.path.dirname(inner)) if one in self._listings)
         if self._downloader is not None and self._downloader in _stack():
             self._downloaded.update([inner, *map(str, Path(inner).parents)])
 
     def _note_replaced(self, link: str, folders: "list[str]") -> None:
-        """That does not count as a change."""
+        """Updates the listings, so a replaced link does not look like a write."""
         folder, name = os.path.split(link.removeprefix(self.root + "/"))
         if self._listings.get(folder, {}).pop(name, None) is not None and os.path.lexists(link):
             self._listings[folder][name] = _list(os.path.dirname(link))[name]

@@ -1,7 +1,9 @@
 """The Flower host and the real machine: the user's files, and a lack of disk, memory or time."""
 import contextlib
+import os
 import shutil
 import sqlite3
+import subprocess
 import sys
 import tempfile
 import textwrap
@@ -127,10 +129,43 @@ class Files(InProject):
                 self.run_body(body)
         self.assertEqual((results / "sub/old").read_text(), "old")
 
+    def test_a_hunt_destroys_no_file_by_its_absolute_path(self):
+        # Like compiled code, these stand-ins raise no audit event for the file.
+        libraries = {
+            "torch/serialization.py": "def save(model, f): os.system(f'echo > {f}')",
+            "h5py/_hl/files.py": "class File:\n  def __init__(self, name, mode): os.system(f'echo > {name}')",
+        }
+        for name, code in libraries.items():
+            (self.top / name).parent.mkdir(parents=True)
+            (self.top / name).write_text(f"import os\n{code}")
+            (self.top / name.split("/")[0] / "__init__.py").touch()
+        start = f"import os; from orrery_trainer.overlay import Overlay; Overlay('test-', ['{self.folder}']).install()"
+        own_file = "open(P + '2', 'a').write('new'); open(P + '2', 'w').write('new'); os.remove(P + '2')"
+        variables = {**os.environ, "PYTHONPATH": f"{SDK}:{self.top}", "ORRERY_PROTECT_FILES": "project"}
+
+        for name, write in (
+            ("best.pt", "from torch.serialization import save; save(0, P)"),
+            ("best.h5", "from h5py._hl.files import File; File(P, 'w')"),
+            ("log", "open(P, 'a'); open(P, 'w')"),
+            ("log", "open(P, 'a'); os.remove(P)"),
+            (".env", "open(P, 'w')"),
+            (".checkpoints/best", "os.remove(P)"),
+        ):
+            path = self.folder / name
+            path.parent.mkdir(exist_ok=True)
+            path.write_text("old")
+            command = [sys.executable, "-Bc", f"{start}; P = '{path}'; {own_file}; {write}"]
+            with self.subTest(write):
+                self.assertIn(f"real file {path}\n", subprocess.run(command, env=variables, capture_output=True, text=True).stderr)
+                self.assertEqual(path.read_text(), "old")
+
     def test_a_single_run_warns_and_keeps_absolute_paths_real(self):
         results = self.make_results("results")
         body = f"Path('{results}/old').write_text('new'); os.system('echo new > ../results/sub/old')"
-        self.start([body])
+        read, write = "sqlite3.connect('../results/db').close()", "Path('../results/new').write_text('new')"
+        self.start([body, read, write])
+        self.assertNotIn("fileWarning", self.run_body(read).answers[-1])
+        self.assertIn("../results/new is discarded", self.run_body(write).answers[-1]["fileWarning"])
         self.assertIn("results/sub/old", self.run_body(body).answers[-1]["fileWarning"])
         self.assertEqual((results / "old").read_text(), "new")
 
@@ -144,18 +179,26 @@ class Trouble(InProject):
             "try: bytearray(2**60)\nexcept Exception: raise ValueError('no model') from None": "memory",
             "raise RuntimeError(\"DefaultCPUAllocator: can't allocate memory\")": "memory",
             "thread = threading.Thread(target=bytearray, args=[2**60]); thread.start(); thread.join()": "memory",
+            "raise RuntimeError('CUDA error: out of memory')": "memory",
             "raise OSError(errno.EMFILE, '')": "openFiles",
         }
         reply = "grid.send_and_receive([Message(RecordDict(), 2, 'evaluate')])"
-        bug = "raise OSError('failed to allocate a client')"
-        self.start([*codes, reply, bug])
+        bugs = {
+            "raise OSError('failed to allocate a client')": "OSError",
+            "os.OutOfMemoryError": "AttributeError",
+            "raise RuntimeError('simulated out of memory')": "RuntimeError",
+            "raise ValueError('the user has too many open files')": "ValueError",
+            "try: bytearray(2**60)\nexcept MemoryError: misspelled()": "NameError",
+        }
+        self.start([*codes, reply, *bugs])
         for body, code in codes.items():
             for in_client in (False, True):
                 with self.subTest(body), self.assertRaisesRegex(Refused, f"aborted {code}"):
                     self.run_body(body, in_client)
         with self.assertRaisesRegex(Refused, "aborted disk: the ClientApp replied"):
             self.run_body(reply)
-        self.assertEqual(self.run_body(bug).end["exception"]["type"], "OSError")
+        for body, kind in bugs.items():
+            self.assertEqual(self.run_body(body).end["exception"]["type"], kind)
 
     def test_slow_work_and_endless_loops(self):
         kinds = {
@@ -165,7 +208,8 @@ class Trouble(InProject):
             "for n in itertools.count():\n  if n > 10**15: break": "aborted slowApp",
             "while True:\n  try: abs(1)\n  except StopIteration: break": "aborted slowApp",
             "n = 0\nwhile True: n += 1": "endless",
-            "n = 0\nwhile n < 3: np.zeros(1)": "endless",
+            "n = 0\nwhile n < 3: m = abs(1)": "endless",
+            "rows = iter(range(10**15))\nwhile True: next(rows)": "aborted slowApp",
             "done = False\nwhile True:\n  if done: break": "endless",
             "for n in itertools.count(): pass": "endless",
             "while not os.path.exists('absent'): time.sleep(1)": "endless",

@@ -211,7 +211,7 @@ def save_torch_through_links(_):
 
 
 def spin(_):
-    while True: calls.clear()
+    while True: calls[:] = []
 
 
 def import_absent(_):
