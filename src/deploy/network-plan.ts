@@ -43,6 +43,8 @@ export interface NetworkPlan extends ImageUse {
   readonly signed?:
     | {
         readonly registrar: NodeId;
+        /** The invited nodes, and whether each must join with an address that others dial. */
+        readonly invited: readonly { readonly node: NodeId; readonly needsAddress: boolean }[];
         /** `innerPlaceOf` gives the addresses that mean nothing to a site, and so stay out of the roster. */
         rosterText(publicKeys: NetworkPlan['publicKeys'], placeOf: PlaceOf, innerPlaceOf?: PlaceOf): string;
       }
@@ -207,6 +209,8 @@ const onItsMachine = (registrar: NodeId): RegistrarAccess => ({
   lines: [`On the machine of ${registrar}, list, invite and remove nodes:`],
 });
 
+const listenFlag = '--listen /ip4/ADDRESS/tcp/PORT';
+
 /** The end of README.txt: how the network gets further nodes, and where its keys are. */
 export function membershipWords(
   { folder, signed, isCheckout }: NetworkPlan,
@@ -214,15 +218,19 @@ export function membershipWords(
 ): string[] {
   if (signed === undefined) return keyWords(folder);
 
-  const { registrar } = signed;
+  const { registrar, invited } = signed;
+  const dialled = invited.filter(({ needsAddress }) => needsAddress).map(({ node }) => node);
+  const areAllDialled = dialled.length > 0 && dialled.length === invited.length;
   const { lines, flags = '' } = accessTo(registrar);
   const command = (words: string): string =>
     `  node ${entryOf(isCheckout)} node ${words} --config ${shellWord(folder)} ${flags}`.trimEnd();
   return [
     `Send each site its file from ${folder}/invitations, in secret. While ${registrar} runs, the site joins and starts:`,
-    '  npx orrery node join FILE --site DATA --trainer "COMMAND"',
+    `  npx orrery node join FILE --site DATA --trainer "COMMAND"${areAllDialled ? ` ${listenFlag}` : ''}`,
     '  npx orrery node --config node.yaml',
     "DATA is the site's own file or folder, and COMMAND the scenario's trainer, letter for letter. Leave out what the scenario does not use.",
+    ...(dialled.length > 0 && !areAllDialled ? [`Add ${listenFlag} for ${dialled.join(', ')}.`] : []),
+    ...(dialled.length > 0 ? ['Other nodes dial the site at ADDRESS and PORT. Behind NAT, also give --announce.'] : []),
     ...lines,
     ...['roster', 'invite ROLE', 'remove ID'].map(command),
     '',

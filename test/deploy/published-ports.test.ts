@@ -108,3 +108,19 @@ test.for([
   expect(filesUnder(project.folder)).not.toContain('net/outside.policy.yaml');
   expect(specOf('aggregator').template.spec.securityContext.sysctls).toMatchObject([{ value: '443' }]);
 });
+
+test.for([
+  ['worker', { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }, 'training', false],
+  ['swarm-peer', { 'swarm-peer': 3 }, 'swarm', true],
+] as const)(
+  'README.txt has --listen if others dial a %s, also when deployed again',
+  async ([role, nodes, key, isDialled]) => {
+    const project = new Project();
+    const words = { name: 'small', nodes, [key]: { model: 'quadratic' }, expect: [{ sometimes: 'round-opened' }] };
+    project.write('small.yaml', JSON.stringify(words));
+    for (const time of ['first', 'again']) {
+      await project.deploy('systemd', `--invite ${role}`);
+      expect(/node join .* --listen/u.test(project.read('net/README.txt')), time).toBe(isDialled);
+    }
+  },
+);

@@ -147,6 +147,9 @@ function repeated({ scenario, flags }: Request, roster: SignedRoster): SignedDep
 
   return {
     registrar: roster.registrar,
+    invited: roster.nodes
+      .filter(({ invitation, beside }) => invitation !== undefined && beside === undefined)
+      .map(({ id }) => describeInvited(id, matesOf(roster, id), roster.roles)),
     ownNodes: nodesWhere(scenario, (id) => founders.includes(id)),
     words: ['Kept the signed roster, and wrote no invitation. orrery node invite makes further ones.'],
     saveInvitations: () => {},
@@ -180,6 +183,7 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
       : [];
   return {
     registrar,
+    invited: invited.map(({ node, mates }) => describeInvited(node, mates, roles)),
     ownNodes,
     words: [
       `${folder} has ${counted(invited.length, 'invitation')}: secret, for one site each, valid for 7 days.`,
@@ -214,6 +218,15 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
       }
     },
   };
+}
+
+/** A node with a carrier on its machine is reached through that. */
+function describeInvited(
+  node: NodeId,
+  mates: readonly unknown[],
+  roles: SignedRoster['roles'],
+): SignedDeployment['invited'][number] {
+  return { node, needsAddress: roles[roleOf({ id: node })]!.needsAddress && mates.length === 0 };
 }
 
 const wordsForFounder = (founder: NodeId): string[] => [

@@ -33,9 +33,11 @@ test.each([
   if (founder === role) appendFileSync(at(`${home}/node.yaml`), `site: ${JSON.stringify(at('site-0'))}\n`);
   await start(home).says('is ready for training 1');
 
+  const flagsOfReadme = /node join FILE (.*)/u.exec(readFileSync(at('live/README.txt'), 'utf8'))![1]!;
   for (const index of founder === role ? [1, 2] : [0, 1, 2]) {
-    const flags = ['--site', '.', '--listen', `/ip4/127.0.0.1/tcp/${await freePort()}`];
-    if (index < 2) flags.push('--trainer', trainer);
+    const port = String(await freePort());
+    const flags = flagsOfReadme.replace('DATA', '.').replace('ADDRESS', '127.0.0.1').replace('PORT', port).split(' ');
+    flags.splice(flags.indexOf('--trainer'), 2, ...(index < 2 ? ['--trainer', trainer] : []));
     const invitation = at(`live/invitations/${role}-0${index}.invitation`);
     const joined = await orreryHere(['node', 'join', invitation, ...flags], { folder: at(`site-${index}`) });
     expect(joined.exitCode, joined.stderr).toBe(0);
