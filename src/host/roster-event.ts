@@ -7,13 +7,13 @@ import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 /** Undefined for a role that does not follow the roster. */
 export function rosterEventFor(
   { followsRoster, knowsKeysOf = [] }: RoleDefinition,
-  { version, nodes, removed }: RosterState,
+  { version, nodes, removed, decliners }: RosterState,
   publicKeyOf: (node: NodeId) => Uint8Array,
 ): RosterChanged | undefined {
   if (followsRoster !== true) return undefined;
   const withKeys = nodes.filter((node) => knowsKeysOf.includes(parseNodeId(node)!.role));
   const publicKeys = Object.fromEntries(withKeys.map((node) => [node, toHex(publicKeyOf(node))]));
-  return { type: 'rosterChanged', version, nodes, removed, publicKeys };
+  return { type: 'rosterChanged', version, nodes, removed, publicKeys, ...(decliners && { decliners }) };
 }
 
 /** Whether a role follows the roster that the faults `join` and `leave` change. */

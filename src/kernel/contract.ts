@@ -59,6 +59,8 @@ export type RosterState = {
   readonly version: number;
   readonly nodes: readonly NodeId[];
   readonly removed: readonly NodeId[];
+  /** In a network with a queue: the members that decline the running work. Set once they have changed during it. */
+  readonly decliners?: readonly NodeId[];
 };
 
 /**

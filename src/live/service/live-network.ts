@@ -36,6 +36,8 @@ export interface LiveNetwork {
   /** Where the roster is signed. It then has the present nodes, and `peers` those at the time of loading. */
   readonly membership?: Membership | undefined;
   readonly fence?: Fence;
+  /** In a queued training: its decliners, once they have changed. */
+  readonly decliners?: ChangingDecliners;
   /** In a deployment, the folder of the scenario file. */
   readonly sharedFolder?: string;
   readonly medium: Medium;
@@ -108,4 +110,10 @@ export function wallClock(): () => Micros {
   const sinceStart = runClock(process.hrtime.bigint());
   const startUs = Date.now() * 1_000;
   return () => startUs + sinceStart();
+}
+
+/** The members that decline the running work. Each change calls `onChange`, which the present incarnation sets. */
+export interface ChangingDecliners {
+  nodes?: readonly NodeId[];
+  onChange?: (() => void) | undefined;
 }

@@ -20,7 +20,7 @@ import { defaultLimits, type TransportLimits, type TransportOptions } from '../n
 import type { Transport } from '../node/transport/transport.ts';
 import { spokenWith } from '../node/transport/versions.ts';
 import { newLiveBlobStore, startIncarnation } from './incarnation.ts';
-import { startingBlobsOf, type LiveNetwork } from './live-network.ts';
+import { startingBlobsOf, type ChangingDecliners, type LiveNetwork } from './live-network.ts';
 import { liveServices, type TransportRequest } from './live-services.ts';
 import type { MemberLinks } from './member-links.ts';
 import type { Membership } from './membership/membership.ts';
@@ -115,7 +115,7 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
         return startMember({ ...network, ...membership?.layout }, all, { links, host, isDeployed, startDirect });
       },
     });
-    if (membership !== undefined && !node.hasEnded) stopTelling = tellOfRoster(node, membership);
+    if (membership !== undefined && !node.hasEnded) stopTelling = tellOfRoster(node, membership, network.decliners);
     return { node, folder, blobs };
   } catch (error) {
     folder.close();
@@ -139,10 +139,18 @@ async function startLibp2p(options: TransportOptions): Promise<Transport> {
 }
 
 /** Gives the roster to the actor, now and at each change. Returns the function that ends this. */
-function tellOfRoster(node: LiveNode, membership: Membership): () => void {
-  const tell = (): void => node.obey({ kind: 'roster', roster: rosterStateOf(membership.roster) });
+function tellOfRoster(node: LiveNode, membership: Membership, decliners: ChangingDecliners = {}): () => void {
+  const tell = (): void => {
+    const roster = { ...rosterStateOf(membership.roster), ...(decliners.nodes && { decliners: decliners.nodes }) };
+    node.obey({ kind: 'roster', roster });
+  };
   tell();
-  return membership.onChange(tell);
+  decliners.onChange = tell;
+  const stopFollowing = membership.onChange(tell);
+  return () => {
+    if (decliners.onChange === tell) decliners.onChange = undefined;
+    stopFollowing();
+  };
 }
 
 /** A store with the blobs that the node's configuration names, and the attached ones. */

@@ -63,6 +63,8 @@ export interface SupervisedWork {
   isRepeatable(operation: string): boolean;
   /** Gives the result of an order, or undefined to answer it later. */
   carryOut(node: NodeId, order: ComputeCommand): Value | undefined;
+  /** What `rosterChanged` tells the node's actor of decliners, if anything. */
+  declinersFor(node: NodeId): readonly NodeId[] | undefined;
   /** A node or its steward has observed something. */
   observed(node: NodeId, kind: string, data: ValueMap): void;
   /** The node's actor has reached its end. */

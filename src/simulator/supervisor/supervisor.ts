@@ -140,7 +140,7 @@ export class Supervisor extends Lifecycle {
     if (assignment !== undefined) this.parts.recorder.observe(id, 'world-assigned', { assignment }, true);
     super.start(event);
     if (node.up) node.pausedBy = this.stewardOf(id).pausedBy;
-    this.#tellOwnRoster(id);
+    this.tellOwnRoster(id);
   }
 
   /** Starts a node, unless it runs already or has ended for good. */
@@ -268,7 +268,7 @@ export class Supervisor extends Lifecycle {
       }
       if (this.work?.controls(id) !== true) this.run(id);
       this.answer(id, order, null);
-      return this.#tellOwnRoster(id);
+      return this.tellOwnRoster(id);
     }
 
     assert(this.work !== undefined, `the supervisor of ${id} knows no order ${order.task}`);
@@ -276,12 +276,15 @@ export class Supervisor extends Lifecycle {
     if (result !== undefined) this.answer(id, order, result);
   }
 
-  #tellOwnRoster(id: NodeId): void {
+  /** Gives a node's actor the roster that its steward has admitted. */
+  tellOwnRoster(id: NodeId): void {
     const node = this.nodeOf(id);
     const { roster, members } = this.stateOf(id);
     if (members.length === 0) return;
 
-    const event = rosterEventFor(node.hosted.role, rosterStateOf(roster!), node.hosted.publicKeyOf!);
+    const decliners = this.work?.declinersFor(id);
+    const state = { ...rosterStateOf(roster!), ...(decliners && { decliners }) };
+    const event = rosterEventFor(node.hosted.role, state, node.hosted.publicKeyOf!);
     if (event !== undefined) this.parts.intake.inform(node, event, this.#keyOf(id, 'roster'));
   }
 

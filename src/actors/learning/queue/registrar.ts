@@ -5,7 +5,7 @@ import { currentOf, hasBegun, reasonLengthMax, type TrainingEntry } from '../../
 import { isAggregator, isAmongPeers, learnersIn, whyCannotBegin } from '../../../protocols/learning/queue/rules.ts';
 import type { PlayResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
 import type { Declined } from '../../../protocols/roster/acts.ts';
-import { listedIdsOf, workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
+import { listedIdsOf, roleOf, workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
 import type { ResultOf } from '../../../protocols/roster/supervision.ts';
 import { diskRetryUs } from '../../roster/changes.ts';
 import { declinesOf, silentAt } from './attendance.ts';
@@ -19,6 +19,9 @@ const loadingUsMax = 600_000_000;
 
 /** A restored registrar asks its peers so often for the files of an announced training: for about a minute. */
 const downloadsMax = 32;
+
+/** A training fails so long after its last worker has declined. Until then its committee may end it with a model. */
+const withoutWorkersUsMax = 30_000_000;
 
 function advance(step: QueueStep): void {
   const { list, listChanges, turn, decideAt } = step.state;
@@ -53,7 +56,22 @@ function decide(step: QueueStep, training: TrainingEntry, { phase, refusal, end,
   } else if (end !== null && 'files' in end) {
     // Until the end is signed, the committee can tell it again after a kill.
     endWith(step, end);
+  } else if (state === 'running' && workingRoleOf(step.state.roster!) === undefined) {
+    followDeclines(step, training);
   }
+}
+
+/** Lists the nodes that decline a running training, so that its committee does not wait for them. */
+function followDeclines(step: QueueStep, training: TrainingEntry): void {
+  const { roster, turn } = step.state;
+  const decliners = declinesOf(step, training.number).map(({ node }) => node);
+  if (decliners.join() !== training.decliners.join()) return updateCurrent(step, { decliners });
+
+  const workers = listedIdsOf(roster!).filter((id) => roleOf({ id }) === 'worker');
+  const haveAllDeclined = workers.length > 0 && workers.every((worker) => decliners.includes(worker));
+  const endAt = haveAllDeclined ? (turn!.endAt ?? step.mono + withoutWorkersUsMax) : null;
+  if (endAt !== (turn!.endAt ?? null)) updateTurn(step, { endAt });
+  if (endAt !== null && step.isDueElseWake(endAt)) fail(step, 'every worker has declined it');
 }
 
 function endIfPeersHave(step: QueueStep, training: TrainingEntry): void {

@@ -34,7 +34,9 @@ export type Turn = {
   /** Once it is `over`: why the node could not load the training, or how its actor ended. */
   readonly refusal: string | null;
   readonly end: PlayEnd | null;
-  /** At a registrar among peers: when it stops waiting for those that have not finished. */
+  /** The decliners that the playing actor knows of; left out while there have been none. */
+  readonly toldDecliners?: readonly NodeId[];
+  /** At a registrar: when it stops waiting for unfinished peers, or for a training that all workers decline. */
   readonly endAt?: Micros | null;
 };
 
@@ -80,6 +82,13 @@ function advance(step: QueueStep): void {
     download(step, training);
   }
   if (turn.phase === 'loaded' && hasBegun(training)) play(step, training);
+  if (turn.phase === 'playing' && isAggregator(step.state.config.node)) tellDecliners(step, training);
+}
+
+function tellDecliners(step: QueueStep, { decliners }: TrainingEntry): void {
+  if (decliners.join() === (step.state.turn!.toldDecliners ?? []).join()) return;
+  updateTurn(step, { toldDecliners: decliners });
+  step.order('queue/tell-decliners', { decliners });
 }
 
 /**
@@ -155,12 +164,12 @@ export function declineTurn(step: QueueStep, refusal: string): void {
 }
 
 function play(step: QueueStep, training: TrainingEntry): void {
-  const { number, id, name } = training;
+  const { number, id, name, decliners } = training;
   const { crashes } = step.state.turn!;
   if (crashes === 0) step.log('info', `takes part in training ${number} (${name})`);
 
   const isFirst = crashes === 0 && hasNeverRun(step, number);
-  updateTurn(step, { phase: 'playing' });
+  updateTurn(step, { phase: 'playing', ...(decliners.length > 0 && { toldDecliners: decliners }) });
   observeOwn(step, 'queue-playing', { number, id, hasNeverRun: isFirst });
   step.order('queue/play', { training, hasNeverRun: isFirst }, withinTurn(step, 'played'));
 }

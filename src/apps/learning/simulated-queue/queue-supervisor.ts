@@ -39,6 +39,7 @@ type Play = {
   readonly reason: string | null;
   readonly isStopped: boolean;
   readonly files: readonly TrainingFile[];
+  readonly decliners?: readonly NodeId[];
 };
 
 type Player = {
@@ -79,6 +80,7 @@ export class QueueSupervisor implements SupervisedWork {
     'queue/download': (id, { training, peers }) => this.#fetch(id, 'inputs', inputsOf(training), peers),
     'queue/load': (id, { training }) => this.#loadTraining(id, training),
     'queue/play': (id, input, key) => void this.#play(id, input, key),
+    'queue/tell-decliners': (id, { decliners }) => this.#tellDecliners(id, decliners),
     'queue/stop': (id) => this.#stop(id),
     'queue/inspect': (id) => this.#inspect(id),
     'queue/deliver': (id, input) => this.#deliver(id, input),
@@ -236,6 +238,19 @@ export class QueueSupervisor implements SupervisedWork {
     const { incarnation } = this.#supervisor.stewardOf(id).hosted;
     this.#update(id, { play: { key, incarnation, round: null, reason: null, isStopped: false, files: [] } });
     this.#supervisor.run(id, { ...assignment, ...(hasNeverRun && { firstIncarnation: node.hosted.incarnation + 1 }) });
+  }
+
+  #tellDecliners(id: NodeId, decliners: readonly NodeId[]): null {
+    const play = this.#playOf(id);
+    if (play === undefined) return null;
+
+    this.#update(id, { play: { ...play, decliners } });
+    if (this.#supervisor.nodeOf(id).up) this.#supervisor.tellOwnRoster(id);
+    return null;
+  }
+
+  declinersFor(id: NodeId): readonly NodeId[] | undefined {
+    return this.#playOf(id)?.decliners;
   }
 
   #stop(id: NodeId): null {

@@ -109,6 +109,7 @@ export class QueueService implements StewardService {
     'queue/download': (input) => this.#prepare((signal) => this.#transfers.download(input, signal)),
     'queue/load': ({ training }) => this.#prepare((signal) => this.#load(training, signal)),
     'queue/play': (input) => this.#play(input),
+    'queue/tell-decliners': ({ decliners }) => this.#player.tellDecliners(decliners),
     'queue/stop': () => this.#player.stopTraining(),
     'queue/inspect': () => this.#player.inspect(),
     'queue/deliver': (input) => (this.#delivering = this.#transfers.deliver(input, this.#closing.signal)),

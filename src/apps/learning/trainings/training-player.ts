@@ -1,8 +1,10 @@
 /** Starts and stops a node's actor as its steward orders. Between trainings an idle role keeps the node connected. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeId } from '../../../kernel/ids.ts';
 import type { NodeWatcher } from '../../../live/node/host/watcher.ts';
 import { countLives } from '../../../live/node/storage/journals.ts';
 import type { TransportOptions } from '../../../live/node/transport/options.ts';
+import type { ChangingDecliners } from '../../../live/service/live-network.ts';
 import type { LoadedNode } from '../../../live/service/load-node.ts';
 import type { Membership } from '../../../live/service/membership/membership.ts';
 import type { NodeEnd } from '../../../live/service/node-end.ts';
@@ -47,6 +49,7 @@ export class TrainingPlayer {
   /** Set while the actor of a training runs. */
   #playing: Play | undefined;
   #isStopOrdered = false;
+  #decliners: ChangingDecliners = {};
 
   constructor(parts: PlayerParts) {
     this.#parts = parts;
@@ -98,6 +101,7 @@ export class TrainingPlayer {
     };
 
     this.#isStopOrdered = false;
+    this.#decliners = {};
     return this.#switchTo(async (signal) => {
       if (signal.aborted) return { how: 'interrupted' };
 
@@ -120,6 +124,12 @@ export class TrainingPlayer {
 
     files.stageResults(number);
     return files.describeStaged(number);
+  }
+
+  /** The order `queue/tell-decliners`. */
+  tellDecliners(nodes: readonly NodeId[]): void {
+    this.#decliners.nodes = nodes;
+    this.#decliners.onChange?.();
   }
 
   /** The order `queue/stop`. */
@@ -148,7 +158,11 @@ export class TrainingPlayer {
     const committee = foundersOf(network.scenario).filter(isAggregator);
     const start = hasNeverRun && { firstIncarnation: countLives(this.#parts.member.configuration.data) };
     const config = { ...specification.config, trainingRun: { number, id, committee, decliners, ...start } };
-    return { ...loaded, network: { ...network, fence: fenceOf(id) }, specification: { ...specification, config } };
+    return {
+      ...loaded,
+      network: { ...network, fence: fenceOf(id), decliners: this.#decliners },
+      specification: { ...specification, config },
+    };
   }
 
   async #idle(signal: AbortSignal): Promise<void> {

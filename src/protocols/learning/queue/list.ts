@@ -15,7 +15,7 @@ const TrainingEntry = Schema.Struct({
   id: Schema.String,
   scenario: TrainingFile,
   summary: Schema.NullOr(TrainingFile),
-  /** While it runs: the nodes that had declined when it began, or without a client were absent. None is awaited. */
+  /** While it runs: the nodes that decline it; without a client, those not ready when it began. None is awaited. */
   decliners: Schema.Array(Schema.String),
 });
 export type TrainingEntry = typeof TrainingEntry.Type;

@@ -74,6 +74,8 @@ export interface QueueOrders extends RosterOrders {
   'queue/load'(input: OfTraining): { readonly nodes: readonly NodeId[]; readonly absentMax?: number } | Refusal;
   /** Runs the node's actor in the loaded training, until that ends. Its frames count in no other training. */
   'queue/play'(input: OfTraining & { readonly hasNeverRun: boolean }): PlayEnd;
+  /** Gives the playing actor `rosterChanged` with the nodes that now decline its training, also after its restarts. */
+  'queue/tell-decliners'(input: Pick<TrainingEntry, 'decliners'>): null;
   /** At the registrar: has the playing actor stop the training after its round. */
   'queue/stop'(input: null): null;
   /** Looks at the playing actor. */

@@ -121,6 +121,21 @@ test('a round that waits says for whom, in the list, the status and the log, unt
   await expect.poll(() => net.training('list'), patiently).not.toContain(sentence);
 });
 
+test('rounds go on without a site that declines after a restart', async () => {
+  const net = await running({ ...tableSites, rounds: 100_000 }, [patients(20), patients(20)]);
+  await net.join(0, '--site', 'rows.csv');
+  const declining = await net.join(1, '--site', 'rows.csv');
+  await net.reachesRound(1, 2);
+
+  await declining.stop();
+  await expect.poll(() => net.training('list'), patiently).toContain('waits for an update from worker-01');
+  const { round } = await net.listed(1);
+  net.write('site-1/rows.csv', patients(20).replace('age', 'years'));
+  net.start('site-1');
+  await expect.poll(() => net.training('list'), patiently).toContain('worker-01 declined');
+  await net.reachesRound(1, round! + 5);
+});
+
 test('a site runs its own copy of a module, and declines if that differs', async () => {
   const halving = 'export default { afterTraining: ({ update }) => ({ update: update.map((change) => change / 2) }) };';
   const files = { 'half.mjs': halving, 'site-0/half.mjs': halving, 'site-1/half.mjs': halving.replace('2', '3') };
