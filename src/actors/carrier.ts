@@ -60,6 +60,8 @@ export interface CarrierLayout {
 /** What a scenario says about the links below a carrier. */
 export interface CarrierNetwork {
   readonly bandwidthBitsPerSecond: number;
+  /** The scenario's `draws`; 1 if left out. */
+  readonly draws?: number | undefined;
   /** The time from one scan for links to the next, where the scenario has a radio. */
   readonly scanEveryUs?: Micros | undefined;
   /** The number of nodes of each role. */
@@ -77,6 +79,10 @@ export interface CarrierFigures {
   readonly patienceUs: Micros;
   /** How long its nodes may need, after their start, to find each other; 0 if left out. */
   readonly startUs?: Micros;
+  /** Set for a carrier that queues pieces: each link then sends only as much as waits about this long in them. */
+  readonly queueUsMax?: Micros;
+  /** How many lines of the network a piece usually crosses; 1 if left out. Time-outs allow for their latency. */
+  readonly hops?: number;
 }
 
 export const carrySend = 'carry.send';

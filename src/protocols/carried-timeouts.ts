@@ -1,6 +1,12 @@
-/** How a section declares the time-outs that depend on a carrier. scenario/machines/carrier-timeouts.ts applies them. */
+/** How a section declares the time-outs that follow from a line or a carrier (scenario/machines/carrier-timeouts.ts). */
 import type { ValueMap } from '../kernel/codec.ts';
 import type { Micros } from '../kernel/time.ts';
+
+/** What defaults allow for where the real line is unknown. The latency is that of one way. */
+export const slowestLine = { bandwidthBitsPerSecond: 100_000, latencyUs: 600_000 } as const;
+
+/** The most that an unknown line adds to a wait in which a slow peer cannot be told from a dead one. */
+export const blindWaitUsMax = 300_000_000;
 
 /** Bytes that must pass a carrier one after another before a time-out. */
 export interface TimedTransfer {
@@ -23,7 +29,7 @@ export interface TransferInput {
   readonly peers: number;
 }
 
-/** A time-out or period whose default is raised where messages between some roles are carried. */
+/** A time-out or period whose default is raised where messages between some roles are carried, or slow. */
 export interface CarriedTimeout {
   /** Its path in the section, with dots. */
   readonly key: string;
@@ -44,6 +50,19 @@ export interface CarriedTimeout {
   readonly transfer?: (input: TransferInput) => TimedTransfer;
   /** How many times the default allows that transfer; 3 if left out. */
   readonly transfers?: number;
+  /** Set where the awaited messages pass that transfer, unless a carrier has queued it. */
+  readonly overtakes?: boolean;
+  /** Set where the default allows for the latency of `slowestLine` if the line is unknown. */
+  readonly allowsFarLine?: boolean;
+  /** The same for its bandwidth, up to `blindWaitUsMax`. This is for a role that gets no signs of life. */
+  readonly allowsSlowLine?: boolean;
+  /** Set for the period of messages that would fill a narrow line. A carrier raises it only with `queueUsMax`. */
+  readonly sparesLine?: boolean;
+  /**
+   * A key of the prepared section for the *grace*: what this wait needs on a slow line, or on `slowestLine` if the line
+   * is unknown. That can be hours, so a role grants it only to peers that show signs of life.
+   */
+  readonly graceKey?: string;
   /** Another key of the section. Where a scenario states that one, this entry does not apply. */
   readonly unlessStated?: string;
   /** What a stated value gets that is shorter than one round trip and the transfer. A mere period gets nothing. */

@@ -242,6 +242,8 @@ export interface SectionDefinition {
   readonly schema: Schema.Codec<unknown, unknown>;
   /** Adds the defaults that depend on other keys to the decoded section. A run's own file states them. */
   readonly withDefaults?: (section: ValueMap, input: DefaultsInput) => ValueMap;
+  /** Whether the section describes work between real sites, so that a run keeps to the time-outs of its deployment. */
+  readonly isBetweenSites?: (section: ValueMap) => boolean;
   /** Names of the data files that the decoded section asks for; the caller reads them. */
   readonly files?: (section: ValueMap) => readonly string[];
   /**

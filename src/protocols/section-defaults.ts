@@ -9,6 +9,8 @@ export interface DefaultsInput {
   readonly beside: ValueMap;
   /** That of the scenario's simulated network. */
   readonly bandwidthBitsPerSecond: number;
+  /** Its usual one-way latency, in microseconds. */
+  readonly latencyUs?: number;
   /** Whether the scenario is read for a deployed node. */
   readonly isDeployed?: boolean;
   /** The scenario's `draws`; 1 if left out. A file keeps the defaults of its version. */

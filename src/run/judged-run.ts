@@ -390,6 +390,7 @@ function headerOf(scenario: ResolvedScenario, { specifications, data }: Prepared
     stalledAfterUs: ____,
     programFolder: _____,
     siteRules: _rules,
+    lines: _lines,
     roles,
     ...rest
   } = scenario;

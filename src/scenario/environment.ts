@@ -84,6 +84,14 @@ const NetworkWords = Schema.Struct({
   stallLimit: described(optional(DurationUs), 'A stream that cannot deliver for this long breaks.'),
   keepAlive: described(optional(DurationUs), 'Silence after which a node declares a connection down.'),
   dialTimeout: described(optional(DurationUs), 'Time limit for opening a connection.'),
+  assumeSlow: described(
+    optional(Schema.Boolean),
+    'From draws 5 on: whether default time-outs also allow for 100 kbit/s and 600ms. By default they do for sites and deployed nodes.',
+  ),
+  keepTimeouts: described(
+    optional(Schema.Array(Schema.String)),
+    'From draws 5 on: the time-outs that are not raised for a slow line; by default those that the file states.',
+  ),
   guarded: described(
     optional(Schema.Boolean),
     'Whether simulated nodes meet a `flood` with their abuse controls; true by default.',

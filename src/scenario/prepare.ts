@@ -124,7 +124,6 @@ export function prepareSections(
     const input = { files, counts, indices: scenario.nodes, beside: scenario.sections, gunzip, write, module };
     sections[key] = underKey(key, () => definition.prepare?.(section, { ...input, siteRules }) ?? section);
   }
-  if (scenario.carry === undefined) return sections;
 
   const fitted = fitTimeouts(scenario, registry, sections);
   for (const note of fitted.notes) onCarrierNote?.(note);

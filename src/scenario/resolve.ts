@@ -1,3 +1,4 @@
+import { generatorsOf } from '../faults/calls/plan.ts';
 /**
  * From the text of a scenario file to a ResolvedScenario, or to everything that is wrong with it.
  *
@@ -5,7 +6,7 @@
  * the registry (words.ts), and decide what the words mean for the nodes of this scenario. Nothing is
  * read or written here; role files are loaded beforehand by run/load.
  */
-import { generatorsOf } from '../faults/calls/plan.ts';
+import type { NetworkEnvironment } from '../faults/environment.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { seedKey, type DrawsVersion } from '../kernel/draws.ts';
@@ -22,6 +23,7 @@ import { checkStops } from './faults/stop-refusals.ts';
 import { resolveWrap } from './faults/wrap.ts';
 import { resolvePlacing } from './machines/carry.ts';
 import { resolveDevices, type DevicesWords } from './machines/devices.ts';
+import { resolveLines, usualLatencyUs } from './machines/lines.ts';
 import { castStandIns, withPlacedSections } from './machines/placed-sections.ts';
 import { checkRadioUse, resolveRadio, type RadioWords } from './machines/radio.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
@@ -162,7 +164,7 @@ class Resolver {
     const sections = this.#sections({ ...words, ...cast.sections }, vocabulary);
     const virtualTimeMaxUs = resolveVirtualTime(words, this.#report);
     const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words) };
-    this.#addDefaults(sections, environment.network.bandwidthBitsPerSecond, draws);
+    this.#addDefaults(sections, environment.network, draws);
     const warm = this.#warm(words, seed, virtualTimeMaxUs);
     const unplaced: ResolveContext = {
       nodes: cast.placeable,
@@ -173,7 +175,7 @@ class Resolver {
       latency: environment.network.latency,
       report: this.#report,
     };
-    const placing = resolvePlacing(words, this.#registry, unplaced, this.#isWritten);
+    const placing = this.#placing(words, unplaced);
     const context = { ...unplaced, ...placing, nodes: cast.selectable };
     const hasOwners = this.#options.isDeployed === true || hasCalls(words, this.#registry);
     const written =
@@ -278,6 +280,21 @@ class Resolver {
     return (
       (this.#options.world ?? world ?? 'sim') === 'sim' && recording === undefined && this.#options.recreates !== true
     );
+  }
+
+  #placing(
+    words: ScenarioWords & Record<string, unknown>,
+    context: ResolveContext,
+  ): Pick<ResolvedScenario, 'machines' | 'carry' | 'lines'> {
+    const input = {
+      isWritten: this.#isWritten,
+      isDeployed: this.#options.isDeployed === true,
+      draws: this.#draws(words),
+    };
+    return {
+      ...resolvePlacing(words, this.#registry, context, this.#isWritten),
+      ...resolveLines(words, context, input),
+    };
   }
 
   #radio(words: Readonly<Record<string, unknown>>): Pick<ResolvedScenario['weather'], 'radio'> {
@@ -413,9 +430,10 @@ class Resolver {
     return keys.length === 1 ? `${fitting.key}.${keys[0]}` : fitting.key;
   }
 
-  #addDefaults(sections: Record<string, ValueMap>, bandwidthBitsPerSecond: number, draws: DrawsVersion): void {
+  #addDefaults(sections: Record<string, ValueMap>, network: NetworkEnvironment, draws: DrawsVersion): void {
+    const line = { bandwidthBitsPerSecond: network.bandwidthBitsPerSecond, latencyUs: usualLatencyUs(network.latency) };
     const isDeployed = this.#options.isDeployed === true;
-    const input = { isWritten: this.#isWritten, beside: sections, bandwidthBitsPerSecond, isDeployed, draws };
+    const input = { isWritten: this.#isWritten, beside: sections, ...line, isDeployed, draws };
     for (const [key, section] of Object.entries(sections)) {
       sections[key] = this.#registry.sections.get(key)!.withDefaults?.(section, input) ?? section;
     }

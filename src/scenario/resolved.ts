@@ -86,6 +86,8 @@ export interface ResolvedScenario {
   readonly machines?: readonly Machine[];
   /** Left out where no frame is carried. */
   readonly carry?: readonly CarryRule[];
+  /** How default time-outs follow from the network; left out before `draws: 5`, and where no section has any. */
+  readonly lines?: { readonly keepTimeouts: readonly string[]; readonly assumeSlow?: boolean };
   /** The roles whose nodes join by invitation; left out where the roster is not signed. */
   readonly invite?: readonly string[];
   readonly wrap: readonly Wrap[];

@@ -37,11 +37,15 @@ export class SectionCache {
     const newcomers = [...allNewcomersOf(scenario)];
     const { machines = [], carry, siteRules = null } = scenario;
     const carried = carry?.map((rule) => ({ ...rule, machines, ...figuresOf(rule, scenario, registry) })) ?? [];
+    const { latency, bandwidthBitsPerSecond } = scenario.weather.network;
+    const lines =
+      scenario.lines === undefined ? null : { ...scenario.lines, machines, latency, bandwidthBitsPerSecond };
     const key = encode([
       Object.entries(scenario.nodes),
       Object.entries(scenario.sections),
       newcomers,
       carried,
+      lines,
       siteRules,
     ]);
     const known = this.#find(key, registry, supplies);

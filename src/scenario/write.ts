@@ -20,6 +20,7 @@ import { triggerWordsOf } from './faults/triggers.ts';
 import { wrapWordsOf } from './faults/wrap.ts';
 import { placingWordsOf } from './machines/carry.ts';
 import { devicesWordsOf } from './machines/devices.ts';
+import { lineWordsOf } from './machines/lines.ts';
 import { radioWordsOf } from './machines/radio.ts';
 import { roleWordsOf } from './programs/program-roles.ts';
 import { expectationWordsOf } from './properties/expectations.ts';
@@ -76,6 +77,7 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     warm,
     weather: { devices },
   } = scenario;
+  const environment = environmentWordsOf(scenario.weather);
   const words = {
     name: scenario.name,
     about: scenario.about,
@@ -89,7 +91,8 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     nodes: Object.fromEntries(Object.entries(scenario.nodes).map(([role, indices]) => [role, nodeWordsOf(indices)])),
     roles: roleWordsOf(scenario.roles),
     ...scenario.sections,
-    ...environmentWordsOf(scenario.weather),
+    ...environment,
+    network: { ...environment.network, ...lineWordsOf(scenario, registry) },
     ...(scenario.weather.radio && { [youngerKey('radio', registry)]: radioWordsOf(scenario.weather.radio) }),
     ...(devices && { [youngerKey('devices', registry)]: devicesWordsOf(devices, nodesOf(scenario)) }),
     ...placingWordsOf(scenario, registry),

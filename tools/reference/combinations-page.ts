@@ -89,7 +89,7 @@ ${table(['feature', 'with', 'the message says', 'instead', '`run`', '`deploy`'],
 
 ## Time-outs that follow from a carrier
 
-A key is [raised](../guides/machines.md#time-outs) only where the messages that it waits for are carried.
+A key is [raised](../guides/machines.md#time-outs) only where the messages that it waits for are carried, or cross a [slow line](../learning/evaluation.md#time-outs). Only a carrier refuses one.
 
 ${timeoutsTable()}
 

@@ -12,6 +12,7 @@ import {
   deviceFails,
   endWait,
   firstLearner,
+  graceUsOf,
   hear,
   restore,
   taskRefused,
@@ -91,11 +92,14 @@ const machine = roleSetup<Learner, Event>()
       isScoring: ({ event }) => 'task' in event && isScoringKey(event.key),
       waits: ({ context }) => context.phase === 'wait',
       works: ({ context }) => context.phase !== 'wait',
+      hasGrace: ({ context }) => graceUsOf(context) > 0,
+      lacksGrace: ({ context }) => graceUsOf(context) === 0,
       isDone: ({ context }) => context.phase === 'done',
       deviceFailed: ({ event }) => event.type === 'computeFailed' && event.reason === deviceFailed,
     },
     delays: {
       wait: ({ context }) => periodMs(context.options.wait),
+      grace: ({ context }) => periodMs(graceUsOf(context)),
       retry: ({ context }) => periodMs(context.options.wait, retriesPerWait),
     },
   })
@@ -119,7 +123,16 @@ const machine = roleSetup<Learner, Event>()
       },
       waiting: {
         always: { guard: 'works', target: 'working' },
-        after: { wait: { target: 'working', actions: goOnWithout } },
+        after: {
+          wait: [
+            { guard: 'hasGrace', target: 'overdue' },
+            { target: 'working', actions: goOnWithout },
+          ],
+        },
+      },
+      overdue: {
+        always: { guard: 'works', target: 'working' },
+        after: { grace: { target: 'working', actions: goOnWithout } },
       },
       resting: {
         always: { guard: 'isDone', target: 'done' },
@@ -150,7 +163,19 @@ const machine = roleSetup<Learner, Event>()
               working: { always: { guard: 'waits', target: 'waiting' } },
               waiting: {
                 always: { guard: 'works', target: 'working' },
-                after: { wait: { target: 'working', actions: 'endWait' } },
+                after: {
+                  wait: [
+                    { guard: 'hasGrace', target: 'overdue' },
+                    { target: 'working', actions: 'endWait' },
+                  ],
+                },
+              },
+              overdue: {
+                always: [
+                  { guard: 'works', target: 'working' },
+                  { guard: 'lacksGrace', target: 'working', actions: 'endWait' },
+                ],
+                after: { grace: { target: 'working', actions: 'endWait' } },
               },
             },
           },

@@ -28,7 +28,7 @@ import type { OperationEvent } from './operations.ts';
 import type { Step } from './step.ts';
 
 /** The slowest route decides, because a censor may leave only that one. */
-function figuresOf(options: TunnelOptions, { bandwidthBitsPerSecond }: CarrierNetwork): CarrierFigures {
+function figuresOf(options: TunnelOptions, { bandwidthBitsPerSecond, draws = 1 }: CarrierNetwork): CarrierFigures {
   const slow = options.routes.flatMap((route) => mimicFiguresOf(route) ?? []);
   // It includes the move to another route, which loses nothing.
   const roundTripUs = Math.max(microsPerSecond / 2, ...slow.map((route) => route.roundTripUs));
@@ -37,6 +37,9 @@ function figuresOf(options: TunnelOptions, { bandwidthBitsPerSecond }: CarrierNe
     bytesPerSecond: Math.min(bandwidthBitsPerSecond / 8, ...slow.map((route) => route.bytesPerSecond)),
     roundTripUs,
     patienceUs: Math.max(30 * microsPerSecond, 2 * longestOpeningUs(options), 4 * roundTripUs),
+    hops: 2,
+    // Mimicry has a known pace, and pauses that would look like queues.
+    ...(draws >= 5 && !mimics(options) && { queueUsMax: 2 * microsPerSecond }),
   };
 }
 

@@ -45,6 +45,7 @@ import { endAtStart, linkNumber, Step, type EndNode, type EndState, type Link } 
 const quietBytesMax = 8_192;
 /** The measurements of a route count for this long after its last link. */
 const freshForUs = 60 * microsPerSecond;
+const fastRoundTripUsMax = 500_000;
 
 type ClientLink = Link & {
   readonly route: number;
@@ -397,7 +398,9 @@ export class Manager extends Step<ClientLink, ClientState> {
         this.wakeBy(idleFrom);
         continue;
       }
-      if (link?.phase === 'ready' || (failures === 0 && link?.phase !== 'silent')) count += 1;
+      if (link?.phase === 'ready' || (failures === 0 && link?.phase !== 'silent' && !this.#isSlowToOpen(link))) {
+        count += 1;
+      }
       if (link !== undefined) continue;
       const id = (this.state.serial += 1);
       this.putLink({
@@ -420,6 +423,16 @@ export class Manager extends Step<ClientLink, ClientState> {
     }
   }
 
+  /** Whether a link has been opening for `dialNextAfter`. If not, the client wakes then. */
+  #isSlowToOpen(link: ClientLink | undefined): boolean {
+    const { dialNextAfter } = this.options;
+    if (dialNextAfter === undefined) return false;
+
+    const slowAt = (link?.dialledAt ?? this.now) + dialNextAfter;
+    if (this.now < slowAt) this.wakeBy(slowAt);
+    return this.now >= slowAt;
+  }
+
   #ticketFor(link: number): VaultCall {
     const { node, htx } = this;
     if (!node.isCarrying) return ticketForLink.call({ profile: htx.profile, wallUs: node.now() });
@@ -427,10 +440,17 @@ export class Manager extends Step<ClientLink, ClientState> {
     return signTicket.call({ link, ends, htx, wallUs: node.now() });
   }
 
+  /** Frequent probes hasten the move to another route, but those of a few clients fill a narrow line. */
+  #probePeriodUs(link: ClientLink): Micros {
+    const { routes } = this.state;
+    const usualUs = this.#timeOf(link.route, link.id === this.#current.state.link ? 'probeEvery' : 'probeSpareEvery');
+    const isSlow = (routes[link.route]!.quality.rttUs ?? 0) > fastRoundTripUsMax;
+    return isSlow || routes.length === 1 ? Math.max(usualUs, this.options.probeSlowEvery ?? 0) : usualUs;
+  }
+
   #probe(link: ClientLink): void {
     if (link.deadline !== null) return this.wakeBy(link.deadline);
-    const isActive = link.id === this.#current.state.link;
-    const dueAt = link.probedAt + this.#timeOf(link.route, isActive ? 'probeEvery' : 'probeSpareEvery');
+    const dueAt = link.probedAt + this.#probePeriodUs(link);
     if (this.now < dueAt) return this.wakeBy(dueAt);
     const { quality, bytes } = this.state.routes[link.route]!;
     const deadline = this.now + silenceAfterUs(quality, this.#timeOf(link.route, 'silenceFloor'));

@@ -245,6 +245,7 @@ function withDefaults(scenario: ResolvedScenario, registry: Registry, network: P
     world: 'sim',
     sections: Object.fromEntries(sections),
     weather: resolveEnvironment({ network }, () => {}),
+    ...(scenario.lines && { lines: { keepTimeouts: [] } }),
     wrap: scenario.wrap.map((wrap) => ({
       ...wrap,
       options: present(findAdversary(registry, wrap.role, wrap.as), wrap.as).reads,

@@ -20,6 +20,7 @@ import type { Micros } from '../../kernel/time.ts';
 import type { BlobBounds } from '../frames.ts';
 import type { SignerPort } from '../ports.ts';
 import { enqueue, takeSegments, unpack } from './lanes.ts';
+import { newPacing, pacedPieceBytes } from './pacing.ts';
 import {
   copyOfPairs,
   deadlineOf,
@@ -166,6 +167,7 @@ export class Carriage {
     // The peer may have dialled at the same time, and still wait for an answer.
     Object.assign(pair.link, { theirs, heardAt: now, receiptAt: now, dialAt: null });
     pair.link.sending.timeOuts = 0;
+    if (this.#figures.queueUsMax !== undefined) pair.link.sending.pacing = newPacing(this.#figures.queueUsMax);
     pair.unused = this.#ports.freshToken();
     if (pair.caller === theirs) pair.caller = null;
     if (!pair.link.isClosing) this.#events.push({ kind: 'linkUp', node: pair.node, peer: pair.peer });
@@ -225,7 +227,8 @@ export class Carriage {
       sending.timeOuts += 1;
       return { mine: own, yours: 0 };
     }
-    const roomBytes = this.#figures.pieceBytesMax - pieceOverheadBytes(pair.node, pair.peer);
+    const bytesMax = this.#figures.pieceBytesMax - pieceOverheadBytes(pair.node, pair.peer);
+    const roomBytes = sending.pacing === undefined ? bytesMax : Math.min(bytesMax, pacedPieceBytes(sending.pacing));
     let flight = window.takeRepeat(sending, now);
     if (flight === undefined && mayLaunch(link!)) {
       flight = window.launch(sending, outgoing.parcels > 0 ? takeSegments(outgoing, roomBytes) : probe, now);

@@ -4,6 +4,7 @@
  */
 import type { CarrierFigures } from '../../actors/carrier.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { adjustWindow, hasPacedRoom, type Pacing } from './pacing.ts';
 import { windowPiecesMax, type Piece, type Segment } from './pieces.ts';
 
 type Flight = {
@@ -13,6 +14,8 @@ type Flight = {
   isRepeated: boolean;
   /** Whether it is taken for lost, and waits to be sent again. */
   isDue: boolean;
+  /** With pacing: the bytes that were under way once it had left. */
+  loadBytes?: number;
 };
 
 export type Sending = {
@@ -29,6 +32,8 @@ export type Sending = {
   movedAt: Micros;
   /** When the latest of the acknowledged pieces was sent. */
   provenAt: Micros;
+  /** Set on an open link whose carrier has `queueUsMax`. */
+  pacing?: Pacing;
 };
 
 const allowedAtFirst = 16;
@@ -45,8 +50,10 @@ export const newSending = (): Sending => ({
   provenAt: -1,
 });
 
-export function timeOutUs({ smoothedUs, variationUs, timeOuts }: Sending, figures: CarrierFigures): Micros {
-  const measuredUs = Math.max(2 * figures.roundTripUs, (smoothedUs ?? 0) + 4 * variationUs);
+export function timeOutUs({ smoothedUs, variationUs, timeOuts, pacing }: Sending, figures: CarrierFigures): Micros {
+  // A carrier with queues delays a piece far more often than it loses one.
+  const leastUs = pacing === undefined ? 2 * figures.roundTripUs : figures.patienceUs / 4;
+  const measuredUs = Math.max(leastUs, (smoothedUs ?? 0) + 4 * variationUs);
   const longestUs = Math.max(measuredUs, figures.patienceUs / 8);
   return Math.ceil(Math.min(measuredUs * (1 << Math.min(timeOuts, 10)), longestUs));
 }
@@ -77,8 +84,16 @@ export function expire(sending: Sending, figures: CarrierFigures, now: Micros): 
   return lost.length;
 }
 
-export const hasRoom = ({ next, flights, allowed }: Sending): boolean =>
-  flights.length < allowed && next - (flights[0]?.number ?? next) < windowPiecesMax;
+function bytesIn(flights: readonly Flight[]): number {
+  let total = 0;
+  for (const { segments } of flights) for (const [, bytes] of segments) total += bytes.length;
+  return total;
+}
+
+export const hasRoom = ({ next, flights, allowed, pacing }: Sending): boolean =>
+  flights.length < allowed &&
+  next - (flights[0]?.number ?? next) < windowPiecesMax &&
+  (pacing === undefined || hasPacedRoom(pacing, bytesIn(flights)));
 
 export const hasRepeats = ({ flights }: Sending): boolean => flights.some(({ isDue }) => isDue);
 
@@ -88,9 +103,10 @@ export function takeRepeat({ flights }: Sending, now: Micros): Flight | undefine
 }
 
 export function launch(sending: Sending, segments: readonly Segment[], now: Micros): Flight {
-  const flight = { number: sending.next, segments, sentAt: now, isRepeated: false, isDue: false };
+  const flight: Flight = { number: sending.next, segments, sentAt: now, isRepeated: false, isDue: false };
   sending.next += 1;
   sending.flights.push(flight);
+  if (sending.pacing !== undefined) flight.loadBytes = bytesIn(sending.flights);
   return flight;
 }
 
@@ -113,6 +129,8 @@ export function acknowledge(sending: Sending, receipt: Receipt, now: Micros): bo
   // Karn's rule: the receipt of a repeated piece may be that of any copy.
   const sample = done.find(({ isRepeated }) => !isRepeated);
   if (sample !== undefined) measure(sending, now - sample.sentAt);
+  const latest = sending.pacing && done.findLast(({ isRepeated }) => !isRepeated);
+  if (latest !== undefined) adjustWindow(sending.pacing!, now - latest.sentAt, latest.loadBytes!);
   return true;
 }
 

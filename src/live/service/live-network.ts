@@ -36,7 +36,7 @@ export interface LiveNetwork {
   /** Where the roster is signed. It then has the present nodes, and `peers` those at the time of loading. */
   readonly membership?: Membership | undefined;
   readonly fence?: Fence;
-  /** In a queued training: its decliners, once they have changed. */
+  /** For work of a queue: its decliners, once they have changed. */
   readonly decliners?: ChangingDecliners;
   /** In a deployment, the folder of the scenario file. */
   readonly sharedFolder?: string;

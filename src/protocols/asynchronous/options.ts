@@ -220,7 +220,7 @@ const sectionOver = (written: ReadonlyMap<string, Uint8Array>): SectionDefinitio
     advise,
     timeouts: [
       { ...withWorkers, key: 'patience', roundTrips: 8, includesStart: true, transfers: 6, ifTooShort: 'warning' },
-      { ...withWorkers, key: 'retryAfter', roundTrips: 1.5 },
+      { ...withWorkers, key: 'retryAfter', allowsFarLine: true, roundTrips: 1.5 },
     ],
   });
 

@@ -17,6 +17,8 @@ export const Route = Schema.Struct({
   /** The scenario's words for the other roles of the carrier, and for its section. */
   nodes: Schema.Record(Schema.String, AnyValueSchema),
   section: Schema.Record(Schema.String, AnyValueSchema),
+  /** The scenario's `draws`, where that decides defaults of the carrier. */
+  draws: Schema.optionalKey(Schema.Int),
   machines: Schema.Array(Ids),
   carry: Schema.Array(Schema.Struct({ nodes: Ids, over: Schema.String, carriers: Ids.check(Schema.isMinLength(1)) })),
   certificates: Schema.Array(Schema.Struct({ name: FileName, text: Schema.String })).check(Schema.isMaxLength(4)),

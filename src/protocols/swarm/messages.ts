@@ -42,6 +42,8 @@ const standing = {
   /** How many states it has asked for in vain since its last group. */
   misses: between(0, missesMax),
   site: Schema.optionalKey(SiteStandingSchema),
+  /** Where all-reduce has a grace: the latest group, if the peer reduces in it or has sent its result. */
+  group: Schema.optionalKey(WordsSchema),
 };
 
 export type Standing = Schema.Struct.Type<typeof standing>;

@@ -98,6 +98,8 @@ export type SwarmOptions = LearnerOptions<typeof Words.Type> & {
   readonly countsSteps?: true;
   /** Under `result: full`: the peers whose contributions the state counts. */
   readonly countedSites?: readonly string[];
+  /** Set on a slow or unknown line: how long each step of all-reduce may be extended while all members work on it. */
+  readonly reducingGraceUs?: number;
 };
 
 /** Tells all-reduce of the untrained tensors, where its compression or its rule could spoil them. */
@@ -130,13 +132,20 @@ function transferOfState({ sections }: TransferInput): TimedTransfer {
 
 const amongPeers = { from: 'swarm-peer', to: ['swarm-peer'] };
 /** Every other message may wait behind the parts of a step. */
-const behindParts = { ...amongPeers, transfer: transferOfParts };
+const behindParts = { ...amongPeers, transfer: transferOfParts, allowsFarLine: true };
 
 const timeouts: readonly CarriedTimeout[] = [
-  { ...behindParts, key: 'slack', preparedKey: 'allReduce.slackUs', roundTrips: 3, ifTooShort: 'refusal' },
+  {
+    ...behindParts,
+    key: 'slack',
+    graceKey: 'reducingGraceUs',
+    preparedKey: 'allReduce.slackUs',
+    roundTrips: 3,
+    ifTooShort: 'refusal',
+  },
   { ...behindParts, key: 'groupWait', roundTrips: 8, includesStart: true },
-  { ...behindParts, key: 'requestTimeout', roundTrips: 1.5, transfers: 1 },
-  { ...behindParts, key: 'heartbeatEvery', roundTrips: 3, transfers: 1 },
+  { ...behindParts, key: 'requestTimeout', roundTrips: 1.5, transfers: 1, overtakes: true },
+  { ...behindParts, key: 'heartbeatEvery', roundTrips: 3, transfers: 1, overtakes: true },
   { ...behindParts, key: 'linger', roundTrips: 8 },
   { ...amongPeers, key: 'groupWait', roundTrips: 1, ifTooShort: 'warning' },
   { ...amongPeers, key: 'stateTimeout', roundTrips: 4, transfer: transferOfState, ifTooShort: 'warning' },

@@ -1,6 +1,6 @@
 /**
- * Fits the time-outs that sections declare (protocols/carried-timeouts.ts) to the carriers of a scenario. It works on
- * prepared sections, because only they know the size of the model and of the data.
+ * Fits the time-outs that sections declare (protocols/carried-timeouts.ts) to the lines and carriers of a scenario. It
+ * works on prepared sections, because only they know the size of the model and of the data.
  */
 import type { CarrierFigures } from '../../actors/carrier.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
@@ -9,13 +9,19 @@ import { limits } from '../../kernel/limits.ts';
 import { Ways, type CarryRule } from '../../kernel/machines.ts';
 import { grouped } from '../../kernel/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
-import type { CarriedTimeout, TimedTransfer } from '../../protocols/carried-timeouts.ts';
+import {
+  blindWaitUsMax,
+  slowestLine,
+  type CarriedTimeout,
+  type TimedTransfer,
+} from '../../protocols/carried-timeouts.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { stepsOf, valueAt } from '../../protocols/idle-keys.ts';
 import type { KeyPath } from '../problems.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { countsOf, figuresOf, mayTalk, nodesOf } from './carry.ts';
+import { assumesSlowLines, usualLatencyUs } from './lines.ts';
 
 type Sections = Record<string, ValueMap>;
 
@@ -28,8 +34,13 @@ export interface CarrierNote {
 /** The error for a section that cannot work over its carrier, on whichever machine it is prepared. */
 export class CarrierRefused extends SectionRefused {}
 
-/** A time-out between nodes that one carrier joins. */
+type Fitted = { sections: Sections; notes: CarrierNote[] };
+
+type Line = { readonly bandwidthBitsPerSecond: number; readonly latencyUs: Micros };
+
+/** A time-out between nodes that one carrier joins, or that talk directly. */
 interface Wait {
+  readonly section: string;
   readonly timeout: CarriedTimeout;
   /** Where the time-out is in the scenario, and in the prepared sections. */
   readonly path: string;
@@ -45,42 +56,163 @@ const pieceOverheadBytes = 130;
 /** Half of a link's window: how many pieces are usually under way in one round trip. */
 const usualWindowPieces = 32;
 const raisedUsMax = 86_400 * microsPerSecond;
+/** Plain defaults suit a request and an answer that take up to this time, and lines of at least this bandwidth. */
+const plainExchangeUsMax = 400_000;
+const plainBitsPerSecondMin = 1_000_000;
+/** The size of a message without blobs, with its framing, about. */
+const smallMessageBytes = 500;
+
+/** A direct link as a carrier that adds nothing to its line. */
+const directFigures: CarrierFigures = {
+  pieceBytesMax: Infinity,
+  bytesPerSecond: Infinity,
+  roundTripUs: 1,
+  patienceUs: Infinity,
+  queueUsMax: 0,
+};
 
 const seconds = (us: number): string => `${Math.ceil(us / 100_000) / 10}s`;
 
 /**
- * Raises default time-outs to what their carriers need, and checks the stated ones. Sections that it has fitted before,
+ * Raises default time-outs to what their lines need, and checks the stated ones. Sections that it has fitted before,
  * such as those of a deployment's summary, stay as they are. Throws `CarrierRefused`.
  */
-export function fitTimeouts(
-  scenario: ResolvedScenario,
-  registry: Registry,
-  prepared: Sections,
-): { sections: Sections; notes: CarrierNote[] } {
+export function fitTimeouts(scenario: ResolvedScenario, registry: Registry, prepared: Sections): Fitted {
   const notes: CarrierNote[] = [];
   let sections = prepared;
-  for (const rule of scenario.carry ?? []) {
-    const figures = figuresOf(rule, scenario, registry);
-    checkFigures(rule.over, figures);
-
-    const waits = listWaits(rule, scenario, registry, sections);
-    const stated = waits.filter(({ path }) => rule.keepTimeouts?.includes(path));
-    notes.push(...checkStated(stated, rule.over, figures));
-
-    const usual = slowByLowerCarrier(figures, rule, scenario, registry);
-    const raised = new Map<string, Micros>();
-    for (const wait of waits.filter((one) => !stated.includes(one))) {
-      const us = recommendedTimeoutUs(wait, usual);
-      if (us <= (raised.get(wait.path) ?? wait.valueUs)) continue;
-      const value = wait.timeout.defaultSeconds === undefined ? us : us / microsPerSecond;
-      sections = withValueAt(sections, stepsOf(wait.preparedPath), value) as Sections;
-      raised.set(wait.path, us);
-    }
-
-    const values = Array.from(raised, ([path, us]) => `${path} ${seconds(us)}`);
-    if (values.length > 0) notes.push({ message: `Defaults raised for ${rule.over}: ${values.join(', ')}.` });
+  for (const rule of [...(scenario.carry ?? []), undefined]) {
+    const fitted =
+      rule === undefined
+        ? fitToNetwork(scenario, registry, sections)
+        : fitToCarrier(rule, scenario, registry, sections);
+    sections = fitted.sections;
+    notes.push(...fitted.notes);
   }
   return { sections, notes };
+}
+
+function fitToCarrier(rule: CarryRule, scenario: ResolvedScenario, registry: Registry, sections: Sections): Fitted {
+  const figures = figuresOf(rule, scenario, registry);
+  checkFigures(rule.over, figures);
+
+  const waits = listWaits(rule, scenario, registry, sections);
+  const stated = waits.filter(({ path }) => rule.keepTimeouts?.includes(path));
+  const warnings = [...checkStated(stated, rule.over, figures), ...warnOfEarlierCarrier(rule, scenario, registry)];
+
+  const usual = slowByLowerCarrier(figures, rule, scenario, registry);
+  const isPaced = figures.queueUsMax !== undefined;
+  const open = waits.filter((wait) => !stated.includes(wait) && (isPaced || wait.timeout.sparesLine !== true));
+  const known = scenario.lines === undefined ? usual : overLine(usual, lineOf(scenario));
+  let fitted = raiseDefaults(sections, open, known);
+  if (scenario.lines !== undefined) {
+    fitted = grantGraces(fitted, open, known);
+    // The queues of a narrow line delay messages as a far one does.
+    const mayBeFar = assumesSlowLines(scenario, registry) || (isPaced && isSlow(lineOf(scenario)));
+    if (mayBeFar) fitted = allowForSlowestLine(fitted, open, usual);
+  }
+  return { sections: fitted, notes: [...warnings, ...describeRaised(open, fitted, rule.over)] };
+}
+
+/** Fits the waits between machines that no carrier joins. A file before `draws: 5` is only warned. */
+function fitToNetwork(scenario: ResolvedScenario, registry: Registry, sections: Sections): Fitted {
+  const { lines } = scenario;
+  const line = lineOf(scenario);
+  if (lines === undefined && !isSlow(line)) return { sections, notes: [] };
+
+  const figures = overLine(directFigures, line);
+  const waits = listWaits({ keepTimeouts: lines?.keepTimeouts ?? [] }, scenario, registry, sections);
+  const isKept = ({ path }: Wait): boolean => lines === undefined || lines.keepTimeouts.includes(path);
+  const slow = waits.filter((wait) => minimumTimeoutUs(wait, figures) > plainExchangeUsMax);
+  const remedy = lines === undefined ? 'use the default of "draws: 5"' : 'use the default';
+  const warnings = checkStated(slow.filter(isKept), undefined, figures, remedy);
+
+  const open = slow.filter((wait) => !isKept(wait));
+  const forKnown = grantGraces(raiseDefaults(sections, open, figures), open, figures);
+  // Longer periods would slow every start, and direct messages are small enough for the slowest line.
+  const deadlines = waits.filter((wait) => !isKept(wait) && wait.timeout.sparesLine !== true);
+  const unknown = assumesSlowLines(scenario, registry) ? deadlines : [];
+  const fitted = allowForSlowestLine(forKnown, unknown, directFigures);
+  return { sections: fitted, notes: [...warnings, ...describeRaised(open, fitted, 'the network')] };
+}
+
+function lineOf({ weather: { network } }: ResolvedScenario): Line {
+  return { bandwidthBitsPerSecond: network.bandwidthBitsPerSecond, latencyUs: usualLatencyUs(network.latency) };
+}
+
+const isSlow = ({ bandwidthBitsPerSecond, latencyUs }: Line): boolean =>
+  bandwidthBitsPerSecond < plainBitsPerSecondMin || 2 * latencyUs > plainExchangeUsMax;
+
+/** The figures of a carrier whose pieces cross such lines. */
+function overLine(figures: CarrierFigures, { bandwidthBitsPerSecond, latencyUs }: Line): CarrierFigures {
+  const { bytesPerSecond, roundTripUs, hops = 1 } = figures;
+  return {
+    ...figures,
+    bytesPerSecond: Math.min(bytesPerSecond, bandwidthBitsPerSecond / 8),
+    roundTripUs: roundTripUs + 2 * hops * latencyUs,
+  };
+}
+
+function warnOfEarlierCarrier(rule: CarryRule, scenario: ResolvedScenario, registry: Registry): CarrierNote[] {
+  if ((scenario.draws ?? 1) >= 5 || !isSlow(lineOf(scenario))) return [];
+  if (figuresOf(rule, { ...scenario, draws: 5 }, registry).queueUsMax === undefined) return [];
+  const message = `${rule.over} may give up working links on so slow a line: write "draws: 5", with which they adapt to it`;
+  return [{ path: ['network'], message }];
+}
+
+function valueUsOf(sections: Sections, preparedPath: string, { defaultSeconds }: CarriedTimeout): Micros {
+  const value = (valueAt(sections, preparedPath) ?? defaultSeconds ?? Infinity) as number;
+  return defaultSeconds === undefined ? value : value * microsPerSecond;
+}
+
+/** Raises each wait to what it needs with these figures. */
+function raiseDefaults(
+  prepared: Sections,
+  waits: readonly Wait[],
+  figures: CarrierFigures,
+  usMax = Infinity,
+): Sections {
+  let sections = prepared;
+  for (const wait of waits) {
+    const us = Math.min(usMax, recommendedTimeoutUs(wait, figures));
+    if (us <= valueUsOf(sections, wait.preparedPath, wait.timeout)) continue;
+    const value = wait.timeout.defaultSeconds === undefined ? us : us / microsPerSecond;
+    sections = withValueAt(sections, stepsOf(wait.preparedPath), value) as Sections;
+  }
+  return sections;
+}
+
+function describeRaised(waits: readonly Wait[], fitted: Sections, cause: string): CarrierNote[] {
+  const values = waits.flatMap(({ path, preparedPath, timeout, valueUs }) => {
+    const us = valueUsOf(fitted, preparedPath, timeout);
+    return us > valueUs ? [`${path} ${seconds(us)}`] : [];
+  });
+  return values.length === 0 ? [] : [{ message: `Defaults raised for ${cause}: ${[...new Set(values)].join(', ')}.` }];
+}
+
+function grantGraces(prepared: Sections, waits: readonly Wait[], figures: CarrierFigures): Sections {
+  let sections = prepared;
+  for (const wait of waits) {
+    const { graceKey, from, to } = wait.timeout;
+    if (graceKey === undefined) continue;
+
+    // Peers all send at once, and share the line of a relay.
+    const senders = (figures.hops ?? 1) > 1 && to?.includes(from) === true ? wait.peers + 1 : 1;
+    const us = recommendedTimeoutUs(wait, { ...figures, bytesPerSecond: figures.bytesPerSecond / senders });
+    const granted = (sections[wait.section]![graceKey] ?? 0) as Micros;
+    sections = withValueAt(sections, [wait.section, graceKey], Math.max(granted, us)) as Sections;
+  }
+  return sections;
+}
+
+/** Most time-outs allow only for its latency, so that a dead peer is noticed soon with a model of any size. */
+function allowForSlowestLine(sections: Sections, waits: readonly Wait[], figures: CarrierFigures): Sections {
+  const far = overLine(figures, { ...slowestLine, bandwidthBitsPerSecond: Infinity });
+  const exchanges = waits.flatMap((wait) => (wait.timeout.allowsFarLine ? [{ ...wait, transfer: undefined }] : []));
+  const raised = raiseDefaults(sections, exchanges, far);
+
+  const slow = overLine(figures, slowestLine);
+  const blind = waits.filter(({ timeout }) => timeout.allowsSlowLine);
+  return grantGraces(raiseDefaults(raised, blind, slow, blindWaitUsMax), waits, slow);
 }
 
 function withValueAt(map: ValueMap, [key, ...rest]: readonly string[], value: number): ValueMap {
@@ -120,17 +252,19 @@ function partnersOf(name: string, { roles }: Registry): string[] {
   return [...roles.values()].filter((other) => role !== undefined && mayTalk(role, other)).map((other) => other.name);
 }
 
-/** How many nodes of the roles `to` a node of the role `from` reaches over a carrier. */
+/** How many nodes of the roles `to` a node of the role `from` reaches over a carrier, or else directly. */
 function countPeers(
   from: string,
   to: readonly string[],
-  over: string,
+  over: string | undefined,
   ways: Ways,
   scenario: ResolvedScenario,
 ): { readonly ofFirst: number; readonly most: number } {
-  const isCarried = (sender: NodeId, receiver: NodeId): boolean => {
+  const isReached = (sender: NodeId, receiver: NodeId): boolean => {
     const way = ways.between(sender, receiver);
-    return way.kind === 'carried' && way.over === over;
+    return over === undefined
+      ? way.kind === 'direct' && sender !== receiver
+      : way.kind === 'carried' && way.over === over;
   };
   const all = nodesOf(scenario, from);
   const receivers = to.flatMap((role) => nodesOf(scenario, role));
@@ -139,12 +273,12 @@ function countPeers(
   const senders = [all[0], all.at(-1), all.find((node) => ways.carrierOver(node) === over)].filter(
     (node) => node !== undefined,
   );
-  const counts = senders.map((sender) => receivers.filter((node) => isCarried(sender, node)).length);
+  const counts = senders.map((sender) => receivers.filter((node) => isReached(sender, node)).length);
   return { ofFirst: counts[0] ?? 0, most: Math.max(0, ...counts) };
 }
 
 function listWaits(
-  { over, keepTimeouts = [] }: CarryRule,
+  { over, keepTimeouts = [] }: Partial<CarryRule>,
   scenario: ResolvedScenario,
   registry: Registry,
   sections: Sections,
@@ -152,7 +286,7 @@ function listWaits(
   const ways = new Ways(scenario);
   return Object.keys(sections).flatMap((section) =>
     (registry.sections.get(section)?.timeouts ?? []).flatMap((timeout): Wait[] => {
-      const { key, preparedKey = key, defaultSeconds, unlessStated } = timeout;
+      const { key, preparedKey = key, unlessStated } = timeout;
       const [path, preparedPath] = [`${section}.${key}`, `${section}.${preparedKey}`];
       if (unlessStated !== undefined && keepTimeouts.includes(`${section}.${unlessStated}`)) return [];
 
@@ -163,11 +297,10 @@ function listWaits(
       const peers = mayRefuse ? ofFirst : most;
       if (peers === 0 || timeout.isUsed?.(sections[section]!) === false) return [];
 
-      const value = (valueAt(sections, preparedPath) ?? defaultSeconds ?? Infinity) as number;
-      const valueUs = defaultSeconds === undefined ? value : value * microsPerSecond;
+      const valueUs = valueUsOf(sections, preparedPath, timeout);
       const transfer = timeout.transfer?.({ sections, counts: countsOf(scenario), peers });
-      if (timeout.ifTooShort === 'refusal') checkSize(transfer, section, over);
-      return [{ timeout, path, preparedPath, valueUs, peers, transfer }];
+      if (timeout.ifTooShort === 'refusal' && over !== undefined) checkSize(transfer, section, over);
+      return [{ section, timeout, path, preparedPath, valueUs, peers, transfer }];
     }),
   );
 }
@@ -190,20 +323,28 @@ const minimumTimeoutUs = (wait: Wait, figures: CarrierFigures): Micros =>
 /** A time that suffices without faults, with a margin for queues and repeated pieces. */
 function recommendedTimeoutUs(wait: Wait, figures: CarrierFigures): Micros {
   const { pieceBytesMax, bytesPerSecond, roundTripUs, startUs = 0 } = figures;
-  const { roundTrips, transfers = 3, includesStart = false, defaultSeconds } = wait.timeout;
+  const { roundTrips, transfers = 3, includesStart = false, overtakes = false, defaultSeconds } = wait.timeout;
+  const hasShortQueues = figures.queueUsMax !== undefined;
+  const bytes = hasShortQueues && overtakes ? 0 : bytesOf(wait);
 
   // A message and an acknowledgement for each peer leave one after another.
-  const queueUs = ((2 * wait.peers * pieceBytesMax) / bytesPerSecond) * microsPerSecond;
+  const messageBytes = hasShortQueues ? smallMessageBytes : pieceBytesMax;
+  const queueUs = ((2 * wait.peers * messageBytes) / bytesPerSecond) * microsPerSecond;
   const windowRate = (usualWindowPieces * pieceBytesMax * microsPerSecond) / roundTripUs;
-  const transferUs = (bytesOf(wait) / Math.min(windowRate, bestBytesPerSecond(figures))) * microsPerSecond;
+  const transferUs = (bytes / Math.min(windowRate, bestBytesPerSecond(figures))) * microsPerSecond;
   const us = (includesStart ? startUs : 0) + roundTrips * (roundTripUs + queueUs) + transfers * transferUs;
 
   const stepUs = defaultSeconds === undefined ? 100_000 : microsPerSecond;
   return Math.min(raisedUsMax, Math.round(us / stepUs) * stepUs);
 }
 
-/** Gives a warning for each stated time-out that is too short, or throws if one of them calls for a refusal. */
-function checkStated(stated: readonly Wait[], over: string, figures: CarrierFigures): CarrierNote[] {
+/** Gives a warning for each stated time-out that is too short, or throws if a carrier calls for a refusal. */
+function checkStated(
+  stated: readonly Wait[],
+  over: string | undefined,
+  figures: CarrierFigures,
+  alternative = 'use the default',
+): CarrierNote[] {
   const allowedUs = ({ valueUs, transfer }: Wait): Micros => valueUs + (transfer?.allowanceUs ?? 0);
   const checked = stated.filter(({ timeout }) => timeout.ifTooShort !== undefined);
   const short = checked.filter((wait) => allowedUs(wait) < minimumTimeoutUs(wait, figures));
@@ -216,14 +357,17 @@ function checkStated(stated: readonly Wait[], over: string, figures: CarrierFigu
   };
   const describe = (wait: Wait, toRaise: readonly Wait[]): string => {
     const what = bytesOf(wait) > 0 ? wait.transfer!.what : 'a request and its answer';
-    const need = `${what} need at least ${seconds(minimumTimeoutUs(wait, figures))} over ${over}`;
+    const need = `${what} need at least ${seconds(minimumTimeoutUs(wait, figures))} over ${over ?? 'this network'}`;
     const rate = `${grouped(bestBytesPerSecond(figures))} bytes a second`;
     const pace = `${rate}, with a round trip of ${seconds(figures.roundTripUs)}`;
-    const remedy = `raise ${toRaise.map(advise).join(' and ')}, or use the default, which follows from the carrier`;
+    const cause = over === undefined ? 'network' : 'carrier';
+    const remedy = `raise ${toRaise.map(advise).join(' and ')}, or ${alternative}, which follows from the ${cause}`;
     return `allows ${seconds(allowedUs(wait))}, but ${need} (${pace}): ${remedy}`;
   };
 
   const refused = short.find((wait) => wait.timeout.ifTooShort === 'refusal' && bytesOf(wait) > 0);
-  if (refused !== undefined) throw new CarrierRefused(describe(refused, short), stepsOf(refused.path));
+  if (refused !== undefined && over !== undefined) {
+    throw new CarrierRefused(describe(refused, short), stepsOf(refused.path));
+  }
   return short.map((wait) => ({ path: stepsOf(wait.path), message: describe(wait, [wait]) }));
 }

@@ -237,5 +237,10 @@ export function figuresOf({ carriers }: CarryRule, scenario: ResolvedScenario, {
   const { network, radio } = scenario.weather;
   const { bandwidthBitsPerSecond } = { ...network, ...(radioUseOf(role) && radio?.link) };
   const scanEveryUs = radio && radio.scanOnUs + radio.scanOffUs;
-  return role.carrier!.figures(scenario.sections, { bandwidthBitsPerSecond, scanEveryUs, counts: countsOf(scenario) });
+  return role.carrier!.figures(scenario.sections, {
+    bandwidthBitsPerSecond,
+    scanEveryUs,
+    counts: countsOf(scenario),
+    draws: scenario.draws,
+  });
 }

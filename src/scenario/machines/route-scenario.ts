@@ -16,7 +16,7 @@ export function routeOf(
   { scenario, registry, words }: Extract<Loaded, { kind: 'loaded' }>,
   files: ReadonlyMap<string, string>,
 ): Route | undefined {
-  const { machines = [] } = scenario;
+  const { machines = [], draws = 1 } = scenario;
   const carry = scenario.carry?.map(({ nodes, over, carriers }) => ({ nodes, over, carriers }));
   if (carry === undefined) return undefined;
 
@@ -28,7 +28,15 @@ export function routeOf(
   );
   const nodes = Object.fromEntries(Object.entries(words['nodes'] as ValueMap).filter(([role]) => roles.has(role)));
   const certificates = [...files].flatMap(([name, text]) => (name.endsWith('.crt') ? [{ name, text }] : []));
-  return { format: 1, nodes, section: (words[over] ?? {}) as ValueMap, machines, carry, certificates };
+  return {
+    format: 1,
+    nodes,
+    section: (words[over] ?? {}) as ValueMap,
+    machines,
+    carry,
+    certificates,
+    ...(draws >= 5 && { draws }),
+  };
 }
 
 /** Reads the route beside a roster. */
@@ -78,7 +86,12 @@ export async function loadRoute(route: Route, machine: RoutedMachine): Promise<L
 
   const loaded = await loadScenario({
     file: join(folder, 'route'),
-    text: JSON.stringify({ name: 'route', nodes: { ...route.nodes, [role]: [index] }, [way.over]: route.section }),
+    text: JSON.stringify({
+      name: 'route',
+      draws: route.draws,
+      nodes: { ...route.nodes, [role]: [index] },
+      [way.over]: route.section,
+    }),
     overrides: [],
     systems: systemsOnDemand,
     isUnjudged: true,

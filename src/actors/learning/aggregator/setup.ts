@@ -260,8 +260,11 @@ export function aggregatorSetup() {
         const { joinTimeout, roundTimeout, resumed, sites, computingMaxUs } = context.options;
         const isFirst = sites === undefined && context.ledger.round === (resumed?.round ?? 0);
         const stretchedMs = isFirst && computingMaxUs !== undefined ? periodMs(roundTimeout) : 0;
+        // A round does not wait for suspected workers, so only living ones get the grace.
+        const { roundGraceUs = 0, shardsGraceUs = 0 } = context.options;
+        const graceMs = (roundGraceUs + (isFirst ? shardsGraceUs : 0)) / 1_000;
         return perhapsSooner(
-          Math.max(stretchedMs, periodMs(isFirst ? joinTimeout : roundTimeout)),
+          Math.max(stretchedMs, graceMs, periodMs(isFirst ? joinTimeout : roundTimeout)),
           event.dice,
           'round overdue early',
         );

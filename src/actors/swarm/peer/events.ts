@@ -6,7 +6,7 @@ import { observeFinalModel } from '../../../protocols/learning/learner/delivery.
 import { handleLearnerEvent, type LearnerEvent } from '../../../protocols/learning/learner/local-learner.ts';
 import { taskFailed } from '../../../protocols/learning/learner/observations.ts';
 import { roundPooled } from '../../../protocols/learning/learner/pooling.ts';
-import { allReduceWakeUs, isAllReduceKey } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
+import { isAllReduceKey } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
 import { allReduceMessages, type AllReduceMessage } from '../../../protocols/swarm/all-reduce/messages.ts';
 import { wakeAt } from '../../../protocols/swarm/matchmaking/matchmaking.ts';
 import { matchmakingMessages, type MatchmakingMessage } from '../../../protocols/swarm/matchmaking/messages.ts';
@@ -15,6 +15,7 @@ import type { CheckpointMessage } from '../../../protocols/swarm/shared-checkpoi
 import { observe, reject, type RoleEvent } from '../../define.ts';
 import { checkpointEvents, checkpointInputOf } from '../checkpoints.ts';
 import { closePools, evaluate, pooledFiguresOf, finishEvaluation } from './evaluation.ts';
+import { cancelGrace, reducingDueAt } from './grace.ts';
 import { announce, forget, noteStanding, othersOf, peersAhead, silentPeers } from './presence.ts';
 import { isStranded, retreatIfStranded } from './retreats.ts';
 import { match, proceed, reduce, rest, reviseSearch } from './rounds.ts';
@@ -110,6 +111,7 @@ function loseLink(turn: Turn, other: NodeId): void {
 
 function lose(turn: Turn, gone: NodeId): void {
   forget(turn, gone);
+  cancelGrace(turn, gone);
   reviseSearch(turn);
   if (turn.peer.donor === gone) missState(turn, gone, 'it is gone');
 }
@@ -124,8 +126,8 @@ export function beat(turn: Turn): void {
 }
 
 /** The earliest deadline of the peer and its modules. */
-export const dueAt = ({ deadline, matchmaking, allReduce }: Peer): number =>
-  Math.min(deadline ?? Infinity, wakeAt(matchmaking) ?? Infinity, allReduceWakeUs(allReduce) ?? Infinity);
+export const dueAt = (peer: Peer): number =>
+  Math.min(peer.deadline ?? Infinity, wakeAt(peer.matchmaking) ?? Infinity, reducingDueAt(peer));
 
 export function wake(turn: Turn): void {
   const { peer, now } = turn;

@@ -3,6 +3,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Standing } from '../../../protocols/swarm/messages.ts';
 import { compareRanks, missesMax } from '../../../protocols/swarm/rules.ts';
 import { send } from '../../define.ts';
+import { activeGroupOf } from './grace.ts';
 import { isLeftOut, noteSiteStanding, owesFigures, siteStandingOf } from './site.ts';
 import { isLast, rankOf, type Heard, type Peer, type Turn } from './turn.ts';
 
@@ -26,6 +27,7 @@ export function announce(
   if (held === null) return;
   const isResting = phase === 'resting' || phase === 'done' || isLeftOut(peer);
   const hasFinished = saved?.blob === held.state.blob && !owesFigures(peer);
+  const group = activeGroupOf(peer);
   const standing: Standing = {
     ...rankOf(held),
     round: held.round,
@@ -34,6 +36,7 @@ export function announce(
     speed,
     misses: isLeftOut(peer) ? 0 : missesOf(peer),
     ...(site && { site: siteStandingOf(peer, site) }),
+    ...(group !== undefined && { group }),
   };
   const message = { kind: 'SwarmStanding', standing, wantsReply };
   for (const to of receivers) commands.push(send(to, message));

@@ -12,6 +12,7 @@ import type { Group } from '../../../protocols/swarm/matchmaking/messages.ts';
 import type { SwarmOptions } from '../../../protocols/swarm/options.ts';
 import { doubled, patienceUs, stepsFactorMax } from '../../../protocols/swarm/rules.ts';
 import { observe } from '../../define.ts';
+import { beginGrace, endGrace, extendIfAllWork, reducingTimeUs } from './grace.ts';
 import { warnAndLeaveOut } from './leaving.ts';
 import { announce, candidatesOf, othersOf, peersAhead } from './presence.ts';
 import { areTooFewAble, isLeftOut, localStep, stepsChargedOf } from './site.ts';
@@ -92,7 +93,7 @@ function groupWaitUs({ options, heard, speed }: Peer, input: MatchmakingInput): 
 
 export function match(turn: Turn, input: MatchmakingInput): void {
   const { peer, now } = turn;
-  const setup = { ...peer.setup, groupWait: groupWaitUs(peer, input) };
+  const setup = { ...peer.setup, groupWait: groupWaitUs(peer, input) + 2 * reducingTimeUs(turn) };
   const { state, commands, outcome } = stepMatchmaking(setup, peer.matchmaking, input, now);
   peer.matchmaking = state;
   turn.commands.push(...commands);
@@ -112,6 +113,7 @@ function beginReducing(turn: Turn, group: Group): void {
 
   // Even a group of one releases its update, since any peer may take the state that follows from it.
   releaseUpdate(localStep(turn), { round: group.step, to: othersOf(peer), update: vector, samples: weight });
+  const hasGrace = beginGrace(turn);
   reduce(turn, {
     type: 'begin',
     group: group.id,
@@ -122,15 +124,19 @@ function beginReducing(turn: Turn, group: Group): void {
     seed: (peer.options.seed + group.step) % Number.MAX_SAFE_INTEGER,
     secret: Math.floor(uniform(dice, 'secret') * Number.MAX_SAFE_INTEGER),
   });
+  if (hasGrace) announce(turn);
 }
 
 export function reduce(turn: Turn, input: AllReduceInput): void {
   const { peer, now } = turn;
-  const context = { self: peer.self, settings: peer.options.allReduce, nowUs: now };
+  extendIfAllWork(turn);
+  const extendedUs = peer.grace?.extendedUs ?? 0;
+  const context = { self: peer.self, settings: peer.options.allReduce, nowUs: now - extendedUs, extendedUs };
   const { state, commands, outcome } = stepAllReduce(peer.allReduce, input, context);
   peer.allReduce = state;
   turn.commands.push(...commands);
   if (outcome === null) return;
+  endGrace(turn);
   if (outcome.kind === 'refused') return rest(turn, outcome.words);
   if (outcome.weight === 0) return proceed(turn);
   peer.residual = outcome.residual;

@@ -106,6 +106,13 @@ export interface Peer {
   /** Of the next training. */
   steps: number;
   speed: number;
+  /** Of the latest all-reduce (grace.ts). Its clock is `extendedUs` behind the peer's, and may lose `leftUs` more. */
+  grace?: {
+    readonly beganAt: Micros;
+    readonly endedAt: Micros | null;
+    readonly extendedUs: Micros;
+    readonly leftUs: Micros;
+  };
 
   heard: readonly Heard[];
   /** Peers that may be starting too. The first group waits for them. */

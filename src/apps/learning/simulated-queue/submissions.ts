@@ -114,11 +114,12 @@ export function resolveSubmission(
   const problems: Pick<Problem, 'path' | 'message'>[] = [];
   const report: ReportProblem = (path, message) => void problems.push({ path: path.join('.'), message });
 
-  // The submission, and not the network's first training, says which time-outs stay as they are over a carrier.
+  // The submission, and not the network's first training, says which time-outs stay as they are.
   const isStated = (path: string): boolean => nodeAt(resolution.root, path.split('.')) !== undefined;
   const keepTimeouts = timeoutPathsOf(sections, registry).filter(isStated);
   const carried = network.carry && { carry: network.carry.map((rule) => ({ ...rule, keepTimeouts })) };
-  const unplaced = { ...network, ...carried, name, sections: { ...network.sections, ...sections } };
+  const lines = network.lines && { lines: { ...network.lines, keepTimeouts } };
+  const unplaced = { ...network, ...carried, ...lines, name, sections: { ...network.sections, ...sections } };
   const submitted = withPlacedSections(unplaced, registry, report);
 
   const module = Object.keys(roles).find((path) => !(path in network.roles));

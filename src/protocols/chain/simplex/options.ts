@@ -2,6 +2,7 @@
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
 import type { SectionDefinition } from '../../define.ts';
 import { described, DurationUs, withDefault } from '../../quantities.ts';
 
@@ -13,6 +14,15 @@ export type SimplexOptions = {
 
 const hourUs = 3_600_000_000;
 const from = (minimum: Micros) => DurationUs.check(Schema.isBetween({ minimum, maximum: hourUs }));
+
+/** An allowance for what a validator sends a peer for each block: votes, or a header and proofs. */
+const bytesPerBlock = 2_500;
+
+const transferOfBlock = ({ peers }: TransferInput): TimedTransfer => ({
+  what: 'the messages of a block',
+  bytes: peers * bytesPerBlock,
+  largestBytes: bytesPerBlock,
+});
 
 export const simplexSection: SectionDefinition = {
   key: 'simplex',
@@ -32,6 +42,14 @@ export const simplexSection: SectionDefinition = {
     { key: 'delta', from: 'validator', to: ['validator'], roundTrips: 2 },
     // The ledger's deadlines count blocks, so they grow with this wait.
     { key: 'emptyBlockAfter', from: 'validator', roundTrips: 0.4 },
+    {
+      key: 'emptyBlockAfter',
+      from: 'validator',
+      roundTrips: 0,
+      transfer: transferOfBlock,
+      transfers: 2,
+      sparesLine: true,
+    },
   ],
 };
 

@@ -111,6 +111,7 @@ export const chainTrainingSection: SectionDefinition = {
       from: 'sponsor',
       to: ['contributor'],
       roundTrips: 32,
+      allowsSlowLine: true,
       includesStart: true,
       transfer: transferOfRound,
       ifTooShort: 'warning',

@@ -191,6 +191,7 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
       }
     },
     ...(definition.timeouts && { timeouts: definition.timeouts }),
+    isBetweenSites: ({ dataset }) => dataset === 'sites',
     idleKeys: [
       ...(isLocal ? [...idleSiteKeys, ...idlePrivacyKeys] : []),
       ...idleLearningKeys,

@@ -15,6 +15,9 @@ export interface MembershipOptions {
 
 const about = (text: string) => ({ description: text });
 
+const withNodes = { from: 'bootstrap', to: ['worker', 'aggregator', 'client'] };
+const sparing = { ...withNodes, sparesLine: true, allowsFarLine: true };
+
 export const membershipSection: SectionDefinition = {
   key: 'membership',
   about: 'How nodes find each other through the bootstraps.',
@@ -30,12 +33,14 @@ export const membershipSection: SectionDefinition = {
   }),
   timeouts: [
     {
+      ...withNodes,
       key: 'presenceTimeout',
-      from: 'bootstrap',
-      to: ['worker', 'aggregator', 'client'],
       roundTrips: 4,
       ifTooShort: 'warning',
     },
+    { ...sparing, key: 'retryAfter', roundTrips: 1.5 },
+    { ...sparing, key: 'announceEvery', roundTrips: 4, unlessStated: 'presenceTimeout' },
+    { ...sparing, key: 'presenceTimeout', roundTrips: 12 },
   ],
 };
 

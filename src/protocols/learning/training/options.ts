@@ -299,6 +299,7 @@ export const trainingSection: SectionDefinition = {
   simulationBytesMin: (prepared, { worker = 0 }) =>
     simulatedBlobBytes(prepared as unknown as TrainingOptions, workersPerRound(prepared as unknown as Words, worker)),
   timeouts: carriedTrainingTimeouts,
+  isBetweenSites: ({ dataset }) => dataset === 'sites',
   idleKeys: idleTrainingKeys,
   advise: (section, counts, _beside, siteRules) => {
     const words = section as unknown as Words;

@@ -50,6 +50,9 @@ export type TimeoutOptions = {
   /** What is expected of a transfer before one was measured. */
   readonly firstPace?: Pace;
   readonly electionAllowanceUs?: Micros;
+  /** How long a round waits on a slow line for workers that are alive, and what the first one adds for shards. */
+  readonly roundGraceUs?: Micros;
+  readonly shardsGraceUs?: Micros;
 };
 
 const assumedBitsPerSecond = 20_000_000;
@@ -165,16 +168,26 @@ const transferOfKeys = ({ peers, counts: { worker = 1 } }: TransferInput): Timed
   toEachPeer('keys and shares', worker * maskBytesPerWorker, peers);
 
 const withWorkers = { from: 'aggregator', to: ['worker'] };
-const ofStep = { ...withWorkers, key: 'secureAggregation.stepTimeout', roundTrips: 3 };
+const ofStep = { ...withWorkers, key: 'secureAggregation.stepTimeout', roundTrips: 3, allowsFarLine: true };
+const sparing = { ...withWorkers, sparesLine: true, allowsFarLine: true };
 // Scenarios that state `roundTimeout` keep their traces.
 const besideRound = { ...withWorkers, unlessStated: 'roundTimeout' };
 
-/** What a carrier raises, after the time-outs have been stretched. */
+/** What a carrier or a slow line raises, after the time-outs have been stretched. */
 export const carriedTrainingTimeouts: readonly CarriedTimeout[] = [
-  { ...withWorkers, key: 'roundTimeout', roundTrips: 6, transfer: transferOfRound, ifTooShort: 'refusal' },
+  {
+    ...withWorkers,
+    key: 'roundTimeout',
+    graceKey: 'roundGraceUs',
+    roundTrips: 6,
+    transfer: transferOfRound,
+    ifTooShort: 'refusal',
+  },
   {
     ...withWorkers,
     key: 'joinTimeout',
+    graceKey: 'shardsGraceUs',
+    allowsFarLine: true,
     roundTrips: 16,
     includesStart: true,
     transfer: transferOfShards,
@@ -184,8 +197,18 @@ export const carriedTrainingTimeouts: readonly CarriedTimeout[] = [
   { ...ofStep, transfer: transferOfKeys },
   { ...ofStep, transfer: transferOfUpdate, ifTooShort: 'warning' },
   // A worker's heartbeats wait behind its update.
-  { ...withWorkers, key: 'deviationMin', roundTrips: 0, transfer: transferOfUpdate, transfers: 1 },
-  { ...besideRound, key: 'deviationMin', roundTrips: 0.3, transfer: transferOfRound, transfers: 0.5 },
+  { ...withWorkers, key: 'deviationMin', roundTrips: 0, transfer: transferOfUpdate, transfers: 1, overtakes: true },
+  {
+    ...besideRound,
+    key: 'deviationMin',
+    roundTrips: 0.3,
+    transfer: transferOfRound,
+    transfers: 0.5,
+    overtakes: true,
+    allowsFarLine: true,
+  },
   { ...besideRound, key: 'resendAfter', roundTrips: 2, transfer: transferOfRound },
   { ...besideRound, key: 'resendAfter', roundTrips: 2, transfer: transferOfShards },
+  { ...sparing, key: 'heartbeatEvery', roundTrips: 1 },
+  { ...sparing, key: 'retryAfter', roundTrips: 1.5 },
 ];

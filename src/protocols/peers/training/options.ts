@@ -47,7 +47,7 @@ function transferOfShards(input: TransferInput): TimedTransfer {
   return { what: `the data, of ${grouped(bytes)} bytes,`, bytes, largestBytes: bytes };
 }
 
-const amongPeers = { from: 'peer', to: ['peer'], roundTrips: 4 };
+const amongPeers = { from: 'peer', to: ['peer'], roundTrips: 4, allowsSlowLine: true };
 const ofRequests = { ...amongPeers, key: 'requestSeconds', defaultSeconds: 5, includesStart: true };
 
 export const peerWorkSection: SectionDefinition = {

@@ -25,7 +25,13 @@ export type AllReduceInput =
   | { readonly type: 'computed'; readonly key: string; readonly result: Value }
   | { readonly type: 'computeFailed'; readonly key: string; readonly reason: string };
 
-export type AllReduceContext = { readonly self: NodeId; readonly settings: AllReduceSettings; readonly nowUs: Micros };
+export type AllReduceContext = {
+  readonly self: NodeId;
+  readonly settings: AllReduceSettings;
+  readonly nowUs: Micros;
+  /** How long the role has held that clock during this group, to extend its deadlines. */
+  readonly extendedUs?: Micros;
+};
 
 /** `serial` counts the groups that had begun when it came. */
 type EarlyMessage = { readonly from: NodeId; readonly message: AllReduceMessage; readonly serial: number };
@@ -103,12 +109,12 @@ const abandoned = (state: AllReduceState): AllReduceState => ({
 function within(
   state: AllReduceState,
   index: number,
-  { settings, nowUs }: AllReduceContext,
+  { settings, nowUs, extendedUs = 0 }: AllReduceContext,
   act: (turn: Turn) => void,
 ): AllReduceStep {
   const before = state.sessions[index];
   if (before === undefined) return unchanged(state);
-  const turn: Turn = { settings, nowUs, commands: [], session: { ...before }, outcome: null };
+  const turn: Turn = { settings, nowUs, extendedUs, commands: [], session: { ...before }, outcome: null };
   act(turn);
   advance(turn);
   const { session, commands, outcome } = turn;

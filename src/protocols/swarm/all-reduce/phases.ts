@@ -311,7 +311,7 @@ function end(turn: Turn, { mean, residual, unfit }: JoinResult): void {
   session.phase = 'ended';
   turn.outcome = { kind: 'reduced', ...facts, mean, residual, contributors: listContributors(turn) } satisfies Reduced;
   const course = {
-    tookUs: turn.nowUs - session.beganUs,
+    tookUs: turn.nowUs + (turn.extendedUs ?? 0) - session.beganUs,
     members: spans.length,
     skipped: session.ring.stride - 1,
     lostReducers: lost.map((part) => nodeAt(turn, part)),

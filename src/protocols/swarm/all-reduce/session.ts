@@ -143,6 +143,8 @@ export type Session = {
 export type Turn = {
   readonly settings: AllReduceSettings;
   readonly nowUs: Micros;
+  /** As in `AllReduceContext`. */
+  readonly extendedUs?: Micros;
   readonly commands: AllReduceCommand[];
   readonly session: { -readonly [Key in keyof Session]: Session[Key] };
   outcome: AllReduceOutcome | null;

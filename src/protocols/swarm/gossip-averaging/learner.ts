@@ -13,6 +13,7 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand, RecordCommand, SaveCommand, SendCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
+import { blindWaitUsMax } from '../../carried-timeouts.ts';
 import {
   compressCommand,
   firstWeightsCommand,
@@ -355,6 +356,17 @@ export function hear(learner: Learner, from: NodeId, message: GossipAveragingMes
       ? { link: { ...before, wantsWhole: true }, commands: [] }
       : hearModel(learner.options, learner.round, before, message);
   return after(commands, mixIfComplete({ ...learner, links: learner.links.with(index, link) }));
+}
+
+/** How long beyond `wait` the node waits for models that may still come. A silent site is no neighbour any more. */
+export function graceUsOf(learner: Learner): number {
+  const { options, site, round } = learner;
+  const graceUs = Math.max(0, (options.waitGraceUs ?? 0) - options.wait);
+  const hasEndedEarlier = ({ node }: Link): boolean =>
+    site?.others.some((other) => other.site === node && other.hasEnded && other.round < round) === true;
+  if (awaited(learner).every(hasEndedEarlier)) return 0;
+  // Only sites send statuses.
+  return site === undefined ? Math.min(graceUs, blindWaitUsMax) : graceUs;
 }
 
 export function endWait(learner: Learner): LearnerStep {

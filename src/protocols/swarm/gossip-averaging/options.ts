@@ -82,6 +82,8 @@ const Words = Schema.Struct({
 export type GossipOptions = Omit<LearnerOptions<typeof Words.Type>, 'mixing'> & {
   readonly rule: RobustRule;
   readonly mixing: number;
+  /** Set on a slow or unknown line: how long a neighbour that is not known to be silent is awaited. */
+  readonly waitGraceUs?: number;
 };
 
 /** The copies must keep up with the models, so a method that leaves out more needs a smaller step. */
@@ -163,6 +165,8 @@ export const gossipAveragingSection = learnerSection({
   timeouts: [
     {
       key: 'wait',
+      graceKey: 'waitGraceUs',
+      allowsFarLine: true,
       from: 'gossip-learner',
       to: ['gossip-learner'],
       roundTrips: 8,

@@ -78,9 +78,11 @@ const siteStatusSent = defineMessage(
     figures: siteFields.figures,
     /** Asks the receiver to score that model, of which it was sent so many copies (scoring.ts). */
     copiesToScore: Schema.optionalKey(CountSchema),
+    /** Set in a status that overtakes models. It shows only that its sender lives. */
+    isHeartbeat: Schema.optionalKey(Schema.Literal(true)),
   },
   ['round'],
-  { exact: true },
+  { exact: true, isUrgent: ({ isHeartbeat }) => isHeartbeat === true },
 );
 
 /** A scorer says that none of so many copies has come, gets the model, and sends its figures. */

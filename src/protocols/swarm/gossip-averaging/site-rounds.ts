@@ -65,7 +65,7 @@ import {
   type OtherSite,
   type SiteStep,
 } from './site-state.ts';
-import { announceStatus, keepFigures, publicRoundOf, relink } from './site-statuses.ts';
+import { announceStatus, keepFigures, publicRoundOf, relink, sendHeartbeats } from './site-statuses.ts';
 
 const otherSitesOf = (learner: Learner): NodeId[] => siteOf(learner).others.map(({ site }) => site);
 
@@ -366,6 +366,7 @@ export function beat(step: SiteStep): void {
   const others = site.others.map((other) => ({ ...other, silentBeats: other.silentBeats + 1 }));
   const isIdle = (state.phase === 'ended' || state.links.every(({ isLate }) => isLate)) && !waitsToScore(state);
   changeSite(step, { others, idleBeats: isIdle ? site.idleBeats + 1 : 0, isTaskLost: false });
+  sendHeartbeats(step);
   announceStatus(step);
   relink(step);
 

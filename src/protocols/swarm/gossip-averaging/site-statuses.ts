@@ -66,6 +66,11 @@ export function takeStatus(step: SiteStep, from: NodeId, status: SiteStatusSent)
   const index = others.findIndex(({ site }) => site === from);
   if (index < 0) return step.reject('gossipNotNeighbour', from);
 
+  if (status.isHeartbeat === true) {
+    changeSite(step, { others: others.with(index, { ...others[index]!, silentBeats: 0 }) });
+    return relink(step);
+  }
+
   const { round, leftOut, hasEnded, copiesToScore } = status;
   const asking = copiesToScore !== undefined && ({ wantsScore: true } as const);
   if (leftOut !== null && others[index]!.leftOut === null) step.issue(siteRefused(from, leftOut.reason));
@@ -83,4 +88,14 @@ export function takeStatus(step: SiteStep, from: NodeId, status: SiteStatusSent)
 function lacksModel(learner: Learner, neighbour: NodeId, round: number): boolean {
   if (learner.phase === 'ended' || siteOf(learner).early.some(({ from }) => from === neighbour)) return false;
   return learner.links.some((link) => link.node === neighbour && link.round < round);
+}
+
+/** On a slow line, statuses wait behind models for longer than a site may be silent. */
+export function sendHeartbeats(step: SiteStep): void {
+  const { options, round } = step.state;
+  if (options.waitGraceUs === undefined) return;
+  const unread = { round, leftOut: null, hasEnded: false, wantsAnswer: false };
+  for (const { site } of siteOf(step.state).others) {
+    step.send(site, { kind: 'SiteStatusSent', ...unread, isHeartbeat: true });
+  }
 }

@@ -1,6 +1,7 @@
 /** The defaults of tunnels that follow from routes, `machines` and `carry`: the times of routes, and the battery. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
+import { slowestLine } from '../../carried-timeouts.ts';
 import { SectionRefused } from '../../define.ts';
 import type { CarrierPace, PlacedInput } from '../../placed-sections.ts';
 import type { DefaultsInput } from '../../section-defaults.ts';
@@ -63,8 +64,26 @@ const fastBufferBytes = 1_048_576;
 const isFast = (route: Route): boolean =>
   isRealRoute(route) && route.shaping !== 'mimic' && !/^dns:/iu.test(route.address);
 
-/** Fills in the times and the buffer that follow from real routes. */
-export function withRouteDefaults(section: ValueMap, { isWritten }: DefaultsInput): ValueMap {
+/** To open a link through a gateway, messages cross a line about 16 times. The rest is a margin for queues. */
+const crossingsOfOpening = 50;
+
+/** A link stays open as long as a far or narrow line needs. That delays no other route. */
+function withLineDefaults(section: ValueMap, { isWritten, draws = 1, latencyUs = 0 }: DefaultsInput): ValueMap {
+  if (draws < 5) return section;
+
+  // The server closes a link that has been silent for `forgetAfter`.
+  const probeSlowEvery = Math.min(5 * microsPerSecond, inWholeMs((section as TunnelOptions).forgetAfter / 4));
+  const probed = isWritten(['tunnels', 'probeEvery']) ? section : { probeSlowEvery, ...section };
+  if (isWritten(['tunnels', 'giveUpAfter'])) return probed;
+
+  const giveUpAfter = crossingsOfOpening * Math.max(latencyUs, slowestLine.latencyUs);
+  return { dialNextAfter: section['giveUpAfter']!, ...probed, giveUpAfter };
+}
+
+/** Fills in the times and the buffer that follow from the line and from real routes. */
+export function withRouteDefaults(written: ValueMap, input: DefaultsInput): ValueMap {
+  const { isWritten } = input;
+  const section = withLineDefaults(written, input);
   const options = section as TunnelOptions;
   if (!options.routes.some(isRealRoute)) return section;
 

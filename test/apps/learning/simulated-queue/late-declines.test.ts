@@ -3,18 +3,18 @@ import { expect, test } from 'vitest';
 import { runScenario } from '../../../../src/testing/run-scenario.ts';
 import { patients, SiteProject, tableSites } from '../../../support/learning/site-project.ts';
 
-/** The first training has masks. The sites with these indices require them, and so decline the second. */
+/** The sites with these indices require noise, so they decline a training without ever joining it. */
 async function runWithLateDecliners(indices: readonly number[], aggregator: number, faults: readonly object[] = []) {
   const project = new SiteProject(tableSites, [patients(30), patients(30), patients(30)]);
-  for (const index of indices) project.write(`sites/site-${index}/policy.yaml`, 'masks: required');
+  for (const index of indices) project.write(`sites/site-${index}/policy.yaml`, 'epsilonMax: 8');
 
   const { trainer: _, ...table } = tableSites;
-  const set = ['name=second', 'training.secureAggregation=off'];
+  const set = ['name=second', 'training.joinTimeout=off'];
   const words = {
     name: 'first',
     draws: 4,
     nodes: { bootstrap: 1, aggregator, client: 1, worker: 3 },
-    training: { ...table, dataset: 'sites', rounds: 1, secureAggregation: true },
+    training: { ...table, dataset: 'sites', rounds: 1 },
     invite: 'worker',
     operate: [{ at: '21s', node: 'client-00', name: 'training.submit', input: { set } }],
     faults: [

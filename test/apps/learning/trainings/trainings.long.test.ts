@@ -129,7 +129,7 @@ test('rounds go on without a site that declines after a restart', async () => {
 
   await declining.stop();
   await expect.poll(() => net.training('list'), patiently).toContain('waits for an update from worker-01');
-  const { round } = await net.listed(1);
+  const { round } = (await net.listed(1))!;
   net.write('site-1/rows.csv', patients(20).replace('age', 'years'));
   net.start('site-1');
   await expect.poll(() => net.training('list'), patiently).toContain('worker-01 declined');

@@ -1,0 +1,59 @@
+/** What a scenario says, or leaves open, about the lines between its machines. Default time-outs follow from that. */
+import type { Latency } from '../../faults/environment.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { DefaultsInput } from '../../protocols/section-defaults.ts';
+import type { EnvironmentWords } from '../environment.ts';
+import type { Registry } from '../registry.ts';
+import { reportUnknown, type ResolveContext } from '../resolve-context.ts';
+import type { ResolvedScenario } from '../resolved.ts';
+import { timeoutPathsOf } from './carry.ts';
+
+/** A one-way latency that most messages stay below. */
+export function usualLatencyUs(latency: Latency): Micros {
+  switch (latency.kind) {
+    case 'constant':
+      return latency.valueUs;
+    case 'uniform':
+      return latency.maxUs;
+    case 'exponential':
+      return latency.minUs + 2 * latency.meanUs;
+    default:
+      return Math.ceil(Math.max(...[latency.medianUs].flat(2)) * (1 + latency.sigma));
+  }
+}
+
+/** Reads `network.keepTimeouts` and `network.assumeSlow`. */
+export function resolveLines(
+  { network = {} }: EnvironmentWords,
+  context: ResolveContext,
+  { isWritten, isDeployed, draws = 1 }: Pick<DefaultsInput, 'isWritten' | 'isDeployed' | 'draws'>,
+): Pick<ResolvedScenario, 'lines'> {
+  if (draws < 5) {
+    if (network.assumeSlow === true) context.report(['network', 'assumeSlow'], 'needs "draws: 5"');
+    return {};
+  }
+
+  const paths = timeoutPathsOf(context.sections, context.vocabulary);
+  const keepTimeouts = network.keepTimeouts ?? paths.filter((path) => isWritten(path.split('.')));
+  const unknown = keepTimeouts.find((path) => !paths.includes(path));
+  if (unknown !== undefined) reportUnknown(context, ['network', 'keepTimeouts'], 'time-out', unknown, paths);
+  if (paths.length === 0) return {};
+
+  const assumeSlow = network.assumeSlow ?? (isDeployed === true ? true : undefined);
+  return { lines: { keepTimeouts, ...(assumeSlow !== undefined && { assumeSlow }) } };
+}
+
+/** The keys of `network` that mean the same. */
+export function lineWordsOf({ lines, sections }: ResolvedScenario, registry: Registry): object {
+  if (lines === undefined) return {};
+  const paths = timeoutPathsOf(sections, registry);
+  return { ...lines, keepTimeouts: lines.keepTimeouts.filter((path) => paths.includes(path)) };
+}
+
+/** Whether the real lines may be slower than the scenario's network. */
+export function assumesSlowLines({ lines, sections }: ResolvedScenario, registry: Registry): boolean {
+  if (lines === undefined) return false;
+  const isBetweenSites = (key: string): boolean =>
+    registry.sections.get(key)?.isBetweenSites?.(sections[key]!) === true;
+  return lines.assumeSlow ?? Object.keys(sections).some(isBetweenSites);
+}

@@ -1,0 +1,46 @@
+/** With default time-outs, every site counts at 100 kbit/s and at 600 ms, and a dead one is still noticed. */
+import { expect, test } from 'vitest';
+import { sampled } from '../../support/sampled.ts';
+import { dataOf, lines, runWay, ways } from './ways.ts';
+
+const keysOf = <Table extends object>(table: Table) => Object.keys(table) as (keyof Table)[];
+
+const casesOver = (carrier: 'none' | 'tunnels') =>
+  keysOf(ways).flatMap((way) => keysOf(lines).map((line) => [way, line, carrier] as const));
+
+test.for([...casesOver('none'), ...sampled(casesOver('tunnels'), 4)])(
+  'every site counts: %s, on %s, carrier %s',
+  async ([way, line, carrier]) => {
+    const { count, whole } = ways[way];
+    expect(count(await runWay(way, carrier, lines[line]))).toEqual(whole);
+  },
+);
+
+test.for(['rounds without sites', 'swarm', 'gossip'] as const)(
+  '%s: without assumeSlow, sites miss rounds',
+  async (way) => {
+    const link = { from: { [ways[way].network.sites]: '3..3' }, to: 'all', bandwidth: '30kbit/s' };
+    const faults = [{ id: 'line', at: '0s', link }];
+    const { count, whole } = ways[way];
+    expect(count(await runWay(way, 'none', { faults, network: { assumeSlow: true } }))).toEqual(whole);
+    expect(count(await runWay(way, 'none', { faults, network: { assumeSlow: false } }))).not.toEqual(whole);
+  },
+);
+
+// Each bound is below the grace, so only the silence can end the wait in time.
+test.for([
+  ['rounds', 'round-opened', 'round-closed', 'none', 30],
+  ['rounds', 'round-opened', 'round-closed', 'tunnels', 45],
+  ['swarm', 'swarm-trained', 'swarm-stepped', 'none', 45],
+  ['swarm', 'swarm-trained', 'swarm-stepped', 'tunnels', 90],
+  ['gossip', 'round-opened', 'round-finished', 'none', 45],
+] as const)(
+  '%s: a site dies at %s, and %s follows (carrier %s) within %i s',
+  async ([way, during, kind, carrier, seconds]) => {
+    const kill = { id: `${ways[way].network.sites}-03` };
+    const faults = [{ id: 'death', at: { observe: during }, kill }];
+    const observations = await runWay(way, carrier, { faults });
+    const inTime = observations.filter(({ at }) => at < seconds * 1_000_000);
+    expect(dataOf(inTime, kind).map(({ round }) => round)).toContain(2);
+  },
+);
