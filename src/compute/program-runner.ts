@@ -179,11 +179,20 @@ export class ProgramRunner {
         this.#trouble ??= createAbort(answer.abort, `${who} ${answer.fault}`);
       }
       this.throwIfAborted();
+      showWarning(answer);
       if (!signal.aborted) stored?.requireSame(key, answer);
     }
     if (!signal.aborted) this.#answers?.set(key, answer);
     return answer;
   }
+}
+
+const warningLengthMax = 500;
+
+/** Shows the `warning` of a reply, on this machine only. */
+function showWarning(answer: ProgramAnswer): void {
+  const warning = 'head' in answer ? answer.head['warning'] : undefined;
+  if (typeof warning === 'string') warnOnce(warning.slice(0, warningLengthMax));
 }
 
 /** Releases the replies of which a finished task has made no blob. */

@@ -1,11 +1,23 @@
 /** DP-SGD in a PyTorch trainer, beside Opacus's own engine and accountant. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { epsilonOf } from '../../src/protocols/personal-data/budget.ts';
 import { patients, SiteProject, tableSites } from '../support/learning/site-project.ts';
 import { needs, python } from '../support/python.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
+
+const inBothLoops = (words: string): unknown[] => [expect.stringContaining(words), expect.stringContaining(words)];
+const warnings = {
+  dropout: [null, null],
+  weighted: [null, expect.stringContaining('public_class_weights=True')],
+  public: [null, null],
+  byHand: inBothLoops('gradient of 0.weight is not the mean'),
+  mixing: inBothLoops('mixes examples'),
+  sum: inBothLoops('your loss is a sum'),
+  variance: inBothLoops('no finite gradient'),
+  random: inBothLoops('could not check'),
+};
 
 test('clipping, noise, sampling and ε are those of Opacus, and unsound loops are refused', (context) => {
   needs(context, 'opacus');
@@ -13,6 +25,10 @@ test('clipping, noise, sampling and ε are those of Opacus, and unsound loops ar
   const script = join(import.meta.dirname, 'opacus-checks.py');
   const found = JSON.parse(execFileSync(python, ['-B', script], { env, encoding: 'utf8', stdio: 'pipe' }));
   expect(Math.max(...found.fromOpacus)).toBeLessThan(1e-5);
+  expect(Math.max(...found.weightedFromPyTorch, ...found.singleFromPyTorch)).toBeLessThan(1e-5);
+  expect(found.singleAccuracies[0]).toBe(found.singleAccuracies[1]);
+  expect(found.undeclaredWeights).toBeLessThan(1e-5);
+  expect(found.warnings).toEqual(warnings);
   expect(found.isBatched).toEqual([true, true, false]);
   expect(Math.max(...found.influences)).toBeLessThanOrEqual(2);
   for (const { deviation, pOfNormal } of found.noises) {
@@ -34,6 +50,7 @@ test('clipping, noise, sampling and ε are those of Opacus, and unsound loops ar
     byHand: expect.stringContaining('0.bias changed outside of a noisy step'),
     scheduler: expect.stringContaining('settings must stay'),
     base: expect.stringContaining('changed 0.bias, which is part of the base'),
+    sigmoid: expect.stringContaining('use BCEWithLogitsLoss'),
     batchNorm: expect.stringContaining('use GroupNorm'),
   });
 });
@@ -60,4 +77,20 @@ test('an unchanged trainer learns behind masks, and the artifact says who added 
   expect(run.stderr).toContain('The trainer added the noise.');
   expect(project.read('run/artifact.json')).toContain('trainer sampled, clipped and added the noise');
   expect((await project.orrery('privacy', 'spent', 'run')).stdout).toMatch(/worker-02 +2 +ε = 4/u);
+});
+
+test('a model with one output learns, and the run tells of a loss that does not add up', async (context) => {
+  needs(context, 'opacus');
+  const privacy = { mechanism: 'dp-sgd', epsilon: 4 };
+  const training = { trainer: `"${python}" train.py`, model: undefined, privacy, siteMetrics: 'shared' };
+  const project = new SiteProject({ ...tableSites, ...training }, [300, 500].map(patients), {
+    expect: [{ eventually: 'training finished' }, { eventually: { accuracy: '>= 0.9' } }],
+  });
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  context.onTestFinished(() => write.mockRestore());
+  const served = 'lambda job: nn.Linear(job.inputs, 1), loss=nn.BCEWithLogitsLoss(reduction="sum")';
+  project.write('train.py', `import orrery_trainer\nfrom torch import nn\norrery_trainer.serve_torch(${served})`);
+  const run = await project.run();
+  expect(run, run.stderr).toMatchObject({ verdict: 'pass', rounds: 2 });
+  expect(write).toHaveBeenCalledWith(expect.stringContaining('warning: your loss is a sum'));
 });

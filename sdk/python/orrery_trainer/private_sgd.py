@@ -3,6 +3,7 @@
 The guarantee needs each example's gradient to depend on no other example. Orrery's loop takes the gradients of a batch
 from Opacus where a trial shows that. A user's loop gets one example at a time, so that no loss can mix them.
 """
+import contextlib
 import copy
 import warnings
 
@@ -10,6 +11,8 @@ import numpy as np
 import torch
 from torch.optim.optimizer import register_optimizer_step_post_hook, register_optimizer_step_pre_hook
 
+from .class_weights import ClassWeights
+from .gradient_check import check_loop, check_loss
 from .job import count_of, rows_of
 from .secret_random import SecretRandom
 from .seeding import seed_all
@@ -62,8 +65,12 @@ class _NoisyMean(DPOptimizer):
             expected_batch_size=privacy["samplingRate"] * count,
         )
 
-    def add(self, gradients):
+    def add(self, gradients, clip_shares):
         """A gradient that is not finite counts as zero, because a refusal would betray its example."""
+        if any(share < 1 for share in clip_shares):  # Opacus clips afterwards, so no share can raise the sensitivity.
+            gradients = gradients.cpu().double()
+            bounds = self.max_grad_norm * gradients.new_tensor(clip_shares)
+            gradients = gradients * (bounds / gradients.norm(dim=1).clamp(min=1e-30)).clamp(max=1)[:, None]
         self._vector.grad_sample = gradients[gradients.isfinite().all(1)].cpu().double()
         self.clip_and_accumulate()
 
@@ -146,8 +153,8 @@ class _Round:
 class _OwnLoop:
     """A user's optimizer finds no gradient until the last example of a sample, and then the noisy mean."""
 
-    def __init__(self, steps, job):
-        self._steps, self._job = steps, job
+    def __init__(self, steps, job, weights):
+        self._steps, self._job, self._weights = steps, job, weights
         self._is_awaited, self._is_counted, self._is_last, self._settings = False, False, False, None
 
     def batches(self, *arrays):
@@ -158,6 +165,7 @@ class _OwnLoop:
             for place in range(len(shown)):
                 self._is_awaited, self._is_counted, self._is_last = True, len(sample) > 0, place == len(shown) - 1
                 self._steps.reseed()
+                self._weights.take_clip_share()  # That of an earlier example must not reach this one.
                 for parameter in self._steps.parameters:
                     parameter.grad = None
                 yield rows_of(arrays, shown[place:place + 1])
@@ -171,7 +179,7 @@ class _OwnLoop:
         self._refuse_unfit(optimizer.param_groups)
         gradient = _take_gradient(self._steps.parameters)
         if self._is_counted:
-            self._steps.mean.add(gradient)
+            self._steps.mean.add(gradient, [self._weights.take_clip_share()])
         if self._is_last:
             self._steps.before_step()
 
@@ -188,16 +196,6 @@ class _OwnLoop:
     def after_step(self, *_):
         if self._is_last:
             self._steps.after_step()
-
-
-def train_in_own_loop(train, model, job, base):
-    steps = _Round(model, job, base)
-    loop = _OwnLoop(steps, job)
-    # The terms of a strategy are added after the noise, so that they are not clipped.
-    job.batches, job.adjust = loop.batches, lambda _model: None
-    with register_optimizer_step_pre_hook(loop.before_step), register_optimizer_step_post_hook(loop.after_step):
-        train(model, job)
-    return steps.confirm()
 
 
 def _gradients_singly(model, loss_sum, x, y):
@@ -222,7 +220,7 @@ def choose_gradients(model, forward, job):
     """Tries Opacus on made-up examples and weights: it must give the gradients that each example has alone."""
     shape, device = (3, *job.shape), job.x.device
     x = torch.randn(shape) if job.vocabulary is None else torch.randint(job.vocabulary, shape)
-    trial = lambda net, x, y: (forward(net, x) * y).sum(), x.to(device), torch.randn(3, job.classes).to(device)
+    trial = lambda net, x, y: (forward(net, x).reshape(len(x), -1) * y).sum(), x.to(device), torch.randn(3, job.classes).to(device)
     try:
         twin = copy.deepcopy(model)
         for parameter in _trained_parameters(twin):
@@ -240,14 +238,63 @@ def choose_gradients(model, forward, job):
     return _gradients_singly
 
 
-def train_in_batches(gradients, loss_sum, optimizer, model, job, base):
-    steps = _Round(model, job, base)
-    rows = min(256, max(1, GRADIENT_NUMBERS_MAX // steps.length))
-    for sample in steps.samples(len(job.y)):
-        for first in range(0, len(sample), rows):
-            steps.reseed()
-            steps.mean.add(gradients(model, loss_sum, *rows_of((job.x, job.y), sample[first:first + rows])))
-        steps.before_step()
-        optimizer.step()
-        steps.after_step()
-    return steps.confirm()
+class PrivateTraining:
+    """Trains one model, and checks its gradients before the first step."""
+
+    def __init__(self, model, base):
+        self._model, self._base = model, base
+        self._is_checked, self._warning, self._gradients = False, None, None
+
+    def _check_once(self, job, check):
+        if not self._is_checked:
+            self._is_checked, self._warning = True, check()
+        if self._warning is not None:
+            job.stated["warning"] = self._warning
+
+    def train_in_own_loop(self, train, job, has_public_weights):
+        """A loop sees all rows. Class weights that it computed from them would let one row change every gradient."""
+        steps, weights = _Round(self._model, job, self._base), ClassWeights()
+        self._check_once(job, lambda: check_loop(self._model, train, job, ClassWeights(has_public_weights)))
+        loop = _OwnLoop(steps, job, weights)
+        # The terms of a strategy are added after the noise, so that they are not clipped.
+        job.batches, job.adjust = loop.batches, lambda _model: None
+        with register_optimizer_step_pre_hook(loop.before_step), register_optimizer_step_post_hook(loop.after_step):
+            with weights if has_public_weights else contextlib.nullcontext():
+                train(self._model, job)
+        return steps.confirm()
+
+    def train_in_batches(self, forward, losses, is_users_loss, optimizer, job):
+        """`losses(outputs, y)` gives one loss a sample."""
+        model = self._model
+        self._gradients = self._gradients or choose_gradients(model, forward, job)
+        self._check_once(job, lambda: check_loss(model, lambda net, x, y: losses(forward(net, x), y).mean(), job))
+        steps = _Round(model, job, self._base)
+        rows = min(256, max(1, GRADIENT_NUMBERS_MAX // steps.length))
+        for sample in steps.samples(len(job.y)):
+            for first in range(0, len(sample), rows):
+                steps.reseed()
+                loss_sum = _LossSum(forward, losses, is_users_loss)
+                gradients = self._gradients(model, loss_sum, *rows_of((job.x, job.y), sample[first:first + rows]))
+                steps.mean.add(gradients, loss_sum.clip_shares)
+            steps.before_step()
+            optimizer.step()
+            steps.after_step()
+        return steps.confirm()
+
+
+class _LossSum:
+    """A user's loss gets one example at a time, because it may weigh an example by the others of its batch."""
+
+    def __init__(self, forward, losses, is_users_loss):
+        self._forward, self._losses, self._is_users_loss = forward, losses, is_users_loss
+        self.clip_shares = []
+
+    def __call__(self, model, x, y):
+        outputs, total = self._forward(model, x), 0
+        if not self._is_users_loss:
+            return self._losses(outputs, y).sum()
+        with ClassWeights() as weights:
+            for example in zip(outputs.split(1), y.split(1)):
+                total = total + self._losses(*example).sum()
+                self.clip_shares.append(weights.take_clip_share())
+        return total

@@ -1,5 +1,6 @@
 """A PyTorch module as a trainer. Its state dictionary is the federated model."""
 import contextlib
+import functools
 import math
 
 from .base import described
@@ -7,20 +8,24 @@ from .serving import Server, answer_requests
 from .torch_state import TorchState
 
 
-def serve_torch(make_model, *, loss=None, train=None, evaluate=None, device="cpu", kinds=None, base=None, operations=None):
-    """Serves the module that `make_model(job)` returns.
+def serve_torch(
+    make_model, *, loss=None, train=None, evaluate=None, device="cpu", kinds=None, base=None, operations=None,
+    public_class_weights=False,
+):
+    """Serves the module that `make_model(job)` returns. For two classes it may have one output, the second's log-odds.
 
     loss(outputs, y) -> the mean loss of a batch; by default cross-entropy for classes and squared error for numbers
     train(model, job) -> {"loss": ...} replaces the training loop; `job.x`, `job.y` and `job.batches()` give tensors
     evaluate(model, job) -> {"loss": ..., "accuracy": ...} replaces the evaluation
     kinds: by the name of a tensor, "frozen", "statistic", "variance", "counter", or "local" for one that is not federated
     base: a name for the frozen parameters, which then stay in this process
+    public_class_weights: states that the class weights in `train` depend on no site's rows, so that dp-sgd may keep them
     """
     import torch  # Only here, so that NumPy trainers need no PyTorch.
 
     if isinstance(make_model, torch.nn.Module):
         raise TypeError("serve_torch takes a function that makes the model, so that its weights are seeded: lambda job: Net()")
-    trainer = _Trainer(torch, make_model, loss, device, kinds or {}, base)
+    trainer = _Trainer(torch, make_model, loss, device, kinds or {}, base, public_class_weights)
 
     def trained(weights, job):
         model = trainer.load(weights, job).train()
@@ -70,10 +75,10 @@ def _need_samples(job, function):
 
 
 class _Trainer:
-    def __init__(self, torch, make_model, loss, device, kinds, base):
+    def __init__(self, torch, make_model, loss, device, kinds, base, public_class_weights):
         self.torch, self.make_model, self.loss, self.device = torch, make_model, loss, device
         self.kinds, self.model, self.state, self.dtype = kinds, None, None, None
-        self.base, self._example_gradients = base, None
+        self.base, self._public_class_weights, self._private = base, public_class_weights, None
 
     def build(self, job):
         self.torch.manual_seed(job.seed)
@@ -82,7 +87,7 @@ class _Trainer:
             raise TypeError(f"make_model must return a torch.nn.Module, and returned {type(model).__name__}")
         self.model = model.to(self.device)
         self.state = TorchState(self.model, self.kinds, self.base is not None)
-        self._example_gradients = None
+        self._private = None
         if self.base is not None:
             job.stated["base"] = described(self.base, self.state.base)
         if job._privacy:
@@ -114,20 +119,12 @@ class _Trainer:
         from . import private_sgd
 
         private_sgd.refuse_unfit(model)
+        self._private = self._private or private_sgd.PrivateTraining(model, self.state.base)
         if own_loop is not None:
-            return private_sgd.train_in_own_loop(own_loop, model, job, self.state.base)
+            return self._private.train_in_own_loop(own_loop, job, self._public_class_weights)
         _need_samples(job, "train")
-
-        def loss_sum(net, x, y):
-            outputs = self._forward(net, x)
-            if self.loss is None:
-                return self._losses(outputs, y, job).sum()
-            # A user's loss may weigh an example by the others of its batch.
-            return sum(self._losses(*example, job).sum() for example in zip(outputs.split(1), y.split(1)))
-
-        self._example_gradients = self._example_gradients or private_sgd.choose_gradients(model, self._forward, job)
-        optimizer = self._optimizer(model, job)
-        return private_sgd.train_in_batches(self._example_gradients, loss_sum, optimizer, model, job, self.state.base)
+        losses = functools.partial(self._losses, job=job)
+        return self._private.train_in_batches(self._forward, losses, self.loss is not None, self._optimizer(model, job), job)
 
     def train(self, model, job):
         _need_samples(job, "train")
@@ -150,19 +147,29 @@ class _Trainer:
         return self._metrics([(outputs, y, self._losses(outputs, y, job)) for outputs, y in scored], job)
 
     def predict(self, model, job):
-        outputs = self.torch.cat([self._forward(model, x) for x in job.x.split(job.batch)]).reshape(len(job.x), -1)
+        outputs = self.torch.cat([self._forward(model, x) for x in job.x.split(job.batch)])
+        return self._as_columns(outputs, len(job.x), job).cpu().numpy()
+
+    def _as_columns(self, outputs, rows, job):
+        """One column for each class or target."""
+        outputs = outputs.reshape(rows, -1)
         if job.classes == 2 and outputs.shape[1] == 1:  # One output is the log-odds of the second class.
             outputs = self.torch.cat([self.torch.zeros_like(outputs), outputs], 1)
-        return outputs.cpu().numpy()
+        return outputs
 
     def _forward(self, model, x):
         """Inputs get the precision of the model, and outputs have at least that of float32."""
         outputs = model(x.to(self.dtype) if x.is_floating_point() else x)
+        outputs = self.torch.atleast_1d(outputs)  # squeeze() leaves no axis for one sample.
         return outputs.to(self.torch.promote_types(outputs.dtype, self.torch.float32))
 
     def _losses(self, outputs, y, job):
         """One loss a sample."""
         if outputs.shape != (len(y), job.classes):
+            if outputs.shape in ((len(y),), (len(y), 1)) and job.classes == (2 if job.predict == "classes" else 1):
+                from . import single_output
+
+                return single_output.losses_of(outputs, y, self.loss, job.predict)
             raise ValueError(f"the model gives outputs of the shape {tuple(outputs.shape)}, and the data need {(len(y), job.classes)}")
         if self.loss is not None:
             return self.loss(outputs, y).expand(len(y))
@@ -172,6 +179,7 @@ class _Trainer:
 
     def _metrics(self, seen, job):
         outputs, y, losses = (self.torch.cat(parts) for parts in zip(*seen))
+        outputs = self._as_columns(outputs, len(y), job)
         if job.predict == "classes":
             accuracy = (outputs.argmax(1) == y).sum().item() / len(y)
         else:  # R², from 0 to 1.
