@@ -8,8 +8,8 @@ import { openSite, openSiteTable, type SiteReading } from '../data/sites/site-op
 import { allows } from '../data/sites/site-policy.ts';
 import { SiteRefused } from '../data/sites/site-refused.ts';
 import { countPersons } from '../data/sites/site-split.ts';
-import { categoryKey } from '../data/sites/site-table.ts';
 import { openUnprotected, type ScenarioSplit } from '../data/sites/unprotected-site.ts';
+import { categoryFinder } from '../data/table/category-names.ts';
 import type { StatisticsColumn } from '../models/models.ts';
 import type { ColumnValues } from './columns.ts';
 import { packColumns, packHeldOut } from './site-sums.ts';
@@ -35,7 +35,7 @@ function readColumns(
   wanted: WantedStatistics & { of: 'columns' },
 ): SiteStatistics {
   // With a decimal mark of its choice, the coordinator could change a single 1.234, and subtract two sums.
-  const opened = openSiteTable(site, { ...reading, options: {} });
+  const opened = openSiteTable(site, { ...reading, options: {}, treatsRowsSingly: wanted.isNoised });
   const { table, warnings, notes } = opened;
   const { policy } = reading;
 
@@ -48,11 +48,11 @@ function readColumns(
   const values = wanted.columns.map(({ name, categories }): ColumnValues => {
     const own = table.columns[opened.columns.findIndex((column) => column.name === name)]!;
     if (categories === undefined) return { values: own.values, persons };
-    const cells = new Map(categories.map((category, cell) => [categoryKey(category), cell]));
+    const placeOf = categoryFinder(categories);
     return {
       values: own.values,
       persons,
-      cellOf: own.categories.map((one) => cells.get(categoryKey(one)) ?? cells.size),
+      cellOf: own.categories.map((one) => placeOf(one) ?? categories.length),
     };
   });
   const description = [`${counted(table.rows, 'row')} of ${counted(count, 'person')}.`, ...notes].join(' ');
@@ -68,7 +68,7 @@ function readHeldOut(
   const { policy, encoding, vocabulary } = reading;
   if (!allows(policy.metrics, 'auc')) throw new SiteRefused('its policy does not allow the metric auc');
 
-  const asTrained = { ...reading, splitsByContent: wanted.followsDpSgd };
+  const asTrained = { ...reading, splitsByContent: wanted.followsDpSgd, treatsRowsSingly: wanted.isNoised };
   const opened = chosen === undefined ? openSite(site, asTrained) : openUnprotected(site, asTrained, chosen);
   const { samples, columns, split, persons, isLearnable, notes, warnings } = opened;
   const rules = { policy, persons, treatsRowsSingly: wanted.isNoised };

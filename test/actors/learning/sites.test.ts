@@ -87,7 +87,7 @@ test.each([
   [{ aggregate: 'fltrust' }, 'fltrust trains on data at the aggregators'],
   [{ label: undefined }, 'name the one column that holds the classes'],
   [{ label: 'age' }, 'this column is learned'],
-  [shaped({ classes: [1, '1.0'] }), '"1" is listed twice'],
+  [shaped({ classes: [1, '1'] }), '"1" is listed twice'],
   [shaped({ classes: undefined }), 'say what is learned'],
   [shaped({ folder: 'sites/site-0' }), 'has 1 site ("rows.csv"), so worker-01 has none'],
 ])('%j is refused', async (training, words) => {

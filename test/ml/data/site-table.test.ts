@@ -1,9 +1,12 @@
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { fillOf, parseEncoding } from '../../../src/ml/data/encoding.ts';
+import { packFolder } from '../../../src/ml/data/packed-folder.ts';
 import { assignFileRoles } from '../../../src/ml/data/sites/file-roles.ts';
+import { openSiteTable } from '../../../src/ml/data/sites/site-opening.ts';
 import { readSiteTable, type SiteTable, type WantedColumn } from '../../../src/ml/data/sites/site-table.ts';
 import type { TableOptions } from '../../../src/ml/data/table/reading.ts';
+import { sha256Node } from '../../../src/platform/sha256.ts';
 import { declaredEncoding, type Shape } from '../../../src/protocols/learning/training/site-shape.ts';
 
 const number = (name: string): WantedColumn => ({ name, as: 'number' });
@@ -127,5 +130,33 @@ describe('declared gaps', () => {
     expect(() => declare({ a: 'number' })).toThrow('needs a value for its gaps');
     expect(() => declare({ a: { categories: [1, 2], fill: 3 } })).toThrow('not one of the categories');
     expect(() => declare({ a: { categories: [1, 2], fill: 2 } }, 'skip')).toThrow('only with missing: fill');
+  });
+});
+
+/** The place of each cell among the declared categories. */
+function placesOf(cells: string[], code: string[], groupMin = 1, treatsRowsSingly = false): number[] {
+  const encoding = declaredEncoding({
+    dataset: 'sites',
+    model: 'mlp',
+    label: 'y',
+    sites: { classes: 2, columns: { code } },
+  })!;
+  const text = ['code,y', ...cells.map((cell, row) => `${cell},${row % 2}`)].join('\n');
+  const site = { name: 'north', bytes: packFolder([{ name: 'a.csv', bytes: Buffer.from(text) }]) };
+  const rules = { policy: { personsMin: 1, groupMin }, treatsRowsSingly, sha256: sha256Node };
+  const reading = { format: 'csv', encoding, vocabulary: undefined, options: {}, gunzip: gunzipSync } as const;
+  return [...openSiteTable(site, { ...reading, ...rules }).columns[1]!.values];
+}
+
+describe('declared categories', () => {
+  it('may look like gaps, or be equal as numbers', () => {
+    const codes = ['NA', 'null', '?', '250.1', '250.10', '250', '250.0', '007', '7', '3'];
+    expect(placesOf([...codes, '3.0', 'N/A', '', '250.100'], codes)).toEqual([...codes.keys(), 9, NaN, NaN, Infinity]);
+  });
+
+  it('set no person apart by a spelling, and depend on no other row under noise', () => {
+    const cells = ['1', '1', '1', '1.0', 'NA'];
+    expect(placesOf(cells, ['1', '1.0', 'NA'], 3)).toEqual(placesOf(cells, ['1', '2'], 3));
+    expect(placesOf(cells, ['1', '1.0', 'NA'], 3, true)).toEqual([0, 0, 0, 1, 2]);
   });
 });

@@ -7,6 +7,7 @@ import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import { fileEndings, type OwnFormat } from '../../../ml/data/own-options.ts';
 import { isPartFile } from '../../../ml/data/table/partition-keys.ts';
 import { isJobMarker } from '../../../platform/site-folders.ts';
+import { readSparkLog } from './spark-log.ts';
 
 const entriesMax = 500_000;
 /** What operating systems and editors leave behind, and no user needs to be told of. */
@@ -48,6 +49,13 @@ export function beginsAsParquet(path: string): boolean {
     return false;
   }
   return head.toString('latin1') === 'PAR1';
+}
+
+/** The files from `first` on lie in `folder`. If Spark keeps a log there, only those that it lists stay. */
+function dropUncommitted(files: ListedFile[], first: number, folder: string, prefix: string): void {
+  const isCommitted = readSparkLog(folder);
+  if (isCommitted === undefined) return;
+  for (const file of files.splice(first)) if (isCommitted(file.name.slice(prefix.length))) files.push(file);
 }
 
 /**
@@ -97,6 +105,7 @@ export async function listFolder(
       if (chosen.has(name)) await walk(path, `${name}/`, [...above, real]);
       else strays.push(hasTables ? `${name}/` : name);
     }
+    if (hasTables) dropUncommitted(files, filesBefore, folder, prefix);
   };
   await walk(root, '', []);
   return {

@@ -2,9 +2,10 @@
 import { fillOf, inputsOf, placedColumns, type Encoding } from '../encoding.ts';
 import { labelsOf } from '../labels.ts';
 import type { OwnSamples } from '../own-samples.ts';
+import { alikeAmong, categoryFinder } from '../table/category-names.ts';
 import type { ColumnScale } from '../table/scale-check.ts';
-import { quoted } from '../table/values.ts';
-import { categoryKey, type SiteColumn, type SiteTable, type WantedColumn } from './site-table.ts';
+import { isMissing, quoted } from '../table/values.ts';
+import type { SiteColumn, SiteTable, WantedColumn } from './site-table.ts';
 
 export interface DeclaredColumn {
   readonly name: string;
@@ -43,8 +44,18 @@ function declarationsOf(encoding: Encoding): Declaration[] {
   return [...learned.map((column) => ({ ...column, isLearned: true, fill: undefined })), ...features];
 }
 
+/** The categories that are taken as they are written. An integer may be the ordinal of a period. */
+function literalCategories(categories: readonly string[]): ReadonlySet<string> {
+  const isLiteral = (name: string): boolean => (name !== '' && isMissing(name)) || /^-?\d+$/u.test(name);
+  return new Set([...categories.filter(isLiteral), ...alikeAmong(categories)]);
+}
+
 export const wantedColumns = (encoding: Encoding): WantedColumn[] =>
-  declarationsOf(encoding).map(({ name, categories }) => ({ name, as: categories.length > 0 ? 'category' : 'number' }));
+  declarationsOf(encoding).map(({ name, categories }) => ({
+    name,
+    as: categories.length > 0 ? 'category' : 'number',
+    known: literalCategories(categories),
+  }));
 
 /** `table` begins with the `wantedColumns`. */
 export function declaredColumns(table: SiteTable, encoding: Encoding): DeclaredColumn[] {
@@ -56,8 +67,8 @@ export function declaredColumns(table: SiteTable, encoding: Encoding): DeclaredC
 
 function valuesAsDeclared(own: SiteColumn, { categories }: Declaration): Float64Array {
   if (categories.length === 0) return own.values;
-  const places = new Map(categories.map((category, place) => [categoryKey(category), place]));
-  const declared = own.categories.map((category) => places.get(categoryKey(category)) ?? Infinity);
+  const placeOf = categoryFinder(categories);
+  const declared = own.categories.map((category) => placeOf(category) ?? Infinity);
   return own.values.map((value) => (Number.isNaN(value) ? value : declared[value]!));
 }
 

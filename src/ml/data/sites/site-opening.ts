@@ -10,15 +10,18 @@ import type { OwnFormat, OwnOptions } from '../own-options.ts';
 import { fewOf, type OwnSamples } from '../own-samples.ts';
 import { unpackFolder, type FolderEntry } from '../packed-folder.ts';
 import type { Split } from '../splits.ts';
+import { categoryFinder } from '../table/category-names.ts';
+import { isTypedTable } from '../table/typed-table.ts';
 import { quoted } from '../table/values.ts';
 import { checkScale, checkValues, countMisfits } from './column-checks.ts';
 import { declaredColumns, samplesOfColumns, wantedColumns, type DeclaredColumn } from './declared-columns.ts';
 import { assignFileRoles } from './file-roles.ts';
+import { mergeRareSpellings } from './rare-spellings.ts';
 import { isTokenId } from './scaled-part.ts';
 import { allowsColumn, allowsFile, type SitePolicy } from './site-policy.ts';
 import { SiteRefused } from './site-refused.ts';
 import { countPersons, onePersonEachRow, splitSite, type Persons, type SplitRules } from './site-split.ts';
-import { categoryKey, readSiteTable, type SiteColumn, type SiteTable } from './site-table.ts';
+import { readSiteTable, type SiteColumn, type SiteTable } from './site-table.ts';
 
 /** How a site reads its files. All but the policy comes from the scenario. */
 export interface SiteReading extends SplitRules {
@@ -84,9 +87,13 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
   const { files, notes } = assignFileRoles(allowed.entries);
   const ofPersons = policy.person === undefined ? [] : [{ name: policy.person, as: 'category' } as const];
   const table = readSiteTable(files, [...wanted, ...ofPersons], options, gunzip);
+  const persons = personsOf(table.columns[wanted.length]);
+  if (reading.treatsRowsSingly !== true) {
+    const rules = { persons, groupMin: policy.groupMin, isTyped: files.every(({ bytes }) => isTypedTable(bytes)) };
+    for (const [at, { known }] of wanted.entries()) mergeRareSpellings(table.columns[at]!, [...(known ?? [])], rules);
+  }
   const columns = declaredColumns(table, encoding);
   const samples = samplesOfColumns(files[0]!.name, table, columns, encoding);
-  const persons = personsOf(table.columns[wanted.length]);
   const split = splitSite(samples, persons, table.hashRows, reading);
 
   const learned = columns.filter(({ isLearned }) => isLearned);
@@ -149,8 +156,7 @@ function openArraysOrImages(site: FolderEntry, reading: SiteReading): OpenedSite
 
   // A site need not have every class, and the scenario's order numbers them.
   const { outputs, predicts } = encoding;
-  const places = new Map(outputs.map((name, place) => [categoryKey(name), place]));
-  const classOf = own.outputs.map((name) => places.get(categoryKey(name)));
+  const classOf = own.outputs.map(categoryFinder(outputs));
   const isLearnable = (row: number): boolean => predicts === 'numbers' || classOf[own.labels[row]!] !== undefined;
   const labels = labelsOf(outputs.length, own.labels, (label) => classOf[label] ?? 0);
   const samples = predicts === 'numbers' ? own : { ...own, classes: outputs.length, outputs, labels };

@@ -7,18 +7,13 @@ import { columnNamed } from '../table/layout.ts';
 import { NamedColumns, type ColumnValues, type WantedColumn } from '../table/named-columns.ts';
 import type { TableOptions } from '../table/reading.ts';
 import { isText, openTableFile, type TableFile } from '../table/table-file.ts';
-import { categoryText } from '../table/values.ts';
 import { SiteRefused } from './site-refused.ts';
-
-/** Equal for the ways to write one category: pandas writes True, R writes TRUE, and Parquet gives true. */
-export const categoryKey = (name: string): string =>
-  /^(?:true|false)$/iu.test(name) ? name.toLowerCase() : categoryText(name, 'point');
 
 export type { WantedColumn };
 
 /**
  * A site's own values of a column. Its `categories` are exact enough for ids, so that 007 is not 7, while 12.0 is 12
- * and True is true. Compare them with declared categories by `categoryKey`, which several of them may share.
+ * and True is true. Compare them with declared categories by `categoryFinder`, which may give several one place.
  */
 export type SiteColumn = ColumnValues;
 
@@ -54,12 +49,13 @@ function hasRepeats({ categories, values }: SiteColumn): boolean {
 }
 
 /** Joins the values that differ only in how a program wrote them. */
-function withOneSpelling({ categories, values }: ColumnValues): SiteColumn {
+function withOneSpelling({ categories, values }: ColumnValues, known: WantedColumn['known']): SiteColumn {
   const places = new Map<string, number>();
   const merged = categories.map((category) => {
-    const name = /^(?:true|false)$/iu.test(category)
+    const usual = /^(?:true|false)$/iu.test(category)
       ? category.toLowerCase()
       : category.replace(/^(-?\d+)\.0*$/u, '$1');
+    const name = known?.has(category) === true ? category : usual;
     if (!places.has(name)) places.set(name, places.size);
     return places.get(name)!;
   });
@@ -115,7 +111,7 @@ export function readSiteTable(
     read.addFile(table, order, options.decimal);
   }
 
-  const columns = read.columns.map(withOneSpelling);
+  const columns = read.columns.map((column, at) => withOneSpelling(column, wanted[at]?.known));
   return {
     rows: read.rows,
     firstTested,

@@ -5,7 +5,7 @@ import { DatasetRefused } from '../dataset.ts';
 import type { Gunzip } from '../datasets.ts';
 import { fillOf, placedColumns, type Encoding } from '../encoding.ts';
 import { fewOf, type DataFile } from '../own-samples.ts';
-import { categoryKey } from '../sites/site-table.ts';
+import { categoryKey } from './category-names.ts';
 import { placeIn } from './cells.ts';
 import { modelColumnsOf, notesOnUnit } from './earlier-model.ts';
 import { columnNamed } from './layout.ts';

@@ -195,7 +195,7 @@ export class NamedColumns {
     for (const [at, builder] of this.#builders.entries()) {
       const column = file.columns[order[at]!];
       const isNumber = this.#wanted[at]!.as === 'number';
-      const read = column && (isNumber ? numberReader(column) : categoryReader(column));
+      const read = column && (isNumber ? numberReader(column) : categoryReader(column, undefined, builder.known));
       for (let row = 0; row < file.rows; row += 1) {
         const cell = read?.(row) ?? null;
         if (cell === null) builder.push(Number.NaN);

@@ -116,6 +116,7 @@ function typedUseOf(
   if (model === undefined && parts.some((column) => column.isIndex === true)) {
     return skipped('it is the index of the DataFrame');
   }
+  if (hasNames && parts.some(({ period }) => period !== undefined)) return asCategories;
   if (has('time')) return skipped('it holds dates or times');
   return (has('category') || has('truth')) && options.features !== 'tokens' ? asCategories : asNumbers;
 }

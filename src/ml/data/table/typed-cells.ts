@@ -18,11 +18,17 @@ export function numberReader({ cellAt }: TypedColumn, factor: number = 1): CellR
 }
 
 /** An empty text is a gap. With a `model`, categories are spelled as it knows them. */
-export function categoryReader(column: TypedColumn, model?: ModelColumn): CellReader {
+export function categoryReader(
+  column: TypedColumn,
+  model?: ModelColumn,
+  known: ReadonlySet<string> = new Set(model?.texts),
+): CellReader {
   const spell = model === undefined ? undefined : spellingFor(model);
   return (row) => {
     const cell = column.cellAt(row);
     if (cell === null) return null;
+    // Earlier models and scenarios know a period by its ordinal.
+    if (column.period !== undefined && known.has(String(cell))) return String(cell);
     const text = visibleText(textOfCell(cell, column));
     if (text === '') return null;
     return spell === undefined ? text : spell(text);

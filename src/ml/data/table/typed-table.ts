@@ -8,6 +8,7 @@
 import * as Schema from 'effect/Schema';
 import { isoTextOf } from '../../../kernel/time.ts';
 import { DatasetRefused, type NamedFile } from '../dataset.ts';
+import { periodText } from './periods.ts';
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 const meaning = {
@@ -18,6 +19,8 @@ const meaning = {
   isIndex: Schema.optionalKey(Schema.Boolean),
   /** Of a duration: how many of the file's own units make a second. */
   ticksPerSecond: Schema.optionalKey(Count),
+  /** Of a time that is a pandas Period: its frequency. The values then count such periods, and not seconds. */
+  period: Schema.optionalKey(Schema.String),
 };
 const StoredColumn = Schema.Struct({ ...meaning, textBytes: Count, floatBytes: Schema.Literals([4, 8]) });
 const Header = Schema.Struct({ rows: Count, columns: Schema.Array(StoredColumn) });
@@ -125,8 +128,9 @@ export function unpackTable({ name, bytes }: NamedFile): TypedTable {
 const damaged = (name: string): DatasetRefused => new DatasetRefused(name, 'this stored copy of a table is damaged');
 
 /** A cell as the name of a category. A time is written as in ISO 8601. */
-export function textOfCell(cell: number | string, { type }: ColumnMeaning): string {
+export function textOfCell(cell: number | string, { type, period }: ColumnMeaning): string {
   if (typeof cell === 'string') return cell;
+  if (period !== undefined) return periodText(cell, period);
   if (type === 'truth') return cell === 0 ? 'false' : 'true';
   return type === 'time' ? isoTextOf(Math.round(1_000 * cell)) : String(cell);
 }

@@ -5,10 +5,10 @@ import { classesMax, sampleSideMax, vocabularyMax, type Dataset } from '../../..
 import { inputsOf, slotsOf, type Encoding, type Scaling } from '../../../ml/data/encoding.ts';
 import { labelsOf } from '../../../ml/data/labels.ts';
 import { ownFormats, type OwnFormat } from '../../../ml/data/own-options.ts';
-import { categoryKey } from '../../../ml/data/sites/site-table.ts';
+import { categoryFinder, exactKey } from '../../../ml/data/table/category-names.ts';
 import { textsMax } from '../../../ml/data/table/cells.ts';
 import type { FeatureReading } from '../../../ml/data/table/reading.ts';
-import { isMissing, quoted } from '../../../ml/data/table/values.ts';
+import { quoted } from '../../../ml/data/table/values.ts';
 import { streamOf } from '../../../ml/streams.ts';
 import { datasetWord, FilePath, imageSideMax, type ReadingWords } from '../../data-sets/words.ts';
 import { between, SectionRefused } from '../../define.ts';
@@ -143,21 +143,18 @@ function scalingOf(quantities: readonly (typeof Quantity.Type)[]): Scaling {
   return { means: scales.map(({ mean }) => mean), deviations: scales.map(({ deviation }) => deviation) };
 }
 
-/** Only Parquet tells a text such as "NA" from a gap. */
+/** Throws `SectionRefused`. */
 function distinctNames(
   written: readonly (typeof Name.Type)[],
   { format }: Shape,
   ...path: readonly string[]
 ): string[] {
   const seen = new Set<string>();
-  for (const name of written.map((one) => categoryKey(String(one)))) {
-    if (isMissing(name) && format !== 'parquet') {
-      refuse(
-        `${quoted(name)} marks a missing value: give it another name in the data, or use format: parquet`,
-        ...path,
-      );
-    }
-    if (seen.has(name)) refuse(`${quoted(name)} is listed twice`, ...path);
+  for (const one of written) {
+    const name = exactKey(String(one));
+    if (name === '' && format !== 'parquet') refuse('"" marks a missing value: give it a name in the data', ...path);
+    const advice = typeof one === 'number' ? ': put codes such as "250.10" in quotes' : '';
+    if (seen.has(name)) refuse(`${quoted(name)} is listed twice${advice}`, ...path);
     seen.add(name);
   }
   return written.map(String);
@@ -197,7 +194,7 @@ function featureOf(column: string, values: Column, sites: Shape, fills: boolean)
   }
 
   const texts = distinctNames(hasCategories(values) ? values.categories : values, sites, 'columns', column);
-  const fill = texts.find((text) => categoryKey(text) === categoryKey(String(written ?? texts[0])));
+  const fill = texts[categoryFinder(texts)(String(written ?? texts[0])) ?? -1];
   if (fill === undefined) refuse(`${quoted(String(written))} is not one of the categories`, 'columns', column, 'fill');
   return { column, kind: texts.length === 2 ? 'two texts' : 'texts', texts, ...(fills && { fill }) };
 }

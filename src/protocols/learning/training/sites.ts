@@ -22,8 +22,8 @@ import {
   type SitePolicy,
 } from '../../../ml/data/sites/site-policy.ts';
 import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
-import { categoryKey } from '../../../ml/data/sites/site-table.ts';
 import { readUnprotected } from '../../../ml/data/sites/unprotected-site.ts';
+import { alikeAmong, categoryKey } from '../../../ml/data/table/category-names.ts';
 import { samplesUnitFor } from '../../../ml/merging/merge.ts';
 import { baseWords } from '../../../ml/models/base.ts';
 import { readForStatistics, type SiteStatistics, type WantedStatistics } from '../../../ml/statistics/site-reading.ts';
@@ -107,7 +107,8 @@ interface FittedShape extends Fit {
 function spelledAs(own: Encoding, model: Encoding): Encoding {
   const respelled = (names: readonly string[], known: readonly string[] = []): string[] => {
     const spellings = new Map(known.map((name) => [categoryKey(name), name]));
-    return names.map((name) => spellings.get(categoryKey(name)) ?? name);
+    const exact = new Set([...known, ...alikeAmong(names)]);
+    return names.map((name) => (exact.has(name) ? name : (spellings.get(categoryKey(name)) ?? name)));
   };
   const earlier = placedColumns(model.columns ?? []);
   const columns = own.columns?.map((one) => ({ ...one, texts: respelled(one.texts, earlier.get(one.column)?.texts) }));

@@ -85,3 +85,9 @@ for name, groups, column in [("rows", 11, zeros), ("items", 68, pa.FixedSizeList
 # A file whose counts and sizes the tests raise.
 plain = dict(compression="snappy", use_dictionary=False, write_statistics=False, store_schema=False)
 pq.write_table(pa.table({"x": pa.nulls(20_000, pa.int32())}), OUT / "nulls.parquet", **plain)
+
+# Periods of each frequency, before and after 1970, and how pandas prints them.
+days = pd.Series(pd.to_datetime(["1968-11-29 23:59:58", "2024-02-26 05:06:07"] * 6))
+periods = pd.DataFrame({unit: days.dt.to_period(unit) for unit in ["Y", "Q", "Q-MAR", "M", "W", "W-TUE", "B", "D", "h", "min", "s"]})
+periods.assign(dose=ROWS, label=KINDS).to_parquet(OUT / "periods.parquet")
+(OUT / "periods.json").write_text(json.dumps(periods[:2].astype(str).to_dict("list")) + "\n")

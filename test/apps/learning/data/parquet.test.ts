@@ -200,3 +200,21 @@ it('refuses part files that are too long together', async () => {
   const reading = read({ dataset: 'parquet:t/' }, folderWith(Object.fromEntries(parts)));
   await expect(reading).rejects.toThrow('with the other parts of its table it has 11,000,000 rows');
 });
+
+const periods: Record<string, string[]> = JSON.parse(fixture('parquet/periods.json').toString());
+
+it.each(Object.keys(periods))('names periods of the frequency %s as pandas does', async (name) => {
+  expect((await cellsAtSite('periods.parquet', { name, as: 'category' })).slice(0, 2)).toEqual(periods[name]);
+});
+
+it('leaves periods out as dates, and gives their ordinals to earlier models and scenarios', async () => {
+  const { entries } = await readSiteTables(`${fixtures}/parquet`, 'periods.parquet', {});
+  const notesFor = (...modelColumns: [string, ModelColumn][]): string =>
+    parseCsv(entries[0]!, { modelColumns }, gunzipData).notes.join();
+  expect(notesFor()).toMatch(/"Y" is left out: it holds dates/u);
+  for (const texts of [[], ['-2', '54']]) {
+    expect(notesFor(['Y', { texts, magnitude: 0 }])).not.toMatch(/"Y" is left out/u);
+  }
+  expect(await cellsAtSite('periods.parquet', { name: 'M', as: 'number' })).toContain(649);
+  expect(await cellsAtSite('periods.parquet', { name: 'M', as: 'category', known: new Set(['649']) })).toContain('649');
+});

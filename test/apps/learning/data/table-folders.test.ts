@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { readSites } from '../../../../src/apps/learning/data/site-reading.ts';
+import { readSiteTables } from '../../../../src/apps/learning/data/site-tables.ts';
 import { unpackFolder, type FolderEntry } from '../../../../src/ml/data/packed-folder.ts';
 import { assignFileRoles } from '../../../../src/ml/data/sites/file-roles.ts';
 import { readSiteTable } from '../../../../src/ml/data/sites/site-table.ts';
@@ -201,5 +202,29 @@ describe('a site', () => {
     const [stay, visit, year] = readSiteTable(files, wanted, {}, gunzipData).columns;
     expect([stay!.values[11], visit!.categories[1], year!.values[11]]).toEqual([475_211, '9007199254740993', 2023]);
     expect(notes.at(-1)).toContain('"codebook.csv"');
+  });
+});
+
+const batchOf = (...names: string[]): string =>
+  ['v1', ...names.map((name) => JSON.stringify({ path: `s3a://b/t/${encodeURI(name)}`, action: 'add' }))].join('\n');
+
+describe("the log of Spark's streaming", () => {
+  const committed = ['k=a b/part-0.parquet', 'k=x%3D1/part-1.parquet'] as const;
+  const table = {
+    ...Object.fromEntries([...committed, 'k=a b/part-1.parquet', 'k=c/part-2.parquet'].map((name) => [name, part])),
+    '_spark_metadata/8': batchOf('k=c/part-2.parquet'),
+    '_spark_metadata/9.compact': batchOf(committed[0]),
+    '_spark_metadata/10': batchOf(committed[1]),
+    '_spark_metadata/.11.tmp': batchOf('k=a b/part-1.parquet'),
+  };
+
+  it.each(['north', 'north/visits'])('leaves out the uncommitted parts of %s', async (path) => {
+    const { entries } = await readSiteTables(folderWith(inside(path, table)), 'north', {});
+    expect(entries.map(({ name }) => `north/${name}`)).toEqual(committed.map((name) => `${path}/${name}`));
+  });
+
+  it.each(['', 'v2', 'v1\n{"path":'])('is refused with the batch %j', async (text) => {
+    const folder = folderWith(inside('t', { ...table, '_spark_metadata/11': text }));
+    await expect(read({ dataset: 'parquet:t/' }, folder)).rejects.toThrow('damaged Spark log');
   });
 });

@@ -4,7 +4,7 @@ import { printable, printableJson } from '../../../../kernel/plain-words.ts';
 import type { DatasetSplit } from '../../../../ml/data/dataset.ts';
 import { placedColumns, type Encoding, type Scaling } from '../../../../ml/data/encoding.ts';
 import { ownName } from '../../../../ml/data/own-options.ts';
-import { categoryKey } from '../../../../ml/data/sites/site-table.ts';
+import { exactKey } from '../../../../ml/data/table/category-names.ts';
 import type { FeatureReading, TableReading } from '../../../../ml/data/table/reading.ts';
 import { isMissing } from '../../../../ml/data/table/values.ts';
 import type { ReadingWords } from '../../../../protocols/data-sets/words.ts';
@@ -38,9 +38,9 @@ function inByteLevels(scaling: Scaling): Scaling {
   return scaling && { means: scaling.means.map(narrowed), deviations: scaling.deviations.map(narrowed) };
 }
 
-/** The categories as sites tell them apart, for which 1 and 01 are one. */
+/** The categories as sites tell them apart, for which true and True are one. */
 function distinct(texts: readonly string[]): string[] {
-  return [...Map.groupBy(texts, categoryKey).values()].map(([first]) => first!);
+  return [...Map.groupBy(texts, exactKey).values()].map(([first]) => first!);
 }
 
 function columnWords(

@@ -23,6 +23,7 @@ const PandasMetadata = Schema.Struct({
       name: Schema.Unknown,
       field_name: Schema.optionalKey(Schema.Unknown),
       pandas_type: Schema.Unknown,
+      numpy_type: Schema.optionalKey(Schema.Unknown),
     }),
   ),
 });
@@ -83,8 +84,12 @@ function pathToValues(top: SchemaTree): SchemaTree[] | undefined {
 interface Hints {
   readonly categories: ReadonlySet<unknown>;
   readonly durations: ReadonlyMap<string, number | undefined>;
+  /** The frequency of each column of pandas Periods. */
+  readonly periods: ReadonlyMap<unknown, string | undefined>;
   readonly index: typeof PandasMetadata.Type.index_columns;
 }
+
+const frequencyIn = (dtype: unknown): string | undefined => /^period\[(.+)\]$/u.exec(String(dtype))?.[1];
 
 function hintsOf({ key_value_metadata: entries = [] }: FileMetaData, count: number): Hints {
   const valueOf = (wanted: string): string | undefined => entries.find(({ key }) => key === wanted)?.value;
@@ -107,6 +112,7 @@ function hintsOf({ key_value_metadata: entries = [] }: FileMetaData, count: numb
       ...intervals.map(({ name }) => [name, 1e6] as const),
       ...arrow.map(([name, { ticksPerSecond }]) => [name, ticksPerSecond] as const),
     ]),
+    periods: new Map(pandas.columns.map((one) => [one.field_name ?? one.name, frequencyIn(one.numpy_type)] as const)),
     index: pandas.index_columns,
   };
 }
@@ -115,6 +121,8 @@ function meaningOf(name: string, element: SchemaElement, hints: Hints): ColumnMe
   const type = typeOf(element);
   if (type === undefined) return undefined;
   const named = { name, ...(hints.index.includes(name) && { isIndex: true }) };
+  const period = hints.periods.get(name);
+  if (period !== undefined && type === 'number') return { ...named, type: 'time', period };
 
   const ticksPerSecond = type === 'duration' ? ticksPerSecondOf(element) : hints.durations.get(name);
   if (ticksPerSecond !== undefined) return { ...named, type: 'duration', ticksPerSecond };
