@@ -7,6 +7,8 @@ export interface DefaultsInput {
   readonly isWritten: (path: readonly string[]) => boolean;
   /** All decoded sections, by key. */
   readonly beside: ValueMap;
+  /** The nodes of each role. */
+  readonly nodes?: ReadonlyMap<string, readonly string[]>;
   /** That of the scenario's simulated network. */
   readonly bandwidthBitsPerSecond: number;
   /** Its usual one-way latency, in microseconds. */

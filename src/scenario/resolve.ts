@@ -13,6 +13,7 @@ import { seedKey, type DrawsVersion } from '../kernel/draws.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { DefaultsInput } from '../protocols/section-defaults.ts';
 import { expectedOfStatistics, resolveWrittenFaults } from './beside-statistics.ts';
 import { checkTogether } from './bounds.ts';
 import { hasCalls, resolveCalls, resolveInvite } from './calls/calls.ts';
@@ -164,7 +165,7 @@ class Resolver {
     const sections = this.#sections({ ...words, ...cast.sections }, vocabulary);
     const virtualTimeMaxUs = resolveVirtualTime(words, this.#report);
     const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words) };
-    this.#addDefaults(sections, environment.network, draws);
+    this.#addDefaults(sections, environment.network, { draws, nodes: cast.selectable });
     const warm = this.#warm(words, seed, virtualTimeMaxUs);
     const unplaced: ResolveContext = {
       nodes: cast.placeable,
@@ -430,10 +431,14 @@ class Resolver {
     return keys.length === 1 ? `${fitting.key}.${keys[0]}` : fitting.key;
   }
 
-  #addDefaults(sections: Record<string, ValueMap>, network: NetworkEnvironment, draws: DrawsVersion): void {
+  #addDefaults(
+    sections: Record<string, ValueMap>,
+    network: NetworkEnvironment,
+    run: Pick<DefaultsInput, 'draws' | 'nodes'>,
+  ): void {
     const line = { bandwidthBitsPerSecond: network.bandwidthBitsPerSecond, latencyUs: usualLatencyUs(network.latency) };
     const isDeployed = this.#options.isDeployed === true;
-    const input = { isWritten: this.#isWritten, beside: sections, ...line, isDeployed, draws };
+    const input = { isWritten: this.#isWritten, beside: sections, ...line, isDeployed, ...run };
     for (const [key, section] of Object.entries(sections)) {
       sections[key] = this.#registry.sections.get(key)!.withDefaults?.(section, input) ?? section;
     }

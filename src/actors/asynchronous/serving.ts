@@ -376,6 +376,21 @@ export function keepEntry(step: ServerStep): void {
 const fullBuffer = ({ buffer, inbox, isFlushing }: Server): Submission[] =>
   (isFlushing === true ? buffer : [...buffer, inbox[0]!]).map(submissionOf);
 
+const countBufferRows = (server: Server): number =>
+  fullBuffer(server).reduce((sum, { samples = 1 }) => sum + samples, 0);
+
+const weighsAcrossBuffers = ({ options }: Server): boolean =>
+  options.weighting === 'across-buffers' && options.sites !== undefined && !takesOneEach(options.aggregate);
+
+/**
+ * The rows by which a buffer's sum is divided. With its own, a buffer of small sites moves the model as far as one of
+ * large sites. With those of the largest buffer so far, every row weighs the same, and no step exceeds the mean update.
+ */
+function chooseDivisor(server: Server): number {
+  const earlier = weighsAcrossBuffers(server) ? (server.model!.bufferRowsMax ?? 0) : 0;
+  return Math.max(earlier, countBufferRows(server));
+}
+
 export function applyBuffer(step: ServerStep): void {
   const { options, model } = step.state;
   const { version, weights, before, state, tally } = model!;
@@ -393,6 +408,7 @@ export function applyBuffer(step: ServerStep): void {
       rule: options.aggregate,
       exponent: options.stalenessExponent,
       updates: fullBuffer(step.state),
+      ...(weighsAcrossBuffers(step.state) && { scale: countBufferRows(step.state) / chooseDivisor(step.state) }),
       ...(options.learners.indices !== undefined && { indices: options.learners.indices }),
     }),
   );
@@ -401,21 +417,23 @@ export function applyBuffer(step: ServerStep): void {
 export function holdNext(step: ServerStep, { result }: EventOf<'computed'>): void {
   const { state } = step;
   const stepsCharged = Math.max(...[state.model!, ...fullBuffer(state)].map((part) => part.stepsCharged ?? 0));
-  const next = { ...(result as SavedModel), ...(state.options.privacy && { stepsCharged }) };
+  const next = {
+    ...(result as SavedModel),
+    ...(state.options.privacy && { stepsCharged }),
+    ...(weighsAcrossBuffers(state) && { bufferRowsMax: chooseDivisor(state) }),
+  };
   step.set({ next: hasFullResult(state.options) ? { ...next, lineage: extendLineage(state, next) } : next });
 }
 
 /** Weighs the updates as `applyBufferTask` does. */
 function extendLineage(server: Server, next: SavedModel): Lineage {
   const { lineage = firstLineage, weights, version: newest } = server.model!;
-  const buffer = fullBuffer(server);
-  const updates = buffer.map(({ worker, version, samples = 1 }) => ({
+  const updates = fullBuffer(server).map(({ worker, version, samples = 1 }) => ({
     site: worker,
     weight: samples * stalenessWeight(newest - version, server.options.stalenessExponent),
   }));
-  const rows = buffer.reduce((sum, { samples = 1 }) => sum + samples, 0);
   const hasMoved = lineage.hasMoved || next.weights.blob !== weights.blob;
-  return { hasMoved, sites: countRound(lineage.sites, updates, rows) };
+  return { hasMoved, sites: countRound(lineage.sites, updates, chooseDivisor(server)) };
 }
 
 export function saveModel(step: ServerStep): void {

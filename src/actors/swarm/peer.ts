@@ -73,6 +73,8 @@ function firstContext({ self, incarnation, config }: StartInput): Peer {
     speed: 0,
     heard: [],
     unheard: peers.filter((other) => other !== self),
+    // A submitted training begins when the queue has heard from its sites.
+    ...(options.joinTimeout !== undefined && !('trainingRun' in config) && { joinBy: options.joinTimeout }),
     finishers: {},
     lingers: 0,
     donor: null,

@@ -11,7 +11,7 @@ import { definitionOf } from '../../ml/strategies/strategy.ts';
 import type { UpdateForm } from '../../ml/tasks/compressed-updates.ts';
 import type { TimedTransfer, TransferInput } from '../carried-timeouts.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../define.ts';
-import { notWith } from '../idle-keys.ts';
+import { notWith, onlyWith } from '../idle-keys.ts';
 import { sparsityAdvice } from '../learning/compression-options.ts';
 import { attendanceWords, idleAttendanceKeys } from '../learning/learner/attendance.ts';
 import {
@@ -21,6 +21,7 @@ import {
   lengthOf,
   type LearnerOptions,
 } from '../learning/learner/options.ts';
+import { adviseOnSlowSteps, tableSteps, type SiteDefaultsInput } from '../learning/learner/site-defaults.ts';
 import {
   aggregationAdvice,
   aggregationModules,
@@ -59,6 +60,10 @@ const AsynchronousWords = Schema.Struct({
   buffer: described(
     withDefault(between(1, bufferMax), 10),
     'K: updates that make one step of the server; 1 applies each as it comes.',
+  ),
+  weighting: described(
+    Schema.optionalKey(Schema.Literals(['across-buffers', 'within-buffer'])),
+    'Among which updates a site counts by its rows. From draws 5 on, the default is across-buffers.',
   ),
   stalenessMax: described(
     withDefault(between(0, 1_000_000), 20),
@@ -180,6 +185,20 @@ function refuseRoundBound(chosen: NonNullable<StrategyOptions['strategy']>): voi
 /** At the default rates, softmax on `digits` was measured to learn at this lag, and to diverge at 19. */
 const stableLagMax = 3;
 
+function siteDefaults(section: ValueMap, { isUntunedTable, siteCount }: SiteDefaultsInput): ValueMap {
+  // Staleness acts like momentum, and a strategy may bring its own.
+  const takesMomentum = siteCount < 2 * Number(section['buffer']) && (section['strategy'] ?? 'fedavg') === 'fedavg';
+  const steps: ValueMap = isUntunedTable ? { ...tableSteps, momentum: takesMomentum ? tableSteps.momentum : 0 } : {};
+  return section['aggregate'] === 'mean' ? { ...steps, weighting: 'across-buffers' } : steps;
+}
+
+function adviseOnWeighting({ dataset, aggregate, weighting, buffer }: Words, sites: number): string[] {
+  if (dataset !== 'sites' || aggregate !== 'mean' || weighting !== undefined || buffer >= sites) return [];
+  const effect = buffer === 1 ? 'all count the same' : 'small sites count too much';
+  const remedy = 'Write weighting: across-buffers, the default from draws: 5 on.';
+  return [`Sites count by their rows within a buffer, so with asynchronous.buffer ${buffer} ${effect}. ${remedy}`];
+}
+
 function advise(words: Words, counts: PrepareInput['counts']): readonly string[] {
   const { buffer, stalenessMax, concurrency = Infinity } = words;
   const atOnce = Math.min(concurrency, counts['async-worker'] ?? 0);
@@ -189,10 +208,9 @@ function advise(words: Words, counts: PrepareInput['counts']): readonly string[]
     ...strategyAdvice(words),
     ...aggregationAdvice({ ...words, quorum: 1 }, buffer),
     ...sparsityAdvice(words),
+    ...adviseOnWeighting(words, counts['async-worker'] ?? 0),
+    ...adviseOnSlowSteps(words, 'asynchronous', words.rounds * words.localSteps),
   ];
-  if (words.dataset === 'sites' && buffer === 1) {
-    advice.push('Sites count by their rows within a buffer, so with asynchronous.buffer 1 all count the same.');
-  }
   if (usual > stalenessMax) {
     advice.push(`${lag}, so asynchronous.stalenessMax ${stalenessMax} discards most: raise it, or buffer.`);
   }
@@ -213,7 +231,14 @@ const sectionOver = (written: ReadonlyMap<string, Uint8Array>): SectionDefinitio
     about: 'What is trained without rounds: FedBuff, or a parameter server that applies each update as it comes.',
     role: 'async-worker',
     schema: AsynchronousWords,
-    idleKeys: [...idleRuleKeys, ...idleAttendanceKeys, notWith('stalenessMax', 0, ['stalenessExponent'])],
+    idleKeys: [
+      ...idleRuleKeys,
+      ...idleAttendanceKeys,
+      notWith('stalenessMax', 0, ['stalenessExponent']),
+      onlyWith('dataset', ['sites'], ['weighting']),
+      onlyWith('aggregate', ['mean'], ['weighting']),
+    ],
+    siteDefaults,
     modules: (words) => [...strategyModules(words), ...aggregationModules(words)],
     prepare: (options, input) => prepare(options, input, ({ blob }) => written.get(blob)!),
     plannedTrainings: planTrainings,

@@ -40,6 +40,8 @@ const SavedModel = Schema.Struct({
   /** The highest count among the updates in this model. */
   stepsCharged: updateCounts.stepsCharged,
   lineage: Schema.optionalKey(LineageSchema),
+  /** Under `weighting: across-buffers`: the most rows that one buffer has had. */
+  bufferRowsMax: Schema.optionalKey(CountSchema),
 });
 export type SavedModel = typeof SavedModel.Type;
 

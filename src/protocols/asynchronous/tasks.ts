@@ -85,6 +85,8 @@ const BufferInput = Schema.Struct({
   /** The version that is made. */
   round: Round,
   exponent: Schema.Finite,
+  /** A further factor of every update; 1 if left out. */
+  scale: Schema.optionalKey(Schema.Finite),
   updates: listOf(Submission, bufferMax),
   /** Of the workers in the order of the tally, unless they count from 0. */
   indices: Schema.optionalKey(listOf(Schema.Int, limits.nodesMax)),
@@ -100,7 +102,7 @@ function weighted(input: BufferInput, { worker, version, update }: Submission, c
   const delta = readUpdate(input, update, `update of ${worker}`, context).slice();
   for (const { offset, length, trainable = true, kind } of tensorsOf(input.model)) {
     if (kind === 'counter') continue;
-    const weight = stalenessWeight(staleness, trainable ? input.exponent : 1);
+    const weight = (input.scale ?? 1) * stalenessWeight(staleness, trainable ? input.exponent : 1);
     for (let index = offset; index < offset + length; index += 1) delta[index]! *= weight;
   }
   return delta;

@@ -20,6 +20,7 @@ import {
   localLearnerWords,
   type LearnerOptions,
 } from '../learning/learner/options.ts';
+import { adviseOnSlowSteps, tableSteps, type SiteDefaultsInput } from '../learning/learner/site-defaults.ts';
 import { idleRuleKeys } from '../learning/training/idle-keys.ts';
 import { hasFullResult } from '../learning/training/site-metrics.ts';
 import { toEachPeer } from '../learning/training/timeouts.ts';
@@ -67,6 +68,10 @@ const Words = Schema.Struct({
     'What a peer declares to its group; it sets parts and deadlines. A list is dealt to the peers in turn.',
   ),
   minGroup,
+  joinTimeout: described(
+    Schema.optionalKey(DurationUs),
+    'How long the first round waits for all peers, except in a queue. With sites, from draws 5 on, 30s.',
+  ),
   groupWait: key(
     Period,
     '5s',
@@ -158,6 +163,14 @@ function groupAdvice({ dataset, minGroup: least }: typeof Words.Type, peers: num
   return [`${effect} Raise it to the number of sites that every round must have.`];
 }
 
+/** DiLoCo's own settings suit language models and hundreds of rounds. In twenty, its outer momentum still swings. */
+function siteDefaults({ method }: ValueMap, { isUntunedTable }: SiteDefaultsInput): ValueMap {
+  const joinTimeout = 30 * microsPerSecond;
+  if (!isUntunedTable) return { joinTimeout };
+  if (method === 'synchronous') return { joinTimeout, optimizer: 'sgd' };
+  return { ...tableSteps, joinTimeout, optimizer: 'sgd', outerMomentum: 0.5 };
+}
+
 export const swarmSection = learnerSection({
   key: 'swarm',
   about: 'What a swarm learns, and how its peers average it.',
@@ -174,7 +187,12 @@ export const swarmSection = learnerSection({
       'set crossCheck to true',
     ),
   ],
-  advise: (words, counts) => [...sparsityAdvice(words), ...groupAdvice(words, counts['swarm-peer'] ?? 0)],
+  siteDefaults,
+  advise: (words, counts) => [
+    ...sparsityAdvice(words),
+    ...groupAdvice(words, counts['swarm-peer'] ?? 0),
+    ...adviseOnSlowSteps(words, 'swarm', words.rounds * (words.method === 'diloco' ? words.localSteps : 1)),
+  ],
   timeouts,
   prepare(options) {
     const {

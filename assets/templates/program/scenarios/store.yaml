@@ -1,6 +1,6 @@
 name: store
 about: Four clients write and read while the store is killed and loses power.
-draws: 4
+draws: 5
 roles:
   store:
     program: ../src/store.ts

@@ -16,6 +16,7 @@ import { observe, reject, type RoleEvent } from '../../define.ts';
 import { checkpointEvents, checkpointInputOf } from '../checkpoints.ts';
 import { closePools, evaluate, pooledFiguresOf, finishEvaluation } from './evaluation.ts';
 import { cancelGrace, reducingDueAt } from './grace.ts';
+import { canStopWaiting } from './joining.ts';
 import { announce, forget, noteStanding, othersOf, peersAhead, silentPeers } from './presence.ts';
 import { isStranded, retreatIfStranded } from './retreats.ts';
 import { match, proceed, reduce, rest, reviseSearch } from './rounds.ts';
@@ -82,7 +83,7 @@ function hear(turn: Turn, from: NodeId, message: PeerMessage): void {
     noteStanding(turn, from, message.standing, message.wantsReply);
     openIfVouched(turn);
     // A task or an all-reduce under way ends first.
-    if (isIdle(peer) && peersAhead(turn).length > 0) proceed(turn);
+    if (canStopWaiting(turn) || (isIdle(peer) && peersAhead(turn).length > 0)) proceed(turn);
     else reviseSearch(turn);
   }
 }

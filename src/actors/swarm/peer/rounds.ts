@@ -13,6 +13,7 @@ import type { SwarmOptions } from '../../../protocols/swarm/options.ts';
 import { doubled, patienceUs, stepsFactorMax } from '../../../protocols/swarm/rules.ts';
 import { observe } from '../../define.ts';
 import { beginGrace, endGrace, extendIfAllWork, reducingTimeUs } from './grace.ts';
+import { awaitLateSites } from './joining.ts';
 import { warnAndLeaveOut } from './leaving.ts';
 import { announce, candidatesOf, othersOf, peersAhead } from './presence.ts';
 import { areTooFewAble, isLeftOut, localStep, stepsChargedOf } from './site.ts';
@@ -32,8 +33,8 @@ export function proceed(turn: Turn): void {
     );
   } else if (isLast(peer)) enter(turn, 'lingering', peer.options.linger);
   else if (isLeftOut(peer) || areTooFewAble(peer)) enter(turn, 'following');
-  else if (peer.update === null) train(turn);
-  else seek(turn);
+  else if (peer.update !== null) seek(turn);
+  else if (!awaitLateSites(turn)) train(turn);
 }
 
 /** One such step changes the weights by the negative gradient, whichever trainer takes it. */

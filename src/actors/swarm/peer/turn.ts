@@ -117,6 +117,8 @@ export interface Peer {
   heard: readonly Heard[];
   /** Peers that may be starting too. The first group waits for them. */
   unheard: readonly NodeId[];
+  /** Until when the first training waits for late sites; 0 once that wait is over. */
+  joinBy?: Micros;
   /** The digest with which each peer has finished. */
   finishers: Readonly<Record<NodeId, string>>;
   /** How often `linger` has passed. */

@@ -22,6 +22,7 @@ import {
   type SummaryUse,
 } from '../../define.ts';
 import { described, withDefault } from '../../quantities.ts';
+import type { DefaultsInput } from '../../section-defaults.ts';
 import { compressionOf, compressionWords } from '../compression-options.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {
@@ -56,6 +57,7 @@ import { strategyWords } from '../training/strategy.ts';
 import { contradictedProtection } from '../training/summary-check.ts';
 import { simulatedTrainerKeys, trainerProgram, trainerWords } from '../training/trainer.ts';
 import { prepareWeighing } from '../training/weighing.ts';
+import { withSiteDefaults, type SiteDefaults } from './site-defaults.ts';
 
 /** A section spreads these into its schema, and may then give some of them another default or description. */
 export const learnerWords = {
@@ -129,6 +131,7 @@ interface LearnerSection<Words extends LearnerWords> {
   readonly prepare?: (options: LearnerOptions<Words>, input: PrepareInput) => object;
   /** For how many trainings of one node the default noise is planned; `rounds` if it is left out. */
   readonly plannedTrainings?: (options: LearnerOptions<Words>) => number;
+  readonly siteDefaults?: SiteDefaults;
   readonly idleKeys?: SectionDefinition['idleKeys'];
   readonly advise?: (words: Words, counts: PrepareInput['counts']) => readonly string[];
   readonly timeouts?: SectionDefinition['timeouts'];
@@ -175,7 +178,10 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
     simulatedKeys: simulatedTrainerKeys,
     ...siteHooks(way, (section) => learningFiles(wordsOf(section))),
     ...(isLocal && privacyHooks(way)),
-    ...(isLocal && { withDefaults: withDefaultResult }),
+    ...(isLocal && {
+      withDefaults: (section: ValueMap, input: DefaultsInput) =>
+        withSiteDefaults(withDefaultResult(section, input), input, definition),
+    }),
     summaryFor: (section, node) => summaryUseOf(wordsOf(section), parseNodeId(node)?.role === role),
     modules: (section) => [...modelModules(wordsOf(section)), ...(definition.modules?.(wordsOf(section)) ?? [])],
     notesOnFiles(section, input) {

@@ -15,6 +15,7 @@ import {
   lengthOf,
   type LearnerOptions,
 } from '../../learning/learner/options.ts';
+import { tableSteps, type SiteDefaultsInput } from '../../learning/learner/site-defaults.ts';
 import { guardsRows } from '../../learning/learner/site.ts';
 import { aggregationWords, ruleOf } from '../../learning/training/aggregation.ts';
 import { idleRuleKeys } from '../../learning/training/idle-keys.ts';
@@ -45,7 +46,7 @@ const Words = Schema.Struct({
   ),
   neighbours: described(
     Schema.optionalKey(between(2, neighboursMax)),
-    'Neighbours of a node, an even number: 2 in a ring, 4 if random.',
+    'Neighbours of a node, an even number: 2 in a ring, 4 if random. From draws 5 on, sites may default to 8.',
   ),
   aggregate: described(withDefault(Schema.Literals(ruleNames), 'mean'), 'The rule by which a node combines models.'),
   byzantine: described(
@@ -146,6 +147,12 @@ function transferOfModels({ sections, peers }: TransferInput): TimedTransfer {
   return toEachPeer('models', 4 * lengthOf(options), Math.min(peers, degreeOf(options)));
 }
 
+/** Up to nine sites are all neighbours, and so end with one model. */
+function siteDefaults(_: ValueMap, { isWritten, isUntunedTable }: SiteDefaultsInput): ValueMap {
+  if (!isUntunedTable) return {};
+  return isWritten('topology') ? tableSteps : { ...tableSteps, neighbours: 8 };
+}
+
 export const gossipAveragingSection = learnerSection({
   key: 'gossip-averaging',
   about: 'How nodes train and average their models with a few neighbours.',
@@ -161,6 +168,7 @@ export const gossipAveragingSection = learnerSection({
     ),
     idleIf(['compression.errorFeedback'], () => true, 'gossip always feeds the error of compression back'),
   ],
+  siteDefaults,
   prepare,
   timeouts: [
     {

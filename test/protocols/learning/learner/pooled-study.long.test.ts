@@ -1,0 +1,66 @@
+/** The defaults of every way at sites, against scikit-learn on the pooled rows. */
+import { readFileSync } from 'node:fs';
+import { expect, test, type TestContext } from 'vitest';
+import { SiteProject } from '../../../support/learning/site-project.ts';
+import { ways } from '../../../support/learning/unequal-sites.ts';
+import { needs } from '../../../support/python.ts';
+import { PooledStudy, type Kind } from './pooled-study.ts';
+
+/** The defaults were chosen on seeds below 100. Do not tune on these. */
+const seeds = [101, 102, 103];
+const gapMax = 0.03;
+const [, swarm, fedBuff, gossip] = ways;
+const manual = new URL('../../../../docs/learning/ways-of-training.md', import.meta.url);
+
+const titles: readonly (readonly [string, Kind])[] = [
+  ['equal sites', 'equal'],
+  ['30 to 1,000 rows', 'sizes'],
+  ['label skew', 'skew'],
+  ['a class of 5%', 'rare'],
+  ['regression', 'regression'],
+  ['both skews, largest site 20 s late', 'late'],
+];
+
+function prepare(context: TestContext, kinds: readonly Kind[]): PooledStudy {
+  needs(context, 'sklearn');
+  return new PooledStudy(new SiteProject({}, []).folder, kinds, seeds);
+}
+
+test.for(titles)('%s: every way is near pooled training (needs scikit-learn)', async ([title, kind], context) => {
+  const study = prepare(context, [kind]);
+  const worstGaps: number[] = [];
+  for (const way of ways) {
+    const gaps = [0];
+    for (const seed of seeds) {
+      const { gap, sites } = await study.train(way, kind, seed);
+      expect(sites).toBe(4);
+      gaps.push(gap);
+    }
+    expect.soft(Math.max(...gaps), way.key).toBeLessThanOrEqual(gapMax);
+    worstGaps.push(Math.max(...gaps));
+  }
+  const stated = readFileSync(manual, 'utf8')
+    .split('\n')
+    .find((line) => line.startsWith(`| ${title} |`));
+  expect(stated?.split('|').slice(2, -1).map(Number)).toEqual(worstGaps.map((gap) => expect.closeTo(gap, 2)));
+});
+
+test('earlier defaults miss the bound (needs scikit-learn)', async (context) => {
+  const study = prepare(context, ['regression', 'late']);
+  expect((await study.train(swarm, 'late', 101, { section: { joinTimeout: '0s' } })).gap).toBeGreaterThan(gapMax);
+  for (const way of [swarm, fedBuff]) {
+    const { gap } = await study.train(way, 'regression', 101, { draws: 4, section: { rounds: 10 } });
+    expect.soft(gap, way.key).toBeGreaterThan(gapMax);
+  }
+});
+
+test('a sparse ring under label skew names a setting that helps (needs scikit-learn)', async (context) => {
+  const study = prepare(context, ['twelve']);
+  const ring = await study.train(gossip, 'twelve', 101, { section: { topology: 'ring' } });
+  expect(ring.gap).toBeGreaterThan(gapMax);
+  expect(ring.warnings.join()).toContain('Set gossip-averaging.topology to all');
+
+  const complete = await study.train(gossip, 'twelve', 101, { section: { topology: 'all' } });
+  expect(complete.gap).toBeLessThanOrEqual(gapMax);
+  expect(complete.warnings).toEqual([]);
+});

@@ -1,0 +1,89 @@
+/** Which scenarios get the defaults for sites, and what FedBuff's weighting and the swarm's first wait do. */
+import { describe, expect, test } from 'vitest';
+import type { TrainingResult } from '../../../../src/protocols/learning/result/training-result.ts';
+import { runScenario } from '../../../../src/testing/run-scenario.ts';
+import { SiteProject } from '../../../support/learning/site-project.ts';
+import { classification, makeRows, ways, writeTable, type Way } from '../../../support/learning/unequal-sites.ts';
+
+const [, swarm, fedBuff, gossip] = ways;
+
+function prepare({ key, role, servers }: Way, section: object, words: object = {}) {
+  const tables = [3, 0, 0, 0].map((site) => writeTable(makeRows(site, 'train')));
+  const scenario = {
+    name: 'sites',
+    draws: 5,
+    nodes: { ...servers, [role]: 4 },
+    [key]: { ...classification, model: 'softmax', rounds: 2, ...section },
+    network: { latency: '50ms' },
+    expect: [{ eventually: 'every site has the model' }],
+    ...words,
+  };
+  return { project: new SiteProject({}, tables), scenario };
+}
+
+async function train(...given: Parameters<typeof prepare>) {
+  const { project, scenario } = prepare(...given);
+  const run = await runScenario(scenario, { folder: project.folder });
+  expect(run.findings).toEqual([]);
+  return { ...run, result: run.execution.outcome.result?.document as TrainingResult };
+}
+
+async function listOutput(...given: Parameters<typeof prepare>): Promise<string> {
+  const { project, scenario } = prepare(...given);
+  project.write('sites.yaml', JSON.stringify(scenario));
+  const { stdout, stderr } = await project.orrery('run', 'sites.yaml', '--out', 'run', '--threads', '1');
+  return (stdout + stderr).replaceAll(/\s+/gu, ' ');
+}
+
+describe.each([swarm, fedBuff, gossip])('$key', (way) => {
+  const modelOf = async (section: object, draws: number): Promise<unknown> => {
+    const { observations } = await train(way, { result: 'full', ...section }, { draws });
+    return observations.find(({ kind }) => kind === 'model-received')!.data['weights'];
+  };
+  const sameWeighting = way === fedBuff ? { weighting: 'within-buffer' } : {};
+
+  test.each([{ rate: 0.05 }, { optimizer: 'adamw' }])('trains as before with %o', async (tuned) => {
+    expect(await modelOf({ ...tuned, ...sameWeighting }, 5)).toEqual(await modelOf(tuned, 4));
+  });
+
+  test('keeps a written key beside the defaults', async () => {
+    const written = { localSteps: 3, ...sameWeighting };
+    const defaults = {
+      momentum: 0.9,
+      rateSchedule: 'cosine',
+      ...(way === swarm && { optimizer: 'sgd', outerMomentum: 0.5 }),
+      ...(way === gossip && { neighbours: 8 }),
+    };
+    const model = await modelOf(written, 5);
+    expect(model).toEqual(await modelOf({ ...written, ...defaults }, 4));
+    expect(model).not.toEqual(await modelOf(written, 4));
+  });
+});
+
+test.each([
+  ['swarm.rate is auto', swarm, { rounds: 3 }],
+  ['small sites count too much', fedBuff, { buffer: 2 }],
+] as const)('only an earlier file is told: %s', async (warning, way, section) => {
+  expect(await listOutput(way, section, { draws: 4 })).toContain(warning);
+  expect(await listOutput(way, section)).not.toContain(warning);
+});
+
+test.each([1, 2, 3])('in buffers of %i, sites count by their rows, also after a restart', async (buffer) => {
+  const faults = [{ id: 'crash', at: 'round 20', kill: { id: 'parameter-server-00' }, restart: '100ms' }];
+  const section = { buffer, rounds: 80, evaluateEvery: 80, localSteps: 1, stalenessExponent: 0 };
+  const { result } = await train(fedBuff, section, { faults });
+  expect(result.sites![0]!.share).toBeCloseTo(400 / 580, 1);
+
+  const within = await train(fedBuff, { ...section, weighting: 'within-buffer' }, { faults });
+  expect(within.result.sites![0]!.share).toBeLessThan(0.62);
+});
+
+test.each([0, 3])('a swarm begins as soon as its late site %i has come', async (site) => {
+  const faults = [{ id: 'late', at: '16ms', kill: { id: `swarm-peer-0${site}` }, restart: '20s' }];
+  const words = { faults, limits: { virtualTime: '2m' } };
+  const { result } = await train(swarm, { joinTimeout: '10m' }, words);
+  expect(result.sites!.map(({ rounds }) => rounds)).toEqual([2, 2, 2, 2]);
+
+  const hasty = await train(swarm, { joinTimeout: '1s' }, words);
+  expect(hasty.result.sites![site]!.rounds).toBe(0);
+});
