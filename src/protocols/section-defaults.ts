@@ -7,8 +7,8 @@ export interface DefaultsInput {
   readonly isWritten: (path: readonly string[]) => boolean;
   /** All decoded sections, by key. */
   readonly beside: ValueMap;
-  /** The nodes of each role. */
-  readonly nodes?: ReadonlyMap<string, readonly string[]>;
+  /** The ids or indices of the nodes of each role. */
+  readonly nodes?: ReadonlyMap<string, readonly (string | number)[]>;
   /** That of the scenario's simulated network. */
   readonly bandwidthBitsPerSecond: number;
   /** Its usual one-way latency, in microseconds. */

@@ -1,4 +1,3 @@
-import { generatorsOf } from '../faults/calls/plan.ts';
 /**
  * From the text of a scenario file to a ResolvedScenario, or to everything that is wrong with it.
  *
@@ -6,6 +5,7 @@ import { generatorsOf } from '../faults/calls/plan.ts';
  * the registry (words.ts), and decide what the words mean for the nodes of this scenario. Nothing is
  * read or written here; role files are loaded beforehand by run/load.
  */
+import { generatorsOf } from '../faults/calls/plan.ts';
 import type { NetworkEnvironment } from '../faults/environment.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import type { ValueMap } from '../kernel/codec.ts';

@@ -164,11 +164,33 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
             : key === 'wrap'
               ? shorterWrap(value as PlainWords, standard[key] as PlainWords)
               : hasDefault(key, scenario)
-                ? difference(value, standard[key])
+                ? difference(value, fixedDefaultsOf(key, standard[key], scenario, registry))
                 : value;
       return short === undefined || isNothing(short) ? [] : [[key, short]];
     }),
   );
+}
+
+/** The defaults under a key, without those that its section would replace if the file left them out. */
+function fixedDefaultsOf(
+  key: string,
+  standard: PlainValue | undefined,
+  scenario: ResolvedScenario,
+  registry: Registry,
+): PlainValue | undefined {
+  const { sections, draws = 1, weather } = scenario;
+  const section = sections[key];
+  const complete = registry.sections.get(key)?.withDefaults;
+  if (draws < 5 || section === undefined || complete === undefined || !isWords(standard)) return standard;
+
+  const { bandwidthBitsPerSecond } = weather.network;
+  const input = { beside: sections, bandwidthBitsPerSecond, draws, nodes: new Map(Object.entries(scenario.nodes)) };
+  const readWithout = (word: string | null): string =>
+    JSON.stringify(
+      complete(section, { ...input, isWritten: ([top, own = '']) => top !== key || (own !== word && own in section) }),
+    );
+  const whole = readWithout(null);
+  return Object.fromEntries(Object.entries(standard).filter(([word]) => readWithout(word) === whole));
 }
 
 /** The words that a scenario with a project keeps: the project's folder, and the keys that have other defaults there. */

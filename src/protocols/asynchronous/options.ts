@@ -11,7 +11,7 @@ import { definitionOf } from '../../ml/strategies/strategy.ts';
 import type { UpdateForm } from '../../ml/tasks/compressed-updates.ts';
 import type { TimedTransfer, TransferInput } from '../carried-timeouts.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../define.ts';
-import { notWith, onlyWith } from '../idle-keys.ts';
+import { idleIf, notWith } from '../idle-keys.ts';
 import { sparsityAdvice } from '../learning/compression-options.ts';
 import { attendanceWords, idleAttendanceKeys } from '../learning/learner/attendance.ts';
 import {
@@ -235,8 +235,11 @@ const sectionOver = (written: ReadonlyMap<string, Uint8Array>): SectionDefinitio
       ...idleRuleKeys,
       ...idleAttendanceKeys,
       notWith('stalenessMax', 0, ['stalenessExponent']),
-      onlyWith('dataset', ['sites'], ['weighting']),
-      onlyWith('aggregate', ['mean'], ['weighting']),
+      idleIf(
+        ['weighting'],
+        ({ at }) => at('dataset') !== 'sites' || at('aggregate') !== 'mean',
+        'only the mean of sites counts rows',
+      ),
     ],
     siteDefaults,
     modules: (words) => [...strategyModules(words), ...aggregationModules(words)],

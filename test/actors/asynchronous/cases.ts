@@ -49,6 +49,7 @@ export const cases: SystemCases = {
         asynchronous: {
           ...ofRules,
           byzantine: 1,
+          weighting: 'across-buffers',
           stalenessExponent: 4,
           awaitSites: '1s',
           label: 'a',

@@ -48,6 +48,19 @@ describe('a scenario that is told', () => {
     expect(opened.kind === 'opened' && idleKeysOf(scenario, known, opened.root)).toEqual([]);
   });
 
+  it.each([
+    ['swarm', 'swarm-peer: 4', 'optimizer: adamw'],
+    ['swarm', 'swarm-peer: 4', 'localSteps: 10, outerMomentum: 0.9'],
+    ['asynchronous', 'parameter-server: 1, async-worker: 4', 'momentum: 0'],
+    ['gossip-averaging', 'gossip-learner: 4', 'topology: ring'],
+  ])('keeps what sites would replace in %s (%s): %s', (key, nodes, written) => {
+    const section = `${key}: { dataset: sites, sites: { classes: 2, columns: { x: number } }, ${written} }`;
+    const scenario = scenarioOf(
+      `name: told\ndraws: 5\nnodes: { ${nodes} }\n${section}\nexpect: [sometimes: round-opened]`,
+    );
+    expect(scenarioOf(tell(scenario, registry, ['A story.']))).toEqual(scenario);
+  });
+
   it('names a profile, and not its mtu', () => {
     expect(toldOf('network: { profile: bluetooth }\n')).toContain('network: { profile: bluetooth }\n');
   });
