@@ -114,8 +114,9 @@ export function showShape(words: ReadingWords, read: Read, asJson: boolean, term
   };
   for (const note of notes) terminal.words(printable(note));
   terminal.words('All sites will see these names and scales. Add the categories and classes that only others have.');
-  const draft = { draws: 5, training };
-  if (asJson) terminal.result(printableJson(draft));
-  else for (const line of yamlLines(draft)) terminal.result(printable(line));
+  // The draft may be appended to a file that has the key already.
+  terminal.words('Write draws: 5 at the top of the scenario, for the defaults that suit unequal sites.');
+  if (asJson) terminal.result(printableJson({ training }));
+  else for (const line of yamlLines({ training })) terminal.result(printable(line));
   return exitCodes.pass;
 }
