@@ -114,6 +114,7 @@ it('every end has its exit code', () => {
     vacuous: 23,
     nondeterministic: 24,
     bounded: 25,
+    aborted: 26,
     interrupted: 130,
   });
 });

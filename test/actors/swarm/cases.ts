@@ -29,11 +29,11 @@ export const cases: SystemCases = {
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
       evaluateEvery compression topology neighbours aggregate byzantine preAggregate clippingRadius
       clippingIterations smoothing smoothingIterations mixing wait staleness saveEvery
-      sites siteMetrics privacy consent secureAggregation awaitSites`,
+      sites siteMetrics privacy consent secureAggregation awaitSites result`,
     'shared-checkpoints': 'every vouchers keep retryAfter shareTimeout attempts',
     swarm: `method dataset label ignore categories decimal missing predict targets features testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
-      trainerConfig trainerTimeout trainerProcesses
+      trainerConfig trainerTimeout trainerProcesses result joinTimeout
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
       evaluateEvery compression outerRate outerMomentum divideBySpeed topology aggregate byzantine clippingRadius
       clippingIterations smoothing smoothingIterations preAggregate bucketSize crossCheck crossCheckTolerance

@@ -9,7 +9,7 @@ export const cases: SystemCases = {
   appliedKeys: {
     tunnels: `routes policy policyOf privacyFloor lowBattery profile keyUpdate ticketRate probeEvery
       probeSpareEvery silenceFloor giveUpAfter retryAfter dwell forgetAfter buffer flowsMax sessionsMax owner
-      workload battery`,
+      workload battery probeSlowEvery dialNextAfter`,
   },
   storingScenarios: { 'scenarios/battery-runs-out.yaml': [] },
   rolesWithoutStorage: ['gateway', 'tunnel-server'],

@@ -39,6 +39,8 @@ const appliedEverywhere = [
   'strategies',
   'dataFolder',
   'programFolder',
+  'network.assumeSlow',
+  'network.keepTimeouts',
   'devices.nodes',
   'devices.memory',
   'devices.metered',
