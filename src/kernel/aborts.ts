@@ -52,7 +52,7 @@ const allocationFailure =
   /Array buffer allocation failed|WebAssembly\.\w+\(\): (?:could not allocate|Out of) memory|ERR_WORKER_OUT_OF_MEMORY|Failed to allocate memory|not enough memory on this machine/u;
 
 /** A machine that grants a buffer of this size does not lack memory. Its pages are never touched. */
-const probeBytes = 2 ** 32;
+const probeBytes = 4 * 1024 * 1024 * 1024;
 
 function hasSpareMemory(): boolean {
   try {

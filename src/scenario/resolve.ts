@@ -33,6 +33,7 @@ import { fileOfRole } from './programs/program-roles.ts';
 import { withProgramTexts, withStockRoles } from './programs/program-words.ts';
 import { resolveExpectations } from './properties/expectations.ts';
 import { modelFilesOf, resolveLinearizable } from './properties/linearizable.ts';
+import { checkDatagrams, checkOutcomes } from './protocol-checks.ts';
 import { dataFolderKey, vocabularyOf, youngerKey, type Registry } from './registry.ts';
 import type { ResolveContext } from './resolve-context.ts';
 import type { ResolvedScenario, WarmStart } from './resolved.ts';
@@ -161,7 +162,7 @@ class Resolver {
     const draws = this.#draws(words);
     const cast = this.#cast(words);
     const vocabulary = vocabularyOf(this.#registry, [...cast.selectable.keys()]);
-    this.#checkOutcomes(vocabulary);
+    checkOutcomes(vocabulary, this.#report);
     const sections = this.#sections({ ...words, ...cast.sections }, vocabulary);
     const virtualTimeMaxUs = resolveVirtualTime(words, this.#report);
     const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words) };
@@ -216,7 +217,7 @@ class Resolver {
       eventsMax: words.limits?.events ?? eventsDefault,
       stalledAfterUs: resolveStalledAfter(words, this.#options.stalledAfterUs === null, this.#report),
     };
-    this.#checkDatagrams(scenario, vocabulary);
+    checkDatagrams(scenario, vocabulary, this.#report);
     checkPrograms(scenario, this.#options.isDeployed === true, this.#registry, this.#report);
     checkRadioUse(scenario, vocabulary, (message) => this.#report([youngerKey('radio', this.#registry)], message));
     checkTogether(environment, scenario.faults, virtualTimeMaxUs, context);
@@ -405,21 +406,6 @@ class Resolver {
     return nodes;
   }
 
-  /** A run has one model, and one series of each measure. */
-  #checkOutcomes({ protocols }: Registry): void {
-    const training = [...protocols.values()].filter(({ outcome }) => outcome !== undefined);
-    if (training.length < 2 || !training.some(({ outcome }) => outcome?.isExclusive === true)) return;
-    const ways = training
-      .map(({ name, section }) => section?.key ?? name)
-      .sort()
-      .join(', ');
-    this.#report(
-      ['nodes'],
-      `has roles of ${training.length} ways of training (${ways}), but a run has one model and one accuracy: ` +
-        'give each way a scenario of its own, and compare their runs with "orrery report A B --compare"',
-    );
-  }
-
   /** The one section in use that takes all keys written under an unused one; with the key, if there is only one. */
   #meantInstead(unused: string, { sections }: Registry): string | undefined {
     const node = nodeAt(this.#root, [unused]);
@@ -487,16 +473,6 @@ class Resolver {
       ...(path === undefined ? {} : { dataFolder: path }),
       ...(programFolder === undefined ? {} : { programFolder }),
     };
-  }
-
-  /** An environment setting that affects only datagrams, in a scenario without datagrams. */
-  #checkDatagrams(scenario: ResolvedScenario, vocabulary: Registry): void {
-    if ([...vocabulary.protocols.values()].some(({ transport }) => transport === 'datagram')) return;
-    for (const key of ['duplicate', 'reorder', 'corrupt'] as const) {
-      if (scenario.weather.network[key] > 0) {
-        this.#report(['network', key], 'cannot happen on a stream; no role of this scenario uses a datagram protocol');
-      }
-    }
   }
 }
 

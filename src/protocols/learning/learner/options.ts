@@ -139,19 +139,22 @@ interface LearnerSection<Words extends LearnerWords> {
   readonly modules?: (words: Words) => readonly string[];
 }
 
+/** Rewrites a sentence about `training` for the section `key`. A file name such as training.csv stays. */
+function renameKeys(sentence: string, key: string, fields: object): string {
+  return sentence
+    .replaceAll(/\btraining\.(\w+)/gu, (whole, word: string) =>
+      Object.hasOwn(fields, word) ? `${key}.${word}` : whole,
+    )
+    .replace(/, or (?:use )?dp-fedavg$/u, '$& in the section training');
+}
+
 export function learnerSection<Words extends LearnerWords>(definition: LearnerSection<Words>): SectionDefinition {
   const { key, about, role, schema } = definition;
   const way = { key, role };
   // A user's section may have keys such as `privacy` with a meaning of its own.
   const isLocal = Object.hasOwn(schema.fields, 'siteMetrics');
   const wordsOf = (section: ValueMap): Words => section as ValueMap & Words;
-  // Only keys are renamed: a sentence may also name a file such as training.csv.
-  const renamed = (sentence: string): string =>
-    sentence
-      .replaceAll(/\btraining\.(\w+)/gu, (whole, word: string) =>
-        Object.hasOwn(schema.fields, word) ? `${key}.${word}` : whole,
-      )
-      .replace(/, or (?:use )?dp-fedavg$/u, '$& in the section training');
+  const renamed = (sentence: string): string => renameKeys(sentence, key, schema.fields);
 
   function prepare(words: Words, input: PrepareInput): object {
     if (isLocal) refuseWhatCannotWork(words);
