@@ -65,6 +65,12 @@ export const extremes: Extremes = {
   ...values('strategy', ['scaffold', { name: 'fedprox', mu: 0 }]),
   ...values('personal', [['layer1']], { model: 'mlp' }),
   ...values('averagePersonal', [true], { model: 'mlp', personal: ['layer1'] }),
+  result: [
+    {},
+    shaped({ classes: ['well', 'ill', 'dead'] }),
+    shaped({ columns: { ward: ['a', 'b'] }, classes: [40, 50, 60, 89] }, { label: 'age' }),
+    income({ ward: ['a', 'b'] }),
+  ].map((training) => ({ ...training, result: 'full' })),
   ...values('clientMetrics', [true]),
   ...values('siteMetrics', ['local', 'shared'], { secureAggregation: {} }),
   ...values('earlyStopping', [{ metric: 'loss', target: 0 }]),
