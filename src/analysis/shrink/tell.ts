@@ -184,7 +184,8 @@ function fixedDefaultsOf(
   if (draws < 5 || section === undefined || complete === undefined || !isWords(standard)) return standard;
 
   const { bandwidthBitsPerSecond } = weather.network;
-  const input = { beside: sections, bandwidthBitsPerSecond, draws, nodes: new Map(Object.entries(scenario.nodes)) };
+  const nodes = new Map(Object.entries(scenario.nodes));
+  const input = { beside: sections, bandwidthBitsPerSecond, draws, nodes } as const;
   const readWithout = (word: string | null): string =>
     JSON.stringify(
       complete(section, { ...input, isWritten: ([top, own = '']) => top !== key || (own !== word && own in section) }),

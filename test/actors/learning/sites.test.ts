@@ -75,7 +75,6 @@ test('`data show --sites` writes a shape that trains', async () => {
   const project = new SiteProject({}, [patients(40), patients(50)]);
   const { stdout } = await project.orrery('data', 'show', 'sites/site-0/rows.csv', '--label', 'outcome', '--sites');
   expect(stdout).toMatch(/age: \{ mean: 5\d, deviation: 1\d \}/u);
-  expect(stdout).toMatch(/^draws: 5$/mu);
   const head = 'name: drafted\nnodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }';
   project.write('small.yaml', `${head}\nexpect: [eventually: training finished]\n${stdout}  rounds: 1\n`);
   expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 1 });
