@@ -5,13 +5,14 @@ Under Orrery, importing this package moves the protocol off standard input and o
 from . import channel  # First, before any library can print.
 from .base import base_digest
 from .job import Job
+from .metrics import score_regression
 from .pytorch import serve_torch
 from .seeding import seed_imports
 from .serving import enter_copy, serve
 from .torch_state import load_weights, weights_of
 from .trained_model import TrainedModel
 
-__all__ = ["Job", "TrainedModel", "base_digest", "load_weights", "serve", "serve_torch", "weights_of"]
+__all__ = ["Job", "TrainedModel", "base_digest", "load_weights", "score_regression", "serve", "serve_torch", "weights_of"]
 
 if channel.is_under_orrery:
     seed_imports()

@@ -4,9 +4,32 @@ import re
 import warnings
 from collections.abc import Mapping
 
+import numpy as np
+from numpy.typing import ArrayLike
+
 KEYS = {"loss": "loss", "accuracy": "accuracy", "loss_rms": "lossRms", "steps": "steps", "samples": "samples"}
 OWN_METRICS_MAX = 32
+SUMMED_TARGETS_MAX = 100
 OWN_NAME = re.compile(r"(?!__proto__$)[\w@./+-][\w@./+ -]{0,63}", re.ASCII)
+
+
+def score_regression(targets: ArrayLike, predicted: ArrayLike) -> dict:
+    """The metrics of a regression, for `evaluate`: the mean squared error, R², and the sums for the R² of all sites."""
+    targets, predicted = np.asarray(targets, float), np.asarray(predicted, float)
+    rows = len(targets)
+    if len(predicted) != rows or predicted.size != targets.size:
+        raise ValueError(f"the targets have the shape {targets.shape}, and the predictions {predicted.shape}")
+    if rows == 0:
+        return {"loss": None, "samples": 0}
+    targets, predicted = targets.reshape(rows, -1), predicted.reshape(rows, -1)
+    if targets.shape[1] > SUMMED_TARGETS_MAX:
+        raise ValueError(f"a row has {targets.shape[1]} targets, and R² is pooled for {SUMMED_TARGETS_MAX}: return only a loss")
+
+    error = float(np.square(predicted - targets).sum())
+    spread = float(np.square(targets - targets.mean(0)).sum())
+    accuracy = max(0.0, 1 - error / spread) if spread > 0 else float(error == 0)
+    sums = {"rows": rows, "sums": targets.sum(0).tolist(), "squares": float(np.square(targets).sum()), "squaredError": error}
+    return {"loss": error / targets.size, "accuracy": accuracy, "samples": rows, "target_sums": sums}
 
 
 def reported(given, function):
@@ -22,7 +45,10 @@ def reported(given, function):
     if not 0 <= known.get("accuracy", 0) <= 1:
         remedy = "divide a percentage by 100, or a count by len(job.y)" if known["accuracy"] > 1 else "return 0 for a negative score"
         raise ValueError(f"{function} returned the accuracy {known['accuracy']:g}, which must be from 0 to 1: {remedy}")
-    own = own_metrics({name: value for name, value in given.items() if name not in KEYS}, function)
+    others = {name: value for name, value in given.items() if name not in KEYS}
+    if isinstance(others.get("target_sums"), Mapping):
+        known["targetSums"] = others.pop("target_sums")
+    own = own_metrics(others, function)
     return {"loss": None, **known, **({"metrics": own} if own else {})}
 
 

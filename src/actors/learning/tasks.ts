@@ -8,6 +8,7 @@ import {
   trainPrivatelyTask,
   zeroUpdateTask,
 } from '../../protocols/learning/private-training/tasks.ts';
+import { tryTrainerTask } from '../../protocols/learning/private-training/trial.ts';
 import { noteTrialsTask, selectTask } from '../../protocols/learning/round-commit/selection-tasks.ts';
 import { admittedLists, countedLists, selectedLists } from '../../protocols/learning/round-commit/worker-lists.ts';
 import { frequentTasks } from './frequent-tasks.ts';
@@ -18,6 +19,7 @@ export const workerTasks: readonly TaskDefinition[] = [
   ...roleTasks,
   trainPrivatelyTask.checkedBy(acceptanceOf),
   zeroUpdateTask,
+  tryTrainerTask,
 ];
 
 export const aggregatorTasks: readonly TaskDefinition[] = [

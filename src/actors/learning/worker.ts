@@ -54,8 +54,12 @@ const joining = {
   restoring: {
     on: {
       restored: [
-        { guard: 'hasShard', target: 'joining', actions: ['takeRecords', 'restoreTrained', 'restoreEnrolled'] },
-        { target: 'seeking', actions: ['restoreTrained', 'restoreEnrolled'] },
+        {
+          guard: 'hasShard',
+          target: 'joining',
+          actions: ['takeRecords', 'restoreTrained', 'restoreEnrolled', 'beginTrial'],
+        },
+        { target: 'seeking', actions: ['restoreTrained', 'restoreEnrolled', 'beginTrial'] },
       ],
     },
   },
@@ -146,6 +150,9 @@ const submittingAgain = [
 
 const refusedByVault = { target: 'resting', actions: ['noteRefusal', 'giveUpRound'] } as const;
 
+const endingTrial = { guard: 'isTrial', actions: 'endTrial' } as const;
+const trainingAfterTrial = { guard: 'isTrial', actions: ['endTrial', 'train'] } as const;
+
 /** The states of the training loop. */
 const working = {
   resting: {
@@ -163,14 +170,17 @@ const working = {
   training: {
     entry: ['beginComputing', 'train'],
     exit: 'endComputing',
+    always: { guard: 'hasFailedTrial', target: 'resting', actions: 'tellFailedTrial' },
     on: {
       ...whileInRound,
       computed: [
+        trainingAfterTrial,
         { guard: 'gaveUnfitCount', ...leavingRefused },
         { guard: 'gaveMoreThanUpdate', target: 'trained', actions: 'takeTrained' },
         { guard: 'isTrainingOfRound', target: 'submitting', actions: 'takeUpdate' },
       ],
       computeFailed: [
+        trainingAfterTrial,
         { guard: 'mayTrainAgain', target: 'recovering', actions: 'recordFailure' },
         { guard: 'mustHideFailure', actions: ['recordFailure', 'takeZeroUpdate'] },
         { guard: 'isTrainingOfRound', target: 'resting', actions: ['recordFailure', 'giveUpRound'] },
@@ -292,7 +302,11 @@ function workerChart() {
           still: { type: 'final' },
         },
       },
-      work: { initial: 'restoring', states: { ...joining, ...working } },
+      work: {
+        initial: 'restoring',
+        on: { computed: endingTrial, computeFailed: endingTrial },
+        states: { ...joining, ...working },
+      },
     },
   });
 }

@@ -8,6 +8,15 @@ export const summedOutputsMax = 100;
 const Count = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }));
 const Counts = Schema.Array(Count).check(Schema.isMaxLength(summedOutputsMax));
 
+/** The sum of each target; and over all targets, the sums of their squares and of the squared errors. */
+export type TargetSums = typeof TargetSums.Type;
+export const TargetSums = Schema.Struct({
+  rows: Count,
+  sums: Schema.Array(Schema.Finite).check(Schema.isMaxLength(summedOutputsMax)),
+  squares: Schema.Finite,
+  squaredError: Schema.Finite,
+});
+
 /** A part is missing if a trainer gives no outputs, or if a policy keeps it at the site. */
 export type HeldOutSums = typeof HeldOutSums.Type;
 export const HeldOutSums = Schema.Struct({
@@ -16,18 +25,8 @@ export const HeldOutSums = Schema.Struct({
   classRows: Schema.optionalKey(Counts),
   /** By class: the rows that were predicted, and the correct ones among them. */
   recall: Schema.optionalKey(Schema.Struct({ rows: Counts, correct: Counts })),
-  /** The sum of each target; and over all targets, the sums of their squares and of the squared errors. */
-  targets: Schema.optionalKey(
-    Schema.Struct({
-      rows: Count,
-      sums: Schema.Array(Schema.Finite).check(Schema.isMaxLength(summedOutputsMax)),
-      squares: Schema.Finite,
-      squaredError: Schema.Finite,
-    }),
-  ),
+  targets: Schema.optionalKey(TargetSums),
 });
-
-type TargetSums = NonNullable<HeldOutSums['targets']>;
 
 /** The sum of some numbers. */
 export const addUp = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);

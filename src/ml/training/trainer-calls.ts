@@ -18,7 +18,7 @@ import { sizeOf } from '../models/layers.ts';
 import { parameterCount, ProcessModel, tensorsOf } from '../models/models.ts';
 import { faultOfTensors, untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { detach, type Attachments } from './attachments.ts';
-import { sumHeldOut } from './held-out-sums.ts';
+import { sumHeldOut, TargetSums } from './held-out-sums.ts';
 import { Reported, reportOf, type TrainerReport } from './trainer-reports.ts';
 import { requireBase, requireNoise } from './trainer-statements.ts';
 import { limitStatistics, type TrainingOptions, type TrainingResult } from './training.ts';
@@ -40,6 +40,7 @@ const Trained = Schema.Struct({
   steps: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
   applied: Schema.optionalKey(Schema.Array(Schema.String)),
 });
+const Evaluated = Schema.Struct({ ...Reported.fields, targetSums: Schema.optionalKey(TargetSums) });
 
 export const initializeRequest = (
   data: TrainerData,
@@ -170,7 +171,7 @@ function checkTrained(
   return { weights: trained };
 }
 
-/** A new process builds its model from the training's `seed`. */
+/** A new process builds its model from the training's `seed`. The report has sums only if `wantsOutputs` is given. */
 export function evaluateByProcess(
   model: ProcessModel,
   weights: Float32Array,
@@ -183,7 +184,11 @@ export function evaluateByProcess(
   const head = { call: 'evaluate', ...(seed !== undefined && { seed }), ...place };
   const reply = ask(() => requestOf(head, model, data, { weights, ...attached }), who);
   requireBase(reply, model.base, who);
-  const report = reportOf(checked(Reported, reply, who));
+  const { targetSums: targets, ...said } = checked(Evaluated, reply, who);
+  const report = reportOf(said);
+  if (targets !== undefined && place?.wantsOutputs !== undefined) {
+    return { ...report, samples: samplesOf(report, data, who), sums: { isRegression: true, targets } };
+  }
   if (!hasSamples(data)) return { ...report, samples: samplesOf(report, data, who) };
   if (place?.wantsOutputs !== true) return report;
 

@@ -38,10 +38,13 @@ export function listRoundSites(
   return { sites: { counted, failed: parts.flatMap(({ failed }) => failed?.sites ?? []).slice(0, listedSitesMax) } };
 }
 
-/** Whether no site has contributed to the first round. A later model may also stand still because it has converged. */
+/** Whether no site has contributed so far. A model that has moved may also stand still because it has converged. */
 export function firstMergeIsEmpty({ context, event }: AggregatorArguments): boolean {
   if (event.type !== 'computed' || event.key !== context.merging?.key) return false;
-  const isFirst = context.ledger.round === (context.options.resumed?.round ?? 0);
+  const { ledger, options } = context;
+  const isFirst = hasFullResult(options)
+    ? ledger.lineage?.hasMoved !== true
+    : ledger.round === (options.resumed?.round ?? 0);
   return isFirst && isMaskedZero(context, mergedWith(context, event.result).weights);
 }
 

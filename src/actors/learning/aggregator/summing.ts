@@ -31,6 +31,7 @@ import type { Serving } from '../../../protocols/learning/secure-sum/server.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { workersPerRound } from '../../../protocols/learning/training/participation.ts';
+import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
 import { unitField } from '../../../protocols/learning/training/site-options.ts';
 import type { FailedWorkers } from '../../../protocols/learning/work-sharing/messages.ts';
 import { hasQuorum, whyNoQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
@@ -95,14 +96,13 @@ export const beginSum = step((draft) => {
   if (transcript === undefined) return invite(draft);
   if (!makeQuorum(context, parts)) {
     if (goAround(draft, emptyHandedMember(context))) return;
-    return skipRound(
-      draft,
-      whyTooFew(
-        context,
-        invited,
-        parts.flatMap(({ failed }) => failed ?? []),
-      ),
-    );
+    const failed = parts.flatMap((part) => part.failed ?? []);
+    // As without masks. Further rounds would only spend the budgets of the other sites.
+    const stopReason = hasFullResult(context.options)
+      ? whyUnable(context, countTakingPart(context.ledger), failed)
+      : undefined;
+    if (stopReason !== undefined && failed.length > 0) return patch(draft, { summing: null, stopReason });
+    return skipRound(draft, whyTooFew(context, invited, failed));
   }
   const survivors = parts.flatMap(({ counted }) => counted.map(({ worker }) => worker));
   const masked = { survivors, parts: parts.flatMap(({ sum }) => sum ?? []) };
@@ -342,12 +342,17 @@ function giveUp(draft: Draft): void {
 
 /** Closes the open round with the model and state as they are. */
 function skipRound(draft: Draft, reason: string, isFailure: boolean = true): void {
-  const { ledger, failedSums = 0 } = draft.context;
+  const { ledger, options, failedSums = 0 } = draft.context;
   const round = ledger.round + 1;
   patch(draft, { summing: null, failedAttempts: 0, failedSums: failedSums + Number(isFailure) });
   draft.commands.push(observe('round-skipped', { round, reason }));
   if (isFailure && failedSums + 1 >= failuresMax) {
     return patch(draft, { stopReason: wordsOf(`${failuresMax} rounds in a row failed: ${reason}`) });
+  }
+  // Only a round with updates begins the lineage, which unlike `failedSums` outlasts a change of the leader.
+  const areAllEmpty = hasFullResult(options) ? ledger.lineage === undefined : isFailure && failedSums + 1 === round;
+  if (options.sites !== undefined && round >= options.rounds && areAllEmpty) {
+    return patch(draft, { stopReason: wordsOf(`no site contributed: ${reason}`) });
   }
   const { state, broadcast, best, clip } = ledger.carried ?? {};
   const model = present(ledger.model, 'the model of a round');

@@ -3,6 +3,7 @@ import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { choose } from '../../../kernel/draws.ts';
 import { isAtSites } from '../../../protocols/learning/private-training/options.ts';
+import { failedTrialReason } from '../../../protocols/learning/private-training/trial.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { lostRoundsAdvice, rendezvousAvoiding } from '../../../protocols/learning/training/rules.ts';
 import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
@@ -184,11 +185,18 @@ export const takeServer = act<WorkerContext, WorkerEvent>(({ event }) =>
     : {},
 );
 
-export const train = act<WorkerContext, WorkerEvent>(({ context, event }) =>
-  isPrivate(context) || isAtSites(context.options)
+export const train = act<WorkerContext, WorkerEvent>(({ context, event }) => {
+  if ((context.trial ?? 'passed') !== 'passed') return {};
+  return isPrivate(context) || isAtSites(context.options)
     ? trainPrivately(context, event)
-    : { commands: [compute(trainTask, `round-${context.round}`, trainingInput(context))] },
-);
+    : { commands: [compute(trainTask, `round-${context.round}`, trainingInput(context))] };
+});
+
+/** Gives up the round before any budget is charged. */
+export const tellFailedTrial = act<WorkerContext, WorkerEvent>(({ context }) => {
+  const told = tellFailure({ ...context, failure: failedTrialReason });
+  return { wholeContext: told.context, commands: told.commands };
+});
 
 export const takeUpdate = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computed') return {};

@@ -122,6 +122,8 @@ export interface WorkerContext extends WithPresence, HostSettings {
   readonly refusedRound?: number;
   /** Only with `selection.devices`. */
   readonly device?: DeviceReport;
+  /** Only of a site that tries its trainer on made-up rows (trial.ts). */
+  readonly trial?: 'running' | 'passed' | 'failed';
   /** Only where rounds wait for workers that compute. */
   readonly isTraining?: boolean;
   /** Only of a site: its newest evaluation, the model that it has asked for, and the round of its finished model. */

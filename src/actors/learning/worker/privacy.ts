@@ -187,10 +187,16 @@ export function failureWords(event: Extract<WorkerEvent, { type: 'computeFailed'
  * A crafted model or rate can make one row fail a training, and neither the noise of DP-FedAvg nor the masks that an
  * owner requires would cover the refusal. Masks hide a zero update only if it weighs as much as a real one.
  */
-export function mustHideFailure({ context: { options, round, requiresMasks }, event }: WorkerArguments): boolean {
-  const hasFailed = event.type === 'computeFailed' && event.task === trainTask && event.key === `round-${round}`;
-  if (!hasFailed || options.sites === undefined || followsNoPolicy(options)) return false;
+export function hidesFailures({ options, requiresMasks }: WorkerContext): boolean {
+  if (options.sites === undefined || followsNoPolicy(options)) return false;
   return options.privacy?.mechanism === 'dp-fedavg' || (requiresMasks === true && siteDataOf(options).samples > 0);
+}
+
+/** Whether the training of the round has failed at such a site. */
+export function mustHideFailure({ context, event }: WorkerArguments): boolean {
+  const hasFailed =
+    event.type === 'computeFailed' && event.task === trainTask && event.key === `round-${context.round}`;
+  return hasFailed && hidesFailures(context);
 }
 
 export const takeZeroUpdate = act<WorkerContext, WorkerEvent>(({ context: { options, round, presence } }) => {

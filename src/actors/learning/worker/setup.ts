@@ -34,6 +34,7 @@ import {
   takeServer,
   takeShare,
   takeUpdate,
+  tellFailedTrial,
   train,
   trainTask,
   tryAnew,
@@ -87,6 +88,7 @@ import {
   takeEvaluation,
   takeTrained,
 } from './training.ts';
+import { beginTrial, endTrial, isTrial } from './trial.ts';
 
 /** Unanswered heartbeats after which the worker asks other aggregators which one serves it. */
 const heartbeatsUnheardMax = 5;
@@ -130,6 +132,8 @@ const rejoinsWithUpdate = ({ context, event }: WorkerArguments): boolean =>
   isShard({ context, event }) && context.update !== null && context.answered < context.round;
 
 const privacyGuards = {
+  isTrial,
+  hasFailedTrial: ({ context }: WorkerArguments): boolean => context.trial === 'failed',
   isSealing,
   isWithdrawal,
   isOpening,
@@ -206,6 +210,9 @@ const guards = {
 
 const actions = {
   ...errandActions,
+  beginTrial,
+  endTrial,
+  tellFailedTrial,
   noteSiteRefusal,
   tellSiteRefusal,
   takeRecords,

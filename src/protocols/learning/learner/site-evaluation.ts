@@ -23,7 +23,7 @@ export function siteEvaluationCommand(
   const { test } = siteDataOf(options);
   const trainerHasData = sites?.format === null && !('refused' in site);
   if (test === null && !trainerHasData) return undefined;
-  const sums = hasFullResult(options) && sharesMetrics(options) && test !== null && { wantsSums: true };
+  const sums = hasFullResult(options) && sharesMetrics(options) && { wantsSums: true };
   const input = { model, weights, test, seed, worker: self, round, ...(kept && { kept }), ...sums };
   return { type: 'compute', task: 'learning/evaluate', key, input };
 }

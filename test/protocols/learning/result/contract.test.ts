@@ -17,6 +17,7 @@ import {
   type Row,
   type Way,
 } from '../../../support/learning/unequal-sites.ts';
+import { needs, python } from '../../../support/python.ts';
 
 const [rounds, swarm, , gossip] = ways;
 const sites = [0, 1, 2, 3];
@@ -24,7 +25,10 @@ const heldOut = (some: readonly number[] = sites): Row[] => some.flatMap((site) 
 const classifier = { ...classification, model: { layers: ['dense 3'] } };
 const regressor = { ...regression, model: { layers: ['dense 1'] } };
 
-/** Each site adds 1 to a weight of its own, so the model shows their shares. The sites of `config.failing` fail. */
+/**
+ * Each site adds 1 to a weight of its own, so the model shows their shares. The sites of `config.failing` fail. With
+ * `config.from`, they do so from that round on, and only on real rows: made-up ones hold whole numbers.
+ */
 const markingTrainer = `
 import { readSync, writeFileSync } from 'node:fs';
 const say = (head) => writeFileSync(1, JSON.stringify(head) + '\\n');
@@ -34,19 +38,24 @@ say({ orrery: 1 });
 for (;;) {
   let line = '';
   while (!line.endsWith('\\n')) line += String.fromCharCode(read());
-  const { id, call, bytes = 0, worker = '', config, localSteps: steps } = JSON.parse(line);
+  const { id, call, bytes = 0, worker = '', config, round, localSteps: steps } = JSON.parse(line);
   const body = Buffer.alloc(Math.max(16, bytes));
   for (let at = 0; at < bytes; ) at += readSync(0, body, at, bytes - at);
   const site = Number(worker.slice(-1));
   const weights = Float32Array.from([0, 1, 2, 3], (at) => call === 'train' ? body.readFloatLE(4 * at) + (at === site) : 0);
+  const isDue = () => !config.from || (round >= config.from && [16, 20].some((at) => body.readFloatLE(at) % 1));
   if (call === 'evaluate') say({ id, loss: 1, accuracy: 0.5 });
-  else if (call === 'train' && config.failing.includes(site)) say({ id, error: 'planted' });
+  else if (call === 'train' && config.failing.includes(site) && isDue()) say({ id, error: 'planted' });
   else {
     say({ id, bytes: 16, loss: 1, steps, tensors: [{ name: 'w', shape: [4] }] });
     writeFileSync(1, weights);
   }
 }`;
-const marking = (failing: string) => ({ ...classification, trainer: readingSites.trainer, trainerConfig: { failing } });
+const marking = (failing: string, from = 0) => ({
+  ...classification,
+  trainer: readingSites.trainer,
+  trainerConfig: { failing, from },
+});
 
 function prepare({ key, role, servers }: Way, section: object, words: object = {}, files: Record<string, string> = {}) {
   const project = new SiteProject({}, []);
@@ -107,6 +116,13 @@ function rescore(file: Buffer, rows: readonly Row[] = heldOut()) {
   };
 }
 
+function rescoreRegression(file: Buffer) {
+  const centre = mean(heldOut(), ({ amount }) => amount);
+  const error = mean(heldOut(), (row) => (predict(file, row)[0]! - row.amount) ** 2);
+  const accuracy = near(1 - error / mean(heldOut(), ({ amount }) => (amount - centre) ** 2));
+  return { accuracy, loss: near(error), trivial: { accuracy: 0 } };
+}
+
 describe.each(ways)('$key', (way) => {
   const nameOf = (site: number): string => `${way.role}-0${site}`;
 
@@ -141,11 +157,8 @@ describe.each(ways)('$key', (way) => {
 
   test('states the R² of all rows, and renames the mean that an earlier file has', async () => {
     const { result, file, measures } = await train(way, regressor);
-    const centre = mean(heldOut(), ({ amount }) => amount);
-    const error = mean(heldOut(), (row) => (predict(file, row)[0]! - row.amount) ** 2);
-    const accuracy = near(1 - error / mean(heldOut(), ({ amount }) => (amount - centre) ** 2));
-    expect(result.evaluation).toMatchObject({ accuracy, loss: near(error), trivial: { accuracy: 0 } });
-    expect(measures['accuracy']).toEqual(accuracy);
+    expect(result.evaluation).toMatchObject(rescoreRegression(file));
+    expect(measures['accuracy']).toEqual(rescoreRegression(file).accuracy);
 
     const earlier = await train(way, regressor, { draws: 4, expect: [{ atEnd: { accuracy: '>= 0' } }] });
     const { execution, registry, observations } = earlier;
@@ -206,7 +219,12 @@ describe('behind masks', () => {
   const policy = { 'sites/policy.yaml': 'masks: required' };
 
   test.each([4, 5])('a training in which all sites fail stops in its first round, with draws %i', async (draws) => {
-    const { observations, file, verdict } = await train(rounds, { ...marking('0123'), ...masked }, { draws }, policy);
+    const { observations, file, verdict } = await train(
+      rounds,
+      { ...marking('0123', 1), ...masked },
+      { draws },
+      policy,
+    );
     const ends = observations.filter(({ kind }) => kind === 'training-stopped' || kind === 'training-finished');
     expect(ends).toMatchObject([{ data: { round: 0, reason: expect.stringContaining('no site contributed') } }]);
     expect(observations.filter(({ kind }) => kind === 'failure-hidden')).toHaveLength(4);
@@ -214,7 +232,7 @@ describe('behind masks', () => {
   });
 
   test('only a run sees that one site fails, and no share is stated', async () => {
-    const { result, observations } = await train(rounds, { ...marking('1'), ...masked, rounds: 2 }, {}, policy);
+    const { result, observations } = await train(rounds, { ...marking('1', 1), ...masked, rounds: 2 }, {}, policy);
     expect(result.sites).toEqual([2, 0, 2, 2].map((count, site) => ({ site: `worker-0${site}`, rounds: count })));
     const told = observations.find(({ kind }) => kind === 'model-received')!.data['lineage'];
     expect(told).toEqual({
@@ -223,11 +241,53 @@ describe('behind masks', () => {
     });
   });
 
-  test('a model of noise alone does not pass', async () => {
-    const privacy = { mechanism: 'dp-fedavg', epsilon: 8, noiseMultiplier: 3 };
-    const { findings } = await train(rounds, { ...marking('0123'), ...masked, privacy, rounds: 2 });
-    expect(findings).toMatchObject([{ property: 'something was learned' }]);
+  test.each([4, 5])('a short training in which all sites fail openly is not finished, with draws %i', async (draws) => {
+    const { observations } = await train(rounds, { ...marking('0123'), ...masked, rounds: 2 }, { draws });
+    const ends = observations.filter(({ kind }) => kind === 'training-stopped' || kind === 'training-finished');
+    expect(ends).toMatchObject([{ data: { reason: expect.stringContaining('4 of 4 workers cannot train') } }]);
   });
+
+  const noised = { ...masked, privacy: { mechanism: 'dp-fedavg', epsilon: 8, noiseMultiplier: 3 }, rounds: 2 };
+
+  test('a model of noise alone does not pass', async () => {
+    const { findings, observations } = await train(rounds, { ...marking('0123', 1), ...noised });
+    expect(findings).toMatchObject([{ property: 'something was learned' }]);
+    expect(observations.filter(({ kind }) => kind === 'update-refused')).toEqual([]);
+  });
+
+  test.each([
+    ['dp-fedavg', noised],
+    ['required masks', masked],
+  ])('under %s, trainers that fail on any rows stop the training at no cost', async (_, section) => {
+    const { observations, verdict } = await train(rounds, { ...marking('0123'), ...section }, {}, policy);
+    const seen = observations.filter(({ kind }) => /^(?:training-(?:stopped|finished)|budget-charged)$/u.test(kind));
+    expect(seen).toMatchObject([{ data: { round: 0, reason: expect.stringContaining('made-up rows') } }]);
+    expect(verdict).toBe('fail');
+  });
+
+  test('under dp-fedavg, nodes name one such site, and the others go on', async () => {
+    const { observations, verdict } = await train(rounds, { ...marking('1'), ...noised });
+    const told = observations.find(({ kind }) => kind === 'model-received')!.data['lineage'];
+    const failed = { rounds: 0, reason: expect.stringContaining('fail') };
+    expect(told).toMatchObject({ sites: [{ rounds: 2 }, failed, { rounds: 2 }, { rounds: 2 }] });
+    const charged = observations.filter(({ kind }) => kind === 'budget-charged').map(({ node }) => node);
+    expect([verdict, charged.length, charged.includes('worker-01')]).toEqual(['pass', 6, false]);
+  });
+});
+
+test('trainers that read their own data pool their R² (needs NumPy)', async (context) => {
+  needs(context, 'numpy');
+  const code = `
+import numpy as np
+from orrery_trainer import score_regression, serve
+def evaluate(weights, job):
+    u, amount = np.loadtxt("test.csv", delimiter=",", skiprows=1, usecols=(0, 3)).T
+    return score_regression(amount, u)
+first = {"0.weight": np.array([[1.0, 0.0]]), "0.bias": np.zeros(1)}
+serve(lambda job: first, lambda weights, job: (weights, {"loss": 1, "samples": 20}), evaluate)`;
+  const section = { ...readingSites, dataset: 'sites', trainer: `"${python}" own.py`, rounds: 1 };
+  const { result, file } = await train(rounds, section, {}, { 'own.py': code });
+  expect(result.evaluation).toMatchObject(rescoreRegression(file));
 });
 
 test.each([
