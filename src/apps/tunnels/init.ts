@@ -99,15 +99,22 @@ certificateKeyFile: certificate.key
 profile: "1.2"
 routes:
 ${routes.map((route) => `  - ${flowMap(route)}`).join('\n')}
-# Only these keys get a session. "orrery tunnel add-client" adds one.
+${patience}# Only these keys get a session. "orrery tunnel add-client" adds one.
 clients: []
 `;
 }
+
+const patience = `# On a slow or far line, a link needs this long to open, and probes wait this long behind data.
+giveUpAfter: 30s
+`;
 
 const frequentProbes = `# Frequent probes find a silent route soon. Longer times save traffic and battery.
 probeEvery: 15ms
 probeSpareEvery: 100ms
 silenceFloor: 35ms
+# A route that is slow gets fewer probes, and does not delay the next one.
+probeSlowEvery: 5s
+dialNextAfter: 3s
 `;
 
 export interface ClientOptions {
@@ -155,7 +162,7 @@ ${first.verify(first.publicKey) ? '  certificateFile: certificate.pem\n' : ''}pr
 policy: adaptive
 routes:
 ${routes.map((route) => `  - ${flowMap(route)}`).join('\n')}
-${mimics(server) ? '' : frequentProbes}`;
+${patience}${mimics(server) ? '' : frequentProbes}`;
   writeDraft(folder, { [configurationFile]: text, 'client.key': `${toHex(secret)}\n`, 'certificate.pem': pem });
   try {
     orRefuse('write', file, () => listClient(file, name, publicKeyOf(secret)));
