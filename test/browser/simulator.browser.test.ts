@@ -20,6 +20,14 @@ expect:
   - eventually: { accuracy: ">= 0.99", within: 2 rounds }
 `;
 
+const againstBaseline = `name: ruined
+nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }
+training: { model: bowl, rounds: 3 }
+wrap: { worker: { count: 1, as: sign-flip, factor: 10 } }
+expect:
+  - atEnd: { accuracy: ">= baseline - 0.1" }
+`;
+
 let browser: Browser;
 let page: Page;
 let close: () => void;
@@ -73,6 +81,7 @@ describe.skipIf(chromiumPath === undefined)('the simulator in a browser (needs C
   it.each([
     ['with a surrogate, faults and chance', storm, 'pass'],
     ['with real training and a liar', trained, 'fail'],
+    ['with a baseline run', againstBaseline, 'fail'],
   ])('gives the verdict of Node %s', async (_, text, expected) => {
     const { result } = await record(text, [], withoutReport);
     const { end, rounds } = await simulated(text);
