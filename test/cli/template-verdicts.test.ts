@@ -12,6 +12,18 @@ const roleFlaws = (handler: string) => ({
   'stops after its first fault': [handler, `${handler} if (node.incarnation > 0) return;`],
 });
 
+/** Returns the path of the copy's scenario. */
+function copyWithFlaw(template: string, name: string, [before = '', after = '']: string[]) {
+  const folder = temporaryFolder();
+  cpSync(join(repositoryRoot, 'assets/templates', template), folder, { recursive: true });
+  mkdirSync(join(folder, 'node_modules'));
+  symlinkSync(repositoryRoot, join(folder, 'node_modules/orrery'), 'junction');
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
+  const source = join(folder, `src/${name}.ts`);
+  writeFileSync(source, readFileSync(source, 'utf8').replace(before, after));
+  return join(folder, `scenarios/${name}.yaml`);
+}
+
 const serve = 'response: ServerResponse): Promise<void> {';
 
 describe.for([
@@ -32,17 +44,9 @@ describe.for([
     },
   },
 ])('the template $template', ({ template, name, victims, flaws }) => {
-  function run([before = '', after = '']: string[]) {
-    const folder = temporaryFolder();
-    cpSync(join(repositoryRoot, 'assets/templates', template), folder, { recursive: true });
-    mkdirSync(join(folder, 'node_modules'));
-    symlinkSync(repositoryRoot, join(folder, 'node_modules/orrery'), 'junction');
-    writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-    const source = join(folder, `src/${name}.ts`);
-    writeFileSync(source, readFileSync(source, 'utf8').replace(before, after));
-
+  function run(flaw: string[]) {
     const faults = [{ id: 'early', at: '300ms', restart: { [victims]: 1 } }];
-    return runScenario(join(folder, `scenarios/${name}.yaml`), {
+    return runScenario(copyWithFlaw(template, name, flaw), {
       set: { faults, 'limits.virtualTime': template === 'program' ? '2m' : '20s' },
     });
   }
@@ -53,6 +57,18 @@ describe.for([
     const { findings } = await run(flaw);
     expect(findings.find(({ property }) => property === 'recovers')?.class).toMatch(/^(?:fail|stalled)$/u);
   });
+});
+
+test.for([
+  ['learns nothing', 'const rate = 0.2;', 'const rate = 0;'],
+  [
+    'ruins its last model',
+    'node.state.model : average(updates);',
+    'node.state.model : round < 12 ? average(updates) : { slope: 0, bias: 0 };',
+  ],
+])('the template learning misses its bound if it %s', async ([, ...flaw]) => {
+  const { findings } = await runScenario(copyWithFlaw('learning', 'averaging', flaw));
+  expect(findings).toMatchObject([{ class: 'fail', property: 'atEnd loss <= 0.01' }]);
 });
 
 describe('the template lora, with a surrogate for its language model', () => {

@@ -97,6 +97,12 @@ test('the template lora tunes distilgpt2, and peft loads the result (needs Huggi
     'orrery.base.sha256': digest,
   });
   expect(Number(after)).toBeLessThan(Number(before) - 0.3);
+
+  const idle = [`trainer=${python} train.py`, 'rate=1e-9', 'rounds=1'].flatMap((key) => ['--set', `training.${key}`]);
+  expect(await project.run(...idle)).toMatchObject({
+    verdict: 'fail',
+    stderr: expect.stringContaining('loss ended at'),
+  });
 });
 
 test('a trainer whose large frozen part would travel is told of base', async (context) => {

@@ -13,8 +13,8 @@ def lines_of(job, held_out):
     site = Path(job.site)
     files = sorted(site.glob("*.txt")) if site.is_dir() else [site]
     lines = [line for file in files for line in file.read_text("utf-8-sig").splitlines() if line.strip()]
-    if len(lines) < 5:
-        raise ValueError(f"{site} needs at least 5 lines of text in .txt files")
+    if len(lines) < 25:  # By default, a site releases no figure of fewer than five held-out lines.
+        raise ValueError(f"{site} needs at least 25 lines of text in .txt files")
     return [line for number, line in enumerate(lines, 1) if (number % 5 == 0) == held_out]
 
 

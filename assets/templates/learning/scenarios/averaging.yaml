@@ -16,5 +16,6 @@ finally: { settle: 1s }
 expect:
   - always: a round averages only its own updates
   - sometimes: averaged
+  - atEnd: { loss: "<= 0.01" } # Of the last model.
   - eventually: recovers # After the faults, every learner trains again, and the server finishes.
     with: { progress: { learner: trained, server: averaged } }

@@ -18,8 +18,10 @@ export const averaging = protocol('averaging', {
   observations: {
     trained: { round: Count },
     counted: { learner: NodeId, round: Count, into: Count },
-    averaged: { round: Count, ...Model.fields },
+    averaged: { round: Count, loss: Schema.Finite, ...Model.fields },
   },
+  // A scenario can bound a measure, and a run's report draws it.
+  measures: [{ name: 'loss', about: 'The mean squared error.', kind: 'averaged', field: 'loss', roundField: 'round' }],
 });
 
 const fresh = always('a round averages only its own updates', {
@@ -50,6 +52,15 @@ export function average(updates: readonly Update[]): Model {
   return { slope: mean('slope'), bias: mean('bias') };
 }
 
+/** The line that is to be learned. */
+const truth = (x: number): number => 3 * x + 1;
+
+/** The mean squared error on points that no learner trains on. */
+function score({ slope, bias }: Model): number {
+  const errors = [-1, -0.5, 0, 0.5, 1].map((x) => slope * x + bias - truth(x));
+  return errors.reduce((sum, error) => sum + error * error, 0) / errors.length;
+}
+
 const rounds = 12;
 
 export const server = role('server', {
@@ -63,7 +74,7 @@ export const server = role('server', {
     deadline(node) {
       const { round, updates } = node.state;
       const model = updates.length === 0 ? node.state.model : average(updates);
-      if (updates.length > 0) node.observe('averaged', { round, ...model });
+      if (updates.length > 0) node.observe('averaged', { round, loss: score(model), ...model });
       node.set({ round: round + 1, model, updates: [] });
       if (round === rounds) node.finish();
       else node.send(node.known.learner, 'Train', { round: round + 1, model });
@@ -81,10 +92,10 @@ export const server = role('server', {
 export const learner = role('learner', {
   protocol: averaging,
   state: { points: [] as Point[] },
-  // Each learner draws noisy points of y = 3x + 1, which it never sends.
+  // Each learner draws noisy points of the line, which it never sends.
   start(node) {
     const xs = Array.from({ length: node.pick([10, 20, 40]) }, () => 2 * node.random() - 1);
-    node.set({ points: xs.map((x) => ({ x, y: 3 * x + 1 + (node.random() - 0.5) / 10 })) });
+    node.set({ points: xs.map((x) => ({ x, y: truth(x) + (node.random() - 0.5) / 10 })) });
   },
   on: {
     Train({ round, model }, node) {
