@@ -164,10 +164,14 @@ function groupAdvice({ dataset, minGroup: least }: typeof Words.Type, peers: num
 }
 
 /** DiLoCo's own settings suit language models and hundreds of rounds. In twenty, its outer momentum still swings. */
-function siteDefaults({ method }: ValueMap, { isUntunedTable }: SiteDefaultsInput): ValueMap {
+function siteDefaults({ method }: ValueMap, { isUntunedTable, isWritten }: SiteDefaultsInput): ValueMap {
   const joinTimeout = 30 * microsPerSecond;
   if (!isUntunedTable) return { joinTimeout };
-  if (method === 'synchronous') return { joinTimeout, optimizer: 'sgd' };
+  if (method === 'synchronous') {
+    // A round is one step.
+    const length = !isWritten('rounds') && { rounds: 200, evaluateEvery: 10, rateSchedule: 'cosine' };
+    return { joinTimeout, optimizer: 'sgd', ...length };
+  }
   return { ...tableSteps, joinTimeout, optimizer: 'sgd', outerMomentum: 0.5 };
 }
 
