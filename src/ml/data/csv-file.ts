@@ -96,6 +96,7 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     ...(filled && { rowsFilled: filled }),
     notes: [
       ...notesOf(table, columns, kept, classes),
+      ...[...outputs, ...columns.features.map(({ at }) => at)].flatMap((at) => notesOnCodes(cells, at)),
       ...notesOnFilling(filled),
       ...units.flatMap((unit) => notesOnUnit(unit.column, unit)),
     ],
@@ -256,6 +257,17 @@ function classesOf(cells: TableCells, { label }: Layout, rows: Uint32Array): Cla
     counts: codes.map((code) => counts.get(code)!),
     labels: labelsOf(codes.length, rows, (row) => classOf.get(cells.texts[label]!.at(row))!),
   };
+}
+
+/** Tells of a column that may hold codes which the reading has changed: 250.10, or NA among EU and APAC. */
+function notesOnCodes(cells: TableCells, at: number): string[] {
+  const { texts = [], hasNa = false, shortened } = cells.texts[at] ?? {};
+  const losesNa = hasNa && texts.length > 0 && texts.every((text) => /^[A-Z]{2,5}$/u.test(text));
+  if (!losesNa && shortened === undefined) return [];
+
+  const column = quoted(cells.columns[at]!);
+  const change = shortened === undefined ? '"NA" is a gap' : `${quoted(shortened)} is read as "${Number(shortened)}"`;
+  return [`In ${column}, ${change}: training.verbatim: [${column}] takes codes as they are written.`];
 }
 
 function notesOnFilling(filled: TableReading['rowsFilled']): string[] {

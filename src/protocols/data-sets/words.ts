@@ -36,6 +36,9 @@ const ownWords = {
   categories: Schema.optionalKey(Schema.Array(Column)).annotateKey(
     about('Of a table: columns whose values are names, although some look like numbers.'),
   ),
+  verbatim: Schema.optionalKey(Schema.Array(Column)).annotateKey(
+    about('Of a CSV file: columns of codes, taken as written. NA is no gap there, and 250.10 is not 250.1.'),
+  ),
   decimal: Schema.optionalKey(Schema.Literals(['point', 'comma'])).annotateKey(
     about('Of a CSV file: what marks decimals.'),
   ),
@@ -82,7 +85,7 @@ export const wordsOfFormats: readonly {
   formats: readonly OwnFormat[];
   words: readonly (keyof typeof ownWords)[];
 }[] = [
-  { what: 'a CSV file', formats: ['csv'], words: ['decimal'] },
+  { what: 'a CSV file', formats: ['csv'], words: ['decimal', 'verbatim'] },
   { what: 'a CSV or Parquet file', formats: ['csv', 'parquet'], words: ['categories'] },
   {
     what: 'a table or arrays',
@@ -156,6 +159,7 @@ export function ownOptionsOf(words: ReadingWords): OwnOptions {
     label: typeof label === 'object' ? label.map(String) : label?.toString(),
     ignore: words.ignore?.map(String),
     categories: words.categories?.map(String),
+    verbatim: words.verbatim?.map(String),
     testLabel: words.testLabel?.toString(),
     partitionBy: words.partitionBy?.toString(),
     given: partition === 'column' || partition === 'files' ? partition : undefined,

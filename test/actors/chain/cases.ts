@@ -8,7 +8,8 @@ export const cases: SystemCases = {
   tour: { scenario: 'chain-drill' },
   appliedKeys: {
     chain: 'statusEvery snapshotEvery keepBlocks mempool checkpointFrom',
-    chainTraining: `dataset label ignore categories decimal missing predict targets features testData testLabel
+    chainTraining: `dataset label ignore categories verbatim
+      decimal missing predict targets features testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate seed
       rounds localEpochs batch momentum roundTimeout reward deadlineBlocks watchers`,
     ledger: `open signatures validators stake stakes leaders turns balance balances supply council minimumFee

@@ -49,7 +49,8 @@ export const cases: SystemCases = {
     client: 'stopAfterRound',
     committee: 'electionTimeout heartbeatEvery checkpointEvery quorum trustDisk',
     membership: 'announceEvery presenceTimeout exchangeEvery retryAfter',
-    training: `dataset label ignore categories decimal missing predict targets features testData testLabel inputs
+    training: `dataset label ignore categories verbatim
+      decimal missing predict targets features testData testLabel inputs
       channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
       trainerConfig trainerTimeout trainerProcesses
       seed rounds quorum roundTimeout joinTimeout selection earlyStopping resume

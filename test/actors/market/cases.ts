@@ -17,7 +17,8 @@ export const cases: SystemCases = {
       checkCost worth interestPpm slots workerStake auditorStake credits strategies tactics`,
     marketplace: 'sponsors workers auditors speed speedSpread outages outageBlocks deaths control dealerJobs',
     owner: 'models trainer foreignWeights roundGflopMax',
-    requesters: `dataset label ignore categories decimal missing predict targets features testData testLabel
+    requesters: `dataset label ignore categories verbatim
+      decimal missing predict targets features testData testLabel
       inputs channels imageSize colour tables seed batch hidden rate inFlight purpose retention revokeAt`,
   },
   storingScenarios: {

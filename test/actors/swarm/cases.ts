@@ -23,7 +23,8 @@ const ofRules = { clippingRadius: 0.001, clippingIterations: 7, smoothing: 5, sm
 export const cases: SystemCases = {
   tour: { scenario: 'liar-in-the-ring', surrogate: 'swarm.model=bowl' },
   appliedKeys: {
-    'gossip-averaging': `dataset label ignore categories decimal missing predict targets features testData testLabel
+    'gossip-averaging': `dataset label ignore categories verbatim
+      decimal missing predict targets features testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
       trainerConfig trainerTimeout trainerProcesses
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
@@ -31,7 +32,8 @@ export const cases: SystemCases = {
       clippingIterations smoothing smoothingIterations mixing wait staleness saveEvery
       sites siteMetrics privacy consent secureAggregation awaitSites result`,
     'shared-checkpoints': 'every vouchers keep retryAfter shareTimeout attempts',
-    swarm: `method dataset label ignore categories decimal missing predict targets features testData testLabel
+    swarm: `method dataset label ignore categories verbatim
+      decimal missing predict targets features testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
       trainerConfig trainerTimeout trainerProcesses result joinTimeout
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule

@@ -34,6 +34,10 @@ export class ColumnTexts {
   others = 0;
   /** Whether the file's schema tells gaps from texts, so that no text stands for a gap. */
   isTyped = false;
+  /** Whether "NA" was taken for a gap. */
+  hasNa = false;
+  /** The first cell, such as 250.10, that has lost the zeros at the end of its fraction. */
+  shortened: string | undefined;
   readonly #codes = new Map<string, number>();
   #ofRows = new Int32Array(0);
   readonly #most: number;
@@ -66,9 +70,11 @@ export class ColumnTexts {
 
   #newCode(cell: string, text: string, line: number): number {
     if (!this.isTyped && isMissing(text)) {
+      this.hasNa ||= text === 'NA';
       if (this.missing === 0) this.missingLine = line;
       return missing;
     }
+    if (cell !== text && /^\d+\.0*[1-9]\d*0$/u.test(cell)) this.shortened ??= cell;
     const same = this.#codes.get(text);
     if (same !== undefined && same > 0) {
       if (this.#codes.size < 2 * this.#most) this.#codes.set(cell, same);
@@ -113,11 +119,16 @@ export interface CellsFile {
   /** Whether its rows are counted from 1 in place of lines. */
   readonly isTyped: boolean;
   readonly client: string;
+  /** For each text column that has its own rule for categories and gaps. */
+  readonly spellings?: readonly (Spelling | undefined)[];
 }
 
 /** Names a line of a text file, or a row of a typed one. Both count from 1. */
 export const placeIn = (file: string, at: number, isTyped: boolean): string =>
   isTyped ? `${file}, row ${at}` : `${file}:${at}`;
+
+/** Gives the category of a text, or null for a gap. */
+export type Spelling = (text: string) => string | null;
 
 type BegunFile = CellsFile & { readonly linesBefore: number };
 
@@ -237,6 +248,9 @@ export class TableCells {
    * NaN.
    */
   #addOdd(cell: string, column: number, line: number, decimal: Decimal): number {
+    const spell = this.#files.at(-1)!.spellings?.[column];
+    if (spell !== undefined) return this.#addCell(spell(visibleText(cell)), column, line);
+
     const texts = (this.texts[column] ??= new ColumnTexts(this.#textsMaxOf(column)));
     const isText = this.#isText[column] === true;
     const value = isText || texts.knows(cell) ? Number.NaN : writtenNumber(cell, decimal);

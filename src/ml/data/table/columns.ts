@@ -65,7 +65,7 @@ export function columnsOf(
   taken: readonly number[],
 ): Columns {
   const ignored = columnsNamed(cells.name, cells.columns, options.ignore);
-  const asked = columnsNamed(cells.name, cells.columns, options.categories);
+  const asked = columnsNamed(cells.name, cells.columns, [...(options.categories ?? []), ...(options.verbatim ?? [])]);
   const leftOut: { column: string; why: string }[] = [];
   const features: Feature[] = [];
   let width = 0;

@@ -3,6 +3,7 @@
  * as amounts, know "007" as "7", lack the category "NA", or count a duration in the units of their file.
  */
 import { placedColumns, type Encoding } from '../encoding.ts';
+import { alikeAmong } from './category-names.ts';
 import { categoryText, isMissing, quoted } from './values.ts';
 
 /** What a model knows of one column. */
@@ -38,6 +39,10 @@ export function modelColumnsOf(encoding: Encoding | undefined, hasVersion: boole
   for (const [at, name] of outputs.entries()) found.set(name, { texts: [], ...sizeOf(name, targets, at) });
   return found;
 }
+
+/** Whether the model has categories that the usual reading of a CSV file would lose. */
+export const hasVerbatimCategories = ({ texts }: ModelColumn): boolean =>
+  texts.some(isMissing) || alikeAmong(texts).length > 0;
 
 /** Gives a text the spelling that the model knows, or null if it was a gap for the model. */
 export function spellingFor({ texts }: ModelColumn): (text: string) => string | null {

@@ -47,6 +47,8 @@ export interface TableOptions {
   readonly ignore?: readonly string[] | undefined;
   /** Columns to treat as categorical even if their values look numeric. */
   readonly categories?: readonly string[] | undefined;
+  /** Columns of categories that are taken as they are written, so that only an empty cell is a gap. */
+  readonly verbatim?: readonly string[] | undefined;
   readonly decimal?: Decimal | undefined;
   /** Whether a text was once a Parquet file, so that its separator and header need no detection. */
   readonly isDecoded?: boolean;

@@ -39,7 +39,9 @@ export function compareWithScale(values: Float64Array, scale: ColumnScale): Scal
   const isMultiple = isAmount && Math.abs(shift) > 1 && Math.max(mean / scale.mean, scale.mean / mean) > meanRatioMax;
   const isShifted = isMultiple || Math.abs(shift) > shiftMaxInDeviations;
   const isWider = deviation > spreadRatioMax * scale.deviation;
-  const isNarrower = hasMany && deviation * spreadRatioMax < scale.deviation;
+  // A draft gives rare counts and flags a deviation near 1.
+  const isCount = scale.deviation < 2 && numbers.every((value) => Number.isInteger(value));
+  const isNarrower = hasMany && !isCount && deviation * spreadRatioMax < scale.deviation;
   if (!isShifted && !isWider && !isNarrower) return undefined;
   return { own: { mean, deviation }, isOnlyNarrower: !isShifted && !isWider };
 }

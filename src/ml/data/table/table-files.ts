@@ -5,9 +5,9 @@
 import { DatasetRefused } from '../dataset.ts';
 import type { Gunzip } from '../datasets.ts';
 import type { DataFile } from '../own-samples.ts';
-import { TableCells } from './cells.ts';
+import { TableCells, type Spelling } from './cells.ts';
 import { columnsNamed } from './columns.ts';
-import type { DurationUnit } from './earlier-model.ts';
+import { hasVerbatimCategories, spellingFor, type DurationUnit } from './earlier-model.ts';
 import { columnNamed, type Layout } from './layout.ts';
 import { isPartFile } from './partition-keys.ts';
 import type { TableOptions } from './reading.ts';
@@ -45,6 +45,7 @@ interface ColumnUses extends Pick<ReadTable, 'outputs' | 'client'> {
   readonly ignored: readonly number[];
   /** The columns whose cells stay text even where they look like numbers. */
   readonly texts: readonly number[];
+  readonly spellings: readonly (Spelling | undefined)[];
 }
 
 /** Finds the columns that the options name. */
@@ -61,8 +62,16 @@ function columnUsesOf(fileName: string, layout: Layout, options: TableOptions): 
     );
   }
   const ignored = named(options.ignore).filter((column) => !outputs.includes(column) && column !== client);
+  const verbatim = named(options.verbatim);
+  const known = new Map(options.modelColumns);
+  const spellings = layout.columns.map((column, at): Spelling | undefined => {
+    if (verbatim.includes(at)) return (text) => (text === '' ? null : text);
+    const model = known.get(column);
+    return model !== undefined && hasVerbatimCategories(model) ? spellingFor(model) : undefined;
+  });
+  const spelled = [...spellings.keys()].filter((at) => spellings[at] !== undefined);
   const texts = [...(options.predict === 'numbers' ? [] : outputs), ...clients, ...named(options.categories)];
-  return { outputs, client, ignored, texts };
+  return { outputs, client, ignored, texts: [...texts, ...spelled], spellings };
 }
 
 /** A file with the place in it of each column of the first; −1 where it lacks one. */
@@ -165,7 +174,7 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
   const matched = files.map(open);
 
   const uses = columnUsesOf(first.name, layout, options);
-  const { outputs, client, ignored, texts } = uses;
+  const { outputs, client, ignored, texts, spellings } = uses;
   const typed = isText(first)
     ? []
     : layout.columns.map((column, at) => typedUseOf(at, column, partsAt(at, matched), uses, options));
@@ -180,7 +189,14 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
     const decimal = isText(file) ? decimalIn(file, withoutNumbers, options) : 'point';
     firstDecimal ??= decimal;
     const before = cells.rows;
-    cells.beginFile({ name: file.name, decimal, order, isTyped: !isText(file), client: source.client ?? file.name });
+    cells.beginFile({
+      name: file.name,
+      decimal,
+      order,
+      isTyped: !isText(file),
+      client: source.client ?? file.name,
+      spellings,
+    });
     addRows(cells, file, order, typed);
 
     const mayBeEmpty = files.length > 1 && (isPartFile(file.name) || !isText(file));

@@ -102,7 +102,7 @@ export const idleSiteKeys: readonly IdleKeys[] = [
   idleIf(['sites'], ({ at }) => at('model') === 'bowl', 'the quadratic model uses no data', 'change model'),
   idleIf(['partition', 'partitionBy', 'alpha', 'gamma', 'testData'], isAtSites, 'each site has its own data'),
   idleIf(
-    ['categories', 'predict', 'targets', 'features', 'imageSize', 'colour'],
+    ['categories', 'verbatim', 'predict', 'targets', 'features', 'imageSize', 'colour'],
     isAtSites,
     'the key sites gives the shape of the data',
   ),

@@ -62,6 +62,7 @@ function addShow(data: Command, surroundings: Surroundings, end: (exitCode: numb
     .option('--label <column>', 'the column, array or .npy file to predict; may be repeated for regression', collected)
     .option('--ignore <column>', 'a column to exclude from the features; may be repeated', collected, [])
     .option('--categories <column>', 'tables: a categorical column; may be repeated', collected, [])
+    .option('--verbatim <column>', 'CSV: a column of codes, such as NA or 250.10; may be repeated', collected, [])
     .addOption(new Option('--decimal <mark>', 'CSV: the decimal separator').choices(['point', 'comma']))
     .addOption(
       new Option('--missing <way>', 'how to handle incomplete samples and damaged images').choices([

@@ -19,6 +19,9 @@ interface Read {
   readonly notes: readonly string[];
 }
 
+/** Of a standardised float32 value. */
+const roundingErrorMax = 1e-4;
+
 /** Two digits of the deviation are enough for a scaling, and tell other sites little. */
 function roundedScale(
   scaling: Scaling,
@@ -30,6 +33,23 @@ function roundedScale(
   const step = Number(`1e${Number(deviation.split('e')[1]) - 1}`);
   const mean = Number((Math.round(scaling.means[at]! / step) * step).toPrecision(15));
   return { mean, deviation: Number(deviation) };
+}
+
+/**
+ * Gives columns of whole numbers a deviation of at least 1. A count that is nearly always 0 at this site would
+ * otherwise become huge at another, and outweigh all other columns.
+ */
+function widenCounts(scaling: Scaling, { train }: DatasetSplit): Scaling {
+  if (scaling === null || !('values' in train)) return scaling;
+  const { means, deviations } = scaling;
+  const isWhole = (row: number, at: number): boolean => {
+    const scaled = train.values[row * means.length + at]!;
+    const value = means[at]! + scaled * deviations[at]!;
+    // A filled gap is the mean.
+    return Math.min(Math.abs(scaled), Math.abs(value - Math.round(value)) / deviations[at]!) < roundingErrorMax;
+  };
+  const isCount = (at: number): boolean => [...train.labels.keys()].every((row) => isWhole(row, at));
+  return { means, deviations: deviations.map((deviation, at) => (deviation < 1 && isCount(at) ? 1 : deviation)) };
 }
 
 /** Sites read images of 16 bits in levels from 0 to 255 too. */
@@ -58,16 +78,18 @@ function columnWords(
 function inputWords(
   { columns, features, shape, kind, outputs }: Encoding,
   words: ReadingWords,
-  reading: Read['reading'],
+  { reading, split }: Read,
 ): object {
   const { dataset } = words;
   if (columns !== null) {
     const { columns: gaps = {}, of: rows = 1 } = reading?.rowsFilled ?? {};
+    const widened = widenCounts(features, split);
     const entries = [...placedColumns(columns).values()].map((one) => [
       one.column,
-      columnWords(one, features, Object.hasOwn(gaps, one.column) ? gaps[one.column]! / rows : 0),
+      columnWords(one, widened, Object.hasOwn(gaps, one.column) ? gaps[one.column]! / rows : 0),
     ]);
-    const needsParquet = [...outputs, ...columns.flatMap(({ texts }) => texts)].some(isMissing);
+    const needsParquet =
+      ownName(dataset)?.format === 'parquet' && [...outputs, ...columns.flatMap(({ texts }) => texts)].some(isMissing);
     return { format: needsParquet ? 'parquet' : undefined, columns: Object.fromEntries(entries) };
   }
   const format = ownName(dataset)?.format;
@@ -110,7 +132,7 @@ export function showShape(words: ReadingWords, read: Read, asJson: boolean, term
     dataset: 'sites',
     ...(encoding.columns === null ? { label, inputs, channels, ignore } : ofTable),
     missing,
-    sites: { ...outputWords(encoding), ...inputWords(encoding, words, read.reading), vocabulary },
+    sites: { ...outputWords(encoding), ...inputWords(encoding, words, read), vocabulary },
   };
   for (const note of notes) terminal.words(printable(note));
   terminal.words('All sites will see these names and scales. Add the categories and classes that only others have.');

@@ -16,7 +16,7 @@ export function dataWordsOf(
   given: string,
   flags: Omit<DataShowFlags, 'alpha' | 'gamma' | 'seed'>,
 ): { readonly words: ReadingWords; readonly folder: string } {
-  const { imageSize, label: labels, ignore, categories, sites: _, ...same } = flags;
+  const { imageSize, label: labels, ignore, categories, verbatim = [], sites: _, ...same } = flags;
   const label = flags.predict === 'numbers' ? labels : labels?.slice(-1);
   const words: ReadingWords = {
     ...same,
@@ -24,6 +24,7 @@ export function dataWordsOf(
     ...(label && { label }),
     ...(ignore.length > 0 && { ignore }),
     ...(categories.length > 0 && { categories }),
+    ...(verbatim.length > 0 && { verbatim }),
     ...(imageSize !== undefined && { imageSize: sizeOf(imageSize) }),
   };
   const path = ownName(given)?.path ?? given;

@@ -26,6 +26,7 @@ export interface DataShowFlags {
   readonly partitionBy?: string;
   readonly ignore: readonly string[];
   readonly categories: readonly string[];
+  readonly verbatim?: readonly string[];
   readonly decimal?: 'point' | 'comma';
   readonly missing?: 'skip' | 'refuse' | 'fill';
   readonly sites?: boolean;

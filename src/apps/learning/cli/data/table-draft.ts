@@ -51,7 +51,8 @@ export async function loadDraft<Read extends Loaded>(
   const whole = await load(filling);
 
   const features = whole.reading!.features.map(({ column }) => column);
-  const named = features.filter((column) => namesIds(column) && given.categories?.includes(column) !== true);
+  const asked = new Set([...(given.categories ?? []), ...(given.verbatim ?? [])]);
+  const named = features.filter((column) => namesIds(column) && !asked.has(column));
   const ids = named.length < features.length ? named : [];
   const ignore = [...(given.ignore ?? []), ...ids];
   const filled = ids.length === 0 ? whole : await load({ ...filling, ignore });
