@@ -15,6 +15,7 @@ import type { SeenObservation } from '../kernel/properties.ts';
 import type { Table } from '../kernel/table.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { AdversaryDefinition } from './adversaries/define.ts';
+import type { BaselineLearner } from './baseline-learner.ts';
 import type { RoleDefinition } from './define.ts';
 import type { ViewDefinition } from './system-view.ts';
 
@@ -24,13 +25,15 @@ export interface SystemDefinition extends SystemOutline {
   /** Its own tab in the explorer. */
   readonly view?: ViewDefinition;
   readonly gauges?: readonly GaugeDefinition[];
+  /** What its hunts learn from a first run without faults. */
+  readonly baseline?: BaselineLearner;
   /** Required with `projectKind`. */
   readonly projectDefaults?: ProjectDefaults;
   /**
    * An observation as a line of `why`; undefined for one that is not worth a line. These lines replace the steps of the
-   * system's roles, which mean nothing to a user whose own code runs in their tasks.
+   * system's roles, which mean nothing to a user whose own code runs in their tasks. `memory` lasts for one run.
    */
-  readonly narrate?: (observation: SeenObservation) => Narrated | undefined;
+  readonly narrate?: (observation: SeenObservation, memory?: Map<number, string>) => Narrated | undefined;
 }
 
 /** What a node did, in the terms of the user's code. */

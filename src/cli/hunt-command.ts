@@ -78,9 +78,10 @@ const searchOption = (): Option =>
     .default('seeds');
 
 /** Refuses flags that the chosen search cannot follow, and takes the seed of a guided one from `--seeds`. */
-async function fittedFlags(flags: HuntFlags, command: Command, { terminal }: Surroundings): Promise<HuntFlags> {
-  const isGuided = flags.search === 'guided';
+async function fittedFlags(parsed: HuntFlags, command: Command, { terminal }: Surroundings): Promise<HuntFlags> {
+  const isGuided = parsed.search === 'guided';
   const isGiven = (flag: string): boolean => command.getOptionValueSource(flag) === 'cli';
+  const flags = { ...parsed, defaulted: (['seeds', 'runSeconds'] as const).filter((flag) => !isGiven(flag)) };
   const unfit = (isGuided ? ['mutate', 'coverage'] : ['seed', 'runs']).find(isGiven);
   if (unfit !== undefined) {
     const needed = isGuided ? '--search seeds' : '--search guided; a hunt of seeds takes --seeds, such as 1..100';
@@ -127,7 +128,7 @@ export function addHunt(program: Command, surroundings: Surroundings, end: (exit
     .addOption(
       new Option(
         '--minutes <m>',
-        'start no new run after this time (default: no limit; guided without --runs: 1)',
+        'start no new run after this time (default: no limit; a Flower project without --seeds: 5; guided without --runs: 1)',
       ).argParser(parseMinutes),
     )
     .addOption(new Option('--jobs <n>', 'number of worker processes (default: one per processor)').argParser(parseJobs))
@@ -146,7 +147,9 @@ export function addHunt(program: Command, surroundings: Surroundings, end: (exit
       'repeat runs that are already in the ledger, and compare their traces; guided: ignore the corpus',
     )
     .addOption(
-      new Option('--run-seconds <s>', 'wall time after which a run is aborted').argParser(parseRunSeconds).default(120),
+      new Option('--run-seconds <s>', 'wall time after which a run is aborted; a slow Flower project gets more')
+        .argParser(parseRunSeconds)
+        .default(120),
     )
     .option('--out <dir>', 'folder for report.html and the results (default: none; guided: hunts/NAME)')
     .addOption(

@@ -40,7 +40,7 @@ export class Hunts {
   readonly #dependencies: RunDependencies;
   /** The hunt that is running or has broken down. One that has ended is read from its file. */
   #current: StartedHunt | undefined;
-  #isClosed = false;
+  readonly #closing = new AbortController();
 
   constructor(root: string, dependencies: RunDependencies) {
     this.#root = root;
@@ -79,9 +79,10 @@ export class Hunts {
       systems,
       dataFolder,
       isForeign: true,
+      baseline: { signal: this.#closing.signal, tell: () => {}, onProgress: () => {} },
     });
     if (planned.kind === 'refused') throw new RequestRefused(422, planned.messages.join('\n'));
-    if (this.#isClosed) throw new RequestRefused(503, 'the server is shutting down');
+    if (this.#closing.signal.aborted) throw new RequestRefused(503, 'the server is shutting down');
     if (this.#current !== undefined && this.#current.state !== 'refused') {
       throw new RequestRefused(409, 'a hunt is already running; stop it, or wait until it ends');
     }
@@ -111,7 +112,7 @@ export class Hunts {
   }
 
   close(): void {
-    this.#isClosed = true;
+    this.#closing.abort();
     this.#current?.cancellation.abort();
   }
 

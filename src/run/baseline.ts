@@ -2,9 +2,15 @@
  * The baseline run: the same scenario and seed, simulated without faults and adversaries.
  *
  * What it shows is written into the scenario, so that a stored run replays and shrinks without another baseline run.
+ * A bound such as `>= baseline - 0.03` needs the run of its own seed. A system's *learner* needs one run for a whole
+ * hunt (analysis/hunt/baseline.ts).
  */
+import type { BaselineLearner, Settings } from '../actors/baseline-learner.ts';
 import type { Finding } from '../judge/verdict.ts';
+import type { Observation } from '../kernel/properties.ts';
+import type { Registry } from '../scenario/registry.ts';
 import type { Expectation, MeasureExpectation, ResolvedScenario } from '../scenario/resolved.ts';
+import { nodeAt, type SourceNode } from '../scenario/text/source.ts';
 
 /** What is read of a baseline run. */
 export interface BaselineRun {
@@ -40,9 +46,46 @@ export async function learnBaseline(
   return { ...scenario, expect };
 }
 
-/** The network keeps its latency and loss: they describe the line, and are no faults. */
-function baselineOf(written: ResolvedScenario): ResolvedScenario {
+/** The scenario of the baseline run. The network keeps its latency and loss, which describe the line. */
+export function baselineOf(written: ResolvedScenario): ResolvedScenario {
   const { buggify: _, recording: __, ...scenario } = written;
   const expect = scenario.expect.filter((line) => !lacksBaseline(line));
   return { ...scenario, world: 'sim', faults: [], reseed: [], wrap: [], expect };
+}
+
+/** The learner of the system whose roles a scenario runs, if that has one. */
+export function findLearner({ nodes }: ResolvedScenario, { systems, own }: Registry): BaselineLearner | undefined {
+  const isUsed = ({ name }: { readonly name: string }): boolean => name in nodes && !own.has(name);
+  return systems.find(({ baseline, roles }) => baseline !== undefined && roles.some(isUsed))?.baseline;
+}
+
+/** Whether a scenario has a value at a path, or turns off all of its first key, as `chaos: false` does. */
+export function isDecided(root: SourceNode, path: string): boolean {
+  const keys = path.split('.');
+  const top = nodeAt(root, keys.slice(0, 1));
+  return nodeAt(root, keys) !== undefined || (top?.kind === 'scalar' && top.value === false);
+}
+
+/** Settings as values of `--set`, without those that the user has written. */
+export function listOverrides(settings: Settings, isWritten: (path: string) => boolean): string[] {
+  return Object.entries(settings)
+    .filter(([path]) => !isWritten(path))
+    .map(([path, value]) => `${path}=${typeof value === 'string' ? value : JSON.stringify(value)}`);
+}
+
+const observationsMax = 1_000_000;
+
+/** Collects the observations that a learner reads. */
+export class LearnerWatch {
+  readonly observations: Observation[] = [];
+  readonly #kinds: ReadonlySet<string>;
+
+  constructor({ watches }: BaselineLearner) {
+    this.#kinds = new Set(watches);
+  }
+
+  readonly observe = (observation: Observation): void => {
+    if (!this.#kinds.has(observation.kind) || this.observations.length >= observationsMax) return;
+    this.observations.push(observation);
+  };
 }

@@ -17,7 +17,7 @@ import type { DefaultsInput } from '../protocols/section-defaults.ts';
 import { expectedOfStatistics, resolveWrittenFaults } from './beside-statistics.ts';
 import { checkTogether } from './bounds.ts';
 import { hasCalls, resolveCalls, resolveInvite } from './calls/calls.ts';
-import { drawChaos } from './chaos/draw.ts';
+import { drawChaos, drawSingle } from './chaos/draw.ts';
 import { readChaos, type ChaosPlan } from './chaos/read.ts';
 import { resolveEnvironment } from './environment.ts';
 import { checkStops } from './faults/stop-refusals.ts';
@@ -184,7 +184,7 @@ class Resolver {
       this.#options.isUnjudged === true ? [] : resolveExpectations(words.expect ?? [], context, hasOwners);
     const expect = expectedOfStatistics(written, context, this.#notes);
     const judged = resolveLinearizable(words, this.#registry);
-    const faults = this.#faults(words, warm?.untilUs ?? 0, virtualTimeMaxUs, context);
+    const faults = this.#faults({ ...words, seed }, warm?.untilUs ?? 0, virtualTimeMaxUs, context);
     const calls = resolveCalls(words, this.#registry, { faults, expect, virtualTimeMaxUs }, context);
     const properties = (this.#registry.propertyFiles ?? []).map(({ path }) => path);
     const modules = [...modelFilesOf(judged), ...generatorsOf(calls), ...properties];
@@ -340,7 +340,9 @@ class Resolver {
     // Mistakes in the file would only be reported again, for faults that the file does not contain.
     if (plan === undefined || this.#problems.length > 0) return written;
     this.#options.onChaos?.(plan, context, written);
-    const drawn = drawChaos(plan, context, fromUs, this.#draws(words));
+    const version = this.#draws(words);
+    const single = words.chaos?.singles && drawSingle(plan, context, { seed: words.seed!, fromUs, version });
+    const drawn = single || drawChaos(plan, context, fromUs, version);
     const taken = new Set(drawn.map(({ id }) => id));
     for (const [index, { id }] of written.entries()) {
       if (taken.has(id)) {

@@ -152,6 +152,8 @@ export interface DeployFlags {
 /** Flags of `hunt`. */
 export interface HuntFlags extends QueueFlags {
   readonly search?: 'seeds' | 'guided';
+  /** The flags that the user has left out, and that a baseline run may therefore decide. */
+  readonly defaulted?: readonly ('seeds' | 'runSeconds')[];
   readonly first?: boolean;
   /** The seed of a guided search. */
   readonly seed?: number;

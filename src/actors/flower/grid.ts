@@ -7,7 +7,7 @@ import { resumptionsPerPack, type Resumption, type ToldReply } from '../../proto
 import { errorCodes, pullResultOf, type PullResult, type StoredMessage } from '../../protocols/flower/link-state.ts';
 import {
   serverTask,
-  settingsOf,
+  serverSettingsOf,
   type PythonFailure,
   type ServerInput,
   type ServerResult,
@@ -15,7 +15,7 @@ import {
 } from '../../protocols/flower/tasks.ts';
 import { promptNode } from './fleet.ts';
 import { findNode, listOnline, type LinkStep } from './link-context.ts';
-import { advanceRound, closeRound, observeResult } from './rounds.ts';
+import { advanceRound, closeRound, observePatience, observeResult, observeRules } from './rounds.ts';
 import { describeException, observeFailure, type EventOf } from './step.ts';
 
 const summaryLengthMax = 300;
@@ -107,7 +107,7 @@ export function resumeServer(step: LinkStep, nowUs: Micros): void {
   step.set({ messages, history, untold: [], wait: null, onlineAtWaking: null });
 
   const { options, digest, packs } = step.state;
-  const input: ServerInput = { settings: settingsOf(options), after: digest, packs, history };
+  const input: ServerInput = { settings: serverSettingsOf(options), after: digest, packs, history };
   step.compute(serverTask.name, `step-${packs.length * resumptionsPerPack + history.length}`, input);
 }
 
@@ -127,6 +127,7 @@ export function takeResult(step: LinkStep, event: EventOf<'computed'>): void {
   const messages = step.state.messages.filter(({ instruction }) => !pulled.has(instruction.id));
   step.set({ messages, digest: result.at });
   observeResult(step, result);
+  observeRules(step, result);
   storePushed(step, result);
 
   const { wait, end, contents } = result;
@@ -139,6 +140,7 @@ export function takeResult(step: LinkStep, event: EventOf<'computed'>): void {
   const { exception, files = [] } = present(end, 'the end of a ServerApp that does not wait');
   if (exception === undefined) closeRound(step);
   else step.observe('flower-server-raised', describeException(exception));
+  observePatience(step, result);
   const written = files.map(({ path, content }) => ({ path, content: contents[content]!.ref }));
   endServer(step, written);
 }

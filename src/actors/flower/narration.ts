@@ -27,22 +27,36 @@ function narrateReply({ round, node, code, summary }: FlowerData['flower-replied
   );
 }
 
-/** See `SystemDefinition.narrate`. */
-export function narrate(observation: SeenObservation): Narrated | undefined {
+/** A node may get several messages, and one that has restarted is online under two ids for a while. */
+function narratePush(data: FlowerData['flower-pushed'], online: ReadonlyMap<number, string>): Narrated {
+  const { round, type, count, summary } = data;
+  const nodes = new Set(online.values()).size;
+  const ids = online.size > nodes ? ` under ${online.size} ids` : '';
+  const sent =
+    count <= nodes && ids === ''
+      ? `${type} to ${counted(count, 'node')}`
+      : `${counted(count, `${type} message`)}, with ${counted(nodes, 'node')} online${ids}`;
+  return { words: withSummary(`round ${round}: sends ${sent}`, summary) };
+}
+
+/** See `SystemDefinition.narrate`. `online` has the nodes by Flower's ids. */
+export function narrate(observation: SeenObservation, online = new Map<number, string>()): Narrated | undefined {
   const { kind, data } = observation as ObservationOf<FlowerData, keyof FlowerData>;
   switch (kind) {
     case 'flower-node-online':
+      online.set(data.nodeId, data.node);
       return { words: `${data.node} is online, with the id ${data.nodeId}` };
     case 'flower-node-offline':
+      online.delete(data.nodeId);
       return unusual(`${data.node} is offline, with the id ${data.nodeId}`);
-    case 'flower-pushed': {
-      const { round, type, count, summary } = data;
-      return { words: withSummary(`round ${round}: sends ${type} to ${counted(count, 'node')}`, summary) };
-    }
+    case 'flower-pushed':
+      return narratePush(data, online);
     case 'flower-replied':
       return narrateReply(data);
     case 'flower-weights':
       return data.isFinite ? undefined : unusual(`round ${data.round}: weights are not finite`);
+    case 'flower-judged':
+      return data.breach === null ? undefined : unusual(`round ${data.round}: ${data.breach.split('\n')[0]}`);
     case 'flower-client-raised':
       return unusual(`the ClientApp raises ${data.type} at ${data.place}`);
     case 'flower-server-raised':

@@ -1,6 +1,6 @@
 /** The rounds and metrics of a ServerApp. Flower's runtime has no rounds, so they are read from its messages. */
 import type { Pushed, ServerResult } from '../../protocols/flower/tasks.ts';
-import type { LinkContext, LinkStep } from './link-context.ts';
+import { findNode, type LinkContext, type LinkStep } from './link-context.ts';
 
 /** Where a message names no round, each batch opens one, except for set-up and an evaluation after training. */
 function roundOf({ round, group, type }: Pushed, open: LinkContext['round']): number {
@@ -43,4 +43,30 @@ export function observeResult(step: LinkStep, { metrics, contents, finite }: Ser
   if (step.state.options.arraysMayBeNonFinite) return;
   const isFinite = finite && !contents.some((content) => content.finite === false);
   if (!isFinite || contents.length > 0) step.observe('flower-weights', { round: step.state.round.number, isFinite });
+}
+
+/** Observes what Python has judged or learned of the training. */
+export function observeRules(step: LinkStep, { judged = [], learned }: ServerResult): void {
+  for (const { nodes, ...judgement } of judged) {
+    const name = nodes?.map((nodeId) => nameLiveNode(step.state, nodeId)).find((one) => one !== undefined);
+    const ofNode = name === undefined ? null : `${name} ${judgement.breach}`;
+    step.observe('flower-judged', nodes === undefined ? judgement : { ...judgement, breach: ofNode });
+  }
+  if (learned !== undefined) step.observe('flower-learned', learned);
+}
+
+/** Undefined for the former id of a restarted node, which stays online for up to a minute. */
+function nameLiveNode(context: LinkContext, nodeId: number): string | undefined {
+  const known = findNode(context, nodeId);
+  if (known?.status !== 'online') return undefined;
+  return context.nodes.some(({ node, life }) => node === known.node && life > known.life) ? undefined : known.node;
+}
+
+/** Observes short waits and a lack of replies, unless a single run has asked for expired messages or errors. */
+export function observePatience(step: LinkStep, { patience }: ServerResult): void {
+  if (patience === undefined) return;
+
+  const { baseline, ttl, clientsMayRaise } = step.state.options;
+  const isMeant = ttl !== null || (clientsMayRaise && patience.missed === 0);
+  if (baseline === true || !isMeant) step.observe('flower-patience', patience);
 }

@@ -139,7 +139,10 @@ function takeResult(step: NodeStep, event: EventOf<'computed'>): void {
   }
 
   // Apps do not sync their files, so the reply does not wait for the disk.
-  if (result.state?.blob !== step.state.appState?.blob) step.save(stateKey, result.state);
+  if (result.state?.blob !== step.state.appState?.blob) {
+    step.save(stateKey, result.state);
+    if (step.state.options.baseline === true) step.observe('flower-state-kept', {});
+  }
   step.set({ hasRestarted: false });
   finishCall(step, result);
 }

@@ -2,6 +2,7 @@
 import { projectChaos, projectDefaults } from '../../protocols/flower/defaults.ts';
 import { assumeNodeCount, readProjectFile } from '../../protocols/flower/project-file.ts';
 import type { ProjectDefaults, SystemDefinition } from '../system.ts';
+import { flowerLearner } from './baseline.ts';
 import { narrate } from './narration.ts';
 import { flowerOutline } from './outline.ts';
 import { superlink } from './superlink.ts';
@@ -30,5 +31,6 @@ export const flower: SystemDefinition = {
   ...flowerOutline,
   roles: [superlink, supernode],
   projectDefaults: { words: projectDefaults, chaos: projectChaos, listFiles, read: readProject },
+  baseline: flowerLearner,
   narrate,
 };

@@ -1,17 +1,19 @@
 /**
  * Turns scenario files and seeds into a hunt plan that this machine or others can execute.
  *
- * Each scenario is resolved once, with the first seed, so that its errors are reported before anything runs. Nothing is
- * run here.
+ * Each scenario is resolved once, with the first seed, so that its errors are reported before anything runs. Only
+ * baseline runs are made here.
  */
 import { dirname, resolve } from 'node:path';
 import type { ProjectKind, SystemDefinition } from '../../actors/system.ts';
+import type { Finding } from '../../judge/verdict.ts';
 import { assert } from '../../kernel/assert.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { encode, type ValueMap } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { sha256Node } from '../../platform/sha256.ts';
+import { findLearner, isDecided } from '../../run/baseline.ts';
 import { chaosKindsDefault } from '../../scenario/chaos/words.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { faultKind } from '../../scenario/faults/fault-kinds.ts';
@@ -28,6 +30,7 @@ import { findProjectSystem, withDefaults, withProjectDefaults } from '../../scen
 import { nodeAt, plainValue, type SourceNode } from '../../scenario/text/source.ts';
 import type { SearchSubject } from '../search/types.ts';
 import { plainChange } from '../study/settings.ts';
+import type { BaselineOptions } from './baseline.ts';
 import type { HuntPlan, HuntRoleFile, HuntScenario } from './work.ts';
 
 export interface HuntRequest extends Pick<LoadRequest, 'refuseModule' | 'variables'> {
@@ -44,6 +47,10 @@ export interface HuntRequest extends Pick<LoadRequest, 'refuseModule' | 'variabl
   readonly dataFolder: string | undefined;
   /** The wall time after which a run counts as hung. */
   readonly runSeconds?: number;
+  /** Whether `runSeconds` is only a default, which a slow baseline run raises. */
+  readonly fitsRunSeconds?: boolean;
+  /** Present if scenarios with a learner begin with their baseline run. */
+  readonly baseline?: Omit<BaselineOptions, 'secondsMax'>;
 }
 
 export type PlannedHunt =
@@ -61,8 +68,12 @@ export interface Planned {
   readonly scenario: HuntScenario;
   /** What this process has loaded of it, and how it resolves with the first seed. */
   readonly subject: SearchSubject & { readonly scenario: ResolvedScenario };
-  /** The values that name the finds and corpora of a project, in place of the subject's. */
+  /** The values that name the finds and corpora. They contain nothing that was learned. */
   readonly keyedRoot?: SourceNode;
+  /** The values that the user has written, in the file or in flags. */
+  readonly writtenRoot: SourceNode;
+  /** The first finding of a baseline run that failed. */
+  readonly baselineFinding?: Finding;
   readonly notes: readonly string[];
 }
 type Refused = { readonly kind: 'refused'; readonly problems: readonly Problem[] };
@@ -71,15 +82,15 @@ type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
 /** Plans a hunt. */
 export async function planHunt(request: HuntRequest): Promise<PlannedHunt> {
   const messages: string[] = [];
-  const planned: Planned[] = [];
+  const unlearned: Planned[] = [];
   const runs = request.files.length * request.seeds.length;
   if (runs > limits.huntRunsMax) messages.push(`this hunt has ${runs} runs; the limit is ${limits.huntRunsMax}`);
   for (const file of request.files) {
-    const one = await planScenario(file, request);
+    const one = await planScenario(file, request, undefined, { runSeconds: fitRunSeconds(request) });
     if (one.kind === 'refused') messages.push(...one.problems.map(problemText));
-    else planned.push(one);
+    else unlearned.push(one);
   }
-  const scenarios = planned.map(({ scenario }) => scenario);
+  const scenarios = unlearned.map(({ scenario }) => scenario);
   for (const [index, { digest, file }] of scenarios.entries()) {
     const same = scenarios.findIndex((other) => other.digest === digest);
     if (same < index) {
@@ -87,12 +98,68 @@ export async function planHunt(request: HuntRequest): Promise<PlannedHunt> {
     }
   }
   if (messages.length > 0) return { kind: 'refused', messages };
+
+  const planned: Planned[] = [];
+  for (const one of unlearned) planned.push(await learnScenario(one, request));
   return {
     kind: 'planned',
-    plan: { code: codeId(), scenarios, seeds: request.seeds },
+    plan: { code: codeId(), scenarios: planned.map(({ scenario }) => scenario), seeds: request.seeds },
     planned,
     notes: [...new Set(planned.flatMap(({ notes }) => notes))],
   };
+}
+
+/** A run with faults may be computed twice, in a new process, and beside other jobs. */
+const slowdownMax = 6;
+/** Gives a call of a baseline run the ten minutes that it has in `orrery run`. */
+const unmeasuredRunSeconds = 800;
+const baselineSecondsMax = 6 * 3_600;
+
+/** The time limit of runs whose baseline run took `wallSeconds`. It is part of their keys, so it grows by doubling. */
+export function fitRunSeconds(
+  { runSeconds, fitsRunSeconds }: Pick<HuntRequest, 'runSeconds' | 'fitsRunSeconds'>,
+  wallSeconds?: number,
+): number | undefined {
+  if (runSeconds === undefined || fitsRunSeconds !== true) return runSeconds;
+  if (wallSeconds === undefined) return unmeasuredRunSeconds;
+
+  let seconds = runSeconds;
+  while (seconds < slowdownMax * wallSeconds) seconds *= 2;
+  return seconds;
+}
+
+/** Plans a scenario again with what its baseline run shows, if it has a learner. */
+async function learnScenario(first: Planned, request: HuntRequest): Promise<Planned> {
+  const { scenario, registry, files } = first.subject;
+  const { file, name } = first.scenario;
+  const learner = findLearner(scenario, registry);
+  if (learner === undefined || request.baseline === undefined) return first;
+
+  const isWritten = (path: string): boolean => isDecided(first.writtenRoot, path);
+  const plan = async (learned: readonly string[], wallSeconds?: number): Promise<Planned> => {
+    const runSeconds = fitRunSeconds(request, wallSeconds);
+    const again = await planScenario(file, request, first.scenario.text, { learned, runSeconds, files });
+    assert(again.kind === 'planned', () => ('problems' in again ? again.problems.map(problemText).join('; ') : ''));
+    return { ...first, subject: again.subject, scenario: { ...again.scenario, givenOverrides: request.overrides } };
+  };
+  // A project that names no version gets the latest hunt.
+  if ((scenario.draws ?? 1) < 5 && (isWritten('draws') || first.scenario.isProject !== true)) {
+    request.baseline.tell(
+      `With "draws: 5", the hunt of ${name} would learn from a run without faults, and judge more.`,
+    );
+    return plan([], 0);
+  }
+
+  const { planFromBaseline } = await import('./baseline.ts');
+  const secondsMax = (request.fitsRunSeconds === true ? undefined : request.runSeconds) ?? baselineSecondsMax;
+  return planFromBaseline({ learner, isWritten, plan }, { ...request.baseline, secondsMax });
+}
+
+/** What a baseline run changes in a plan, and the data files that were read for that run. */
+interface Fitting {
+  readonly runSeconds?: number | undefined;
+  readonly learned?: readonly string[];
+  readonly files?: SearchSubject['files'];
 }
 
 /** Plans one scenario; `text` replaces the file's content if the scenario came from another machine. */
@@ -100,6 +167,7 @@ export async function planScenario(
   file: string,
   request: Omit<HuntRequest, 'files'>,
   text?: string,
+  { runSeconds = request.runSeconds, learned = [], files }: Fitting = {},
 ): Promise<Planned | Refused> {
   const { systems, dataFolder, seeds, refuseModule, variables, isForeign = false } = request;
   const changes = [plainChange('seed', seeds[0]!, { file })];
@@ -108,8 +176,7 @@ export async function planScenario(
   const written = openScenario(read.text, file, request.overrides);
   if (written.kind === 'refused') return written;
   const kind = findProjectSystem(written.root, systems)?.projectKind;
-  const assume = (share: number): string[] => (kind ? assumeForProject(written.root, kind, request, share) : []);
-  const assumed = assume(callShare);
+  const assumed = addLearned(assumeForProject(written.root, kind, runSeconds, callShare), learned);
   const loaded = await loadScenario({
     file,
     text: read.text,
@@ -123,17 +190,12 @@ export async function planScenario(
   // The processes that make the runs, on other machines too, read no variables.
   const overrides = [...request.overrides, ...assumed, ...overridesOf(loaded.switched)];
   const { scenario, registry, place } = loaded;
-  if (scenario.world !== 'sim') {
-    const message = `a hunt runs in the world "sim", not in "${scenario.world}"`;
-    return { kind: 'refused', problems: [{ ...place(['world']), message }] };
-  }
-  if (scenario.recording !== undefined) {
-    const message = 'a re-created live run has no other seeds, so it cannot be hunted';
-    return { kind: 'refused', problems: [{ ...place(['recording']), message }] };
-  }
+  const unfit = findUnhuntable(loaded);
+  if (unfit !== undefined) return { kind: 'refused', problems: [unfit] };
   const foreign = isForeign ? await foreignCommand(loaded, { file, systems }) : undefined;
   if (foreign !== undefined) return { kind: 'refused', problems: [{ ...place([]), message: foreign }] };
-  const data = await readDataFiles(scenario, registry, place, dataFolder, { isHunt: true, isForeign });
+  const known = files && { kind: 'read' as const, files, notes: [] };
+  const data = known ?? (await readDataFiles(scenario, registry, place, dataFolder, { isHunt: true, isForeign }));
   if (data.kind === 'refused') return data;
   // Nor do those processes read what a project states.
   const stated = { name: scenario.name, nodes: loaded.words['nodes']! };
@@ -141,7 +203,8 @@ export async function planScenario(
   const opened = openScenario(wholeText, file, overrides);
   if (opened.kind === 'refused') return opened;
   const root = withProjectDefaults(opened.root, registry);
-  const keyedOverrides = overrides.toSpliced(request.overrides.length, assumed.length, ...assume(keyedCallShare));
+  const keyedAssumed = assumeForProject(written.root, kind, request.runSeconds, keyedCallShare);
+  const keyedOverrides = overrides.toSpliced(request.overrides.length, assumed.length, ...keyedAssumed);
   const keyed = kind && openScenario(wholeText, file, keyedOverrides);
   const digests = Object.fromEntries([...data.files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
   const roleFiles = roleFilesOf(scenario, file);
@@ -159,17 +222,23 @@ export async function planScenario(
       namesSeed: nodeAt(opened.root, ['seed']) !== undefined,
       ...(kind && { isProject: true }),
     },
-    ...(keyed?.kind === 'opened' && { keyedRoot: withProjectDefaults(keyed.root, registry) }),
+    keyedRoot: keyed?.kind === 'opened' ? withProjectDefaults(keyed.root, registry) : root,
+    writtenRoot: written.root,
     subject: { root, registry, files: data.files, scenario },
-    notes: [...loaded.notes, ...data.notes, ...describeDefaultChaos(opened.root, root)],
+    notes: [...loaded.notes, ...data.notes],
   };
 }
 
-/** Says when the faults of a project end, unless the user has chosen that. */
-function describeDefaultChaos(written: SourceNode, completed: SourceNode): string[] {
-  const until = nodeAt(completed, ['chaos', 'until']);
-  if (until?.kind !== 'scalar' || nodeAt(written, ['chaos', 'until']) !== undefined) return [];
-  return [`Faults end after ${until.value} of virtual time. To reach later rounds, add --set chaos.until=20m or more.`];
+function findUnhuntable({ scenario: { world, recording }, place }: LoadedScenario): Problem | undefined {
+  if (world !== 'sim') return { ...place(['world']), message: `a hunt runs in the world "sim", not in "${world}"` };
+  if (recording === undefined) return undefined;
+  return { ...place(['recording']), message: 'a re-created live run has no other seeds, so it cannot be hunted' };
+}
+
+/** A learned key of `chaos` makes `chaos=true` needless. */
+function addLearned(assumed: readonly string[], learned: readonly string[]): string[] {
+  const setsChaos = learned.some((override) => /^chaos[.=]/u.test(override));
+  return [...assumed.filter((override) => !setsChaos || override !== 'chaos=true'), ...learned];
 }
 
 /** The share of a run's time that one call of a project may take. */
@@ -183,10 +252,12 @@ const keyedCallShare = 1 / 4;
  */
 function assumeForProject(
   root: SourceNode,
-  { section }: ProjectKind,
-  { runSeconds }: Partial<HuntRequest>,
+  kind: ProjectKind | undefined,
+  runSeconds: number | undefined,
   share: number,
 ): string[] {
+  if (kind === undefined) return [];
+  const { section } = kind;
   const assumed = nodeAt(root, ['chaos']) === undefined ? ['chaos=true'] : [];
   if (runSeconds === undefined || nodeAt(root, [section, 'timeout']) !== undefined) return assumed;
   return [...assumed, `${section}.timeout=${Math.ceil(runSeconds * share)}s`];

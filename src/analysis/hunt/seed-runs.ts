@@ -11,7 +11,7 @@ import { abortShape, isAborted } from '../processes/lost.ts';
 import type { LedgerEntry } from '../results/entry.ts';
 import type { Ledger } from '../results/ledger.ts';
 import { HuntControl, type HuntSettings } from './conduct.ts';
-import { makeWork, type WorkMaker, type WorkOptions, type WorkPhase } from './make-work.ts';
+import { makeWork, noId, type WorkMaker, type WorkOptions, type WorkPhase } from './make-work.ts';
 import { isDrawnForRepeat, repeatedSeeds } from './seeds.ts';
 import { isFailedRun } from './tally.ts';
 import { huntKey, type HuntPlan, type HuntWork, type WorkSource } from './work.ts';
@@ -98,6 +98,7 @@ class SeedRuns {
   async toTheEnd(): Promise<Conducted> {
     const { signal, jobs, again: repeats } = this.#options;
     this.#progress();
+    this.#recordFailedBaselines();
     const phase = { repeats, isTimeUp: () => this.#isOver() };
     await this.#make(this.#work(), (scenario, entry) => this.#ended(scenario, entry), { jobs, ...phase });
     // A trainer need not be deterministic across processes, so its runs are compared only on request.
@@ -127,6 +128,15 @@ class SeedRuns {
     };
   }
 
+  #recordFailedBaselines(): void {
+    for (const [scenario, { failedBaseline, digest }] of this.#plan.scenarios.entries()) {
+      if (failedBaseline === undefined) continue;
+      const key = huntKey(this.#plan, scenario, this.#plan.seeds[0]!);
+      this.#broken.add(digest);
+      this.#ended(scenario, { ...key, attempts: 1, id: noId, ...failedBaseline });
+    }
+  }
+
   async #make(
     works: Iterator<HuntWork>,
     ended: (scenario: number, entry: LedgerEntry) => void,
@@ -145,6 +155,7 @@ class SeedRuns {
     const { scenarios, seeds } = this.#plan;
     for (let from = 0; from < seeds.length; from += seedsInTurn) {
       for (const scenario of scenarios.keys()) {
+        if (scenarios[scenario]!.failedBaseline !== undefined) continue;
         const missing = seeds.slice(from, from + seedsInTurn).filter((seed) => !this.#isKnown(scenario, seed));
         for (const seed of missing) {
           if (this.#isOver()) return;

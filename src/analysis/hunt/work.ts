@@ -4,6 +4,7 @@
  * Types only. They form the interface between the planner of a hunt, the executors of its runs (local processes or
  * queue workers) and the recorder of its results. Everything is plain enough to be sent as JSON.
  */
+import type { RunFigures } from '../processes/process-messages.ts';
 import type { LedgerEntry, RunKey } from '../results/entry.ts';
 
 /** One of a scenario's own role files. */
@@ -40,6 +41,16 @@ export interface HuntScenario {
   readonly namesSeed: boolean;
   /** Whether a user's project is under test (scenario/subprocesses/projects.ts), and not the roles that run it. */
   readonly isProject?: true;
+  /** Those of `overrides` that the user gave, where a baseline run has added others. */
+  readonly givenOverrides?: readonly string[];
+  /** Of the baseline run, if it passed. `criteria` are the overrides of `Lesson.criteria`. */
+  readonly baseline?: {
+    readonly wallSeconds: number;
+    readonly rounds: readonly number[];
+    readonly criteria: readonly string[];
+  };
+  /** The baseline run, if it failed or was aborted. It stands for the first seed, and no other is run. */
+  readonly failedBaseline?: RunFigures;
 }
 
 export interface HuntPlan {

@@ -39,6 +39,8 @@ export class RunMaker {
   async make(scenario: ResolvedScenario, options: MakeRunOptions): Promise<RunFigures> {
     const { registry, files, measures, watchIntent = false, quick = false } = options;
     const watches = measures.map((chosen) => startWatch(chosen, registry, scenario));
+    const struck = watchStruckRounds(scenario, registry);
+    const allWatches = struck === undefined ? watches : [...watches, struck];
     const from = performance.now();
     try {
       const execution = await this.#trials.execute(scenario, {
@@ -46,10 +48,12 @@ export class RunMaker {
         files,
         quick,
         asksAgain: true,
-        ...(watches.length === 0 ? {} : { watch: togetherOf(watches) }),
+        ...(allWatches.length === 0 ? {} : { watch: togetherOf(allWatches) }),
         ...(watchIntent ? { intent: this.#intent } : {}),
       });
-      return { ...figuresOf(scenario, execution, measures, watches), intent: watchIntent ? this.#intent.take() : {} };
+      const figures = figuresOf(scenario, execution, measures, watches);
+      const reach = struck && { evidence: { ...figures.evidence!, struckRounds: [...struck.rounds] } };
+      return { ...figures, ...reach, intent: watchIntent ? this.#intent.take() : {} };
     } catch (error) {
       if (!(error instanceof SectionRefused)) throw error;
       return refusedFigures(`${error.path.join('.')}: ${error.message}`, (performance.now() - from) / 1_000);
@@ -70,7 +74,26 @@ function startWatch(
   });
 }
 
-function togetherOf(watches: readonly MeasureWatch[]): RunWatch {
+/** Notes the rounds of a project in which a fault hits. */
+function watchStruckRounds(
+  { sections }: ResolvedScenario,
+  { systems }: Registry,
+): (RunWatch & { readonly rounds: ReadonlySet<number> }) | undefined {
+  const progress = systems.find(({ projectKind }) => projectKind && projectKind.section in sections)?.progress;
+  if (progress === undefined) return undefined;
+
+  const rounds = new Set<number>();
+  let round = 0;
+  return {
+    rounds,
+    observe({ kind, data }) {
+      if (kind === progress.opened) round = Number(data[progress.field]);
+      if (kind === 'world-fault-hit') rounds.add(round);
+    },
+  };
+}
+
+function togetherOf(watches: readonly Pick<MeasureWatch, 'observe'>[]): RunWatch {
   return {
     observe: (observation, counters) => {
       for (const watch of watches) watch.observe?.(observation, counters);
@@ -78,7 +101,8 @@ function togetherOf(watches: readonly MeasureWatch[]): RunWatch {
   };
 }
 
-function figuresOf(
+/** What a ledger keeps of an execution. */
+export function figuresOf(
   { faults }: ResolvedScenario,
   execution: Execution,
   measures: readonly ChosenMeasure[],

@@ -55,6 +55,8 @@ export const Evidence = Schema.Struct({
   ),
   /** What the simulation could not show, with the runs that say so. Absent if there is nothing. */
   unexplored: Schema.optionalKey(Schema.Array(Schema.Struct({ name: Schema.String, runs: Count }))),
+  /** The rounds of a project in which a fault hit. Absent if there are none. */
+  struckRounds: Schema.optionalKey(Schema.Array(Count)),
 });
 export type Evidence = typeof Evidence.Type;
 
@@ -138,6 +140,7 @@ export function sumEvidence(parts: readonly Evidence[]): Evidence {
   const unexplored = groupByName(parts.flatMap((part) => part.unexplored ?? []))
     .map((group) => ({ name: group[0]!.name, runs: sum(group, 'runs') }))
     .sort((a, b) => compareText(a.name, b.name));
+  const struckRounds = [...new Set(parts.flatMap((part) => part.struckRounds ?? []))].sort((a, b) => a - b);
   return {
     expectations,
     shortfalls: shortfalls.sort((a, b) => compareText(a.name, b.name)),
@@ -148,6 +151,7 @@ export function sumEvidence(parts: readonly Evidence[]): Evidence {
     operations: sumOperations(parts),
     ...(crashes.length > 0 && { crashes: crashes.sort((a, b) => compareText(a.name, b.name)) }),
     ...(unexplored.length > 0 && { unexplored }),
+    ...(struckRounds.length > 0 && { struckRounds }),
   };
 }
 

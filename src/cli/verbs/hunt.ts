@@ -7,15 +7,19 @@
  * valid; 130 when it was interrupted.
  */
 import { availableParallelism } from 'node:os';
-import { planHunt } from '../../analysis/hunt/plan.ts';
+import { fitRunSeconds, planHunt } from '../../analysis/hunt/plan.ts';
 import { describeCredentialFiles } from '../../platform/credential-files.ts';
+import { stopIdlePrograms } from '../../platform/subprocesses/program-pool.ts';
 import { inertJson, inertLine } from '../../report/hunt/digest-text.ts';
+import type { RunProgress } from '../../run/result.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { HuntFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { refuseJunit, reportInvalidToCi, reportToCi } from '../hunt-ci.ts';
 import type { HuntKind, HuntReport, HuntSession } from '../hunt-session.ts';
+import { budgetTime } from '../hunt-time.ts';
 import { PacedLines } from '../paced-lines.ts';
+import { progressLine } from '../progress.ts';
 import { queueOfHunt } from '../queue-address.ts';
 import { invalidHuntLine } from '../usage-end.ts';
 
@@ -65,29 +69,39 @@ async function planAndConduct(
   const { systems } = await engine();
   const variables = terminal.environment;
   const dataFolder = dataFoldersOf(variables);
-  const { set: overrides, runSeconds } = flags;
-  const planned = await planHunt({ files, overrides, seeds: kind.seeds, systems, dataFolder, variables, runSeconds });
+  const tell = (sentence: string): void => {
+    if (flags.quiet !== true) terminal.words(inertLine(sentence));
+  };
+  const onProgress = (progress: RunProgress): void => progressLines.show(() => progressLine(progress), false);
+  const baseline = { signal: terminal.interrupted, tell, onProgress };
+  const limit = { runSeconds: flags.runSeconds, fitsRunSeconds: flags.defaulted?.includes('runSeconds') === true };
+  const request = { files, overrides: flags.set, seeds: kind.seeds, systems, dataFolder, variables };
+  const planned = await planHunt({ ...request, ...limit, baseline });
+  await stopIdlePrograms(); // Those of baseline runs hold their data.
   if (planned.kind === 'refused') {
     for (const message of planned.messages) terminal.words(message);
     return undefined;
   }
 
   const { jobs = availableParallelism(), connectWithin } = flags;
-  const tell = (sentence: string): void => {
-    if (flags.quiet !== true) terminal.words(inertLine(sentence));
-  };
   const names = planned.plan.scenarios.map(({ name }) => name).join(', ');
   tell(`${kind.describe(names)}, in ${jobs} ${jobs === 1 ? 'process' : 'processes'}.`);
   for (const note of planned.notes) tell(note);
-  if (planned.plan.scenarios.some(({ isProject }) => isProject)) {
-    tell(`A run may take ${runSeconds} s. For a slower project, use less data or raise --run-seconds.`);
+
+  const { scenarios } = planned.plan;
+  const slowestSeconds = Math.max(...scenarios.map((scenario) => scenario.baseline?.wallSeconds ?? 0));
+  const runSeconds = fitRunSeconds(limit, slowestSeconds)!;
+  const { timeMsBudget, estimate } = budgetTime(planned.plan, kind, flags, jobs);
+  if (estimate !== undefined) tell(estimate);
+  if (scenarios.some(({ isProject, failedBaseline }) => isProject && failedBaseline === undefined)) {
+    tell(`A run may take ${runSeconds} s; --run-seconds changes that.`);
   }
 
   const settings = {
     jobs,
     dataFolder,
     timeMsMax: runSeconds * 1_000,
-    timeMsBudget: kind.minutes * 60_000,
+    timeMsBudget,
     stopsAtFailure: flags.first === true,
     again: flags.again === true,
     signal: terminal.interrupted,

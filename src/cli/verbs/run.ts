@@ -5,6 +5,7 @@ import { BackendUnavailable } from '../../kernel/tasks.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { showingProgramLogs } from '../../platform/user-logs.ts';
 import { SectionRefused } from '../../protocols/define.ts';
+import { findLearner, isDecided, LearnerWatch, listOverrides } from '../../run/baseline.ts';
 import { defaultPlace } from '../../run/folder/place.ts';
 import type { RunResult } from '../../run/result.ts';
 import { readDataFiles, type DataFiles } from '../../scenario/data/data-files.ts';
@@ -25,11 +26,8 @@ import type { LiveRun } from './from-journal.ts';
 import { earlierRun, requireResumable, resumedEnding } from './resume.ts';
 
 /** Runs a scenario file and returns the exit code of its verdict. */
-export async function runScenario(
-  file: string,
-  flags: RunFlags,
-  { terminal, engine, observer }: Surroundings,
-): Promise<number> {
+export async function runScenario(file: string, flags: RunFlags, surroundings: Surroundings): Promise<number> {
+  const { terminal, engine, observer } = surroundings;
   if (flags.steps !== undefined) {
     throw new CommandRefused('--steps applies only to models (.ts), and to a scenario with --budget');
   }
@@ -66,10 +64,7 @@ export async function runScenario(
   if (loaded.kind === 'refused') return endInvalid(request, undefined, loaded.problems.map(problemText));
   for (const note of loaded.notes) terminal.words(note);
   refuseInapplicableFlags(loaded.scenario.world, flags);
-  if (loaded.scenario.world !== 'sim') {
-    const { unappliedKeyNotes } = await import('../../live/service/unapplied-keys.ts');
-    for (const note of unappliedKeyNotes(loaded, 'run')) terminal.words(note);
-  }
+  if (loaded.scenario.world !== 'sim') await tellUnappliedKeys(loaded, request);
   observer?.loaded(loaded);
   const folders = dataFoldersOf(terminal.environment);
   const reading = {
@@ -84,7 +79,8 @@ export async function runScenario(
   try {
     const ready = live?.into(loaded, data) ?? { loaded, data };
     const switched = { ...request, flags: { ...request.flags, set: [...flags.set, ...overridesOf(loaded.switched)] } };
-    const result = await showingProgramLogs(() => execute(ready.loaded, ready.data, switched, rest));
+    const { result, adjusted } = await showingProgramLogs(() => execute(ready.loaded, ready.data, switched, rest));
+    if (adjusted.length > 0) return runScenario(file, { ...flags, set: [...flags.set, ...adjusted] }, surroundings);
     observer?.ended(result);
     return endRun(switched, result);
   } catch (error) {
@@ -92,6 +88,11 @@ export async function runScenario(
     if (message === undefined) throw error;
     return endInvalid(request, loaded.scenario, [message]);
   }
+}
+
+async function tellUnappliedKeys(loaded: LoadedScenario, { terminal }: RunRequest): Promise<void> {
+  const { unappliedKeyNotes } = await import('../../live/service/unapplied-keys.ts');
+  for (const note of unappliedKeyNotes(loaded, 'run')) terminal.words(note);
 }
 
 /** The live run that `--from-journal` names, or the reason why it cannot be reproduced; undefined without that flag. */
@@ -125,12 +126,13 @@ function refuseInapplicableFlags(world: ResolvedScenario['world'], { twice, pure
   );
 }
 
+/** `adjusted` has overrides if a default did not fit, so that the run has to be made again with them. */
 async function execute(
-  { scenario, registry, place }: LoadedScenario,
+  { scenario, registry, place, root }: LoadedScenario,
   { files, notes }: Extract<DataFiles, { kind: 'read' }>,
   { file, flags, terminal }: RunRequest,
   { executeScenario, writeReport }: Pick<Engine, 'executeScenario' | 'writeReport'>,
-): Promise<RunResult> {
+): Promise<{ result: RunResult; adjusted: readonly string[] }> {
   const webGpu =
     flags.webgpu === undefined ? [] : (await import('./webgpu-nodes.ts')).webGpuNodes(flags.webgpu, scenario);
   const count = Object.values(scenario.nodes).reduce((sum, indices) => sum + indices.length, 0);
@@ -147,7 +149,10 @@ async function execute(
   const title = [`Running ${scenario.name} with seed ${scenario.seed}: ${size}.`, ...notes, ...uncompiled].join('\n');
   const progress = new ProgressWriter(terminal, flags.quiet ?? false, title);
   const journal = flags.fromJournal === undefined ? {} : { fromJournal: flags.fromJournal };
+  const learner = findLearner(scenario, registry);
+  const watch = learner?.adjust && new LearnerWatch(learner);
   const running = executeScenario(scenario, registry, {
+    ...(watch && { onObservation: watch.observe }),
     files,
     webGpu,
     signal: terminal.interrupted,
@@ -178,7 +183,13 @@ async function execute(
       webgpu: flags.webgpu,
     }),
   });
-  return running.finally(() => progress.end());
+  const result = await running.finally(() => progress.end());
+
+  const isWritten = (path: string): boolean => isDecided(root, path);
+  const run = { observations: watch?.observations ?? [], sections: scenario.sections, isWritten };
+  const adjustment = learner?.adjust?.(run);
+  for (const note of adjustment?.notes ?? []) terminal.words(note);
+  return { result, adjusted: listOverrides(adjustment?.settings ?? {}, isWritten) };
 }
 
 /** Reports the roles whose charts run more slowly than others, with the reason. */

@@ -12,6 +12,7 @@ import {
   type Property,
 } from '../../kernel/properties.ts';
 import type { FlowerData } from './observations.ts';
+import { ruleNames, type Rule } from './rules.ts';
 
 const { property } = observing<FlowerData>();
 const start = (): null => null;
@@ -89,6 +90,51 @@ const exchangesMessages: Property<null> = property({
   observe: () => satisfied,
 });
 
+const getsReplies: Property<{ isExcused: boolean }> = property({
+  name: 'the ServerApp gets replies',
+  kind: 'always',
+  watches: ['flower-patience', 'flower-ended', 'flower-client-raised', 'flower-server-raised', 'world-fault-hit'],
+  start: (): { isExcused: boolean } => ({ isExcused: false }),
+  observe(state, observation) {
+    if (observation.kind === 'flower-ended') return satisfied;
+    if (observation.kind !== 'flower-patience') {
+      state.isExcused ||= observation.kind !== 'flower-client-raised' || !observation.data.isAllowed;
+      return irrelevant;
+    }
+    if (state.isExcused || observation.data.replies > 0) return irrelevant;
+
+    const cause =
+      observation.data.missed > 0
+        ? 'none came in time. Raise the time-out or TTL, or lower flower.clientTime'
+        : 'each was an error, or was not waited for';
+    const fact = factOf(observation, 'ended without a reply');
+    return { ...violated(`the ServerApp got no reply, even without faults: ${cause}`, fact), signature: '' };
+  },
+});
+
+/** A rule of learning. Only a baseline run can break `movement`, so every other run meets it. */
+function requireRule(rule: Rule): Property<null> {
+  return property({
+    name: ruleNames[rule],
+    kind: 'always',
+    watches: ['flower-judged', 'flower-ended'],
+    start,
+    observe(_, observation) {
+      if (observation.kind === 'flower-ended') return rule === 'movement' ? satisfied : irrelevant;
+      const { round, method, breach } = observation.data;
+      if (observation.data.rule !== rule) return irrelevant;
+      if (breach === null) return satisfied;
+
+      const lines = [
+        `after round ${round}, ${breach}`,
+        ...(method === '' ? [] : [`aggregated by ${method}`]),
+        `if this is meant, set flower.rules.${rule}=false`,
+      ];
+      return { ...violated(lines.join('\n'), factOf(observation, `broke the rule "${rule}"`)), signature: '' };
+    },
+  });
+}
+
 /** A property without which a run says nothing about the app. */
 function requireOfPython(
   name: string,
@@ -117,6 +163,8 @@ export const flowerInvariants: readonly Property[] = [
   weightsStayFinite,
   serverEnds,
   exchangesMessages,
+  getsReplies,
+  ...(Object.keys(ruleNames) as Rule[]).map(requireRule),
   requireOfPython('Python repeats itself', 'flower-unrepeatable', 'nondeterministic'),
   requireOfPython('Python answers', 'flower-python-failed', 'crash'),
 ];

@@ -1,6 +1,7 @@
 /** What the SuperLink and the SuperNodes observe. */
 import * as Schema from 'effect/Schema';
 import { BlobRefSchema, CountSchema, NodeIdSchema, type DataByKind } from '../define.ts';
+import { Baseline } from './rules.ts';
 
 const Text = Schema.String;
 const round = CountSchema;
@@ -21,6 +22,10 @@ export const flowerRecordFields = {
   'flower-waiting': { place: Text, replies: CountSchema, online: CountSchema },
   'flower-measured': { round, metrics: Schema.Record(Text, Schema.Finite), replies: Schema.optionalKey(CountSchema) },
   'flower-weights': { round, isFinite: Schema.Boolean },
+  'flower-judged': { rule: Text, round, method: Text, breach: Schema.NullOr(Text) },
+  'flower-learned': { baseline: Baseline, method: Text, hasFadingUpdates: Schema.Boolean },
+  'flower-state-kept': {},
+  'flower-patience': { waitUs: CountSchema, replies: CountSchema, missed: CountSchema },
   'flower-client-raised': { ...exception, isAllowed: Schema.Boolean },
   'flower-server-raised': exception,
   'flower-ended': { files: Schema.Array(Schema.Struct({ path: Text, content: BlobRefSchema })) },
@@ -45,6 +50,10 @@ export const flowerRecords: Readonly<Record<keyof FlowerData, string>> = {
   'flower-waiting': 'the ServerApp waits at a `place` in its code',
   'flower-measured': 'the ServerApp has aggregated or central `metrics`, or a round closed with so many `replies`',
   'flower-weights': 'whether the arrays that the ServerApp aggregated, sent or returned are finite',
+  'flower-judged': 'a `rule` of learning was checked; `breach` says how it was broken, or is null',
+  'flower-learned': 'a baseline run has ended, and these rules held in it',
+  'flower-state-kept': 'in a baseline run, a ClientApp changed its state or files',
+  'flower-patience': 'a ServerApp has ended that got no `replies`, or waited for some only for `waitUs`',
   'flower-client-raised': 'a ClientApp raised an exception, which becomes an error reply',
   'flower-server-raised': 'the ServerApp raised an exception, which ends it',
   'flower-ended': 'the ServerApp ended, and has written these `files`',

@@ -4,6 +4,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { AnyValueSchema, CountSchema, SectionRefused, type SectionDefinition } from '../define.ts';
 import { described, DurationUs, DurationUsOrOff, withDefault } from '../quantities.ts';
 import { flowerProgram } from './program.ts';
+import { Baseline, fitBaseline, RuleSwitches } from './rules.ts';
 
 const Scalar = Schema.Union([Schema.String, Schema.Finite, Schema.Boolean]);
 
@@ -24,7 +25,7 @@ const FlowerSection = Schema.Struct({
   ttl: described(withDefault(DurationUsOrOff, 'off'), 'Lets messages expire after this time, if their TTL is longer.'),
   clientTime: described(
     withDefault(DurationUs, '20s'),
-    'The virtual time that a ClientApp takes for a message, on a device of 1 GFLOP/s.',
+    'The virtual time that a ClientApp takes for a message, on a device of 1 GFLOP/s. The default shrinks to fit short time-outs.',
   ),
   clientsMayRaise: described(
     withDefault(Schema.Boolean, false),
@@ -36,6 +37,14 @@ const FlowerSection = Schema.Struct({
   ),
   seed: described(withDefault(CountSchema, 0), "Seeds the app's generators. The run's seed decides faults and timing."),
   timeout: described(withDefault(DurationUs, '10m'), 'The real time that one call into the app may take.'),
+  rules: described(
+    Schema.optionalKey(RuleSwitches),
+    'The rules by which a hunt judges learning. `false` turns one off.',
+  ),
+  baseline: described(
+    Schema.optionalKey(Schema.Union([Schema.Literal(true), Baseline])),
+    'What a hunt has learned from its run without faults, or `true` in that run. The hunt sets it.',
+  ),
 });
 
 /** `config.flower` of both roles. */
@@ -54,8 +63,11 @@ export const flowerSection: SectionDefinition = {
     }
     if (section['ttl'] === 0) throw new SectionRefused('must be longer than 0us, or off', ['ttl']);
 
+    const { baseline } = section as FlowerOptions;
+    const fitted = typeof baseline === 'object' && { baseline: fitBaseline(baseline, supernode) };
+
     // The path differs between machines, so it must not reach the actors.
-    return { ...section, project: '' };
+    return { ...section, ...fitted, project: '' };
   },
 };
 

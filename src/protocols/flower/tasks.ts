@@ -6,6 +6,7 @@ import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel
 import type { Micros } from '../../kernel/time.ts';
 import { encodeHistory, packOldest, type Resumption } from './history.ts';
 import type { Instruction, Reply } from './messages.ts';
+import type { FlowerData } from './observations.ts';
 import type { FlowerOptions } from './options.ts';
 
 /** An uncaught exception of the app. */
@@ -33,7 +34,7 @@ type Settings = { readonly config: ValueMap; readonly seed: number; readonly lim
 
 /** `after` is the `at` of the last result, which `packs` and all of `history` but its last entry have led to. */
 export type ServerInput = {
-  readonly settings: Settings;
+  readonly settings: Settings & { readonly audit?: ValueMap };
   readonly after: string;
   readonly packs: readonly BlobRef[];
   readonly history: readonly Resumption[];
@@ -60,6 +61,10 @@ export type ServerResult = {
     readonly values: { readonly [name: string]: number | null };
   }[];
   readonly finite: boolean;
+  /** With `nodes`, the breach is that of each of these ids. */
+  readonly judged?: readonly (FlowerData['flower-judged'] & { readonly nodes?: readonly number[] })[];
+  readonly learned?: FlowerData['flower-learned'];
+  readonly patience?: FlowerData['flower-patience'];
   readonly wait?: Wait;
   readonly end?: {
     readonly exception?: PythonException;
@@ -93,6 +98,12 @@ export type ClientResult = {
 /** The options that every call carries. */
 export function settingsOf({ config, seed, timeout }: FlowerOptions): Settings {
   return { config, seed, limitMs: Math.ceil(timeout / 1_000) };
+}
+
+/** The options that a call of the ServerApp carries. */
+export function serverSettingsOf(options: FlowerOptions): ServerInput['settings'] {
+  const { baseline, rules = {} } = options;
+  return { ...settingsOf(options), ...(baseline !== undefined && { audit: { baseline, rules } }) };
 }
 
 function askPython(request: () => ProgramRequest): ProgramReply | PythonFailure {

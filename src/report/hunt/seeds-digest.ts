@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { huntSeedsText } from '../../analysis/hunt/seeds.ts';
 import type { HuntTally } from '../../analysis/hunt/tally.ts';
+import type { HuntScenario } from '../../analysis/hunt/work.ts';
 import type { RoleTally } from '../../host/intent.ts';
 import { assert } from '../../kernel/assert.ts';
 import { grouped } from '../../kernel/plain-words.ts';
@@ -35,12 +36,12 @@ export function seedsDigest(results: HuntResults, folder: string | undefined): S
     const coverage = results.coverage.filter(
       ({ role }) => tallies.length === 1 || nodeAt(opened.root, ['nodes', role]) !== undefined,
     );
-    const guided = commandLine(['hunt', file, '--search', 'guided'], overrides);
+    const guided = commandLine(['hunt', file, '--search', 'guided'], scenario.givenOverrides ?? overrides);
     return {
       name,
       source: { file, root: opened.root, roleFiles: roleFiles.map(({ path }) => path) },
       verdict,
-      headline: headlineOf(results, tally) + (scenario.isProject ? describeStop(results, tally) : ''),
+      headline: headlineOf(results, tally) + describeStop(results, scenario, tally),
       failures: tally.failures.map((failure) => ({
         ...failure,
         ...(scenario.isProject && { message: describeProjectFailure(failure) }),
@@ -49,7 +50,7 @@ export function seedsDigest(results: HuntResults, folder: string | undefined): S
       })),
       aborted: listAborts(scenario, tally, pasteLines),
       unmet: tally.never,
-      facts: factsOf(opened.root, tally, scenario.isProject ? [] : coverage),
+      facts: factsOf(opened.root, tally, scenario.isProject ? [] : coverage, scenario.baseline?.rounds ?? []),
       next: verdict === 'vacuous' ? vacuousAdvice : `search for bugs that need several faults: ${guided}`,
       page: folder === undefined ? undefined : join(folder, 'report.html'),
       tables: tablesOf(tally, coverage),
@@ -74,13 +75,20 @@ function headlineOf({ plan: { seeds }, interrupted }: HuntResults, { runs, failu
   return `${amount(failures.length, 'distinct failure')} in ${effort}`;
 }
 
-/** The end of a project's headline, if a crash has left seeds untried. */
-function describeStop({ plan }: HuntResults, { runs, failures }: HuntTally): string {
+/** The end of the headline, if the baseline run or the crash of a project has left seeds untried. */
+function describeStop({ plan }: HuntResults, scenario: HuntScenario, { runs, failures }: HuntTally): string {
+  if (scenario.failedBaseline !== undefined) return '; stopped early, since this is the run without faults';
+  if (scenario.isProject !== true) return '';
   const hasStopped = runs < plan.seeds.length && failures.some(({ verdict }) => verdict === 'crash');
   return hasStopped ? '; stopped early, since a crash ends the hunt of a project' : '';
 }
 
-function factsOf(root: SourceNode, tally: HuntTally, coverage: readonly RoleTally[]): DigestFact[] {
+function factsOf(
+  root: SourceNode,
+  tally: HuntTally,
+  coverage: readonly RoleTally[],
+  rounds: readonly number[],
+): DigestFact[] {
   const { copies, events, virtualUs, kinds, sometimes, evidence } = tally;
   const chaos = nodeAt(root, ['chaos']);
   const explored = [
@@ -93,6 +101,7 @@ function factsOf(root: SourceNode, tally: HuntTally, coverage: readonly RoleTall
     .filter(({ runsHit }) => runsHit > 0)
     .map(({ kind, runsHit }, index) => `${kind} in ${index === 0 ? amount(runsHit, 'run') : grouped(runsHit)}`);
   const rarestFirst = sometimes.toSorted((a, b) => (a.rate.mean ?? 0) - (b.rate.mean ?? 0));
+  const struckRounds = new Set(evidence.struckRounds);
   const facts = [
     { label: 'explored', parts: explored },
     { label: 'bounds', parts: [chaos === undefined ? 'no chaos, so no fault was drawn' : `chaos: ${flowText(chaos)}`] },
@@ -101,12 +110,20 @@ function factsOf(root: SourceNode, tally: HuntTally, coverage: readonly RoleTall
     { label: 'sometimes', parts: rarestFirst.map(({ name, rate }) => `${name} in ${percentText(rate.mean)}`) },
     { label: 'coverage', parts: coverage.map(transitionWords) },
     ...listGapFacts(evidence, tally.never, {
+      'reached by a fault': describeRounds(rounds.filter((round) => !struckRounds.has(round))),
       applied: withoutBuiltIn(tally.unexercised).filter((name) => !tally.never.includes(name)),
       hit: kinds.filter(({ runsHit }) => runsHit === 0).map(({ kind }) => kind),
       taken: coverage.flatMap((role) => neverTaken(role).map((part) => `${role.role} ${part}`)),
     }),
   ];
   return facts.filter(({ parts }) => parts.length > 0);
+}
+
+/** `round 2`, `rounds 5..9` */
+function describeRounds(rounds: readonly number[]): string[] {
+  const firsts = rounds.filter((round, index) => rounds[index - 1] !== round - 1);
+  const lasts = rounds.filter((round, index) => rounds[index + 1] !== round + 1);
+  return firsts.map((first, index) => (first === lasts[index] ? `round ${first}` : `rounds ${first}..${lasts[index]}`));
 }
 
 function transitionWords(tally: RoleTally): string {

@@ -57,6 +57,29 @@ export function drawChaos(
   return new Drawing(plan, context, fromUs, version).faults();
 }
 
+/** The one fault that a seed has under `chaos.singles`; undefined for the seeds after the last kind. */
+export function drawSingle(
+  plan: ChaosPlan,
+  context: ResolveContext,
+  { seed, fromUs, version }: { readonly seed: number; readonly fromUs: Micros; readonly version: DrawsVersion },
+): Fault[] | undefined {
+  const kind = plan.kinds.filter((one) => !stands(one))[seed - 1];
+  const nodes = plan.roles.flatMap((role) => role.nodes);
+  if (kind === undefined || nodes.length === 0) return undefined;
+
+  // An early fault leaves most of the run to show what follows from it.
+  const beginUs = Math.max(chaosFromUs, fromUs);
+  const atUs = beginUs + Math.floor((plan.untilUs - beginUs) / 16);
+  const forUs = Math.min(Math.floor((3 * plan.lastingUs.min + plan.lastingUs.max) / 4), plan.untilUs - atUs);
+  const who: Selection = { kind: 'nodes', nodes: [new ChaosDraws(context.key, version).pick('victim', nodes)] };
+  const field = { ...chaosFieldOf(plan, context), draws: new GreatestDraws(context.key, version), version };
+  const fields = kind.draw({ name: 'single', who, atRecord: false }, field);
+  if (fields === undefined) return undefined;
+
+  const effect = effectOf(kind.of, fields, stopsNodes(kind) ? { restartAfterUs: forUs } : { forUs });
+  return [{ id: `chaos-${kind.name}-01`, drawn: true, trigger: { kind: 'time', atUs }, effect }];
+}
+
 /** The nodes and links that a plan may strike. */
 export function chaosFieldOf({ strength, roles, fate }: ChaosPlan, context: ResolveContext): Omit<ChaosField, 'draws'> {
   return {
@@ -381,6 +404,13 @@ export class ChaosDraws implements StrikeDraws {
   pick<Item>(name: string, items: readonly Item[]): Item {
     assert(items.length > 0, `there is nothing to draw "${name}" from`);
     return items[this.between(name, 0, items.length - 1)]!;
+  }
+}
+
+/** Draws the upper end of every range. */
+class GreatestDraws extends ChaosDraws {
+  override between(_name: string, min: number, max: number): number {
+    return Math.max(min, Math.floor(max));
   }
 }
 

@@ -127,6 +127,9 @@ export function chaosWords(roleNames: readonly string[]) {
     strikes: withDefault(CountRange, '4..12').annotateKey(
       about('How many faults are drawn; those that would strike too many at once are left out.'),
     ),
+    singles: optional(Schema.Boolean).annotateKey(
+      about('Whether the first seeds, one for each kind, draw a single early fault at full strength.'),
+    ),
     together: optional(Share).annotateKey(
       about('Chance that a fault strikes several nodes of a role, up to its `atOnce`; none when left out.'),
     ),

@@ -107,15 +107,16 @@ export function findProjectSystem(
   return systems.find(({ projectKind }) => projectKind && nodeAt(root, [projectKind.section]));
 }
 
-/** The scenario with the defaults for the project that it names, if any. `chaos` may then be true or false. */
+/** The scenario with the defaults for the project that it names, if any. `chaos` may be false, and then also true. */
 export function withProjectDefaults(root: SourceNode, { systems, own }: Registry): SourceNode {
   const defaults = own.size === 0 ? findProjectSystem(root, systems)?.projectDefaults : undefined;
-  if (defaults === undefined || root.kind !== 'map') return root;
+  if (root.kind !== 'map') return root;
 
   const entries = new Map(root.entries);
   const written = entries.get('chaos');
   const chaos = written === undefined ? false : plainValue(written.node);
   if (typeof chaos === 'boolean') entries.delete('chaos');
+  if (defaults === undefined) return written !== undefined && chaos === false ? { ...root, entries } : root;
 
   // Nodes come with the project's file, so that a variant of `shrink` does not get back a role that it has removed.
   const { nodes: _, ...words } = defaults.words;

@@ -17,7 +17,8 @@ expect:
   },
   // Live worlds refuse both roles, so they ignore no key.
   appliedKeys: {
-    flower: 'project config nodeConfig ids ttl clientTime clientsMayRaise arraysMayBeNonFinite seed timeout',
+    flower:
+      'project config nodeConfig ids ttl clientTime clientsMayRaise arraysMayBeNonFinite seed timeout rules baseline',
   },
   rolesWithoutStorage: roles,
   rolesWithoutSoak: roles,

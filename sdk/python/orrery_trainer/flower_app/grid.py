@@ -7,10 +7,12 @@ from flwr.app import ConfigRecord, Error, Message, Metadata, RecordDict
 from flwr.common.constant import ErrorCode
 from flwr.serverapp import Grid
 
+from .patience import Patience
 from .problems import Problem
 from .project import LINK_NODE_ID, RUN_ID
 from .records import Blob, decode, encode, metrics_of
 from .scheduler import EPOCH_S, VirtualThread, local
+from .traffic import Traffic
 
 try:
     from flwr.supercore.run import Run
@@ -63,6 +65,8 @@ class VirtualGrid(Grid):
         self.metrics: list[dict] = []
         self.awaited: dict[VirtualThread, list[str]] = {}
         self.problem: "Problem | None" = None
+        self.patience = Patience()
+        self.traffic: "Traffic | None" = None  # Only where learning is judged.
         self._sent: dict[str, dict] = {}
         self._known_nodes: set[int] = set()
         self._count = 0
@@ -73,6 +77,8 @@ class VirtualGrid(Grid):
             thread.has_stale_nodes |= nodes != self.nodes
         self.nodes = nodes
         self._known_nodes.update(nodes)
+        if self.traffic:
+            self.traffic.note_nodes(nodes, self.now_us)
 
     def receive(self, reply: dict) -> None:
         if reply.get("withdrawn"):  # The node is back before the app has learned that it was unavailable.
@@ -123,10 +129,13 @@ class VirtualGrid(Grid):
             if id(message.content) not in blobs:
                 blobs[id(message.content)] = encode(message.content)
             self.pushed.append((fields, blobs[id(message.content)]))
+            if self.traffic:
+                self.traffic.note_push(fields, message.content)
             if metadata.dst_node_id in self.unregistered:
                 ids.append("")  # The role gets the message only to show its refusal in the trace.
                 continue
             self._sent[name] = {**fields, "expiresUs": self.now_us + fields["ttlUs"]}
+            self.patience.note_push(name, self.now_us, fields["ttlUs"])
             ids.append(name)
         return ids
 
@@ -161,9 +170,11 @@ class VirtualGrid(Grid):
             del self.awaited[thread]
 
         replies = self._take(ids, scheduler.now_us)
+        if ids:
+            self.patience.note_timeout((pulls - 1) * PULL_EVERY_S * 1e6, len(set(ids)) - len(replies))
         if len(replies) < len(set(ids)):
             thread.wait(seconds=PULL_EVERY_S)
-        return replies
+        return self.traffic.arrange(replies) if self.traffic else replies
 
     def _thread(self) -> VirtualThread:
         if local.thread is None:
@@ -187,7 +198,11 @@ class VirtualGrid(Grid):
         wanted = dict.fromkeys(ids)
         arrived = [name for name in self.replies if name in wanted]
         expired = [name for name in wanted if name not in self.replies and self._expiry_us(name) < now_us]
-        return [self._take_reply(name, now_us) for name in arrived + expired]
+        replies = [self._take_reply(name, now_us) for name in arrived + expired]
+        self.patience.note_pull(ids, replies, now_us)
+        if self.traffic:
+            self.traffic.note_pull(replies, now_us)
+        return replies
 
     def _take_reply(self, name: str, now_us: int) -> Message:
         reply, sent = self.replies.pop(name, _UNAVAILABLE), self._sent.pop(name, None)

@@ -16,6 +16,7 @@ import flwr
 from flwr.server.client_proxy import ClientProxy
 
 from ..aborts import Abort
+from .audit import watch_fit_results
 from .client import handle_message
 from .hub import load_hub_data_once
 from .libraries import number_keras_objects
@@ -55,6 +56,7 @@ class Host:
         load_hub_data_once(self.project.workspace)
         number_keras_objects()
         watch_results()
+        watch_fit_results()
         seed_hashes(ClientProxy)
 
     def answer(self, request: dict, body: bytes) -> Answer:
@@ -127,7 +129,7 @@ class Host:
             self._reusable_bytes -= sum(map(len, parts))
 
     def _call_server(self, request: dict, config: dict, body: io.BytesIO, limit_s: float) -> Answer:
-        steps, seed = request["steps"], request["seed"]
+        steps = request["steps"]
         for step in steps:
             for reply in step["replies"]:
                 reply["data"] = body.read(reply["size"])
@@ -137,18 +139,18 @@ class Host:
             if request["after"]:
                 return {"unknown": True}, []
             self._runs += 1
-            self._start_server(config, seed, steps[0]["nowUs"], steps[:-1], limit_s)
+            self._start_server(config, request, steps[0]["nowUs"], steps[:-1], limit_s)
             if point and self._server.at != point:
                 raise _unrepeatable("the ServerApp acted differently on the same replies and seed")
 
         head, parts = self._resume(steps[-1], limit_s)
         if "end" in head and self._repeats_run():
-            self._start_server(config, seed, self._steps[0]["nowUs"], self._steps, limit_s)
+            self._start_server(config, request, self._steps[0]["nowUs"], self._steps, limit_s)
         return head, parts
 
-    def _start_server(self, config: dict, seed: object, now_us: int, steps: "list[dict]", limit_s: float) -> None:
+    def _start_server(self, config: dict, request: dict, now_us: int, steps: "list[dict]", limit_s: float) -> None:
         self._end_server()
-        self._server = ServerRun(self.project, config, seed, now_us)
+        self._server = ServerRun(self.project, config, request["seed"], now_us, request.get("audit"))
         for step in steps:
             self._resume(step, limit_s)
 

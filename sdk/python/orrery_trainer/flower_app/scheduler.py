@@ -27,6 +27,7 @@ POLLS_MIN = 1000
 POLLING_US_MIN = 60_000_000
 # A hunt names an endless loop after this share of a call's time, well before its whole run is out of time.
 LOOP_TIME_SHARE = 1 / 3 if "ORRERY_PROTECT_FILES" in os.environ else 1
+LOOP_TIME_S_MAX = 30 if LOOP_TIME_SHARE < 1 else math.inf
 
 # The endless loops that have been named. The other nodes need not wait as long.
 _known_loops: set = set()
@@ -181,7 +182,7 @@ class Scheduler:
                 raise self.problem
 
     def _check_time(self, thread: VirtualThread, spent_s: float, limit_s: float) -> None:
-        is_due = spent_s >= limit_s * LOOP_TIME_SHARE
+        is_due = spent_s >= min(limit_s * LOOP_TIME_SHARE, LOOP_TIME_S_MAX)
         if spent_s < limit_s and not (thread is self._running and (is_due or _known_loops)):
             return
         frames = thread.frames()

@@ -5,17 +5,21 @@ import math
 
 from flwr.app import Context, RecordDict
 
+from .audit import Audit
 from .grid import VirtualGrid
-from .problems import describe, place_of
+from .problems import Problem, describe, place_of
 from .process import VirtualProcess
 from .project import LINK_NODE_ID, RUN_ID, Project, act_as, refuse_bad_setup
 from .records import Blob
 from .results import as_npz, average_metrics, is_finite, model_of, take_metrics
+from .traffic import Traffic
 
 # After so many steps without news, a polling app is resumed less often, and catches up on its polls.
 IDLE_STEPS_MIN = 10
 # What it then does of its own accord is late by at most this share of the idle time.
 IDLE_DELAY_SHARE = 1 / 8
+# The probes of an audit repeat a run as far as its replies fit in here.
+REPLAYED_BYTES_MAX = 2**30
 
 
 def digest(*values: object) -> str:
@@ -27,8 +31,8 @@ def digest(*values: object) -> str:
 class ServerRun:
     """`at` is a digest of all that the app has been given and has answered."""
 
-    def __init__(self, project: Project, config: dict, seed: object, now_us: int):
-        self.at = digest(config, seed)
+    def __init__(self, project: Project, config: dict, seed: object, now_us: int, audit: "dict | None" = None):
+        self.at = digest(config, seed, *([audit] if audit else []))
         self.steps = 0
         self._grid = VirtualGrid()
         self._metric_counts: dict = {}
@@ -40,8 +44,38 @@ class ServerRun:
             project.workspace, "ServerApp", f"{seed}", now_us, lambda: project.load("serverapp")(self._grid, context)
         )
 
+        self._start_again = lambda: ServerRun(project, config, seed, now_us)
+        self._inputs: list[tuple[dict, float]] = []
+        self._input_bytes = 0
+        self._audit = audit and Audit(audit, self._replay)
+        self._grid.traffic = self.process.traffic = audit and self._audit.traffic
+
     def resume(self, step: dict, limit_s: float) -> "tuple[dict, list[bytes]]":
         """Runs the app with the step's time, nodes and replies, until it waits or ends."""
+        head, parts = self._advance(step, limit_s)
+        if "end" in head:
+            head.update(self._grid.patience.report())
+        if self._audit:
+            self._input_bytes += sum(len(reply["data"]) for reply in step["replies"])
+            if self._audit.needs_replay and self._input_bytes <= REPLAYED_BYTES_MAX:
+                self._inputs.append((step, limit_s))
+            head.update(self._audit.report(has_returned="end" in head and "exception" not in head["end"]))
+        return head, parts
+
+    def _replay(self, probe: Traffic) -> None:
+        """Gives a new run of the app the inputs of this one, which has ended."""
+        run = self._start_again()
+        run._grid.traffic = run.process.traffic = probe
+        try:
+            for step, limit_s in self._inputs:
+                if "end" in run._advance(step, limit_s)[0]:
+                    break
+        except Problem:
+            pass  # The probe may have led the app astray. Its steps so far still count.
+        finally:
+            run.process.end()
+
+    def _advance(self, step: dict, limit_s: float) -> "tuple[dict, list[bytes]]":
         has_news = bool(step["replies"]) or step["nodes"] != self._grid.nodes
         self._run(step, limit_s)
         self._idle_steps += 1
@@ -103,6 +137,8 @@ class ServerRun:
         refuse_bad_setup(error)
         if error is not None and not (isinstance(error, SystemExit) and not error.code):
             end["exception"] = describe(error)
+        elif self._grid.traffic:
+            self._grid.traffic.note_result(self._model)
 
         files = {path: data for path, data in self.process.end().items() if data is not None}
         if self._model:

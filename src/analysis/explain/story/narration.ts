@@ -19,6 +19,7 @@ const lastLines = 16;
 export class Narration {
   readonly #narrate: Narrate;
   readonly #lines: Line[] = [];
+  readonly #memory = new Map<number, string>();
 
   private constructor(narrate: Narrate) {
     this.#narrate = narrate;
@@ -33,7 +34,7 @@ export class Narration {
   }
 
   observed(observation: Observation): void {
-    const narrated = this.#narrate(observation);
+    const narrated = this.#narrate(observation, this.#memory);
     if (narrated === undefined) return;
 
     const { at, node, sequence } = observation;

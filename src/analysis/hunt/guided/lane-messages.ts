@@ -59,7 +59,7 @@ export type LaneSource = Pick<HuntScenario, 'file' | 'text' | 'overrides'>;
 export type ToLane =
   | { readonly kind: 'setup'; readonly dataFolder: string | undefined }
   /** Runs an earlier find. */
-  | { readonly kind: 'repeat'; readonly file: string; readonly causeKey: string }
+  | { readonly kind: 'repeat'; readonly file: string; readonly causeKey: string; readonly overrides: readonly string[] }
   | { readonly kind: 'open'; readonly source: LaneSource; readonly order: LaneOrder }
   /** Searches until a find, or until the time or the runs are used up. */
   | { readonly kind: 'advance'; readonly timeMs: number; readonly runs: number; readonly wantsCorpus: boolean }

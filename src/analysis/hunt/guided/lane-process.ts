@@ -53,8 +53,8 @@ async function coldRun({ scenario, registry, files }: Subject): Promise<Omit<Who
  * A find has more faults than its scenario's bounds on time and measures allow for. So once its own failure is gone, it
  * is judged as a search judges its runs.
  */
-async function repeated(file: string, causeKey: string): Promise<FromLane> {
-  const subject = await load({ file, overrides: [] });
+async function repeated({ file, causeKey, overrides }: Extract<ToLane, { kind: 'repeat' }>): Promise<FromLane> {
+  const subject = await load({ file, overrides });
   const { scenario, registry, files } = subject;
   let run = await coldRun(subject);
   if (run.failures.length === 0) return { kind: 'repeated', failure: null, isExcused: false };
@@ -112,7 +112,7 @@ async function answer(message: ToLane): Promise<FromLane | undefined> {
       ({ dataFolder } = message);
       return { kind: 'ready' };
     case 'repeat':
-      return repeated(message.file, message.causeKey);
+      return repeated(message);
     case 'open': {
       const { seed, lane, version, corpora } = message.order;
       await opened?.search.close();

@@ -7,8 +7,10 @@
 import { limits } from '../../../kernel/limits.ts';
 import { counted } from '../../../kernel/plain-words.ts';
 import { codeId } from '../../../scenario/identity.ts';
+import type { RunFigures } from '../../processes/process-messages.ts';
 import { superviseWorkers } from '../../processes/supervise.ts';
 import type { SearchTally } from '../../search/types.ts';
+import { causeOf } from '../../search/whole-runs.ts';
 import { HuntControl, type HuntSettings } from '../conduct.ts';
 import type { Planned } from '../plan.ts';
 import type { FromLane, LaneFind, LaneNews, LaneOrder, ToLane } from './lane-messages.ts';
@@ -122,6 +124,9 @@ class ScenarioSearch implements SharedSearch {
 
   async run(timeMs: number): Promise<void> {
     const { share, tell } = this.#options;
+    const { failedBaseline } = this.planned.scenario;
+    if (failedBaseline !== undefined) return this.#endWithBaseline(failedBaseline);
+
     const orders = Array.from({ length: this.#localLanes }, () => this.nextOrder());
     // Earlier finds need a process even if all lanes are on other machines.
     const processes = { ...laneProcessOptions(this.#options), signal: this.#signal, jobs: Math.max(1, orders.length) };
@@ -140,6 +145,17 @@ class ScenarioSearch implements SharedSearch {
       );
       return share === undefined ? local : [...local, share(this)];
     });
+  }
+
+  #endWithBaseline({ findings, shape }: RunFigures): void {
+    const { baselineFinding: finding, subject } = this.planned;
+    if (finding === undefined) return this.#abort(findings[0]!.message);
+
+    const { scenario } = subject;
+    const failure = { finding, verdict: finding.class, cause: causeOf(finding), shape: shape ?? '' };
+    this.#options.tell('The run without faults has failed, so no other is made.');
+    this.#keep({ ...failure, scenario, text: '', run: 0, seed: scenario.seed, faults: 0 }, 0);
+    this.stop('first');
   }
 
   stop(reason: SearchEnd): void {
@@ -180,11 +196,11 @@ class ScenarioSearch implements SharedSearch {
   }
 
   outcome(): SearchOutcome {
-    const { name, file, overrides } = this.planned.scenario;
+    const { name, file, overrides, givenOverrides = overrides } = this.planned.scenario;
     return {
       name,
       file,
-      overrides,
+      overrides: givenOverrides,
       subject: this.planned.subject,
       folder: this.#folder.path,
       seed: this.#options.seed,
@@ -292,7 +308,8 @@ class ScenarioSearch implements SharedSearch {
 
   async #passesNow({ path, seed, causeKey }: EarlierFind, lane: Lane): Promise<boolean> {
     const { tell, warn, stopsAtFailure, again, slice, timeMsMax } = this.#options;
-    const answer = await lane.ask({ kind: 'repeat', file: path, causeKey }, timeMsMax);
+    const overrides = this.planned.scenario.baseline?.criteria ?? [];
+    const answer = await lane.ask({ kind: 'repeat', file: path, causeKey, overrides }, timeMsMax);
     if (answer === 'aborted') return false;
     if ('lost' in answer) {
       const { lost, abort } = answer;

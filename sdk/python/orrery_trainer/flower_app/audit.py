@@ -1,0 +1,159 @@
+"""Judges how a ServerApp learns. A baseline run learns the rules, and later runs are held to them.
+
+`baseline` is the scenario's `flower.baseline`: true in the baseline run, and otherwise what that run has learned.
+"""
+import contextlib
+import os
+import sys
+from typing import Callable, Iterator
+
+import flwr.server.server
+import numpy as np
+
+from .patches import replace
+from .rule_aggregation import COMBINATION, check_law, learn_law
+from .rule_noise import Shifted, check_noise, learn_noise
+from .rule_order import Reordered, check_order
+from .rule_recovery import check_frozen, check_rejoin, check_rest, has_fading_updates, learn_rejoin, learn_rest
+from .scheduler import local
+from .traffic import Step, Traffic
+
+
+def _fit_clients(original: Callable, *arguments, **named) -> tuple:
+    results, failures = original(*arguments, **named)
+    traffic = getattr(local.thread.scheduler, "traffic", None)
+    if traffic is None:
+        return results, failures
+    if traffic.batches:  # The strategy gets the results in this order, and not in that of their arrival.
+        places = {getattr(proxy, "node_id", None): place for place, (proxy, _) in enumerate(results)}
+        traffic.batches[-1].replies.sort(key=lambda reply: places.get(reply.node, 0))
+    return traffic.arrange(results), failures
+
+
+def watch_fit_results() -> None:
+    """Lets a probe reorder the results of `flwr.server.Server`, whose threads each wait for one reply."""
+    replace(flwr.server.server, "fit_clients", _fit_clients)
+
+
+@contextlib.contextmanager
+def _muted() -> Iterator[None]:
+    """Keeps what a probe prints out of the run's log."""
+    def redirect(targets: "list[int]") -> None:
+        sys.stdout.flush()
+        sys.stderr.flush()
+        for descriptor, target in enumerate(targets, 1):
+            os.dup2(target, descriptor)
+            os.close(target)
+
+    kept = [os.dup(1), os.dup(2)]
+    redirect([os.open(os.devnull, os.O_WRONLY) for _ in kept])
+    try:
+        yield
+    finally:
+        redirect(kept)
+
+
+def _judge(rule: str, step: Step, breach: "str | None") -> dict:
+    return {"rule": rule, "round": step.batches[-1].round, "method": step.method, "breach": breach}
+
+
+def _check_movement(steps: "list[Step]") -> "str | None":
+    if not all(step.is_training and step.is_shared for step in steps):
+        return None
+    first = steps[0]
+    # The mean of equal replies differs from them by rounding, so the models alone do not show this.
+    if all(step.replies and all(reply.is_unchanged for reply in step.replies) for step in steps):
+        return "the clients return the weights that they get"
+    has_stayed = first.model.equals(first.following) if first.following else len(first.replies) > len(first.batches[0].online)
+    return "the model is still the first one, whatever the clients replied" if has_stayed else None
+
+
+class Audit:
+    """`replay` runs the ServerApp again on its recorded inputs, through a probe."""
+
+    def __init__(self, settings: dict, replay: Callable[[Traffic], None]):
+        self.traffic = Traffic()
+        self._is_baseline = settings["baseline"] is True
+        self._off = {rule for rule, is_on in settings["rules"].items() if not is_on}
+        learned = {} if self._is_baseline else settings["baseline"]
+        self._laws = {rule: law for rule, law in learned.items() if rule not in self._off}
+        self._replay = replay
+        self._judged_steps = 0
+
+    @property
+    def needs_replay(self) -> bool:
+        """A known aggregate does not depend on the order, so most runs need no probe."""
+        law = self._laws.get("aggregation", {"of": []})
+        return self._is_baseline or "noise" in law or ("order" in self._laws and law["of"] in ([], [COMBINATION]))
+
+    def report(self, has_returned: bool) -> dict:
+        """The judgements that are new, and at the end of a baseline run what it has `learned`."""
+        with np.errstate(all="ignore"):
+            if self._is_baseline:
+                return self._learn() if has_returned else {}
+            judged = [*self._judge_steps(has_returned), *(self._judge_end() if has_returned else [])]
+        return {"judged": judged} if judged else {}
+
+    def _probe(self, probe: Traffic) -> "list[tuple[Step, Step]]":
+        """The steps of this run beside those of a probe, for as long as the same nodes replied."""
+        with _muted():
+            self._replay(probe)
+        pairs = []
+        for step, other in zip(self.traffic.steps, probe.steps):
+            if [reply.node for reply in step.replies] != [reply.node for reply in other.replies]:
+                break
+            if step.replies and step.has_moved and other.has_moved and step.model.layout == other.model.layout:
+                pairs.append((step, other))
+        return pairs
+
+    def _learn(self) -> dict:
+        traffic, judged = self.traffic, []
+        laws = {"nodes": len(traffic.batches[-1].online) if traffic.batches else 0, "rejoin": learn_rejoin(traffic.batches)}
+        steps = [step for step in traffic.steps if step.has_moved]
+        is_readable = bool(steps) and all(step.replies for step in steps) and all(one.is_shared for one in traffic.steps)
+        if is_readable:
+            laws["replies"] = min(len(step.replies) for step in steps)
+            law = laws["aggregation"] = learn_law(steps)
+            noise = learn_noise(self._probe(Shifted())) if law and not law["of"] else None
+            if noise:
+                law["noise"] = noise
+            if "order" not in self._off and laws["replies"] > 1 and (pairs := self._probe(Reordered())):
+                dependence = check_order(pairs, noise["scale"] if noise else 0)
+                laws["order"] = None if dependence else True
+                judged.append(_judge("order", *(dependence or (steps[-1], None))))
+            if law and len(steps) > 1 and all(len(step.batches) == 1 for step in steps):
+                laws["recovery"] = {"rest": rest} if (rest := learn_rest(steps)) else {}
+        if traffic.steps and "movement" not in self._off:
+            judged.append(_judge("movement", traffic.steps[-1], _check_movement(traffic.steps)))
+
+        kept = {rule: law for rule, law in laws.items() if law is not None and rule not in self._off}
+        method, is_fading = (steps[0].method, has_fading_updates(steps)) if is_readable else ("", False)
+        return {"judged": judged, "learned": {"baseline": kept, "method": method, "hasFadingUpdates": is_fading}}
+
+    def _judge_steps(self, has_returned: bool) -> Iterator[dict]:
+        steps, law = self.traffic.steps, self._laws.get("aggregation")
+        ended = steps[self._judged_steps : None if has_returned else -1]
+        self._judged_steps += len(ended)
+        yield from (_judge("aggregation", step, check_law(law, step, steps[0])) for step in ended if law and step.has_moved)
+
+    def _judge_end(self) -> Iterator[dict]:
+        laws, batches, steps = self._laws, self.traffic.batches, self.traffic.steps
+        if self.traffic.is_cut or not batches:
+            return
+        if "rejoin" in laws:
+            unasked, within = check_rejoin(laws["rejoin"], batches), laws["rejoin"]["within"]
+            breach = f"was online in the last {within} rounds, and was asked in 0 of them, expected at least 1"
+            yield {"rule": "rejoin", "round": batches[-1].round, "method": "", "breach": breach, "nodes": unasked}
+        if not steps:
+            return
+
+        usual, noise = laws.get("replies", 1), laws.get("aggregation", {}).get("noise")
+        if noise and any(0 < len(step.replies) < usual for step in steps):
+            if lack := check_noise(noise, usual, self._probe(Shifted())):
+                yield _judge("aggregation", *lack)
+        if "order" in laws:
+            pairs = self._probe(Reordered()) if self.needs_replay else []
+            yield _judge("order", *(check_order(pairs, usual * noise["scale"] if noise else 0) or (steps[-1], None)))
+        if "recovery" in laws:
+            rest = laws["recovery"].get("rest")
+            yield _judge("recovery", steps[-1], check_frozen(steps[-1], usual) or (rest and check_rest(rest, steps, usual)))

@@ -1,0 +1,124 @@
+/** What a hunt of a Flower project learns from its run without faults. */
+import { counted } from '../../kernel/plain-words.ts';
+import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
+import { dimensions, writeQuantity } from '../../kernel/units.ts';
+import { flowerInvariants } from '../../protocols/flower/invariants.ts';
+import type { FlowerData } from '../../protocols/flower/observations.ts';
+import { flowerOptionsOf, type FlowerOptions } from '../../protocols/flower/options.ts';
+import type { Baseline } from '../../protocols/flower/rules.ts';
+import type { Adjustment, BaselineLearner, Lesson, ObservedBaseline, ObservedRun } from '../baseline-learner.ts';
+
+/** Devices differ in speed, so an app's wait must be so many times the usual time of a client. */
+const waitFactor = 4;
+const minuteUs = 60 * microsPerSecond;
+
+const writeDuration = (us: Micros): string => writeQuantity(us, dimensions.duration);
+
+function listData<Kind extends keyof FlowerData>({ observations }: ObservedRun, kind: Kind): FlowerData[Kind][] {
+  return observations.filter((one) => one.kind === kind).map(({ data }) => data as FlowerData[Kind]);
+}
+
+/** Shortens the clients' virtual time, which is only an assumption, for an app that does not wait that long. */
+function fitClientTime(run: ObservedRun): Adjustment | undefined {
+  const [patience] = listData(run, 'flower-patience');
+  if (patience === undefined || ['flower.clientTime', 'flower.ttl', 'device'].some(run.isWritten)) return undefined;
+
+  const { waitUs, missed } = patience;
+  const { clientTime, baseline } = flowerOptionsOf(run.sections);
+  // A single run is repeated only if it lost replies, and its faults cannot be the reason.
+  const hasFaults = run.observations.some(({ kind }) => kind === 'world-fault-hit');
+  if (baseline !== true && (missed === 0 || (hasFaults && waitUs >= clientTime))) return undefined;
+
+  const fittedUs = Math.max(1, Math.floor(waitUs / waitFactor / microsPerMs)) * microsPerMs;
+  if (fittedUs > 0.7 * clientTime) return undefined;
+
+  const [fitted, assumed] = [writeDuration(fittedUs), writeDuration(clientTime)];
+  const note = `The app does not wait for clients of ${assumed}, so it runs again with flower.clientTime=${fitted}.`;
+  return { settings: { 'flower.clientTime': fitted }, notes: [note] };
+}
+
+/** Faults prolong a run, so their window is longer than the run without them. */
+function fitChaos({ virtualUs, virtualTimeMaxUs, isWritten }: ObservedBaseline, rounds: number): Adjustment {
+  const length = `${counted(rounds, 'round')} took ${Math.ceil(virtualUs / microsPerSecond)} s of virtual time`;
+  if (isWritten('chaos.until')) return { settings: {}, notes: [`${length}.`] };
+
+  const minutes = Math.ceil((1.25 * virtualUs) / minuteUs) + (virtualUs < minuteUs / 2 ? 0 : 1);
+  const until = writeDuration(Math.min(minutes * minuteUs, virtualTimeMaxUs));
+  // The user's own bounds may need the default window, and say what the first seeds draw.
+  if (isWritten('chaos') && minutes <= 3) return { settings: {}, notes: [`${length}, and faults end after 3m.`] };
+
+  const settings = { 'chaos.until': until, ...(!isWritten('chaos') && { 'chaos.singles': true }) };
+  return { settings, notes: [`${length}, so faults end after ${until}.`] };
+}
+
+function describeLaw({
+  of: [name],
+  keep = 0,
+  rate = 1,
+  momentum,
+  noise,
+}: NonNullable<Baseline['aggregation']>): string {
+  if (noise !== undefined) return `noise of the scale ${noise.scale} grows as replies get fewer`;
+  if (name === undefined) return 'no known function fits, so only: a round without replies does not reset the model';
+
+  const terms = [
+    ...(keep === 0 ? [] : [keep === 1 ? 'model' : `${keep} × model`]),
+    rate === 1 ? name : `${rate} × ${name}`,
+    ...(momentum === undefined ? [] : [`${momentum} × last step`]),
+  ];
+  return `next model = ${terms.join(' + ')}`;
+}
+
+function describeRules(baseline: Baseline, method: string, { rules = {} }: FlowerOptions): string[] {
+  const { replies, aggregation, order, rejoin, recovery } = baseline;
+  const unread = replies === undefined ? 'no shared model is seen to follow from replies' : undefined;
+  const lines = [
+    ['aggregation', aggregation && describeLaw(aggregation), unread ?? 'rounds take replies to earlier models'],
+    ['order', order && 'the order of replies does not matter', unread ?? 'the strategy is sequential, or selects'],
+    ['rejoin', rejoin && `a node that returns is asked within ${rejoin.within} rounds`, 'too few rounds ask each node'],
+    [
+      'recovery',
+      recovery && `once all nodes reply, the model ${recovery.rest ? 'nears its place of rest' : 'moves'} again`,
+      unread ?? 'too few rounds, or not all, move the model',
+    ],
+  ] as const;
+  return [
+    `Rules${method === '' ? '' : ` for ${method}`}; --set flower.rules.NAME=false turns one off:`,
+    ...lines.map(([rule, law, reason]) => {
+      const words = rules[rule] === false ? 'turned off' : (law ?? `does not apply: ${reason}`);
+      return `  ${rule.padEnd(12)} ${words}`;
+    }),
+  ];
+}
+
+function learnRules(run: ObservedBaseline): Adjustment {
+  const [learned] = listData(run, 'flower-learned');
+  const tell = (note: string): Adjustment => ({ settings: {}, notes: [note] });
+  if (run.isWritten('flower.baseline')) return tell('Learning is judged by what flower.baseline states.');
+  if (run.isWritten('wrap')) return tell('Learning is not judged, since a strategy may rightly resist adversaries.');
+  if (learned === undefined) return tell('Learning is not judged, since the ServerApp did not return.');
+
+  // Without a state that a restart loses, fading updates mean a falling learning rate, which forgets no fault.
+  const mayRestAnywhere = learned.hasFadingUpdates && listData(run, 'flower-state-kept').length === 0;
+  const baseline = { ...learned.baseline, ...(mayRestAnywhere && learned.baseline.recovery && { recovery: {} }) };
+  const notes = describeRules(baseline, learned.method, flowerOptionsOf(run.sections));
+  return { settings: { 'flower.baseline': baseline }, notes };
+}
+
+function learn(run: ObservedBaseline): Lesson | 'failed' {
+  // The user's own expectations may need the faults.
+  const isImplied = (property: string): boolean => flowerInvariants.some(({ name }) => name === property);
+  if (run.failed.some((property) => property === '' || isImplied(property))) return 'failed';
+
+  const rounds = listData(run, 'flower-round-opened').map(({ round }) => round);
+  const [chaos, rules] = [fitChaos(run, rounds.length), learnRules(run)];
+  return { settings: chaos.settings, criteria: rules.settings, notes: [...chaos.notes, ...rules.notes], rounds };
+}
+
+/** See `SystemDefinition.baseline`. */
+export const flowerLearner: BaselineLearner = {
+  settings: { 'flower.baseline': true },
+  watches: ['flower-patience', 'flower-learned', 'flower-state-kept', 'flower-round-opened', 'world-fault-hit'],
+  adjust: fitClientTime,
+  learn,
+};
