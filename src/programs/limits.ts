@@ -17,6 +17,8 @@ export const programLimits = {
   cachedBundlesMax: 256,
   /** Images of PostgreSQL with a schema that are kept between commands. Each has about 20 MB. */
   cachedImagesMax: 8,
+  /** Hashes of passwords that are kept in memory. */
+  cachedHashesMax: 16_384,
   /** Turns of the event loop in one step. A loop that has more to do goes on after `busyPauseUs`. */
   turnsPerStepMax: 256,
   busyPauseUs: 1_000,

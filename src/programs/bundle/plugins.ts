@@ -11,6 +11,8 @@ const quoted = JSON.stringify;
 const builtInPattern = new RegExp(`^(?:node:.*|${builtinModules.join('|')})$`);
 const addonLoaderPattern = /^(?:bindings|node-gyp-build(?:-optional-packages)?)$/;
 const betterSqlitePattern = /better-sqlite3[^\\/]*[\\/]lib[\\/]database\.js$/;
+/** The files that load the other addons with a stand-in. */
+const standInPattern = /node_modules[\\/](bcrypt|argon2|sqlite3)[\\/](?!node_modules)/;
 
 /** Source maps and stacks leave out the modules of this namespace. */
 const namespace = 'orrery';
@@ -48,11 +50,14 @@ export const asInNode = (project: Project, inputs: Set<string>, folders: Set<str
     bundler.onResolve({ filter: builtInPattern }, ({ path }) =>
       generated(path, /^(?:node:)?module$/u.test(path) ? moduleShimCode : loadedLater(path)),
     );
-    bundler.onResolve({ filter: addonLoaderPattern }, ({ path, importer }) =>
-      betterSqlitePattern.test(importer)
+    bundler.onResolve({ filter: addonLoaderPattern }, ({ path, importer }) => {
+      const [, name] = standInPattern.exec(importer) ?? [];
+      if (name !== undefined)
+        return generated(`${path} of ${name}`, `module.exports = () => __orrery.load('${name}.node');`);
+      return betterSqlitePattern.test(importer)
         ? generated(`${path} of better-sqlite3`, 'module.exports = (name) => __orrery.load(name);')
-        : generated(path, `module.exports = () => __orrery.load('a file *.node');`),
-    );
+        : generated(path, `module.exports = () => __orrery.load('a file *.node');`);
+    });
     bundler.onResolve({ filter: /^orrery:required$/ }, async ({ importer }) => {
       const path = simulatedPath(project.root, importer);
       const names = requiredIn(await readFile(importer, 'utf8')).map((name) => quoted(name));

@@ -11,12 +11,29 @@ const inUtc = (name: string): Method => Reflect.get(Date.prototype, name) as Met
 
 const isoDate = /^(?:[+-]\d\d)?\d{4}(?:-\d\d){0,2}$/u;
 const isoTime = /^(?:[+-]\d\d)?\d{4}(?:-\d\d){0,2}T[\d:.]+$/iu;
-const namedZone = /(?<![a-z])(?:Z|UTC?|GMT|[ECMP][SD]T)(?![a-z])|:[\d.]+\s*(?:[AP]M\s*)?[+-]\d/iu;
+/** V8 ignores words before the first number. After a time, a sign begins an offset, unless it joins parts of a day. */
+const zoneWord = /^\D*\d[^]*(?<![a-z])(?:Z|UTC?|GMT|[ECMP][SD]T)(?![a-z])/iu;
+const zoneOffset = /^[^:]*:[^]*(?:\+|(?<![\da-z])-|[AP]M-)|:[\d.]+-/iu;
 
-function parsed(text: string, zone: TimeZone): number {
-  const bare = text.replaceAll(/\([^)]*\)?/gu, ' ');
-  if (isoDate.test(text) || namedZone.test(bare)) return Date.parse(text);
-  return zone.timeOfLocal(Date.parse(isoTime.test(text) ? `${text}Z` : `${bare} UTC`));
+/** Comments are in parentheses, which may nest or stay open. */
+function withoutComments(text: string): string {
+  let depth = 0;
+  return text.replaceAll(/[()]|[^()]+/gu, (part) => {
+    if (part === '(') depth += 1;
+    else if (depth === 0) return part;
+    else if (part === ')') depth -= 1;
+    return ' ';
+  });
+}
+
+/** `parse` is V8's, which would take a text without a zone for the local time of the real machine. */
+function parsed(text: string, zone: TimeZone, parse: (text: string) => number): number {
+  const bare = withoutComments(text);
+  const timeMs = parse(text);
+  // V8 reads what only resembles an ISO date, such as 0001-13-01, by its rules for other texts.
+  const isIsoDate = isoDate.test(text) && !Number.isNaN(parse(`${text}T00:00Z`));
+  if (Number.isNaN(timeMs) || isIsoDate || zoneWord.test(bare) || zoneOffset.test(bare)) return timeMs;
+  return zone.timeOfLocal(parse(isoTime.test(text) ? `${text}Z` : `${bare} UTC`));
 }
 
 const twoDigits = (number: number): string => String(Math.floor(number)).padStart(2, '0');
@@ -76,16 +93,18 @@ function primitiveOf(value: unknown): unknown {
 
 export function hideLocalTime(realm: Realm, zone: TimeZone, nowMs: () => number): void {
   const RealDate = realm.global.Date;
+  // That of Orrery's realm trips a wire during a step.
+  const { parse } = RealDate;
   for (const [name, method] of Object.entries(localMethods(zone))) {
     Reflect.set(RealDate.prototype, name, realm.lend(method, name));
   }
   RealDate.now = realm.own(nowMs, 'now');
-  RealDate.parse = realm.lend((text: string) => parsed(String(text), zone), 'parse');
+  RealDate.parse = realm.lend((text: string) => parsed(String(text), zone, parse), 'parse');
   const timeOf = (given: unknown[]): unknown => {
     if (given.length === 0) return nowMs();
     if (given.length > 1) return zone.timeOfLocal(RealDate.UTC(...(given as [number, number])));
     const value = primitiveOf(given[0]);
-    return typeof value === 'string' ? parsed(value, zone) : value;
+    return typeof value === 'string' ? parsed(value, zone, parse) : value;
   };
   realm.global.Date = RealDate.prototype.constructor = new Proxy(RealDate, {
     construct: (target, given, kind) => Reflect.construct(target, [timeOf(given)], kind) as Date,

@@ -36,8 +36,6 @@ export const tlsAdvice = 'TLS is a stand-in without keys, so under test skip thi
 
 /** What replaces popular packages that have a native addon, by a pattern of their files. */
 const addonReplacements: readonly (readonly [RegExp, string])[] = [
-  [/node_modules\/bcrypt\//u, 'bcryptjs has the same functions and hashes: npm install bcrypt@npm:bcryptjs'],
-  [/node_modules\/sqlite3\//u, 'in place of sqlite3, use better-sqlite3 or node:sqlite, which are simulated'],
   [/node_modules\/(?:pg-native|libpq)\//u, 'use pg itself in place of pg.native, and unset NODE_PG_FORCE_NATIVE'],
   [/prisma/iu, 'generate the Prisma client with engineType = "client", and give it the adapter @prisma/adapter-pg'],
 ];

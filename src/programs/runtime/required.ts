@@ -1,6 +1,6 @@
 /** The `require` that a script is given. It has Node's modules, and explains why it has nothing else. */
 import { extname } from 'node:path';
-import { addonFor } from '../sqlite/addons.ts';
+import { addonFor } from '../bindings/addons/addons.ts';
 import type { Runtime } from './runtime.ts';
 import { callerIn } from './stacks.ts';
 

@@ -10,6 +10,7 @@ export const codes = {
   full: 13,
   cannotOpen: 14,
   constraint: 19,
+  misuse: 21,
   abort: 4,
   row: 100,
   done: 101,
@@ -30,6 +31,9 @@ export const openModes = {
   deleteOnClose: 0x8,
   exclusive: 0x10,
   uri: 0x40,
+  fullMutex: 0x10000,
+  sharedCache: 0x20000,
+  privateCache: 0x40000,
   mainDatabase: 0x100,
   /** A rollback journal, a super-journal or a write-ahead log. */
   anyJournal: 0x800 | 0x4000 | 0x80000,

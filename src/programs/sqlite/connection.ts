@@ -1,4 +1,4 @@
-/** A connection to a database, as both node:sqlite and better-sqlite3 need it. Errors of SQLite are `SqliteFailure`s. */
+/** A connection to a database, as all modules need it. Errors of SQLite are `SqliteFailure`s. */
 import type { Runtime } from '../runtime/runtime.ts';
 import { codes, openModes, SqliteFailure, switches } from './codes.ts';
 import { Defaults, parsePragma, type Build } from './defaults.ts';
@@ -25,6 +25,8 @@ export class Connection {
   readonly dependents = new Set<{ close(): void }>();
   /** The number of the program's callbacks that are running. */
   callbackDepth = 0;
+  /** Takes the value of `PRAGMA busy_timeout`, for a module with a busy handler of its own. */
+  setBusyTimeout: ((timeoutMs: number) => void) | undefined;
   /** What a callback threw. It is thrown again once SQLite has returned. */
   #thrown: { readonly error: unknown } | undefined;
 
@@ -129,6 +131,7 @@ export class Connection {
     const sql = wasm.callForText('sqlite3_sql', handle)!;
     const pragma = parsePragma(sql);
     if (pragma !== undefined) this.defaults.notePragma(pragma);
+    if (pragma?.name === 'busy_timeout' && pragma.value !== undefined) this.setBusyTimeout?.(Number(pragma.value));
     // A build without UTF-16 ignores this PRAGMA.
     if (pragma?.name === 'encoding' && pragma.value?.includes('16') === true) refuseUtf16(this.runtime);
     if (pragma?.name === 'encoding' && pragma.value === undefined) {
@@ -138,17 +141,18 @@ export class Connection {
     return [new Statement(this, handle, sql), end];
   }
 
-  /** Runs all statements of a text. `announce` gets each one before it runs. */
-  exec(sql: string, announce?: (statement: Statement) => void): void {
+  /** Runs the statements of a text, from `progress` on. `announce` gets each one before it runs. */
+  exec(sql: string, announce?: (statement: Statement) => void, progress = { doneBytes: 0 }): void {
     const start = this.wasm.copyIn(sql);
     let statement: Statement | undefined;
     try {
-      for (let next = start; ;) {
+      for (let next = start + progress.doneBytes; ;) {
         [statement, next] = this.#prepareAt(next);
         if (statement === undefined) return;
         announce?.(statement);
         statement.all();
         statement.release();
+        progress.doneBytes = next - start;
       }
     } finally {
       statement?.release();

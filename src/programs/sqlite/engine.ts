@@ -1,8 +1,8 @@
 /**
- * The SQLite of one process. It is made for the first connection, and node:sqlite and better-sqlite3 share it.
+ * The SQLite of one process. It is made for the first connection, and all of its modules share it.
  *
- * A program's call passes facade.ts, the classes of its module in node/ or better/, connection.ts or statement.ts, and
- * wasm.ts. SQLite then calls vfs.ts and file.ts, which reach the simulated disk.
+ * A program's call passes facade.ts, the classes of its module in node/, better/ or queued/, connection.ts or
+ * statement.ts, and wasm.ts. SQLite then calls vfs.ts and file.ts, which reach the simulated disk.
  */
 import type { Runtime } from '../runtime/runtime.ts';
 import { SqliteFailure } from './codes.ts';

@@ -19,8 +19,7 @@ test('a node of an absent server is refused with advice', async () => {
 });
 
 test.each([
-  ['bcrypt', `require('bindings')('bcrypt');`, 'bcrypt@npm:bcryptjs'],
-  ['sqlite3', `require('bindings')('sqlite3');`, 'use better-sqlite3'],
+  ['pg-native', `require('bindings')('addon');`, 'use pg itself'],
   ['pino', `throw new Error('unable to determine transport target for "a"');`, 'leave out `transport`'],
   ['@prisma/client', `require('child_process').exec('uname');`, '@prisma/adapter-pg'],
   ['throng', `require('cluster').fork();`, 'one node for each worker'],

@@ -39,6 +39,9 @@ const addonLoaderPattern = /node_modules\/(?:bindings|node-gyp-build(?:-optional
 /** Stands in for the packages that search the disk for an addon. */
 const addonLoaderCode = `module.exports = (name) => require(require('path').resolve('/', name.bindings ?? name)
   .replace(/(\\.node)?$/, '.node'));`;
+const addonFinderPattern = /node-pre-gyp\/lib\/node-pre-gyp\.js$/u;
+const addonFinderCode = `exports.find = (manifest) =>
+  require('path').resolve(manifest, '..', require(manifest).binary.module_name + '.node');`;
 
 /** The folder of the installed package that a file belongs to. */
 const findPackageFolder = (path: string): string | undefined =>
@@ -164,6 +167,7 @@ export class Collector {
 
     inputs.add(path);
     if (addonLoaderPattern.test(path.replaceAll(sep, '/'))) return Buffer.from(addonLoaderCode);
+    if (addonFinderPattern.test(path.replaceAll(sep, '/'))) return Buffer.from(addonFinderCode);
     if (!isOfPackage(path)) this.#takeSourceMap(path);
     return readFileSync(path);
   }

@@ -1,18 +1,14 @@
 /** Takes the place of the native addon of better-sqlite3 11 to 13. The package's own JavaScript runs over it. */
-import type { Runtime } from '../runtime/runtime.ts';
-import { BetterBackup, BetterDatabase, type OpenArguments } from './better/database.ts';
-import { BetterIterator, BetterStatement } from './better/statement.ts';
-import { engineOf } from './engine.ts';
-import { Facade } from './facade.ts';
+import type { Runtime } from '../../runtime/runtime.ts';
+import { engineOf } from '../engine.ts';
+import { Facade } from '../facade.ts';
+import { BetterBackup, BetterDatabase, type OpenArguments } from './database.ts';
+import { BetterIterator, BetterStatement } from './statement.ts';
 
 type ErrorClass = new (message: string, code: string) => Error;
 
-const addonPattern = /(?:^|\/)(?:better_sqlite3|better-sqlite3[\d.-]*\/prebuilds\/[\w-]+)\.node$/u;
-
-/** The stand-in for the addon at a path, which need not exist; undefined for any other addon. */
-export function addonFor(runtime: Runtime, path: string): object | undefined {
-  if (!addonPattern.test(path)) return undefined;
-
+/** The addon for one process. */
+export function makeBetterAddon(runtime: Runtime): object {
   let SqliteError: ErrorClass;
   const facade = new Facade(runtime, {
     fromFailure: ({ message, code }) => new SqliteError(message, engineOf(runtime).nameOf(code)),
