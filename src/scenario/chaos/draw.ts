@@ -57,21 +57,27 @@ export function drawChaos(
   return new Drawing(plan, context, fromUs, version).faults();
 }
 
-/** The one fault that a seed has under `chaos.singles`; undefined for the seeds after the last kind. */
+/** The one fault that a seed has under `chaos.singles`; undefined for later seeds. */
 export function drawSingle(
   plan: ChaosPlan,
   context: ResolveContext,
   { seed, fromUs, version }: { readonly seed: number; readonly fromUs: Micros; readonly version: DrawsVersion },
 ): Fault[] | undefined {
-  const kind = plan.kinds.filter((one) => !stands(one))[seed - 1];
-  const nodes = plan.roles.flatMap((role) => role.nodes);
-  if (kind === undefined || nodes.length === 0) return undefined;
+  const kinds = plan.kinds.filter((one) => !stands(one));
+  const kind = [...kinds, ...kinds][seed - 1];
+  const roles = plan.roles.filter(({ nodes }) => nodes.length > 0);
+  if (kind === undefined || roles.length === 0) return undefined;
 
-  // An early fault leaves most of the run to show what follows from it.
+  const isWide = seed > kinds.length;
+  const { nodes, atOnceMax } = new ChaosDraws(context.key, version).pick('role', roles);
+  const struck = rankedByHash(nodes, context.key).slice(0, isWide && plan.fate === undefined ? atOnceMax : 1);
+  const who: Selection = { kind: 'nodes', nodes: inIdOrder(struck) };
+
+  // An early fault and a quick restart leave most of the run to show what follows.
+  const { min, max } = plan.lastingUs;
   const beginUs = Math.max(chaosFromUs, fromUs);
-  const atUs = beginUs + Math.floor((plan.untilUs - beginUs) / 16);
-  const forUs = Math.min(Math.floor((3 * plan.lastingUs.min + plan.lastingUs.max) / 4), plan.untilUs - atUs);
-  const who: Selection = { kind: 'nodes', nodes: [new ChaosDraws(context.key, version).pick('victim', nodes)] };
+  const atUs = beginUs + Math.floor((plan.untilUs - beginUs) / (isWide ? 4 : 16));
+  const forUs = Math.min(stopsNodes(kind) ? min : Math.floor((min + max) / 2), plan.untilUs - atUs);
   const field = { ...chaosFieldOf(plan, context), draws: new GreatestDraws(context.key, version), version };
   const fields = kind.draw({ name: 'single', who, atRecord: false }, field);
   if (fields === undefined) return undefined;

@@ -128,7 +128,7 @@ export function chaosWords(roleNames: readonly string[]) {
       about('How many faults are drawn; those that would strike too many at once are left out.'),
     ),
     singles: optional(Schema.Boolean).annotateKey(
-      about('Whether the first seeds, one for each kind, draw a single early fault at full strength.'),
+      about('Whether the first seeds have one fault each: every kind on one node, then on as many as `atOnce` allows.'),
     ),
     together: optional(Share).annotateKey(
       about('Chance that a fault strikes several nodes of a role, up to its `atOnce`; none when left out.'),

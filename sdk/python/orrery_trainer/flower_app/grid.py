@@ -135,7 +135,7 @@ class VirtualGrid(Grid):
                 ids.append("")  # The role gets the message only to show its refusal in the trace.
                 continue
             self._sent[name] = {**fields, "expiresUs": self.now_us + fields["ttlUs"]}
-            self.patience.note_push(name, self.now_us, fields["ttlUs"])
+            self.patience.note_push(fields, self.now_us)
             ids.append(name)
         return ids
 

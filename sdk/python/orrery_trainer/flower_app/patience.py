@@ -10,13 +10,17 @@ class Patience:
 
     def __init__(self) -> None:
         self._open: dict[str, tuple[int, int]] = {}  # When each message was pushed, and last asked for.
+        self._latest: dict[int, str] = {}  # By node.
         self._has_pulled = False
         self._replies = self._missed = self._pushed_us = 0
         self._wait_us = math.inf
 
-    def note_push(self, name: str, now_us: int, ttl_us: int) -> None:
-        self._open[name] = (now_us, now_us)
-        self._pushed_us, self._wait_us = now_us, min(self._wait_us, ttl_us)
+    def note_push(self, fields: dict, now_us: int) -> None:
+        pushed_us, asked_us = self._open.get(self._latest.get(fields["node"]), (0, 0))
+        if asked_us > pushed_us:  # The app has gone on without this node's reply.
+            self.note_timeout(asked_us - pushed_us, 1)
+        self._open[fields["id"]], self._latest[fields["node"]] = (now_us, now_us), fields["id"]
+        self._pushed_us, self._wait_us = now_us, min(self._wait_us, fields["ttlUs"])
 
     def note_pull(self, ids: "list[str]", replies: list, now_us: int) -> None:
         self._has_pulled |= bool(ids)
@@ -28,7 +32,7 @@ class Patience:
             self._missed += reply.metadata.message_type == "system"  # The message has expired.
 
     def note_timeout(self, wait_us: float, missed: int) -> None:
-        self._wait_us = min(self._wait_us, wait_us)
+        self._wait_us = min(self._wait_us, wait_us or math.inf)  # No client is fast enough for a single poll.
         self._missed += missed
 
     def report(self) -> dict:

@@ -93,7 +93,8 @@ def _list_coefficients(steps: "list[Step]", means: "list[str]") -> Iterator[dict
         aggregates = np.concatenate([next(list_aggregates(name, step.replies)) for step in steps])
         rows = np.array([aggregates if are_updates else aggregates - models, last_moves][:terms])
         rate, *momentum = (float(f"{value:.3g}") for value in project(moves, rows)[1])
-        yield {"keep": 1 if are_updates else round(1 - rate, 9), "rate": rate, **dict(zip(["momentum"], momentum))}
+        if all(0 < value < 1 for value in momentum):
+            yield {"keep": 1 if are_updates else round(1 - rate, 9), "rate": rate, **dict(zip(["momentum"], momentum))}
 
 
 def _may_be_sum(law: dict, count: int) -> bool:
@@ -129,12 +130,16 @@ def learn_law(steps: "list[Step]") -> "dict | None":
     return next((law for law in combinations if _is_combination(law, steps)), {"of": []})
 
 
+def _count_once(replies: "list[Reply]") -> "list[list[Reply]]":
+    """The last reply of each node, and the first."""
+    return [list({reply.node: reply for reply in ordered}.values()) for ordered in (replies, replies[::-1])]
+
+
 def _list_reply_sets(step: Step) -> "Iterator[list[Reply]]":
     """An app that sends a model again may keep or drop the earlier replies, but counts each node once."""
     for count in [*range(1, min(RETRIES_MAX, len(step.batches))), len(step.batches)]:
         replies = [reply for batch in step.batches[-count:] for reply in batch.replies]
-        for ordered in (replies, replies[::-1]):
-            yield list({reply.node: reply for reply in ordered}.values())
+        yield from _count_once(replies)
 
 
 def show_difference(step: Step, expected: np.ndarray) -> "tuple[int, str]":
@@ -161,8 +166,13 @@ def check_law(law: dict, step: Step, first: Step) -> "str | None":
     # How many replies a robust rule leaves out depends on their number.
     is_robust = law["of"][0] in (TRIMMED, SUBSET) and step.replies
     names = [*law["of"], *(_list_means(step.replies) if is_robust else []), TRIMMED]
-    sets = list(_list_reply_sets(step))
-    if find_fit(step, (model for replies in sets for name in names for model in _predict(law, name, step, replies))):
+
+    def fits(sets: "list[list[Reply]]") -> bool:
+        return find_fit(step, (model for replies in sets for name in names for model in _predict(law, name, step, replies)))
+
+    sets, mixed = list(_list_reply_sets(step)), [*step.late_replies, *step.replies]
+    # An app that gives late replies less weight knows of them. Only taking them for fresh ones is a mistake.
+    if fits(sets) or (step.late_replies and not fits([mixed, *_count_once(mixed)])):
         return None
 
     replies = sets[0]
@@ -171,7 +181,7 @@ def check_law(law: dict, step: Step, first: Step) -> "str | None":
         return f"{words}, as no reply came in this round"
     key = names[0].removeprefix(WEIGHTED)
     shown = [f"{one.values[index]:.6g}" + (f" ({key} {one.metrics[key]:g})" if one.metrics.get(key) else "") for one in replies]
-    late = f"; {step.late_replies} more came late, for an earlier model" if step.late_replies else ""
+    late = "; the model also has replies to an earlier round" if step.late_replies else ""
     return (
         f"{words} from the {names[0]}\nthe weight was {step.model.values[index]:.6g}, and {len(replies)} of "
         f"{len(step.batches[-1].asked)} asked nodes replied: {', '.join(shown[:6])}{', …' * (len(shown) > 6)}{late}"

@@ -11,7 +11,7 @@ from flwr.app import Array, Message
 from .rule_aggregation import JUDGING_ERROR, measure_rounding, project, stack
 from .traffic import Step, Traffic, read_floats
 
-SHIFT = 10.0
+SHIFT = 100.0
 FREEDOM_MIN = 3
 # Sound noise looks too small with a chance below e^-14, about one in a million.
 SURPRISE_MIN = 14
@@ -68,7 +68,7 @@ def learn_noise(pairs: "list[tuple[Step, Step]]") -> "dict | None":
         return None
     samples = sum(freedom for _, freedom in noises)
     scale = math.sqrt(sum(noise**2 * freedom for noise, freedom in noises) / samples)
-    if scale < JUDGING_ERROR * measure_rounding(pairs[0][0]).mean() or min(gains) < 0.9 * max(gains):
+    if scale < JUDGING_ERROR * measure_rounding(pairs[0][0]).mean() or min(gains) < 0.8 * max(gains):
         return None
     if any(_measure_surprise((noise / scale) ** 2, freedom, samples) > SURPRISE_MIN / 2 for noise, freedom in noises):
         return None

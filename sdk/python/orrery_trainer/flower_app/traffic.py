@@ -17,7 +17,7 @@ from .scheduler import local
 SAMPLED_WEIGHTS = 1024
 MESSAGES_MAX = 50_000
 # The client manager of `flwr.server` learns of a new node only at its next poll.
-JOIN_DELAY_US = 10_000_000
+JOIN_DELAY_US = 6_000_000
 
 Layout = tuple[tuple[str, tuple[int, ...]], ...]
 
@@ -69,7 +69,7 @@ class Step:
     batches: "list[Batch]" = field(default_factory=list)
     following: "Model | None" = None
     is_shared: bool = True  # Whether all nodes got the same model.
-    late_replies: int = 0  # To the messages of earlier steps.
+    late_replies: "list[Reply]" = field(default_factory=list)  # To the messages of earlier steps.
 
     @property
     def replies(self) -> "list[Reply]":
@@ -123,7 +123,7 @@ def _find_model(content: RecordDict, like: "Model | None" = None) -> "Model | No
 
 
 def _name_method() -> str:
-    """The strategy's method that will aggregate, or else the app's function that sends the messages."""
+    """The strategy's method that will aggregate, or else the app's own main function."""
     frames = [frame for frame, _ in reversed(local.thread.scheduler.main.frames())]
     for frame in frames:
         owner = frame.f_locals.get("self", frame.f_locals.get("context"))
@@ -133,7 +133,7 @@ def _name_method() -> str:
                 code = inspect.unwrap(method).__code__
                 return f"{method.__qualname__.rpartition('>.')[2]} at {portable(code.co_filename)}:{code.co_firstlineno}"
 
-    own = (frame for frame in frames if not is_library(frame.f_code.co_filename) and not is_flower(frame.f_code.co_filename))
+    own = (one for one in reversed(frames) if not is_library(one.f_code.co_filename) and not is_flower(one.f_code.co_filename))
     return next((f"{one.f_code.co_name} at {portable(one.f_code.co_filename)}:{one.f_lineno}" for one in own), "the ServerApp")
 
 
@@ -193,12 +193,12 @@ class Traffic:
             model = batch.step and _find_model(reply.content, batch.step.model)
             if model is None:
                 continue
-            if batch.step is self.steps[-1]:
+            step, sent = self.steps[-1], batch.step.model
+            if model.layout == step.model.layout:
+                replies_of_step = batch.replies if batch.step is step else step.late_replies
                 node, metrics = reply.metadata.src_node_id, metrics_of(reply.content)
-                batch.replies.append(Reply(node, model.values, metrics, model.equals(batch.step.model)))
-                batch.step.model = batch.step.model._replace(epsilon=max(model.epsilon, batch.step.model.epsilon))
-            else:
-                self.steps[-1].late_replies += 1
+                replies_of_step.append(Reply(node, model.values, metrics, model.equals(sent)))
+                step.model = step.model._replace(epsilon=max(model.epsilon, step.model.epsilon))
 
     def note_result(self, arrays: "Mapping[str, bytes]") -> None:
         """Ends the last step, unless the app has returned the best of its earlier models."""
