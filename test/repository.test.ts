@@ -30,6 +30,7 @@ const withoutNotice = [
   'docs/gallery',
   'docs/reference',
   ':!docs/reference/programs.md',
+  ':!docs/reference/callers.md',
 ];
 
 function hasNotice(path: string): boolean {

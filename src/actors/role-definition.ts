@@ -10,6 +10,7 @@ import type { RecoveryRule } from '../kernel/recovery.ts';
 import type { FileDamage } from '../kernel/saves.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Measure, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
+import type { HttpTraits } from '../protocols/http-callers.ts';
 import type { AdversaryDefinition } from './adversaries/define.ts';
 import type { CarrierDefinition } from './carrier.ts';
 
@@ -175,6 +176,8 @@ export interface OperationDefinition {
 }
 
 export interface HostedOperation extends OperationDefinition {
+  /** @internal Present if it is a request to a program. */
+  readonly http?: HttpTraits;
   /** Whether a call that was declined for this reason may have taken effect. Its outcome is then `unknown`. */
   readonly isInDoubt?: (reason: string) => boolean;
   /** Turns a live result, whose private values are bytes, into what the control API of a node answers. */

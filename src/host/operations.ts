@@ -14,7 +14,13 @@ export interface Operation {
 }
 
 /** In a result, the bytes of private content stand in place of each `PrivateRef`. */
-export type OperationOutcome = { readonly result: Value } | { readonly declined: string; readonly message?: string };
+export type OperationOutcome = (
+  | { readonly result: Value }
+  | { readonly declined: string; readonly message?: string }
+) & {
+  /** @internal What the HTTP client of a program tells the scenario's caller. */
+  readonly report?: ValueMap;
+};
 
 const prefixOf = (id: string): string => privateHandle(`operation/${id}/`);
 const utf8 = new TextEncoder();
@@ -58,7 +64,7 @@ export function endOperation(vault: Vault | undefined, command: AnswerCommand | 
       if (vault.keepOf(handle) === 'memory') context.forget(handle);
     }
   });
-  return outcome;
+  return command.report === undefined ? outcome : { ...outcome, report: command.report };
 }
 
 export const shownResult = (command: AnswerCommand | DeclineCommand): Value | undefined =>

@@ -172,6 +172,8 @@ export interface AnswerCommand {
   readonly result: Value;
   /** If it is given, only references to these handles count, and any other is data. */
   readonly reveals?: readonly string[];
+  /** @internal What the HTTP client of a program tells the scenario's caller. */
+  readonly report?: ValueMap;
 }
 
 /** Ends an operation without a result. */
@@ -181,4 +183,6 @@ export interface DeclineCommand {
   readonly reason: string;
   /** What is wrong and what to do, for a person. */
   readonly message?: string;
+  /** @internal What the HTTP client of a program tells the scenario's caller. */
+  readonly report?: ValueMap;
 }

@@ -50,6 +50,10 @@ export type WorldData = {
     reason?: string;
     /** Present if the call's `expect` asks for another end. */
     isUnexpected?: true;
+    /** Present if a program's result is null for the status 404. */
+    isAbsent?: true;
+    /** The beginning of the body of a program's error. */
+    detail?: string;
   };
   'world-operation-retried': {
     call: string;
@@ -62,7 +66,12 @@ export type WorldData = {
   };
   'world-operations-counted': { answered: number; declined: number; open: number; medianMs?: number; p99Ms?: number };
   /** `answered` lists operations. `failed` has the last call of a probe that has used up its tries. */
-  'world-probed': { answered: readonly string[]; failed?: { call: string; tries: number } };
+  'world-probed': {
+    answered: readonly string[];
+    failed?: { call: string; tries: number };
+    /** The operations of services whose probes kept failing. */
+    unserved?: readonly string[];
+  };
   'world-proxy-failed': { reason: string };
   'world-radio-linked': { peer: NodeId };
   'world-radio-unlinked': { peer: NodeId; reason: string };

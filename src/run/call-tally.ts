@@ -35,9 +35,10 @@ function expectedWords(expected: ExpectedEnd): string {
   return 'result' in expected ? `answered with ${valueText(expected.result)}` : `declined for "${expected.declined}"`;
 }
 
-function endWords({ outcome, result, reason = '' }: CallEnd): string {
+function endWords({ outcome, result, reason = '', detail }: CallEnd): string {
   if (outcome === 'answered') return `answered with ${valueText(result)}`;
-  return `${outcome === 'declined' ? outcome : 'left open'} (${abridged(reason, 200)})`;
+  const said = detail === undefined ? '' : `: ${detail}`;
+  return `${outcome === 'declined' ? outcome : 'left open'} (${abridged(reason, 200)}${said})`;
 }
 
 export class CallTally {
@@ -51,7 +52,8 @@ export class CallTally {
   readonly #unmade: Set<string>;
   /** The written calls that have ended. */
   readonly #endedLines = new Set<string>();
-  readonly #answeredNames = new Set<string>();
+  /** The operations that were answered, or are known to fail without faults. */
+  readonly #answeredNames: Set<string>;
   /** By operation, a call that a program did not seem to know. */
   readonly #unrouted = new Map<string, CallEnd>();
   readonly #openSince = new Map<string, Micros>();
@@ -64,6 +66,7 @@ export class CallTally {
 
   constructor({ written: ordinary, workloads, ending }: CallPlan, expect: ResolvedScenario['expect']) {
     const written = [...ordinary, ...(ending?.verify ?? [])];
+    this.#answeredNames = new Set(ending?.baseline?.fails);
     this.#isUnverified = ending !== undefined;
     this.#written = new Map(written.map((call) => [call.id, call]));
     this.#unmade = new Set(this.#written.keys());

@@ -101,6 +101,10 @@ export class SimCalls implements CallWorld {
     return this.#parts.nodes.get(node)!.hosted.role;
   }
 
+  drawsOf(node: NodeId): number {
+    return Number(this.#parts.nodes.get(node)!.hosted.config['draws'] ?? 1);
+  }
+
   deliver(id: NodeId, operation: Operation): void {
     const { nodes, intake, chance } = this.#parts;
     const node = nodes.get(id)!;
@@ -125,6 +129,7 @@ export class SimCalls implements CallWorld {
 
   /** An id may travel in messages, but only the called node has a client to answer. */
   answered(node: NodeId, call: string, outcome: OperationOutcome, shown?: Value): void {
+    if (outcome.report !== undefined) this.driver.takeReport(call, outcome.report);
     if (this.driver.nodeOf(call) === node) this.driver.answered(call, outcome, shown);
   }
 

@@ -5,10 +5,11 @@ import { childKey, drawUniform, purposes } from '../../kernel/draws.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { CallOptions, CallWorld } from './call-world.ts';
+import type { Callers } from './callers.ts';
 import { DrawnCalls } from './drawn-calls.ts';
 import { pickOf } from './drawn-values.ts';
 import { Generator, type PlainCall } from './generator.ts';
-import { clientOf, clientsOf, type CallEnd, type NextCall, type Workload } from './plan.ts';
+import { clientOf, clientsOf, idDepthMax, type CallEnd, type NextCall, type Workload } from './plan.ts';
 
 type ClientState = {
   /** The number of its call that is open or scheduled, from 1. */
@@ -39,6 +40,7 @@ export type SavedClients = {
 
 export class Clients {
   readonly #world: CallWorld;
+  readonly #callers: Callers;
   readonly #schedule: (at: Micros, call: string) => void;
   readonly #sources: readonly Source[];
   readonly #clients = new Map<string, Client>();
@@ -47,8 +49,9 @@ export class Clients {
   /** The highest number among the calls of clients that are written out, as in a re-created run. */
   readonly #lastWrittenNumber: number;
 
-  constructor(world: CallWorld, options: CallOptions, schedule: (at: Micros, call: string) => void) {
+  constructor(world: CallWorld, options: CallOptions, callers: Callers, schedule: (at: Micros, call: string) => void) {
     this.#world = world;
+    this.#callers = callers;
     this.#schedule = schedule;
     const { workloads, written } = options.plan;
     this.#lastWrittenNumber = written.reduce(
@@ -131,8 +134,21 @@ export class Clients {
     const random = this.#randomOf(id);
     const node = pickOf(nodes, random);
     const serial = (state.number - 1) * this.#clients.size + index + 1;
-    const drawn = maker.next(world.roleOf(node), serial, random);
-    return { call: { node, ...drawn }, memory: state.memory };
+    const role = world.roleOf(node);
+    let drawn = maker.next(role, serial, random);
+    // A caller that lacks an id first calls an operation that gives one.
+    for (let depth = 0; ; depth += 1) {
+      const use = { node, name: drawn.name, caller: name };
+      const input = this.#callers.fillIds(use, drawn.input, random);
+      const lacking = this.#callers.traitsOf(use)?.needs.find((field) => !(field in input));
+      const sources = lacking === undefined ? [] : this.#callers.listSources(node, lacking);
+      if (sources.length === 0 || depth === idDepthMax) {
+        return { call: { node, ...drawn, input }, memory: state.memory };
+      }
+
+      const source = pickOf(sources, random);
+      drawn = { name: source, input: maker.drawInput(role, source, serial, random) };
+    }
   }
 
   ended(end: CallEnd): void {

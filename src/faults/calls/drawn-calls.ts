@@ -4,6 +4,7 @@
  */
 import type * as SchemaAST from 'effect/SchemaAST';
 import type { OperationDefinition, OperationDefinitions, RoleDefinition } from '../../actors/define.ts';
+import type { HostedOperation } from '../../actors/role-definition.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { drawUniform, purposes, seedKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -24,8 +25,8 @@ const keyName = /^(?:k|key|name|path|account|user|owner|lock|resource|topic|queu
 const comparedName = /^(?:expect|old|prev|compare|if[A-Z])/u;
 const amountName = /^(?:amount|by|count|delta|limit|n|quantity|size|version)$/u;
 
-/** What a field is for. `compared` is the old value of a compare-and-set. */
-type Use = 'key' | 'written' | 'compared' | 'amount';
+/** What a field is for. `compared` is the old value of a compare-and-set. An `id` comes from an answer. */
+type Use = 'id' | 'key' | 'written' | 'compared' | 'amount';
 
 interface Field {
   readonly name: string;
@@ -43,7 +44,7 @@ export interface DrawnAmong {
 }
 
 /** The fields of an operation with their uses, keys first. What a reading operation asks for is a key. */
-function fieldsOf({ input }: OperationDefinition, operations: OperationDefinitions): Field[] {
+function fieldsOf({ input, http }: HostedOperation, operations: OperationDefinitions): Field[] {
   const read = new Set(
     Object.values(operations).flatMap((other) => (other.changes ? [] : Object.keys(other.input.fields))),
   );
@@ -52,6 +53,9 @@ function fieldsOf({ input }: OperationDefinition, operations: OperationDefinitio
   // Beside an amount or a text, `from` and `to` are the ends of a transfer.
   const isSwap = names.includes('from') && names.includes('to') && names.every(isKey);
   const useOf = (name: string): Use => {
+    if (http?.needs.includes(name) === true) return 'id';
+    // What gets an id is not looked up by its name, which may have to be unique.
+    if (name === 'name' && http?.method === 'POST' && http.gives.length > 0) return 'written';
     if (comparedName.test(name) || (isSwap && name === 'from')) return 'compared';
     if (isSwap && name === 'to') return 'written';
     if (amountName.test(name)) return 'amount';
@@ -132,7 +136,8 @@ export class DrawnCalls {
     const fields = this.#fieldsOf(role, definition);
     const drawing = { random, number: serial, isKey: false, nodes: this.#among.nodes, depth: 0 };
     // A constant in place of the random number picks the key of this index, unless the schema refuses that key.
-    const keyShare = keyIndex === undefined ? undefined : (keyIndex + 0.5) / this.countKeys(role, name);
+    const keys = this.countKeys(role, name);
+    const keyShare = keyIndex === undefined ? undefined : ((keyIndex % keys) + 0.5) / keys;
     let refusal: string | undefined;
     for (let tries = 0; tries < triesMax; tries += 1) {
       const drawn = this.#draw(name, fields, drawing, tries < triesMax / 2 ? keyShare : undefined);
@@ -151,6 +156,7 @@ export class DrawnCalls {
       const isFixed = keyShare !== undefined && field === fields[0] && field.use === 'key';
       const drawing = isFixed ? { ...free, random: () => keyShare } : free;
       const chosen = this.#choiceOf(operation, field);
+      if (chosen === undefined && field.use === 'id') continue;
       if (chosen === undefined && field.ast.context?.isOptional === true && drawing.random() < 0.5) continue;
       try {
         input[field.name] =

@@ -9,15 +9,18 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { CallerReport } from '../../protocols/http-callers.ts';
 import { isObserver } from '../selector-words.ts';
 import { TriggerMatches, type MatchCounts } from '../trigger-matches.ts';
 import type { CallOptions, CallWorld } from './call-world.ts';
+import { Callers, type SavedCallers } from './callers.ts';
 import { Clients, type SavedClients } from './clients.ts';
 import { Ending, endingMoment, type SavedEnding } from './ending.ts';
 import { isAsExpected } from './expected-ends.ts';
 import {
   attemptId,
   calledKind,
+  callerOf,
   callOfAttempt,
   clientOf,
   endedKind,
@@ -45,6 +48,7 @@ export type SavedCalls = {
   readonly scheduled: number;
   readonly lastEndAt: Micros;
   readonly clients: SavedClients;
+  readonly callers?: SavedCallers;
   readonly ending?: SavedEnding;
 };
 
@@ -64,6 +68,7 @@ export class CallDriver {
   readonly #world: CallWorld;
   readonly #written: ReadonlyMap<string, WrittenCall>;
   readonly #awaited: ReadonlyMap<string, readonly WrittenCall[]>;
+  readonly #callers: Callers;
   readonly #clients: Clients;
   readonly #ending: Ending | undefined;
   readonly #retries: Retries;
@@ -92,12 +97,14 @@ export class CallDriver {
     this.awaitedKinds = [
       ...new Set(written.flatMap(({ trigger }) => (trigger.kind === 'record' ? trigger.record : []))),
     ];
-    this.#clients = new Clients(world, options, (at, call) => this.#schedule(at, call));
+    this.#callers = new Callers(world);
+    this.#clients = new Clients(world, options, this.#callers, (at, call) => this.#schedule(at, call));
     this.#retries = new Retries(options.nodes);
     this.#ending =
       ending &&
       new Ending(ending, world, options, {
         clients: this.#clients,
+        callers: this.#callers,
         idleSince: () => (this.#hasPendingCalls ? undefined : this.#lastEndAt),
         call: (call) => this.#call(call),
       });
@@ -215,7 +222,13 @@ export class CallDriver {
     return owners && Object.hasOwn(owners.operations, name) ? owners : undefined;
   }
 
-  #call(call: NextCall): void {
+  #withIds(call: NextCall): NextCall {
+    if (this.#callers.traitsOf(call) === undefined) return call;
+    return { ...call, input: this.#callers.fillIds({ ...call, caller: callerOf(call) }, call.input) };
+  }
+
+  #call(given: NextCall): void {
+    const call = this.#withIds(given);
     const world = this.#world;
     const { id, node, name, timeoutUs } = call;
     const definition = this.#definitionOf(call);
@@ -229,7 +242,7 @@ export class CallDriver {
     if (callOfAttempt(id) === id) this.#noteFirstAttempt(call, shownInput(operation), mistake === undefined);
     if (refusal !== undefined) return this.#end(id, { outcome: 'declined', reason: refusal });
     // The observation may have triggered a fault that stopped the node.
-    if (this.#open.has(id)) (owners ?? world).deliver(node, operation);
+    if (this.#open.has(id)) (owners ?? world).deliver(node, { ...operation, input: this.#callers.send(call, input) });
     if (this.#open.has(id)) world.schedule(world.now + timeoutUs, timeoutPrefix + id);
   }
 
@@ -260,15 +273,26 @@ export class CallDriver {
     return this.#open.get(call)?.node;
   }
 
+  /** Takes what a caller has learned from a program, even if the call has timed out. */
+  takeReport(attempt: string, report: CallerReport): void {
+    for (const call of this.#callers.receive(attempt, report)) this.#ending?.noteKeys(call);
+  }
+
   /** Ends a call, unless it has ended. `shown` is the result with references in place of private content. */
   answered(call: string, outcome: OperationOutcome, shown?: Value): void {
+    const { isAbsent, detail }: CallerReport = outcome.report ?? {};
     if ('result' in outcome) {
-      return this.#end(call, { outcome: 'answered', result: shown ?? outcome.result }, outcome.result);
+      const result = shown ?? outcome.result;
+      return this.#end(call, { outcome: 'answered', result, ...(isAbsent && { isAbsent }) }, outcome.result);
     }
     if (outcome.declined === 'outcomeUnknown') return this.#end(call, { outcome: 'unknown', reason: 'abandoned' });
     const open = this.#open.get(call);
     const isInDoubt = open !== undefined && this.#definitionOf(open)?.isInDoubt?.(outcome.declined) === true;
-    this.#end(call, { outcome: isInDoubt ? 'unknown' : 'declined', reason: outcome.declined });
+    this.#end(call, {
+      outcome: isInDoubt ? 'unknown' : 'declined',
+      reason: outcome.declined,
+      ...(detail && { detail }),
+    });
   }
 
   nodeStopped(node: NodeId): void {
@@ -311,12 +335,14 @@ export class CallDriver {
 
   save(): SavedCalls {
     const retried = this.#retries.save();
+    const callers = this.#callers.save();
     return {
       open: [...this.#open],
       waiting: [...this.#waiting],
       ...(this.#seeking.size > 0 && { seeking: [...this.#seeking] }),
       ...(this.#observers.size > 0 && { observers: [...this.#observers] }),
       ...(retried.length > 0 && { retried }),
+      ...(callers && { callers }),
       matches: this.#matches.save(),
       scheduled: this.#scheduled,
       lastEndAt: this.#lastEndAt,
@@ -336,6 +362,7 @@ export class CallDriver {
     this.#retries.load(saved.retried ?? []);
     this.#scheduled = saved.scheduled;
     this.#lastEndAt = saved.lastEndAt;
+    this.#callers.load(saved.callers);
     this.#clients.load(saved.clients);
     if (saved.ending !== undefined) this.#ending?.load(saved.ending);
   }

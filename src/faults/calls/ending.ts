@@ -5,11 +5,21 @@
  * last two phases, one at a time.
  */
 import type { NodeId } from '../../kernel/ids.ts';
-import { microsPerMs, type Micros } from '../../kernel/time.ts';
+import { microsPerMs, microsPerSecond, backOff, type Micros } from '../../kernel/time.ts';
+import { isRateLimited, readStatus } from '../../protocols/http-callers.ts';
 import type { CallOptions, CallWorld } from './call-world.ts';
+import type { Callers } from './callers.ts';
 import type { Clients } from './clients.ts';
 import { FinalCalls, type SavedFinalCalls } from './final-calls.ts';
-import { isFinalCall, isProbe, type CallEnd, type EndingPlan, type NextCall } from './plan.ts';
+import {
+  callerOf,
+  isFinalCall,
+  isProbe,
+  limitedTriesMax,
+  type CallEnd,
+  type EndingPlan,
+  type NextCall,
+} from './plan.ts';
 import { Probes, type SavedProbes } from './probes.ts';
 
 /** The name under which an ending schedules its next step. */
@@ -17,6 +27,21 @@ export const endingMoment = 'ending';
 
 const pauseAfterAnswerUs = microsPerMs;
 const pauseAfterFailureUs = 100 * microsPerMs;
+/** A service that has become slow, as a growing list does, has not failed for good. */
+const serviceTimeoutUs = 60 * microsPerSecond;
+/** Rate limits are waited out until this time of a run, which leaves room for the longest pause within an hour. */
+const limitsAwaitedUntilUs = 1_800 * microsPerSecond;
+
+/** How the final calls and probes of services fare. */
+type ServiceCalls = {
+  /** The open one. */
+  readonly call: NextCall | null;
+  /** How many in a row have met a rate limit. */
+  readonly limited: number;
+  /** The callers that were made to log in again. */
+  readonly loggedOut: readonly string[];
+};
+const noServiceCalls: ServiceCalls = { call: null, limited: 0, loggedOut: [] };
 
 /** While `watching`, the run only goes on, so that nodes can show their progress. */
 type Phase = 'faulty' | 'settling' | 'verifying' | 'probing' | 'watching' | 'over';
@@ -26,11 +51,13 @@ export type SavedEnding = {
   readonly phase: Phase;
   readonly finalCalls: SavedFinalCalls;
   readonly probes: SavedProbes;
+  readonly service?: ServiceCalls;
 };
 
 /** What an ending asks of the driver of calls. */
 export interface EndingDriver {
   readonly clients: Clients;
+  readonly callers: Callers;
   /** When the last ordinary call ended; undefined while one is open or scheduled. */
   idleSince(): Micros | undefined;
   call(call: NextCall): void;
@@ -45,6 +72,7 @@ export class Ending {
   readonly #finalCalls: FinalCalls;
   readonly #probes: Probes;
   #phase: Phase = 'faulty';
+  #service = noServiceCalls;
 
   constructor(plan: EndingPlan, world: CallWorld, options: CallOptions, driver: EndingDriver) {
     this.#plan = plan;
@@ -52,7 +80,7 @@ export class Ending {
     this.#nodes = options.nodes;
     this.#driver = driver;
     this.#finalCalls = new FinalCalls(options.plan, world, options.finalReads);
-    this.#probes = new Probes(options.plan, world, driver.clients);
+    this.#probes = new Probes(options.plan, world, driver.clients, driver.callers);
   }
 
   get isOver(): boolean {
@@ -66,8 +94,14 @@ export class Ending {
 
   /** Takes note of a valid call, from which final reads and probes get their inputs. */
   noteCall(call: NextCall): void {
-    if (this.#phase === 'faulty' || this.#phase === 'settling') this.#finalCalls.noteCall(call);
+    this.noteKeys(call);
     if (!isProbe(call.id)) this.#probes.noteCall(call);
+  }
+
+  /** Takes note of the keys or ids in an input. The first caller to name one makes its final reads. */
+  noteKeys(call: NextCall): void {
+    if (this.#phase !== 'faulty' && this.#phase !== 'settling') return;
+    this.#finalCalls.noteCall(this.#driver.callers.traitsOf(call) ? { ...call, caller: callerOf(call) } : call);
   }
 
   /** Takes the end of any call. */
@@ -75,8 +109,32 @@ export class Ending {
     if (!isProbe(end.call)) this.#probes.noteOtherEnd(end);
     if (!isFinalCall(end.call)) return;
 
-    (this.#phase === 'verifying' ? this.#finalCalls : this.#probes).noteEnd(end);
+    const { call, limited } = this.#service;
+    const isLimited = call !== null && isRateLimited(end.reason);
+    this.#service = { ...this.#service, call: null, limited: isLimited ? limited + 1 : 0 };
+    if (call !== null && readStatus(end.reason) >= 500) this.#renewSession(call);
+    (this.#phase === 'verifying' ? this.#finalCalls : this.#probes).noteEnd(end, isLimited);
+
+    if (isLimited && limited + 1 < limitedTriesMax && this.#world.now < limitsAwaitedUntilUs) {
+      return this.#continueAfter(backOff(microsPerSecond, 2 * limited, 2 * limitedTriesMax));
+    }
     this.#continueAfter(end.outcome === 'answered' ? pauseAfterAnswerUs : pauseAfterFailureUs);
+  }
+
+  /** Some services answer an expired token with 500, so each caller logs in once more before that counts. */
+  #renewSession(call: NextCall): void {
+    const { loggedOut } = this.#service;
+    const caller = callerOf(call);
+    if (loggedOut.includes(caller) || this.#driver.callers.traitsOf(call)?.hasLogIn !== true) return;
+    this.#service = { ...this.#service, loggedOut: [...loggedOut, caller] };
+    this.#driver.callers.logOut(call.node, caller);
+  }
+
+  #call(call: NextCall): void {
+    if (this.#driver.callers.traitsOf(call) === undefined) return this.#driver.call(call);
+    this.#service = { ...this.#service, call };
+    const isWritten = this.#phase === 'verifying' && this.#plan.verify !== undefined;
+    this.#driver.call(isWritten ? call : { ...call, timeoutUs: Math.max(call.timeoutUs, serviceTimeoutUs) });
   }
 
   /** Takes the step that was scheduled as `endingMoment`. */
@@ -138,7 +196,7 @@ export class Ending {
   #verify(): void {
     if (this.#awaitRestarts()) return;
     const call = this.#finalCalls.next();
-    if (call !== undefined) return this.#driver.call(call);
+    if (call !== undefined) return this.#call(call);
 
     this.#phase = this.#plan.probes === undefined ? 'over' : 'probing';
     this.#world.observe('', 'world-verified', this.#finalCalls.isIncomplete ? { isIncomplete: true } : {});
@@ -150,17 +208,23 @@ export class Ending {
   #probe(): void {
     if (this.#awaitRestarts()) return;
     const call = this.#probes.next();
-    if (call !== undefined) return this.#driver.call(call);
+    if (call !== undefined) return this.#call(call);
 
     this.#phase = 'watching';
     this.#continueAfter(this.#plan.probes?.watchesProgress === true ? this.#plan.settleUs : 1);
   }
 
   save(): SavedEnding {
-    return { phase: this.#phase, finalCalls: this.#finalCalls.save(), probes: this.#probes.save() };
+    return {
+      phase: this.#phase,
+      finalCalls: this.#finalCalls.save(),
+      probes: this.#probes.save(),
+      service: this.#service,
+    };
   }
 
-  load({ phase, finalCalls, probes }: SavedEnding): void {
+  load({ phase, finalCalls, probes, service = noServiceCalls }: SavedEnding): void {
+    this.#service = service;
     this.#phase = phase;
     this.#finalCalls.load(finalCalls);
     this.#probes.load(probes);

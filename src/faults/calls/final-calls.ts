@@ -1,13 +1,12 @@
 /** Chooses the calls that verify a settled system: the lines of `finally.verify`, or else a read of every key. */
 import { present } from '../../kernel/assert.ts';
-import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Micros } from '../../kernel/time.ts';
 import type { CallWorld, FinalRead } from './call-world.ts';
 import { isAsExpected } from './expected-ends.ts';
 import {
   finalCallId,
   hasOrdinaryCalls,
+  limitedTriesMax,
   operationOf,
   operationsOf,
   writtenTimeoutDefaultUs,
@@ -25,7 +24,7 @@ const repeatsMax = 100_000;
 /** A call that may be repeated is given up after so many failures in a row. */
 const failuresMax = 3;
 
-type Read = { readonly role: string; readonly name: string; readonly input: ValueMap; readonly timeoutUs: Micros };
+type Read = Pick<NextCall, 'name' | 'input' | 'timeoutUs' | 'caller'> & { readonly role: string };
 
 type Position = {
   /** The nodes that may still be called. */
@@ -72,7 +71,7 @@ export class FinalCalls {
   }
 
   /** Collects each read whose input is a part of this call's input: `get({ key })` for `put({ key, value })`. */
-  noteCall({ node, name: called, input: given, timeoutUs }: Omit<NextCall, 'id'>): void {
+  noteCall({ node, name: called, input: given, timeoutUs, caller }: Omit<NextCall, 'id'>): void {
     if (this.#lines !== undefined) return;
     const role = this.#world.roleOf(node);
     // A read would show in the trace what the call kept private.
@@ -83,7 +82,8 @@ export class FinalCalls {
       if (!isRead || operation.privateFields?.length || this.isIncomplete) continue;
       const fields = Object.keys(operation.input.fields).filter(isPublic);
       const input = Object.fromEntries(fields.map((field) => [field, given[field]!]));
-      const read = { role: role.name, name, input, timeoutUs };
+      if (operationOf(role, name)?.http?.needs.some((field) => !(field in input)) === true) continue;
+      const read = { role: role.name, name, input, timeoutUs, ...(caller && { caller }) };
 
       const identity = identityOf(read);
       if (this.#knownReads.has(identity)) continue;
@@ -114,7 +114,8 @@ export class FinalCalls {
     const lineId = this.#lines?.[line]?.id ?? finalCallId(line);
     const id = callsOfLine === 0 ? lineId : `${lineId}.${callsOfLine + 1}`;
     const plain = this.#lines === undefined ? input : readInput(input, operationOf(this.#world.roleOf(node), name));
-    return { id, node, name, input: plain, timeoutUs };
+    const caller = this.#reads[line]?.caller;
+    return { id, node, name, input: plain, timeoutUs, ...(caller && { caller }) };
   }
 
   #nodesOf(line: FinalCall | Read): NodeId[] {
@@ -131,12 +132,13 @@ export class FinalCalls {
   }
 
   /** Moves on to the next node, unless the call has to be repeated. */
-  noteEnd(end: CallEnd): void {
+  noteEnd(end: CallEnd, isLimited = false): void {
     const before = this.#position;
     const node = present(before.nodes[0], 'the node of a final call');
     const failures = end.outcome === 'answered' ? 0 : before.failures + 1;
     const after = { ...before, failures, callsOfLine: before.callsOfLine + 1, callsAtNode: before.callsAtNode + 1 };
-    if (this.#needsRepeat(end, node) && failures < failuresMax && after.callsAtNode < repeatsMax) {
+    const repeats = isLimited ? failures < limitedTriesMax : this.#needsRepeat(end, node) && failures < failuresMax;
+    if (repeats && after.callsAtNode < repeatsMax) {
       this.#position = after;
       return;
     }

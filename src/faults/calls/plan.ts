@@ -57,6 +57,21 @@ export interface Workload {
 /** One line under `finally.verify`. With `until`, it is repeated at each of its nodes until it ends so. */
 export type FinalCall = WrittenCall & { readonly until?: ExpectedEnd };
 
+/** What a run without faults has shown of the operations of services. */
+export type CallBaseline = {
+  /** Those that only final calls have made, with success. */
+  readonly works?: readonly string[];
+  /** Reads without input that always gave a list, so that 404 is a failure. */
+  readonly lists?: readonly string[];
+  /** Those that the service may keep refusing with a status from 400 to 499. */
+  readonly declines?: readonly string[];
+  /** Those that never worked. */
+  readonly fails?: readonly string[];
+};
+
+/** How often a final call or probe is made while a rate limit refuses it. The pauses grow from 1 s to 17 minutes. */
+export const limitedTriesMax = 7;
+
 /** What `finally` says. ending.ts carries it out. */
 export interface EndingPlan {
   /** All faults have ended by this time. */
@@ -65,6 +80,7 @@ export interface EndingPlan {
   readonly settleUs: Micros;
   /** Left out for the default, which reads every key at every living node. */
   readonly verify?: readonly FinalCall[];
+  readonly baseline?: CallBaseline;
   /** The options of `recovers`, if it is expected. */
   readonly probes?: {
     readonly declines: readonly string[];
@@ -95,7 +111,10 @@ export interface MadeCall {
 }
 
 /** A call that is about to be made. */
-export type NextCall = Omit<MadeCall, 'atUs' | 'isValid'>;
+export type NextCall = Omit<MadeCall, 'atUs' | 'isValid'> & {
+  /** Whose session a final call or probe uses. */
+  readonly caller?: string;
+};
 
 /** The ids of final calls and probes have a colon, which no id under `operate` may have. */
 export const finalCallId = (index: number): string => `final:${index + 1}`;
@@ -125,6 +144,9 @@ export const hasOrdinaryCalls = (plan: CallPlan | undefined): boolean =>
 export const expectsAnswer = ({ expect = 'answered' }: WrittenCall): boolean =>
   typeof expect === 'object' ? 'result' in expect : expect === 'answered';
 
+/** The longest chain of operations of which each needs an id from the one before. */
+export const idDepthMax = 8;
+
 export const writtenTimeoutDefaultUs = 10_000_000;
 export const endsAfterDefaultUs = 5_000_000;
 
@@ -140,6 +162,12 @@ export function clientsOf(workloads: readonly Workload[]): { name: string; workl
 
 /** The call `c2-7` is the seventh of the client `c2`, also once it is written out. Any other is its own client. */
 export const clientOf = (call: string): string => /^(c\d+)-\d+$/u.exec(call)?.[1] ?? call;
+
+/** Whose session a call uses: that of its client in a workload. All lines of a scenario are the caller `c0`. */
+export function callerOf({ id, caller }: Pick<NextCall, 'id' | 'caller'>): string {
+  const call = callOfAttempt(id);
+  return caller ?? (clientOf(call) === call ? 'c0' : clientOf(call));
+}
 
 /** A line that selects several nodes calls the first as `ID`, and the others as `ID.NODE`. */
 export const lineOf = (call: string): string => call.split('.', 1)[0]!;

@@ -3,21 +3,28 @@
  * and for each key that a workload draws. A final read that a node has declined, but answered earlier, is probed too.
  *
  * A probe that fails goes to the end of the queue, because it may need another one first, as a withdrawal needs a
- * deposit.
+ * deposit. A service is probed by each of its users, and by one who has yet to sign up.
  */
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { WorldData } from '../../kernel/world-kinds.ts';
+import { isClientError, isLoginFailure, readStatus } from '../../protocols/http-callers.ts';
 import type { Selection } from '../faults.ts';
 import { isObserver } from '../selector-words.ts';
 import type { CallWorld } from './call-world.ts';
+import type { Callers } from './callers.ts';
 import type { Clients } from './clients.ts';
 import { classifyDecline, isAsExpected, withErrorAsDecline } from './expected-ends.ts';
+import { FreshInputs, isConflict, type SavedFreshInputs } from './fresh-inputs.ts';
 import {
+  callerOf,
+  clientsOf,
   expectsAnswer,
+  idDepthMax,
   isFinalCall,
+  limitedTriesMax,
   operationOf,
   operationsOf,
   probeId,
@@ -31,6 +38,10 @@ import { readInput } from './written-values.ts';
 /** A drawn input may be declined by chance, so a probe has many tries. Few of them may wait for a time-out. */
 const triesMax = 20;
 const timeoutsMax = 3;
+/** A login draws nothing, and hashing its password is costly. */
+const loginTriesMax = 5;
+/** After so many tries, the other probes have had their chance to free a value that is taken. */
+const unchangedTriesMax = 4;
 /** The most keys of one operation that are probed. */
 const keysMax = 32;
 /** The most distinct reads whose answers are remembered. */
@@ -45,9 +56,20 @@ type Target = {
   /** The index of the workload that draws a new input for each try; null if `input` is repeated. */
   readonly workload: number | null;
   readonly input: ValueMap;
+  readonly caller?: string;
 };
 
-type Probe = Target & { readonly keyIndex: number; readonly tries: number; readonly timeouts: number };
+type Probe = Target & {
+  readonly keyIndex: number;
+  readonly tries: number;
+  readonly timeouts: number;
+  /** Why its last try has failed. */
+  readonly reason?: string;
+  /** How many of its tries have met a rate limit, which do not count as `tries`. */
+  readonly limited?: number;
+  /** A `preparation` is made once, for the sake of the next probe. Of a `newcomer`, only the login must succeed. */
+  readonly purpose?: 'preparation' | 'newcomer';
+};
 
 type ProbeResult = WorldData['world-probed'];
 
@@ -62,6 +84,8 @@ const identityOf = ({ name, input }: Pick<NextCall, 'name' | 'input'>): string =
 /** What a checkpoint keeps of `Probes`. */
 export type SavedProbes = {
   readonly generated: readonly (readonly [string, ValueMap])[];
+  readonly generatedBy?: readonly (readonly [string, string])[];
+  readonly fresh?: SavedFreshInputs;
   readonly openReads: readonly NextCall[];
   readonly answeredReads: readonly (readonly [string, readonly NodeId[]])[];
   readonly queue: readonly Probe[];
@@ -75,8 +99,12 @@ export class Probes {
   readonly #plan: CallPlan;
   readonly #world: CallWorld;
   readonly #clients: Clients;
+  readonly #callers: Callers;
+  readonly #fresh = new FreshInputs();
   /** By `WORKLOAD OPERATION`, the last input that a generator made. */
   #generated = new Map<string, ValueMap>();
+  /** The caller of each of those. */
+  #generatedBy = new Map<string, string>();
   /** By id, the ordinary and final reads that have not ended. */
   #openReads = new Map<string, NextCall>();
   /** By the identity of a read, the nodes that have answered it. */
@@ -91,7 +119,8 @@ export class Probes {
   #made = 0;
   #result: ProbeResult = { answered: [] };
 
-  constructor(plan: CallPlan, world: CallWorld, clients: Clients) {
+  constructor(plan: CallPlan, world: CallWorld, clients: Clients, callers: Callers) {
+    this.#callers = callers;
     this.#plan = plan;
     this.#world = world;
     this.#clients = clients;
@@ -102,14 +131,17 @@ export class Probes {
     if (this.#plan.ending?.probes === undefined) return;
     const { id, node, name, input } = call;
     if (operationOf(this.#world.roleOf(node), name)?.changes === false) this.#openReads.set(id, call);
+    else this.#fresh.noteChange(call);
 
     const workload = this.#clients.workloadOf(id);
     if (workload === undefined || this.#plan.workloads[workload]!.generator === undefined) return;
     this.#generated.set(`${workload} ${name}`, input);
+    this.#generatedBy.set(`${workload} ${name}`, callerOf(call));
   }
 
   /** Takes the end of a call that is no probe. */
   noteOtherEnd(end: CallEnd): void {
+    this.#fresh.noteEnd(withErrorAsDecline(end));
     const read = this.#openReads.get(end.call);
     if (read === undefined) return;
     this.#openReads.delete(end.call);
@@ -123,9 +155,16 @@ export class Probes {
     }
 
     if (isFinalCall(id) && outcome === 'answered') this.#served.add(`${node} final ${name}`);
-    if (isFinalCall(id) && outcome === 'declined' && nodes.includes(node) && this.#isFailure(name, reason)) {
-      this.#queue.push({ node, name, input, timeoutUs, workload: null, keyIndex: repeatedRead, tries: 0, timeouts: 0 });
-    }
+    if (!isFinalCall(id) || outcome !== 'declined' || !this.#isFailure(name, reason)) return;
+    // What an id names may have been deleted, or belong to another user by now.
+    if (this.#callers.traitsOf(read)?.needs.length && isClientError(reason)) return;
+    const isKnownToWork =
+      Object.keys(input).length === 0 && this.#plan.ending?.baseline?.works?.includes(name) === true;
+    if (!nodes.includes(node) && !isKnownToWork) return;
+
+    this.#answeredReads.set(identity, nodes);
+    const target = { node, name, input, timeoutUs, workload: null, caller: callerOf(read) };
+    this.#queue.push({ ...target, keyIndex: repeatedRead, tries: 0, timeouts: 0 });
   }
 
   /** Whether neither the reason of a decline nor the scenario explains it. */
@@ -145,18 +184,52 @@ export class Probes {
 
   /** Queues one probe for each node and operation. A workload's input replaces that of a written call. */
   begin(living: readonly NodeId[]): void {
-    const { ignore } = present(this.#plan.ending?.probes, 'the plan of the probes');
-    const targets = [...this.#writtenTargets(living), ...this.#workloadTargets(living)];
+    const targets = this.#listTargets(living);
+    const signingUp = new Map(
+      targets.filter((one) => this.#callers.traitsOf(one)?.hasSignUp).map((one) => [one.node, one]),
+    );
+    const newcomers = [...signingUp.values()].map((target, index): Probe => ({
+      ...target,
+      purpose: 'newcomer',
+      caller: `new${index + 1}`,
+      keyIndex: keysMax,
+      tries: 0,
+      timeouts: 0,
+    }));
+    const repeated = this.#queue.slice(0, keysMax).filter(({ name }) => !this.#isIgnored(name));
+    const probes = targets.flatMap((target) => this.#listProbes(target));
+    this.#queue = [...probes, ...repeated, ...newcomers].sort((a, b) => a.keyIndex - b.keyIndex);
+  }
+
+  #isIgnored(name: string): boolean {
+    const { probes, baseline } = present(this.#plan.ending, 'the plan of the probes');
+    return probes?.ignore.includes(name) === true || baseline?.fails?.includes(name) === true;
+  }
+
+  #listTargets(nodes: readonly NodeId[]): Target[] {
+    const targets = [...this.#writtenTargets(nodes), ...this.#workloadTargets(nodes)];
     const lastOfEach = new Map(targets.map((target) => [`${target.node} ${target.name}`, target]));
-    this.#queue = [...lastOfEach.values()]
-      .flatMap((target): Probe[] => {
-        const { workload, node, name } = target;
-        const length = workload === null ? 1 : Math.min(keysMax, this.#clients.countKeys(workload, node, name));
-        return Array.from({ length }, (_, keyIndex) => ({ ...target, keyIndex, tries: 0, timeouts: 0 }));
-      })
-      .concat(this.#queue.slice(0, keysMax))
-      .filter(({ name }) => !ignore.includes(name))
-      .sort((a, b) => a.keyIndex - b.keyIndex);
+    return [...lastOfEach.values()].filter(({ name }) => !this.#isIgnored(name));
+  }
+
+  /** As many probes as cover each key and each user of a workload. */
+  #listProbes(target: Target): Probe[] {
+    const { workload, node, name } = target;
+    const first = { ...target, keyIndex: 0, tries: 0, timeouts: 0 };
+    if (workload === null) return [first];
+
+    const clients = clientsOf(this.#plan.workloads)
+      .filter((one) => one.workload === workload)
+      .map((one) => one.name);
+    const hasUsers =
+      this.#callers.traitsOf(target)?.hasSignUp || clients.some((one) => this.#callers.isKnownAt(node, one));
+    const wanted = Math.max(hasUsers ? clients.length : 1, this.#clients.countKeys(workload, node, name));
+    const length = Math.min(keysMax, wanted);
+    return Array.from({ length }, (_, keyIndex) => ({
+      ...first,
+      keyIndex,
+      caller: clients[keyIndex % clients.length]!,
+    }));
   }
 
   *#writtenTargets(living: readonly NodeId[]): Generator<Target> {
@@ -165,7 +238,7 @@ export class Probes {
       for (const node of this.#select(who, living)) {
         const operation = operationOf(this.#world.roleOf(node), name);
         if (operation !== undefined) {
-          yield { node, name, timeoutUs, workload: null, input: readInput(input, operation) };
+          yield { node, name, timeoutUs, workload: null, input: readInput(input, operation), caller: callerOf({ id }) };
         }
       }
     }
@@ -177,7 +250,9 @@ export class Probes {
         for (const name of Object.keys(operationsOf(this.#world.roleOf(node)))) {
           const isDrawn = generator === undefined && (mix === undefined || (mix[name] ?? 0) > 0);
           const input = isDrawn ? {} : this.#generated.get(`${workload} ${name}`);
-          if (input !== undefined) yield { node, name, timeoutUs, workload: isDrawn ? workload : null, input };
+          if (input === undefined) continue;
+          const caller = this.#generatedBy.get(`${workload} ${name}`);
+          yield { node, name, timeoutUs, workload: isDrawn ? workload : null, input, ...(caller && { caller }) };
         }
       }
     }
@@ -196,7 +271,7 @@ export class Probes {
     const [probe] = this.#queue;
     if (probe === undefined) return undefined;
 
-    const { node, name, timeoutUs, workload } = probe;
+    const { node, name, timeoutUs, workload, caller } = probe;
     const id = probeId(this.#made);
     this.#made += 1;
     const input =
@@ -204,11 +279,77 @@ export class Probes {
         ? probe.input
         : this.#clients.drawProbe(workload, { id, node, name }, this.#made, probe.keyIndex);
     this.#queue[0] = { ...probe, input };
-    return { id, node, name, input, timeoutUs };
+    const call = { id, node, name, input: this.#renew(probe, input), timeoutUs, ...(caller && { caller }) };
+    this.#fresh.noteChange(call);
+    return call;
   }
 
-  noteEnd(end: CallEnd): void {
+  /** The input of a later try: with the caller's newest ids, and with new values in place of those that are taken. */
+  #renew(probe: Probe, given: ValueMap): ValueMap {
+    const { node, name, tries, reason = '', purpose } = probe;
+    if (tries === 0 || probe.keyIndex === repeatedRead) return given;
+    const { needs = [], method } = this.#callers.traitsOf(probe) ?? {};
+    // The other fields of such a drawn input are new already.
+    if (method === undefined && probe.workload !== null && this.#fresh.hasReusableField(name, given)) return given;
+    const plain = Object.fromEntries(Object.entries(given).filter(([field]) => !needs.includes(field)));
+
+    // Many services answer 500 when a unique index refuses a row.
+    const mayBeTaken =
+      isConflict(reason) || (method === 'POST' && (readStatus(reason) === 500 || purpose === 'preparation'));
+    const isRenewed = mayBeTaken && tries >= unchangedTriesMax && this.#changes(node, name);
+    const input = isRenewed ? this.#fresh.renew(name, plain, tries - unchangedTriesMax, this.#made) : plain;
+    return { ...given, ...this.#callers.fillIds({ node, name, caller: probe.caller ?? '' }, input) };
+  }
+
+  #changes(node: NodeId, name: string): boolean {
+    return operationOf(this.#world.roleOf(node), name)?.changes === true;
+  }
+
+  /**
+   * The calls that may let a service's probe succeed: those that give it new ids, and then, on every other try, another
+   * change, as an order is paid before it is shipped.
+   */
+  #listPreparations(probe: Probe, reason: string): Probe[] {
+    const { node, name, tries, workload } = probe;
+    if (this.#callers.traitsOf(probe) === undefined || isLoginFailure(reason)) return [];
+    const needsOf = (other: string): readonly string[] => this.#callers.traitsOf({ node, name: other })?.needs ?? [];
+    const listSources = (needing: string, depth: number): string[] =>
+      (depth === idDepthMax ? [] : needsOf(needing)).flatMap((field) => {
+        const sources = this.#callers.listSources(node, field);
+        const source = sources.find((one) => this.#changes(node, one) && !this.#isIgnored(one)) ?? sources[0];
+        return source === undefined ? [] : [...listSources(source, depth + 1), source];
+      });
+
+    const targets = this.#listTargets([node]);
+    const others = targets
+      .filter(
+        (other) => other.name !== name && this.#changes(node, other.name) && !this.#callers.traitsOf(other)?.deletes,
+      )
+      .map((other) => other.name)
+      .filter((other) => needsOf(name).length === 0 || needsOf(other).some((field) => needsOf(name).includes(field)));
+    const change = isClientError(reason) && tries % 2 === 0 ? others[(tries / 2 - 1) % others.length] : undefined;
+    return [...new Set(listSources(name, 0)), ...(change === undefined ? [] : [change])].flatMap((other): Probe[] => {
+      const target = workload === null ? targets.find((one) => one.name === other) : probe;
+      if (target === undefined) return [];
+      const keyIndex = Math.max(0, probe.keyIndex);
+      return [
+        { ...probe, name: other, input: target.input, workload: target.workload, keyIndex, purpose: 'preparation' },
+      ];
+    });
+  }
+
+  /** `isLimited` says that a rate limit has refused the probe. It is then repeated at once, and at last left out. */
+  noteEnd(end: CallEnd, isLimited = false): void {
     const probe = present(this.#queue.shift(), 'the probe that has ended');
+    this.#fresh.noteEnd(withErrorAsDecline(end));
+    const limited = (probe.limited ?? 0) + 1;
+    if (isLimited && limited < limitedTriesMax) this.#queue.unshift({ ...probe, limited });
+    if (isLimited || probe.purpose === 'preparation') return;
+    if (probe.purpose === 'newcomer' && !isLoginFailure(end.reason) && end.reason !== 'timedOut') return;
+    this.#judge(probe, end);
+  }
+
+  #judge(probe: Probe, end: CallEnd): void {
     const { node, name, workload, input } = probe;
     const { outcome, reason = '' } = withErrorAsDecline(end);
     const { answered } = this.#result;
@@ -224,25 +365,34 @@ export class Probes {
 
     const tries = probe.tries + 1;
     const timeouts = probe.timeouts + (reason === 'timedOut' ? 1 : 0);
-    if (tries < triesMax && timeouts < timeoutsMax) {
+    if (tries < (isLoginFailure(reason) ? loginTriesMax : triesMax) && timeouts < timeoutsMax) {
       // A time-out is tried again before the next key, so that a silent node does not cost one for every key.
       const place = reason === 'timedOut' ? this.#queue.findIndex(({ keyIndex }) => keyIndex !== probe.keyIndex) : -1;
-      this.#queue.splice(place < 0 ? this.#queue.length : place, 0, { ...probe, tries, timeouts });
+      const again = { ...probe, tries, timeouts, reason };
+      this.#queue.splice(place < 0 ? this.#queue.length : place, 0, ...this.#listPreparations(again, reason), again);
       return;
     }
-    this.#result = { answered, failed: { call: end.call, tries } };
+    const failing = [
+      probe,
+      ...this.#queue.filter((other) => other.tries >= triesMax / 2 && other.purpose === undefined),
+    ];
+    const unserved = [...new Set(failing.filter((one) => this.#callers.traitsOf(one)).map((one) => one.name))];
+    this.#result = { answered, failed: { call: end.call, tries }, ...(unserved.length > 0 && { unserved }) };
     this.#queue = [];
   }
 
   /** The entries of `#served` which show that a probe's node works. */
   #listProofs({ node, name, keyIndex }: Probe): string[] {
-    const changes = operationOf(this.#world.roleOf(node), name)?.changes === true;
-    return [`${node} ${name}`, ...(changes ? [`${node} #${keyIndex}`] : [])];
+    return [`${node} ${name}`, ...(this.#changes(node, name) ? [`${node} #${keyIndex}`] : [])];
   }
 
   /** Whether a sound node may decline a probe for this reason. */
   #isExcused(probe: Probe, reason: string): boolean {
     const { node, name, keyIndex } = probe;
+    if (isLoginFailure(reason)) return false;
+    const isUsual = isClientError(reason) && this.#plan.ending?.baseline?.declines?.includes(name) === true;
+    if (isUsual && probe.tries >= unchangedTriesMax) return true;
+
     const meaning = classifyDecline(reason);
     const wasAnswered = this.#answeredReads.has(identityOf(probe));
     if (wasAnswered && this.#isFailure(name, reason)) return false;
@@ -264,6 +414,8 @@ export class Probes {
   save(): SavedProbes {
     return {
       generated: [...this.#generated],
+      generatedBy: [...this.#generatedBy],
+      fresh: this.#fresh.save(),
       openReads: [...this.#openReads.values()],
       answeredReads: [...this.#answeredReads],
       queue: [...this.#queue],
@@ -273,8 +425,10 @@ export class Probes {
     };
   }
 
-  load({ generated, openReads, answeredReads, queue, served, made, result }: SavedProbes): void {
+  load({ generated, generatedBy, fresh, openReads, answeredReads, queue, served, made, result }: SavedProbes): void {
     this.#generated = new Map(generated);
+    this.#generatedBy = new Map(generatedBy);
+    this.#fresh.load(fresh);
     this.#openReads = new Map(openReads.map((read) => [read.id, read]));
     this.#answeredReads = new Map(answeredReads);
     this.#queue = [...queue];

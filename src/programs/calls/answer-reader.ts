@@ -5,6 +5,8 @@ export interface Answer {
   readonly status: number;
   /** By their names in lower case. */
   readonly headers: ReadonlyMap<string, string>;
+  /** The value of each `Set-Cookie`, if there is one. */
+  readonly setCookies?: readonly string[];
   readonly body: Buffer;
   /** Whether the connection can take another request. */
   readonly keepsAlive: boolean;
@@ -91,7 +93,9 @@ export class AnswerReader {
       const colon = line.indexOf(':');
       headers.set(line.slice(0, colon).toLowerCase(), line.slice(colon + 1).trim());
     }
-    this.#head = { status, headers, keepsAlive: minor === '1' && !/close/iu.test(headers.get('connection') ?? '') };
+    const setCookies = lines.flatMap((line) => /^set-cookie:(.*)/iu.exec(line)?.[1] ?? []);
+    const keepsAlive = minor === '1' && !/close/iu.test(headers.get('connection') ?? '');
+    this.#head = { status, headers, keepsAlive, ...(setCookies.length > 0 && { setCookies }) };
     const length = headers.get('content-length');
     if (length !== undefined && !/^\d+$/u.test(length)) return malformed;
     this.#missingBytes = Number(length ?? Infinity);

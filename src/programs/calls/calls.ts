@@ -1,13 +1,16 @@
 /** Serves the calls of a scenario by requests to a program. */
 import type { ValueMap } from '../../kernel/codec.ts';
-import { operationIn, type HttpOperation, type HttpWords } from '../../protocols/http-calls.ts';
+import { sessionField, type CallerReport, type Session } from '../../protocols/http-callers.ts';
+import { fieldsOf, operationIn, type HttpOperation, type HttpWords } from '../../protocols/http-calls.ts';
 import { programLimits } from '../limits.ts';
 import type { Machine } from '../machine/machine.ts';
 import { HttpClient } from './client.ts';
-import { inDoubt, outcomeOf, redirected, requestOf, type Outcome, type Request } from './operations.ts';
+import { inDoubt, isStated, outcomeOf, redirected, requestOf, type Outcome, type Request } from './operations.ts';
+import { UserCall, type Exchange, type Reply } from './user-call.ts';
 
 interface Call {
-  readonly id: string;
+  readonly user: UserCall | undefined;
+  readonly done: (reply: Reply) => void;
   readonly operation: HttpOperation;
   readonly redirects: number;
 }
@@ -28,28 +31,60 @@ export class Calls {
 
   begin(id: string, name: string, input: ValueMap): void {
     const operation = operationIn(this.#http, name);
-    const request = requestOf(operation, this.#http.port, input);
-    if (request === undefined) this.#end(id, { reason: 'badInput: a header cannot hold it' });
-    else this.#send({ id, operation, redirects: 0 }, request);
+    const session = input[sessionField] as Session | undefined;
+    if (session === undefined) {
+      return this.#exchange({ operation, input }, undefined, ({ outcome, answer }) => {
+        const isAbsent = answer?.status === 404 && 'result' in outcome && this.#mustExist(operation);
+        this.#end(id, isAbsent ? { ...outcome, report: { isAbsent } } : outcome);
+      });
+    }
+
+    const user = new UserCall(this.#http, id, session);
+    const exchanges = user.run(operation, input);
+    const resume = (next: ReturnType<typeof exchanges.next>): void => {
+      if (next.done === true) this.#end(id, next.value);
+      else this.#exchange(next.value, user, (reply) => resume(exchanges.next(reply)));
+    };
+    resume(exchanges.next());
   }
 
-  #send({ id, operation, redirects }: Call, request: Request): void {
+  /** Whether a path is fixed, and no operation could create it. Before `draws: 5`, only such a 404 is reported. */
+  #mustExist(operation: HttpOperation): boolean {
+    const onlyReads = Object.keys(this.#http.operations).every(
+      (name) => operationIn(this.#http, name).method === 'GET',
+    );
+    return onlyReads && fieldsOf(operation).length === 0 && !isStated(operation, 404);
+  }
+
+  #exchange({ operation, input }: Exchange, user: Call['user'], done: Call['done']): void {
+    const request = requestOf(operation, this.#http.port, input);
+    if (request === undefined) done({ outcome: { reason: 'badInput: a header cannot hold it' } });
+    else this.#send({ operation, user, done, redirects: 0 }, request);
+  }
+
+  #send(call: Call, request: Request): void {
+    const { operation, user, done, redirects } = call;
     // After "303 See Other" the call has taken effect, even if its result cannot be fetched.
     const hasEffect = request.method !== operation.method;
-    this.#client.send(request, (ending) => {
-      if ('failure' in ending) {
-        const reason = `${ending.failure} at ${request.host}:${request.port}${this.#otherPortWords(request)}`;
-        return this.#end(id, ending.wasSent || hasEffect ? inDoubt(reason) : { reason });
+    this.#client.send(user?.addCookies(request) ?? request, (answer) => {
+      if ('failure' in answer) {
+        const reason = `${answer.failure} at ${request.host}:${request.port}${this.#otherPortWords(request)}`;
+        return done({ outcome: answer.wasSent || hasEffect ? inDoubt(reason) : { reason } });
       }
-      const { status, headers } = ending;
-      const isStated = Object.hasOwn(operation.results ?? {}, status) || operation.declined?.includes(status) === true;
-      const location = redirectStatuses.has(status) && !isStated ? headers.get('location') : undefined;
+      user?.keepCookies(request, answer);
+
+      const { status, headers } = answer;
+      const location =
+        redirectStatuses.has(status) && !isStated(operation, status) ? headers.get('location') : undefined;
+      if (location !== undefined && !hasEffect && user?.isSentToLogin(request, location) === true) {
+        return done({ outcome: { reason: 'status 401' }, answer });
+      }
       const next = location === undefined ? undefined : redirected(request, status, location);
       if (next !== undefined && redirects < programLimits.redirectsMax) {
-        return this.#send({ id, operation, redirects: redirects + 1 }, next);
+        return this.#send({ ...call, redirects: redirects + 1 }, next);
       }
-      const outcome = outcomeOf(operation, ending, (text) => this.#machine.note(text));
-      this.#end(id, 'reason' in outcome && hasEffect ? inDoubt(`status ${status}`) : outcome);
+      const outcome = outcomeOf(operation, answer, (text) => this.#machine.note(text));
+      done({ outcome: 'reason' in outcome && hasEffect ? inDoubt(`status ${status}`) : outcome, answer });
     });
   }
 
@@ -60,7 +95,7 @@ export class Calls {
     return `, while the program listens on port ${taken.slice(0, portsNamedMax).join(', ')}`;
   }
 
-  #end(id: string, outcome: Outcome): void {
+  #end(id: string, outcome: Outcome & { readonly report?: CallerReport }): void {
     this.#machine.issue('reason' in outcome ? { type: 'decline', id, ...outcome } : { type: 'answer', id, ...outcome });
   }
 }

@@ -8,7 +8,9 @@ import {
   fieldPattern,
   fieldsOf,
   isHeaderValue,
+  listTokens,
   operationIn,
+  traitsOf,
   unroutedWords,
   type HttpOperation,
   type HttpWords,
@@ -38,10 +40,19 @@ export const inDoubt = (why: string): Outcome => ({ reason: doubtMark + why });
 
 const isReading = (method: string): boolean => method === 'GET' || method === 'HEAD';
 
-function definitionOf(operation: HttpOperation): HostedOperation {
+function definitionOf(http: HttpWords, operation: HttpOperation): HostedOperation {
   const { request, method, changes = !isReading(method), integers = [] } = operation;
-  const fields = fieldsOf(operation).map((name) => [name, integers.includes(name) ? Schema.Int : Schema.String]);
+  const traits = traitsOf(http, operation);
+  const tokens = listTokens(http);
+  const schemaOf = (name: string): Schema.Top => {
+    if (traits.needs.includes(name)) return Schema.optionalKey(Schema.Union([Schema.String, Schema.Finite]));
+    return integers.includes(name) ? Schema.Int : Schema.String;
+  };
+  const fields = fieldsOf(operation)
+    .filter((name) => !tokens.includes(name))
+    .map((name) => [name, schemaOf(name)]);
   return {
+    http: traits,
     about: request,
     changes,
     input: Schema.Struct(Object.fromEntries(fields) as Schema.Struct.Fields),
@@ -50,7 +61,7 @@ function definitionOf(operation: HttpOperation): HostedOperation {
 }
 
 export const definitionsOf = (http: HttpWords): Record<string, HostedOperation> =>
-  Object.fromEntries(Object.keys(http.operations).map((name) => [name, definitionOf(operationIn(http, name))]));
+  Object.fromEntries(Object.keys(http.operations).map((name) => [name, definitionOf(http, operationIn(http, name))]));
 
 const filled = (text: string, input: ValueMap, escape: (value: string) => string = String): string =>
   text.replaceAll(fieldPattern, (_, literal?: string, field?: string) => literal ?? escape(String(input[field!])));
@@ -95,7 +106,12 @@ export function redirected(request: Request, status: number, location: string): 
   return { ...moved, method: 'GET', headers, body: undefined };
 }
 
-function jsonIn(text: string): Value | undefined {
+/** Whether an operation says what a status means. */
+export const isStated = ({ results = {}, declined = [] }: HttpOperation, status: number): boolean =>
+  Object.hasOwn(results, status) || declined.includes(status);
+
+/** The value of a text of JSON; undefined for any other text. */
+export function jsonIn(text: string): Value | undefined {
   try {
     return JSON.parse(text) as Value;
   } catch {

@@ -116,6 +116,7 @@ function endingWords(selectors: SelectorSchemas) {
   const { id: _id, at: _at, retries: _retries, failover: _failover, ...fields } = callWords(selectors).fields;
   const node = described(fields.node, 'An id or a selector. By default all nodes for a read, and else the first.');
   const until = described(fields.expect, 'Repeats the call at each node until it ends so, as when a queue is drained.');
+  const names = optional(Schema.Array(Schema.String));
   return Schema.Struct({
     heal: described(
       optional(DurationUs),
@@ -125,6 +126,17 @@ function endingWords(selectors: SelectorSchemas) {
     verify: described(
       optional(Schema.Array(Schema.Struct({ ...fields, node, until }))),
       'The final calls, one after another. By default every key that a call has named is read at every living node.',
+    ),
+    baseline: described(
+      optional(
+        Schema.Struct({
+          works: described(names, 'Operations that only final calls make, and that must succeed.'),
+          lists: described(names, 'Reads that must not keep getting 404.'),
+          declines: described(names, 'Operations that may keep getting a status from 400 to 499.'),
+          fails: described(names, 'Operations that never work, and are not judged.'),
+        }),
+      ),
+      'What a service does without faults, for `recovers`. A hunt finds this out by itself.',
     ),
   });
 }
@@ -162,9 +174,9 @@ export function callWordsOf({ written, workloads, ending }: CallPlan, registry: 
   };
 }
 
-function endingWordsOf({ healAtUs, settleUs, verify }: EndingPlan, registry: Registry): EndingWords {
+function endingWordsOf({ healAtUs, settleUs, verify, baseline }: EndingPlan, registry: Registry): EndingWords {
   const lines = verify?.map((call) => lineOf(call, registry)).map(({ id: _id, at: _at, ...line }) => line);
-  return { heal: healAtUs, settle: settleUs, ...(lines && { verify: lines }) };
+  return { heal: healAtUs, settle: settleUs, ...(lines && { verify: lines }), ...(baseline && { baseline }) };
 }
 
 function lineOf({ trigger, who, timeoutUs, retry, ...rest }: WrittenCall, { progress }: Registry): CallWords {

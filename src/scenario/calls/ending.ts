@@ -67,7 +67,7 @@ export function resolveEnding(
         'raise or remove it, or shorten finally.settle',
     );
   }
-  return { healAtUs, settleUs, ...(probes && { probes }) };
+  return { healAtUs, settleUs, ...(probes && { probes }), ...(words.baseline && { baseline: words.baseline }) };
 }
 
 /** The probes that these expectations need; undefined without `recovers`. */

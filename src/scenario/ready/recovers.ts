@@ -1,7 +1,7 @@
 /**
  * `eventually: recovers`. Once the faults are over and the system has settled, all of these must hold:
  *
- * - no node ignores a final call;
+ * - no node ignores a final call, or keeps answering it with a server error;
  * - every probe succeeds (faults/calls/probes.ts makes them);
  * - the observations under `progress` are made again;
  * - the nodes whose role `concludes` finish.
@@ -25,6 +25,7 @@ import {
 } from '../../kernel/properties.ts';
 import { UserMistake } from '../../kernel/user-calls.ts';
 import { isWorldKind, type WorldData } from '../../kernel/world-kinds.ts';
+import { isLoginFailure, isRateLimited, readStatus } from '../../protocols/http-callers.ts';
 import { RecoversOptions, type ReadyRequest } from '../properties/ready-properties.ts';
 import { isObservable } from '../registry.ts';
 import { versionsOf } from '../roles/role-versions.ts';
@@ -34,16 +35,30 @@ type Options = typeof RecoversOptions.Type;
 /** An observation that is still awaited from a node, or from any node if `node` is empty. */
 type Awaited = { readonly node: NodeId; readonly kind: string };
 
+type FailedCall = {
+  readonly name: string;
+  readonly reason: string;
+  readonly hasResponded: boolean;
+  readonly fact: Readonly<Fact>;
+};
+
 type State = {
   awaited: Awaited[];
   /** The open final call or probe, as in `put({"key":"a"})`. */
   callText: string;
   /** The latest final call or probe that was not answered. */
-  lastFailure: { readonly name: string; readonly hasResponded: boolean; readonly fact: Readonly<Fact> } | null;
+  lastFailure: FailedCall | null;
   /** The operations that some node has answered at some time. */
   answeredNames: string[];
   /** By line and node, the final calls whose last try got no response. */
-  ignoredCalls: Record<string, { readonly name: string; readonly fact: Readonly<Fact> }>;
+  ignoredCalls: Record<string, FailedCall>;
+  /** The operations that have had an answer other than the status 404. */
+  foundNames: string[];
+  /** By operation, whether a rate limit has refused all of its probes. */
+  isLimited: Record<string, boolean>;
+  /** By `NODE OPERATION`, the last final call or probe if all had the status 404, and else null. */
+  absences: Record<string, { readonly name: string; readonly fact: Readonly<Fact> } | null>;
+  hasFaults: boolean;
   /** Whether a probe was answered, or an awaited observation was made. */
   hasWorked: boolean;
   /** The kinds under `progress` that no node has observed in the whole run. */
@@ -72,7 +87,9 @@ export function makeProperty(request: ReadyRequest): Property<State> {
   const concluding = new Set(roles.filter(({ concludes }) => concludes === true).map(({ name }) => name));
   const mayStayOpen =
     request.scenario.calls?.ending?.verify?.filter((line) => !expectsAnswer(line) || line.until === 'unknown') ?? [];
-  const excused = [...(options.ignore ?? []), ...mayStayOpen.map(({ name }) => name)];
+  const { works = [], lists = [], fails = [], declines = [] } = request.scenario.calls?.ending?.baseline ?? {};
+  const excused = [...(options.ignore ?? []), ...fails, ...mayStayOpen.map(({ name }) => name)];
+  const requiredLists = lists.filter((name) => !excused.includes(name));
   checkOptions(options, request);
   if (concluding.size === 0) checkEvidence(options, request);
 
@@ -93,7 +110,11 @@ export function makeProperty(request: ReadyRequest): Property<State> {
       awaited: [],
       callText: '',
       lastFailure: null,
-      answeredNames: [],
+      answeredNames: [...works],
+      foundNames: [],
+      isLimited: {},
+      absences: {},
+      hasFaults: false,
       ignoredCalls: {},
       hasWorked: false,
       unseenKinds: kindsOf(options),
@@ -102,8 +123,12 @@ export function makeProperty(request: ReadyRequest): Property<State> {
       isProbed: false,
     }),
     observe(state, observation) {
+      state.hasFaults ||= observation.kind === 'world-fault-hit';
       if (isKind(observation, 'world-probed')) {
-        return judgeProbes(state, observation.data) ?? judgeResponses(state, excused);
+        for (const name of declines) delete state.isLimited[name];
+        return (
+          judgeProbes(state, observation.data) ?? judgeLists(state, requiredLists) ?? judgeResponses(state, excused)
+        );
       }
       if (isKind(observation, 'world-run-ended')) return judgeEnd(state, observation.data, concluding.size > 0);
 
@@ -131,6 +156,12 @@ function checkOptions(options: Options, { scenario, vocabulary }: ReadyRequest):
   };
 
   refuseUnknown('operation', options.ignore ?? [], operations);
+  const stranger = Object.values(scenario.calls?.ending?.baseline ?? {})
+    .flat()
+    .find((name) => !operations.includes(name));
+  if (stranger !== undefined) {
+    throw new UserMistake(`unknown operation "${stranger}" under finally.baseline: remove it`);
+  }
   if (typeof options.progress === 'object') refuseUnknown('role', Object.keys(options.progress), roles);
   const unobservable = kindsOf(options).filter((kind) => !isObservable(vocabulary, kind));
   refuseUnknown('observation', unobservable, [...vocabulary.records.keys()]);
@@ -179,35 +210,81 @@ function noteCallEnd(state: State, observation: Observation, end: WorldData['wor
   const lineAtNode = `${lineOf(call)} ${observation.node}`;
   delete state.ignoredCalls[lineAtNode];
   if (outcome === 'answered' && !state.answeredNames.includes(name)) state.answeredNames.push(name);
+  if (outcome === 'answered' && !end.isAbsent && !state.foundNames.includes(name)) state.foundNames.push(name);
+  if (outcome === 'answered' && isFinalCall(call)) noteAbsence(state, observation, end);
+  if (isProbe(call)) state.isLimited[name] = isRateLimited(reason) && state.isLimited[name] !== false;
   if (outcome === 'answered' || !isFinalCall(call)) return;
   const isDeclined = outcome === 'declined';
-  const words = printable(`${state.callText} was ${isDeclined ? 'declined' : 'left open'} (${abridged(reason, 200)})`);
+  const why = `(${abridged(reason, 200)})${end.detail === undefined ? '' : `: ${end.detail}`}`;
+  const words = printable(`${state.callText} was ${isDeclined ? 'declined' : 'left open'} ${why}`);
 
   // The client of a program that does not listen declines the call itself.
   const hasResponded = isDeclined && !reason.startsWith('ECONNREFUSED');
-  state.lastFailure = { name, hasResponded, fact: factOf(observation, words) };
+  state.lastFailure = { name, reason, hasResponded, fact: factOf(observation, words) };
   if (!hasResponded && !isProbe(call)) state.ignoredCalls[lineAtNode] = state.lastFailure;
 }
 
-/** An operation that no node ever answered is excused, because it may wait on purpose, as a long poll does. */
-function judgeResponses({ ignoredCalls, answeredNames }: State, excused: readonly string[]): Outcome {
-  const [ignored] = Object.values(ignoredCalls)
-    .filter(({ name }) => answeredNames.includes(name) && !excused.includes(name))
-    .sort((a, b) => a.fact.at - b.fact.at);
-  if (ignored === undefined) return irrelevant;
-  return failureAt(ignored.fact, `${ignored.fact.node} does not answer a final ${ignored.name} after the faults`);
+function noteAbsence(
+  state: State,
+  observation: Observation,
+  { name, isAbsent }: WorldData['world-operation-ended'],
+): void {
+  const key = `${observation.node} ${name}`;
+  const staysAbsent = isAbsent === true && state.absences[key] !== null;
+  state.absences[key] = staysAbsent ? { name, fact: factOf(observation, `${name} got the status 404`) } : null;
 }
 
-function judgeProbes(state: State, { answered, failed }: WorldData['world-probed']): Outcome | undefined {
+function judgeLists({ absences }: State, lists: readonly string[]): Outcome | undefined {
+  const lost = Object.keys(absences)
+    .sort()
+    .map((key) => absences[key])
+    .find((one) => one && lists.includes(one.name));
+  if (!lost) return undefined;
+  return failureAt(
+    lost.fact,
+    `${lost.fact.node} does not serve ${lost.name} after the faults: it keeps giving status 404`,
+  );
+}
+
+/**
+ * An operation that no node ever answered is excused, because it may wait on purpose, as a long poll does. A server
+ * error after a fault is no such wait.
+ */
+function judgeResponses({ ignoredCalls, answeredNames, hasFaults }: State, excused: readonly string[]): Outcome {
+  const [ignored] = Object.values(ignoredCalls)
+    .filter(({ name, reason }) => answeredNames.includes(name) || (hasFaults && readStatus(reason) >= 500))
+    .filter(({ name }) => !excused.includes(name))
+    .sort((a, b) => a.fact.at - b.fact.at);
+  if (ignored === undefined) return irrelevant;
+  const { name, reason, fact } = ignored;
+  const status = readStatus(reason) === 0 ? '' : `: it keeps giving status ${readStatus(reason)}`;
+  return failureAt(fact, `${fact.node} does not answer a final ${name} after the faults${status}`);
+}
+
+function judgeProbes(state: State, { answered, failed, unserved }: WorldData['world-probed']): Outcome | undefined {
   state.isProbed = true;
   state.hasWorked ||= answered.length > 0;
   if (failed === undefined) return undefined;
 
-  const { name, hasResponded, fact } = present(state.lastFailure ?? undefined, 'the probe that failed');
+  const { name, reason, hasResponded, fact } = present(state.lastFailure ?? undefined, 'the probe that failed');
+  const when = unserved === undefined || state.hasFaults ? 'after the faults' : 'even without faults';
+  if (isLoginFailure(reason)) return failureAt(fact, `a caller cannot log in at ${fact.node} ${when}: ${reason}`);
+
   const option = answered.includes(name) ? 'declines: [REASON]' : `ignore: [${name}]`;
   const advice = hasResponded ? `; if a sound node may decline that input, add \`with: { ${option} }\`` : '';
-  const because = `${fact.node} does not serve ${name} after the faults: ${failed.tries} tries failed${advice}`;
+  const because = `${fact.node} does not serve ${name} ${when}: ${failed.tries} tries failed${advice}`;
   return failureAt(fact, because);
+}
+
+/** Why probes that did not fail show no recovery either. */
+function findDoubt({ answeredNames, foundNames, isLimited }: State): string | undefined {
+  if (answeredNames.length > 0 && foundNames.length === 0) {
+    return `every answer had the status 404: correct the \`request\` of ${answeredNames.join(', ')}`;
+  }
+  const limited = Object.keys(isLimited)
+    .sort()
+    .find((name) => isLimited[name]);
+  return limited && `every probe of ${limited} got the status 429: raise the service's rate limit`;
 }
 
 function judgeEnd(
@@ -227,6 +304,8 @@ function judgeEnd(
   if (isDone && state.finished === 'before the checks') return satisfied;
 
   const [first, ...others] = state.awaited;
+  const doubt = first === undefined ? findDoubt(state) : undefined;
+  if (doubt !== undefined) return { ...irrelevant, isInconclusive: true, because: doubt };
   if (first === undefined && !state.hasWorked && !mustFinish) {
     return { ...irrelevant, isInconclusive: true, because: 'no living node was left to probe or to make progress' };
   }

@@ -1,0 +1,42 @@
+/**
+ * A caller's cookies for one service. All its nodes count as one site behind TLS, so `Domain` and `Secure` are ignored.
+ * A cookie stays until the service removes it: a caller has no clock.
+ */
+import type { Cookie } from '../../protocols/http-callers.ts';
+
+const cookiesMax = 180;
+/** Simulated clocks start on 1 January 2030, and may jump back into this year. */
+const earliestYear = 2029;
+
+function splitPair(text: string): [name: string, value: string] {
+  const [name = '', ...rest] = text.split('=');
+  return [name.trim(), rest.join('=').trim()];
+}
+
+const withoutQuery = (path: string): string => path.split('?', 1)[0]!;
+
+/** The cookies after one `Set-Cookie` in the answer to a request for `requestPath`. */
+export function setCookie(cookies: readonly Cookie[], header: string, requestPath: string): readonly Cookie[] {
+  const [pair, ...rest] = header.split(';').map(splitPair);
+  const [name, value] = pair!;
+  const attributes = new Map(rest.map(([key, text]) => [key.toLowerCase(), text]));
+  const stated = attributes.get('path') ?? '';
+  const path = stated.startsWith('/') ? stated : withoutQuery(requestPath).replace(/\/[^/]*$/u, '') || '/';
+
+  const isExpired = attributes.has('max-age')
+    ? Number(attributes.get('max-age')) <= 0
+    : Number(/\d{4}/u.exec(attributes.get('expires') ?? '')?.[0]) < earliestYear;
+  const others = cookies.filter((other) => other.name !== name || other.path !== path);
+  return isExpired || value === '' ? others : [...others, { name, value, path }].slice(-cookiesMax);
+}
+
+/** The header `Cookie` of a request; empty if there is none. A cookie that the scenario has `written` wins. */
+export function writeCookies(cookies: readonly Cookie[], requestPath: string, written = ''): string {
+  const wanted = `${withoutQuery(requestPath)}/`;
+  const taken = new Set(written.split(';').map((pair) => splitPair(pair)[0]));
+  const pairs = cookies
+    .filter(({ name, path }) => !taken.has(name) && wanted.startsWith(path.endsWith('/') ? path : `${path}/`))
+    .sort((a, b) => b.path.length - a.path.length)
+    .map(({ name, value }) => `${name}=${value}`);
+  return [written, ...pairs].filter(Boolean).join('; ');
+}

@@ -1,0 +1,74 @@
+/**
+ * What the callers of a service remember. The driver of calls holds it (faults/calls/callers.ts), since it must outlive
+ * a node. It reaches the node's HTTP client (programs/calls) with each call, and returns with the outcome.
+ */
+
+/** A value that was taken from an answer. */
+export type KeptValue = string | number;
+
+/** Ids that belong together, such as that of a comment and that of its article. */
+export type Ids = Readonly<Record<string, KeptValue>>;
+
+/** A cookie, with the path below which it is sent. */
+export type Cookie = { readonly name: string; readonly value: string; readonly path: string };
+
+/** One caller's standing with one service. */
+export type Session = {
+  /** The value of `{caller}`. */
+  readonly caller: string;
+  readonly stage: 'new' | 'signedUp' | 'loggedIn';
+  readonly tokens: Readonly<Record<string, KeptValue>>;
+  readonly cookies: readonly Cookie[];
+};
+
+/** The field of an input under which a node gets the session. No `{FIELD}` can have this name. */
+export const sessionField = '$session';
+
+/** What the client tells the driver besides an outcome. */
+export type CallerReport = {
+  /** Present if the call has changed it. */
+  readonly session?: Session;
+  readonly ids?: readonly Ids[];
+  /** Present if the result is null for the status 404. */
+  readonly isAbsent?: true;
+  /** The beginning of the body of an error. */
+  readonly detail?: string;
+};
+
+/** What the driver of calls knows of an operation of a service. */
+export interface HttpTraits {
+  readonly method: string;
+  /** Whether the service uses a key that gives callers sessions under any `draws`. */
+  readonly hasSessions: boolean;
+  readonly hasSignUp: boolean;
+  readonly hasLogIn: boolean;
+  /** The inputs that come from earlier answers. */
+  readonly needs: readonly string[];
+  /** The ids that its answers give. */
+  readonly gives: readonly string[];
+  /** Whether all callers get them. */
+  readonly isShared: boolean;
+  /** The id of what it deletes. */
+  readonly deletes: string | undefined;
+}
+
+/** The most ids of one kind that a caller remembers; the oldest are dropped first. */
+export const keptIdsMax = 16;
+
+/** The status in the reason of a call to a program; 0 if there was no response. */
+export const readStatus = (reason = ''): number => Number(/(?:^|: )status (\d{3})\b/u.exec(reason)?.[1] ?? 0);
+
+/** Whether a call was not made because its caller could not sign up or log in. */
+export const isLoginFailure = (reason = ''): boolean => /^(?:signUp|logIn) failed: /u.test(reason);
+
+/** Begins the reason of a call that lacks an id or a token. */
+export const lackingWords = 'no earlier answer gave ';
+
+/** Whether a call was refused for its input or the state of the data, as a sound service may refuse it. */
+export function isClientError(reason = ''): boolean {
+  const status = readStatus(reason);
+  return !isLoginFailure(reason) && ((status >= 400 && status < 500) || reason.startsWith(lackingWords));
+}
+
+/** Whether a call has met a rate limit. */
+export const isRateLimited = (reason = ''): boolean => /(?:^|: )status 429\b/u.test(reason);
