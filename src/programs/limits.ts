@@ -13,6 +13,8 @@ export const programLimits = {
   ownFoldersMax: 10_000,
   imageBytesMax: 256 * 1024 * 1024,
   compileMsMax: 600_000,
+  /** Scripts and wrappers that call each other in a start script. */
+  scriptDepthMax: 32,
   /** Bundles that are kept between commands. */
   cachedBundlesMax: 256,
   /** Images of PostgreSQL with a schema that are kept between commands. Each has about 20 MB. */
@@ -35,6 +37,8 @@ export const programLimits = {
   notesMax: 100,
   /** Pieces of advice on absent servers, for one incarnation. */
   adviceMax: 5,
+  /** Paths that a program has missed, and that are looked for in its project. */
+  missingPathsMax: 16_384,
   /** One printed observation, and one line of the log. A longer line is cut. */
   observationBytesMax: 1024 * 1024,
   logLineLengthMax: 8_192,

@@ -1,11 +1,15 @@
 /** The way into this folder: from the file of a program to its role. */
 import { hash } from 'node:crypto';
+import { join } from 'node:path';
 import type { RoleDefinition } from '../actors/define.ts';
 import { encode, type ValueMap } from '../kernel/codec.ts';
 import type { Property } from '../kernel/properties.ts';
 import { warnOnce } from '../kernel/user-calls.ts';
 import { debuggedBundle } from './bundle/debugging.ts';
 import { findCode, type ProgramCode } from './bundle/find.ts';
+import { isFile } from './bundle/image/project-files.ts';
+import { listUnsimulated, makeMissingFileReporter } from './bundle/lacks.ts';
+import { namesFile } from './bundle/start/scripts.ts';
 import { storedBytesOf } from './bundle/stored.ts';
 import { withholdUnread, type StorableCode } from './bundle/withhold.ts';
 import type { Program, ProgramOptions } from './program.ts';
@@ -13,7 +17,7 @@ import { programRole } from './role.ts';
 import { refusalOfNode } from './runtime/fit.ts';
 import { guardHeap } from './runtime/heap-guard.ts';
 
-export { isStartable } from './bundle/image/start.ts';
+export { isStartable } from './bundle/start/scripts.ts';
 
 /** What ids and run folders need of a program. */
 export interface KnownProgram {
@@ -57,16 +61,29 @@ export async function loadProgram(
   const refusal = refusalOfNode();
   if (refusal !== undefined) return refusal;
   guardHeap();
-  const code = await findCode(file, options.files ?? [], inputs);
+  const code = await findCode(file, options.files ?? [], inputs, options.start);
+  const warn = (warning: string): void => warnOnce(`the program of the role "${name}" ${warning}`);
+  const unsimulated = namesFile(file) ? [] : listUnsimulated(inputs);
+  if (unsimulated.length > 0) warn(['has dependencies that fail if it uses them:', ...unsimulated].join('\n  - '));
   if (typeof code === 'string') return code;
-  for (const warning of code.warnings ?? []) warnOnce(`the program of the role "${name}" ${warning}`);
+  for (const warning of code.warnings ?? []) warn(warning);
+  if (options.start !== undefined && code.isCurrent && !isFile(join(code.source, 'package.json'))) {
+    warn("is no project's folder, so its `start` has no effect");
+  }
 
   const { postgres } = code.bundle;
   const server = postgres && (await import('./postgres/load.ts')).loadPostgres(postgres.sql);
   if (server?.kind === 'refused') return server.reason;
 
   const onRead = (read: string): void => noteRead?.(code.digest, read);
-  const program = { bundle: debuggedBundle(code), options, onRead, ...(server && { startServer: server.start }) };
+  const onMissing = makeMissingFileReporter(code, warn);
+  const program = {
+    bundle: debuggedBundle(code),
+    options,
+    onRead,
+    onMissing,
+    ...(server && { startServer: server.start }),
+  };
   return {
     program,
     role: programRole(name, program, Object.values(code.texts), properties),

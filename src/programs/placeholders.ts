@@ -25,6 +25,13 @@ function filled(text: string, { self, known }: MachineIdentity): string {
     });
 }
 
+/** Stands for `${NAME:-fallback}` of a start script until the node's variables are known. No argument has a NUL. */
+export const markVariable = (name: string, fallback: string): string => `\0${name}\0${fallback}\0`;
+
+/** Replaces the marks of `markVariable`. */
+export const fillVariables = (text: string, env: Readonly<Record<string, string | undefined>>): string =>
+  text.replaceAll(/\0(\w+)\0([^\0]*)\0/gu, (_, name: string, fallback: string) => env[name] || fallback);
+
 export function commandOf(
   { args = [], env = {} }: ProgramOptions,
   identity: MachineIdentity,

@@ -1,4 +1,4 @@
-/** One incarnation of a node: a simulated machine, and on it one process of Node. */
+/** One incarnation of a node: a simulated machine, and on it one process of Node at a time. */
 import { InvariantViolation } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { fullTicket } from '../kernel/saves.ts';
@@ -7,7 +7,7 @@ import { Calls } from './calls/calls.ts';
 import { programLimits } from './limits.ts';
 import { Blocking, type MachineCommand } from './machine/blocking.ts';
 import { Machine, type MachineIdentity, type MachineInput } from './machine/machine.ts';
-import type { Program, StockServer } from './program.ts';
+import { isImage, type Program, type StockServer } from './program.ts';
 import { linesIn } from './protocol.ts';
 import { NodeProcess } from './runtime/node-process.ts';
 
@@ -26,6 +26,7 @@ export class ProgramNode {
   #process: NodeProcess | StockServer | undefined;
   #calls: Calls | undefined;
   #adviceTaken = 0;
+  #processesStarted = 0;
 
   constructor(program: Program, identity: MachineIdentity, wakeEvent: string) {
     this.#program = program;
@@ -49,8 +50,31 @@ export class ProgramNode {
       this.#calls ??= new Calls(this.#program.options.http!, machine);
       this.#calls.begin(input['id'] as string, input['name'] as string, input['input'] as ValueMap);
     }
-    this.#process ??= this.#program.startServer?.(machine) ?? new NodeProcess(this.#program, machine);
+    this.#process ??= this.#program.startServer?.(machine) ?? this.#startProcess();
     if (input.type === 'leaving') this.#process.leave();
+  }
+
+  /** Starts the next step of the start script, or after these the program. */
+  #startProcess(): NodeProcess {
+    const { bundle } = this.#program;
+    const machine = this.#machine;
+    const step = isImage(bundle) ? bundle.steps?.[this.#processesStarted] : undefined;
+    this.#processesStarted += 1;
+    const process = new NodeProcess(this.#program, machine, step);
+    if (step !== undefined) {
+      machine.note(`step ${this.#processesStarted} of the start script must end first: ${step.main}`);
+    }
+    return process;
+  }
+
+  /** Runs what is due, and says when the next step is needed. */
+  #runProcess(): number {
+    const process = (this.#process ??= this.#startProcess());
+    const dueUs = process.run();
+    if (!(process instanceof NodeProcess && process.hasSuccessor)) return dueUs;
+    process.dispose();
+    this.#process = undefined;
+    return this.#machine.clock.monoUs;
   }
 
   #run(inputs: readonly MachineInput[]): readonly MachineCommand[] {
@@ -60,7 +84,7 @@ export class ProgramNode {
     for (const input of inputs) this.#take(input);
 
     try {
-      return machine.endStep(this.#process!.run());
+      return machine.endStep(this.#runProcess());
     } catch (error) {
       throw error instanceof InvariantViolation ? explainedBy(machine.issued, error) : error;
     }

@@ -7,6 +7,7 @@ type Policy = 'no' | 'on-failure' | 'always' | 'unless-stopped';
 
 /** What a scenario says about a program. scenario/programs/program-words.ts describes the keys. */
 export interface ProgramOptions {
+  readonly start?: string;
   readonly args?: readonly Text[];
   readonly env?: Readonly<Record<string, Text>>;
   readonly files?: readonly string[];
@@ -60,6 +61,20 @@ export type PackageFiles = Readonly<
 
 type Texts = Readonly<Record<string, string>>;
 
+/** What a start script gives a process: arguments, variables, and the values of Node's options. */
+export interface Start extends Readonly<Record<'args' | 'requires' | 'imports' | 'envFiles', readonly string[]>> {
+  readonly env: Texts;
+  /** The working directory, unless it is `programFolder`. */
+  readonly folder?: string;
+}
+
+/** A process that ends before the program begins, such as a migration. */
+export interface StartStep extends Start {
+  readonly main: string;
+  /** Set if the script goes on after a failure. */
+  readonly mayFail?: true;
+}
+
 /** A bundle without a script: Node's own loaders find its modules among `files` and `packages`. Keys are paths. */
 export interface Image extends Bundle {
   readonly packages: PackageFiles;
@@ -71,8 +86,9 @@ export interface Image extends Bundle {
   readonly maps: Texts;
   /** For each importer, the files of those names that only TypeScript's rules resolve. */
   readonly aliases: Readonly<Record<string, Texts>>;
-  /** What the project's start script adds: arguments, variables, and the values of Node's options. */
-  readonly start: Readonly<Record<'args' | 'requires' | 'imports' | 'envFiles', readonly string[]> & { env: Texts }>;
+  readonly start: Start;
+  /** They run one after the other at each start of a node. */
+  readonly steps?: readonly StartStep[];
   /** Lines for the log of each process. */
   readonly notes: readonly string[];
   /** Present if imports also work as they do in a script, or under tsx. */
@@ -96,6 +112,8 @@ export interface Program {
   readonly options: ProgramOptions;
   /** Is told what a process reads of the bundle: a file by its absolute path, a module of a script by its name. */
   readonly onRead?: (file: string) => void;
+  /** Is told the absolute path of each file that a process looks for in vain. */
+  readonly onMissing?: (path: string) => void;
 }
 
 /** The folder in which a program finds itself, and its working directory. */

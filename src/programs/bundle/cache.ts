@@ -7,10 +7,11 @@ import { readEntry, writeEntry } from '../../platform/code-cache/store.ts';
 import { programLimits } from '../limits.ts';
 import { isImage, type Bundle } from '../program.ts';
 import { listDataFiles } from './data-files.ts';
-import { isFile, listOwnModules } from './image/project-files.ts';
-import { findImageRoot } from './image/start.ts';
+import { isFile, listOwnModules, ProgramRefused } from './image/project-files.ts';
 import { nameIn, projectRootOf } from './project.ts';
 import { isOfPackage, stampOfInputs } from './stamps.ts';
+import { listProjects } from './start/plan.ts';
+import { findImageRoot, planStart } from './start/scripts.ts';
 
 export interface FoundBundle {
   readonly bundle: Bundle;
@@ -54,18 +55,27 @@ function labelOf(file: string): string {
 export const rootOfBundle = (file: string, bundle: Bundle): string =>
   isImage(bundle) ? findImageRoot(file) : projectRootOf(file);
 
-/** An image also depends on which modules its project has. */
-function stampOf(file: string, dataFiles: readonly string[], { inputs, found }: Omit<Entry, 'stamp'>): string {
+/** An image also depends on its start script, and on which modules its projects have. */
+function stampOf(
+  file: string,
+  dataFiles: readonly string[],
+  start: string | undefined,
+  { inputs, found }: Omit<Entry, 'stamp'>,
+): string {
   if (!isImage(found.bundle)) return stampOfInputs(inputs);
-  const root = findImageRoot(file);
-  const names = JSON.stringify([listOwnModules(root), dataFiles, listDataFiles(root, dataFiles)]);
-  return stampOfInputs(inputs) + hash('sha256', names, 'base64');
-}
-
-function keptEntry(file: string, dataFiles: readonly string[]): Entry | undefined {
-  const bytes = readEntry(keyOf(file), labelOf(file));
-  const entry = bytes === undefined ? undefined : (JSON.parse(bytes.toString()) as Entry);
-  return entry?.stamp === (entry && stampOf(file, dataFiles, entry)) ? entry : undefined;
+  try {
+    const plan = planStart(file, start);
+    const names = JSON.stringify([
+      plan,
+      listProjects(plan).map(listOwnModules),
+      dataFiles,
+      listDataFiles(plan.root, dataFiles),
+    ]);
+    return stampOfInputs(inputs) + hash('sha256', names, 'base64');
+  } catch (error) {
+    if (error instanceof ProgramRefused) return error.message;
+    throw error;
+  }
 }
 
 /** Of data files, which the bundle holds already, only the names are kept. */
@@ -81,23 +91,28 @@ export async function bundleOf(
   file: string,
   inputs: Set<string>,
   dataFiles: readonly string[] = [],
+  start?: string,
 ): Promise<FoundBundle | string> {
-  const kept = keptEntry(file, dataFiles);
+  // Several roles may start one project in different ways.
+  const name = start === undefined ? file : `${file} ${hash('sha256', start)}`;
+  const bytes = readEntry(keyOf(name), labelOf(name));
+  const earlier = bytes === undefined ? undefined : (JSON.parse(bytes.toString()) as Entry);
+  const kept = earlier?.stamp === (earlier && stampOf(file, dataFiles, start, earlier)) ? earlier : undefined;
   for (const path of kept?.inputs ?? [file].filter(isFile)) inputs.add(path);
   if (kept !== undefined) return kept.found;
   const { makeBundle } = await import('./make.ts');
   const startMs = Date.now();
   const warnings: string[] = [];
-  const bundle = await makeBundle(file, dataFiles, inputs, warnings);
+  const bundle = await makeBundle(file, dataFiles, inputs, warnings, start);
   if (typeof bundle === 'string') return bundle;
   const paths = [...inputs].sort();
   const found = { bundle, digest: digestOfBundle(bundle), texts: textsOf(rootOfBundle(file, bundle), paths) };
   // No stamp would notice the remedy, such as a compiler that gets installed.
   if (warnings.length > 0) return { ...found, warnings };
-  const entry: Entry = { inputs: paths, stamp: stampOf(file, dataFiles, { inputs: paths, found }), found };
+  const entry: Entry = { inputs: paths, stamp: stampOf(file, dataFiles, start, { inputs: paths, found }), found };
   // The stamp of a file that was changed meanwhile may not be that of the text in the bundle.
   const isSettled = (path: string): boolean =>
     (statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? Infinity) < startMs - tickMs;
-  if (paths.every(isSettled)) writeEntry(keyOf(file), labelOf(file), Buffer.from(JSON.stringify(entry)));
+  if (paths.every(isSettled)) writeEntry(keyOf(name), labelOf(name), Buffer.from(JSON.stringify(entry)));
   return found;
 }

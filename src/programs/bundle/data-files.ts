@@ -8,9 +8,12 @@ import { simulatedPath } from './project.ts';
 /** Hidden files, packages and keys: these are taken only by their own names. */
 const leftOutPattern = /^\.|^node_modules$|^id_(?:rsa|dsa|ecdsa|ed25519)|\.(?:env|pem|key|p12|pfx|jks|keystore)$/iu;
 
+/** Whether a file of this name is left out of a folder or a pattern. */
+export const isLeftOut = (name: string): boolean => leftOutPattern.test(name);
+
 /** Links are not followed. */
 function* filesBelow(folder: string): Generator<string> {
-  const entries = readdirSync(folder, { withFileTypes: true }).filter(({ name }) => !leftOutPattern.test(name));
+  const entries = readdirSync(folder, { withFileTypes: true }).filter(({ name }) => !isLeftOut(name));
   for (const entry of entries) {
     if (entry.isDirectory()) yield* filesBelow(join(folder, entry.name));
     else if (entry.isFile()) yield join(folder, entry.name);

@@ -6,7 +6,7 @@ import { ask, openSession, tryToAsk } from '../inspector.ts';
 import { isImage, programFolder, type Bundle, type Image } from '../program.ts';
 import type { CompiledBundle } from './compiled.ts';
 import type { ProgramCode } from './find.ts';
-import { findImageRoot } from './image/start.ts';
+import { findImageRoot } from './start/scripts.ts';
 
 const acceptsDebuggers = (): boolean =>
   process.features.inspector && process.getBuiltinModule('node:inspector').url() !== undefined;

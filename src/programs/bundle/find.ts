@@ -4,8 +4,8 @@ import { isPostgresFile } from '../../kernel/program-placeholders.ts';
 import { isImage } from '../program.ts';
 import { bundleOf, digestOfBundle, rootOfBundle, type FoundBundle } from './cache.ts';
 import { dataFilesOf, namesPackage } from './data-files.ts';
-import { isStartable } from './image/start.ts';
 import { sqlBundleOf } from './sql.ts';
+import { isStartable } from './start/scripts.ts';
 import { readStoredBundle } from './stored.ts';
 
 export const storedSuffix = '.bundle';
@@ -22,9 +22,10 @@ async function wholeBundleOf(
   file: string,
   dataFiles: readonly string[],
   inputs: Set<string>,
+  start: string | undefined,
 ): Promise<FoundBundle | string> {
   if (isPostgresFile(file)) return sqlBundleOf(file, inputs);
-  const found = await bundleOf(file, inputs, dataFiles);
+  const found = await bundleOf(file, inputs, dataFiles, start);
   if (typeof found === 'string' || dataFiles.length === 0) return found;
   const own = isImage(found.bundle) ? dataFiles.filter((name) => !namesPackage(name)) : dataFiles;
   const files = dataFilesOf(rootOfBundle(file, found.bundle), own, inputs);
@@ -38,16 +39,17 @@ export async function findCode(
   file: string,
   dataFiles: readonly string[],
   inputs: Set<string>,
+  start?: string,
 ): Promise<ProgramCode | string> {
   if (!file.endsWith(storedSuffix)) {
-    const found = await wholeBundleOf(file, dataFiles, inputs);
+    const found = await wholeBundleOf(file, dataFiles, inputs, start);
     return typeof found === 'string' ? found : { ...found, source: resolve(file), isCurrent: true };
   }
   inputs.add(file);
   const stored = readStoredBundle(file);
   if (typeof stored === 'string') return stored;
   const source = resolve(dirname(file), stored.source);
-  const current = isStartable(source) ? await wholeBundleOf(source, dataFiles, new Set()) : 'gone';
+  const current = isStartable(source) ? await wholeBundleOf(source, dataFiles, new Set(), start) : 'gone';
   const isCurrent = typeof current !== 'string' && current.digest === stored.digest;
   // Only the project has the ignored files that a variant of the run may read.
   return { ...(isCurrent ? current : stored), source, isCurrent };

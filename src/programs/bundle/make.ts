@@ -10,12 +10,12 @@ import { makeImage } from './image/make.ts';
 import { withoutComments } from './image/names.ts';
 import { needsImage } from './image/need.ts';
 import { isFile, needsCompiler, ProgramRefused } from './image/project-files.ts';
-import { findImageRoot, namesFile, planStart } from './image/start.ts';
 import { placeless } from './placeless.ts';
 import { asInNode, leavingOut } from './plugins.ts';
 import { isModule, type Project } from './prelude.ts';
 import { nameIn, projectRootOf, simulatedPath, withoutOutside } from './project.ts';
 import { isOfPackage } from './stamps.ts';
+import { findImageRoot, namesFile, planStart } from './start/scripts.ts';
 import { definitions, supportCode, withGlobEndings, withImportErrors } from './support.ts';
 
 const asNodeWould: BuildOptions = {
@@ -121,10 +121,17 @@ async function makeScript(file: string, inputs: Set<string>): Promise<Bundle> {
 }
 
 /** Only a project or command that plain Node starts is held to all of Node's rules for imports. */
-async function makeFittingImage(program: string, dataFiles: readonly string[], inputs: Set<string>): Promise<Image> {
-  const image = await makeImage(program, dataFiles, inputs);
-  const { root, usesCompiler = false } = planStart(program);
-  return namesFile(program) || usesCompiler || needsCompiler(image.main) ? makeLenient(image, root, inputs) : image;
+async function makeFittingImage(
+  program: string,
+  dataFiles: readonly string[],
+  inputs: Set<string>,
+  start?: string,
+): Promise<Image> {
+  const plan = planStart(program, start);
+  const image = await makeImage(plan, dataFiles, inputs);
+  const isTyped = [image, ...(image.steps ?? [])].some(({ main }) => needsCompiler(main));
+  const isLenient = namesFile(program) || isTyped || plan.commands.some(({ usesCompiler }) => usesCompiler);
+  return isLenient ? makeLenient(image, plan.root, inputs) : image;
 }
 
 /** The bundler's errors for modules that Node can run, but that cannot share one script. */
@@ -195,13 +202,14 @@ export async function makeBundle(
   dataFiles: readonly string[],
   inputs: Set<string>,
   warnings: string[] = [],
+  start?: string,
 ): Promise<Bundle | string> {
   // The bundler's process starts in the working directory of its import, which may be gone by a later program.
   await transform('');
   try {
     const bundle = namesFile(program)
       ? await bundleFile(program, dataFiles, inputs, warnings)
-      : await makeFittingImage(program, dataFiles, inputs);
+      : await makeFittingImage(program, dataFiles, inputs, start);
     warnings.push(...listMetadataWarnings(bundle, findImageRoot(program), inputs));
     return bundle;
   } catch (error) {

@@ -52,8 +52,9 @@ export const asInNode = (project: Project, inputs: Set<string>, folders: Set<str
     );
     bundler.onResolve({ filter: addonLoaderPattern }, ({ path, importer }) => {
       const [, name] = standInPattern.exec(importer) ?? [];
-      if (name !== undefined)
+      if (name !== undefined) {
         return generated(`${path} of ${name}`, `module.exports = () => __orrery.load('${name}.node');`);
+      }
       return betterSqlitePattern.test(importer)
         ? generated(`${path} of better-sqlite3`, 'module.exports = (name) => __orrery.load(name);')
         : generated(path, `module.exports = () => __orrery.load('a file *.node');`);

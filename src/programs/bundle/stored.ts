@@ -6,11 +6,18 @@ import { hash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import * as Schema from 'effect/Schema';
 import { programLimits } from '../limits.ts';
-import { isImage } from '../program.ts';
+import { isImage, type Bundle } from '../program.ts';
 import { digestOfBundle, type FoundBundle } from './cache.ts';
 
-/** Only an image needs format 2, so earlier releases still open a script. */
-const formats = { script: 1, image: 2 };
+/** A bundle gets the lowest format that holds it, so that earlier releases open what they can run. */
+const formats = { script: 1, image: 2, shell: 3 };
+
+function chooseFormat(bundle: Bundle): number {
+  if (!isImage(bundle)) return formats.script;
+  const { folder, args, env, envFiles } = bundle.start;
+  const hasVariables = [...args, ...Object.values(env), ...envFiles].some((text) => text.includes('\0'));
+  return hasVariables || folder !== undefined || bundle.steps !== undefined ? formats.shell : formats.image;
+}
 
 const Head = Schema.Struct({
   orrery: Schema.Literal('program'),
@@ -42,7 +49,7 @@ export type StoredBundle = FoundBundle & { readonly source: string };
 /** Undefined if it would exceed its limit. */
 export function storedBytesOf({ bundle, texts, source }: StoredBundle): Uint8Array | undefined {
   const body = JSON.stringify({ bundle, texts });
-  const format = isImage(bundle) ? formats.image : formats.script;
+  const format = chooseFormat(bundle);
   const head: typeof Head.Type = { orrery: 'program', format, source, sha256: hash('sha256', body, 'hex') };
   const bytes = Buffer.from(`${JSON.stringify(head)}\n${body}\n`);
   return bytes.length > programLimits.storedBundleBytesMax ? undefined : bytes;
@@ -70,8 +77,8 @@ export function readStoredBundle(path: string): StoredBundle | string {
     .split(/[\r\n]+/u);
   const head = parsed(first);
   const written = Number((head as { format?: unknown } | null | undefined)?.format);
-  if (written > formats.image) {
-    return `was written by a later Orrery, in format ${written}, and this one reads format ${formats.image}: upgrade Orrery`;
+  if (written > formats.shell) {
+    return `was written by a later Orrery, in format ${written}, and this one reads format ${formats.shell}: upgrade Orrery`;
   }
   if (!Schema.is(Head)(head)) return `is not a program that Orrery has stored: ${advice}`;
   const isWhole = rest.length === 0 && hash('sha256', second.trim(), 'hex') === head.sha256;

@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { pathOf } from '../bindings/modules/files.ts';
 import { Packages } from '../machine/files/packages.ts';
+import { fillVariables } from '../placeholders.ts';
 import { programFolder, type Image } from '../program.ts';
 import { realBinding } from './internals.ts';
 import type { ModuleFacts } from './isolate.ts';
@@ -33,11 +34,14 @@ function loadEnvironmentFile({ machine, process }: Runtime, path: string): void 
 }
 
 /** Runs the first file. `loaded` is called when it has been evaluated, or has failed. */
-export function startImage(runtime: Runtime, { main, packages, start, notes }: Image, loaded: () => void): void {
-  const { library, machine, realm } = runtime;
+export function startImage(runtime: Runtime, image: Image, loaded: () => void): void {
+  const { library, machine, realm, step } = runtime;
+  const { packages, notes } = image;
+  const start = step ?? image.start;
+  if (start.folder !== undefined || image.steps !== undefined) machine.names.chdir(start.folder ?? programFolder);
   machine.drive.volume.mount(new Packages(packages, (path) => refuseLeftOut(runtime, path)));
   for (const note of notes) machine.note(note);
-  for (const path of start.envFiles) loadEnvironmentFile(runtime, path);
+  for (const path of start.envFiles) loadEnvironmentFile(runtime, fillVariables(path, runtime.process.env));
 
   type Loader = { Module: Functions; initializeCJS(): void };
   const { Module, initializeCJS } = library.require<Loader>('internal/modules/cjs/loader');
@@ -47,7 +51,7 @@ export function startImage(runtime: Runtime, { main, packages, start, notes }: I
 
   try {
     Module['_preloadModules']!(start.requires);
-    Module['runMain']!(main);
+    Module['runMain']!((step ?? image).main);
   } finally {
     // Node leaves the promise of an ES module on the global object.
     const { privateSymbols } = realBinding<{ privateSymbols: Record<string, symbol> }>('util');

@@ -6,7 +6,7 @@ import { compileScript } from '../bundle/compiled.ts';
 import { makeModuleWatcher, type ModuleWatcher } from '../bundle/script-modules.ts';
 import { programLimits } from '../limits.ts';
 import type { Machine } from '../machine/machine.ts';
-import { isImage, type Image, type Program } from '../program.ts';
+import { isImage, type Image, type Program, type StartStep } from '../program.ts';
 import { crashKind, exitKind, linesIn } from '../protocol.ts';
 import { readRestartPolicy } from '../restarts/policy.ts';
 import { closeDatabases } from '../sqlite/engine.ts';
@@ -54,6 +54,7 @@ interface Crash {
 
 export class NodeProcess implements Runtime {
   readonly program: Program;
+  readonly step: StartStep | undefined;
   readonly machine: Machine;
   readonly realm: Realm;
   readonly library: Library;
@@ -61,6 +62,8 @@ export class NodeProcess implements Runtime {
   readonly process: NodeJS.Process;
   readonly natives = new Set<{ close(): void }>();
   promiseHooks: readonly unknown[] | undefined;
+  /** Whether it was a step of the start script, and has ended so that the script goes on. */
+  hasSuccessor = false;
   /** What `setUncaughtExceptionCaptureCallback` was given. */
   #capture: ((error: unknown) => void) | null = null;
   #state: 'new' | 'loading' | 'loaded' | 'ended' = 'new';
@@ -71,7 +74,8 @@ export class NodeProcess implements Runtime {
   /** Why the run ends with this step. */
   #fatal: string | undefined;
 
-  constructor(program: Program, machine: Machine) {
+  constructor(program: Program, machine: Machine, step?: StartStep) {
+    this.step = step;
     this.program = program;
     this.machine = machine;
     this.realm = new Realm(() => this.library.require<{ Buffer: { prototype: object } }>('buffer').Buffer.prototype);
@@ -81,6 +85,7 @@ export class NodeProcess implements Runtime {
     this.library = new Library(this);
     machine.findCaller = () => findCaller(this);
     machine.drive.onBundleRead = (path) => this.#noteRead(path);
+    machine.names.onMissing = program.onMissing;
   }
 
   #noteRead(file: string): void {
@@ -285,6 +290,11 @@ export class NodeProcess implements Runtime {
 
   /** Observes the end of the process, unless it ends the run. */
   #reportEnd(): void {
+    const isExcused = this.#crash === undefined || (this.step?.mayFail === true && this.#crash.isRefusal !== true);
+    this.hasSuccessor = this.step !== undefined && isExcused && !this.#isLeaving;
+    if (this.hasSuccessor) {
+      return this.#crash && this.machine.note(`the start script goes on after: ${this.#crash.error}`);
+    }
     if (this.#crash === undefined) return this.machine.issue({ type: 'record', kind: exitKind, data: {} });
 
     // A program may catch the error of an addon, print it, and exit.

@@ -1,7 +1,7 @@
 /** The `process` of a program. */
 import { fileMethods } from '../bindings/files/process.ts';
-import { commandOf } from '../placeholders.ts';
-import { isImage, programFolder } from '../program.ts';
+import { commandOf, fillVariables } from '../placeholders.ts';
+import { isImage, programFolder, type Start } from '../program.ts';
 import { ignore, owned, refuser } from './binding.ts';
 import { defineLazy } from './globals.ts';
 import { refusals } from './refusals.ts';
@@ -24,15 +24,35 @@ const features = {
   typescript: 'strip',
 };
 
-function factsOf({ program, machine }: Runtime): object {
-  const { args } = commandOf(program.options, machine.identity);
-  const ofScript = isImage(program.bundle) ? program.bundle.start.args : [];
+function findStart({ step, program: { bundle } }: Runtime): Partial<Start> {
+  return step ?? (isImage(bundle) ? bundle.start : {});
+}
+
+/** The role's variables override those of the start script. */
+function listVariables(runtime: Runtime): Record<string, string> {
+  const { identity } = runtime.machine;
+  const { env } = commandOf(runtime.program.options, identity);
+  const { folder = programFolder, env: written = {} } = findStart(runtime);
+  const usual = { HOME: '/root', HOSTNAME: identity.self, PATH: '/usr/bin:/bin', PWD: folder };
+  const ofScript = Object.entries(written).map(
+    ([name, text]) => [name, fillVariables(text, { ...usual, ...env })] as const,
+  );
+  return { ...usual, ...Object.fromEntries(ofScript), ...env };
+}
+
+function factsOf(runtime: Runtime): object {
+  const { program, machine, step } = runtime;
+  const args = step === undefined ? commandOf(program.options, machine.identity).args : [];
+  const ofScript = (findStart(runtime).args ?? []).flatMap((text) => {
+    const filled = fillVariables(text, listVariables(runtime));
+    return filled === '' && text !== '' ? [] : [filled];
+  });
   return {
     title: 'node',
     argv0: 'node',
     execPath: '/usr/bin/node',
     execArgv: [],
-    argv: ['/usr/bin/node', program.bundle.main, ...ofScript, ...args],
+    argv: ['/usr/bin/node', (step ?? program.bundle).main, ...ofScript, ...args],
     pid: 1,
     ppid: 0,
     debugPort: 9_229,
@@ -51,11 +71,9 @@ function factsOf({ program, machine }: Runtime): object {
 }
 
 /** As in Node, all values become text. */
-function environmentOf({ program, machine, realm }: Runtime): object {
-  const { env } = commandOf(program.options, machine.identity);
-  const usual = { HOME: '/root', HOSTNAME: machine.identity.self, PATH: '/usr/bin:/bin', PWD: programFolder };
-  const ofScript = isImage(program.bundle) ? program.bundle.start.env : {};
-  const variables = realm.adopt({ ...usual, ...ofScript, ...env });
+function environmentOf(runtime: Runtime): object {
+  const { realm } = runtime;
+  const variables = realm.adopt(listVariables(runtime));
   const set = (_: object, name: string, value: unknown): boolean => Reflect.set(variables, name, `${value as string}`);
   const shown = realm.lend(() => Object.fromEntries(Object.entries(variables)));
   Object.defineProperty(variables, Symbol.for('nodejs.util.inspect.custom'), { value: shown });

@@ -40,6 +40,10 @@ const addonReplacements: readonly (readonly [RegExp, string])[] = [
   [/prisma/iu, 'generate the Prisma client with engineType = "client", and give it the adapter @prisma/adapter-pg'],
 ];
 
+/** What to use in place of the addon that a text names by its path. */
+export const adviseOnAddon = (text: string): string =>
+  addonReplacements.find(([pattern]) => pattern.test(text))?.[1] ?? refusals.addons[1];
+
 /** Prisma looks for the file of its addon itself, and starts a child process to choose it. */
 const missedAddonPattern =
   /Orrery does not simulate native addons|could not locate the Query Engine|child processes, which \S*prisma/u;
@@ -51,8 +55,7 @@ export function adviseOnLimit(text: string): string | undefined {
     return `orrery: the transports of pino need worker threads, which are not simulated: ${refusals.threads[1]}`;
   }
   if (!missedAddonPattern.test(text)) return undefined;
-  const advice = addonReplacements.find(([pattern]) => pattern.test(text))?.[1] ?? refusals.addons[1];
-  return `orrery: native addons are not simulated: ${advice}`;
+  return `orrery: native addons are not simulated: ${adviseOnAddon(text)}`;
 }
 
 /** The refusal for all that a binding lacks. */

@@ -1,12 +1,14 @@
 /** What the bindings and the replaced modules of one process work with. */
 import type { Machine } from '../machine/machine.ts';
-import type { Program } from '../program.ts';
+import type { Program, StartStep } from '../program.ts';
 import type { Library } from './library.ts';
 import type { Loop } from './loop.ts';
 import type { Realm } from './realm.ts';
 
 export interface Runtime {
   readonly program: Program;
+  /** The step of the start script that the process runs; undefined for the program itself. */
+  readonly step: StartStep | undefined;
   readonly machine: Machine;
   readonly realm: Realm;
   readonly library: Library;

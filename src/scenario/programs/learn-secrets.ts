@@ -97,7 +97,7 @@ export function listSecretsOfBundle({ bundle, texts }: Omit<FoundBundle, 'digest
   const modules = sections.map((section) => ['script.js', section] as const);
 
   const ofFiles = new Set([...files, ...modules.filter(isSmall)].flatMap(listSecretsOfFile));
-  const ofStart = isImage(bundle) ? listSecrets(bundle.start) : [];
+  const ofStart = isImage(bundle) ? [bundle.start, ...(bundle.steps ?? [])].flatMap((one) => listSecrets(one)) : [];
   return [...ofStart, ...[...ofFiles].slice(0, fileSecretsMax)];
 }
 

@@ -48,7 +48,11 @@ export const programWords = Schema.Struct({
   program: described(
     Schema.String,
     "The first file of the program, a package's command, or the folder of a project with a start script. " +
-      'A file of SQL, or `orrery:postgres`, gives PostgreSQL.',
+      'A file of SQL, a pattern such as `./migrations/*.sql`, or `orrery:postgres`, gives PostgreSQL.',
+  ),
+  start: described(
+    optional(Schema.String),
+    "For a project's folder: the command in place of `npm start`, such as `npm run migrate && npm run dev`.",
   ),
   args: described(
     optional(Schema.Array(Text)),

@@ -47,7 +47,7 @@ export function copiesOfPrograms(
     }
     ignored.push(...read);
 
-    const name = `${programsFolder}/${basename(code.source)}-${code.digest.slice(0, 8)}.bundle`;
+    const name = `${programsFolder}/${basename(code.source).replaceAll('*', 'all')}-${code.digest.slice(0, 8)}.bundle`;
     const others = Object.keys(code.texts).filter((file) => basename(file) !== basename(code.source));
     const withheld = new Set(code.bundle.withheld?.files);
     const data = Object.keys(code.bundle.files ?? {}).filter((file) => !file.endsWith('/') && !withheld.has(file));

@@ -1,6 +1,6 @@
 /** Texts of dates mean what they mean under Node, in a whole run and whatever the zone of the real machine is. */
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { logOf, runPrograms } from '../../support/programs/programs.ts';
 

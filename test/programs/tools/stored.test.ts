@@ -83,7 +83,7 @@ test.each([
 });
 
 test.each([
-  ['"format":1', '"format":3', 'was written by a later Orrery, in format 3, and this one reads format 2'],
+  ['"format":1', '"format":4', 'was written by a later Orrery, in format 4, and this one reads format 3'],
   ['hello', 'hullo', 'is damaged or was edited'],
   [/.{20}\n$/u, '', 'is damaged or was edited'],
   [/^.*/u, '[]', 'is not a program that Orrery has stored'],

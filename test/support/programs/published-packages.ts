@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
 export const packagesFolder = join(repositoryRoot, 'test', 'programs', 'packages');
-const installed = join(packagesFolder, 'node_modules');
 
 /** The packages of a lock file, with their digests. */
 function contentsOf(lockFile: string): string {
@@ -17,31 +16,35 @@ function contentsOf(lockFile: string): string {
 }
 
 /** npm lists what it has installed in a lock file of its own. */
-function isInstalled(): boolean {
-  const list = join(installed, '.package-lock.json');
-  return existsSync(list) && contentsOf(list) === contentsOf(join(packagesFolder, 'package-lock.json'));
+function isInstalled(folder: string): boolean {
+  const list = join(folder, 'node_modules', '.package-lock.json');
+  return existsSync(list) && contentsOf(list) === contentsOf(join(folder, 'package-lock.json'));
 }
 
-/** Installs them unless they are there. Two test files may do so at once, so each installs into a draft. */
-export function installPackages(): void {
-  if (isInstalled()) return;
+/** Installs a folder's packages unless they are there. Two test files may do so at once, so each has a draft. */
+export function installPackagesOf(folder: string): void {
+  const installed = join(folder, 'node_modules');
+  if (isInstalled(folder)) return;
   const drafts = join(repositoryRoot, 'node_modules', '.cache');
   mkdirSync(drafts, { recursive: true });
   const draft = mkdtempSync(join(drafts, 'packages-'));
   try {
     for (const name of ['.npmrc', 'package.json', 'package-lock.json']) {
-      copyFileSync(join(packagesFolder, name), join(draft, name));
+      copyFileSync(join(folder, name), join(draft, name));
     }
     execFileSync('npm', ['ci', '--ignore-scripts', '--prefer-offline', '--prefix', draft], {
       cwd: draft,
       stdio: 'pipe',
     });
-    if (isInstalled()) return;
+    if (isInstalled(folder)) return;
     if (existsSync(installed)) renameSync(installed, join(draft, 'outdated'));
     renameSync(join(draft, 'node_modules'), installed);
   } catch (error) {
-    if (!isInstalled()) throw error;
+    if (!isInstalled(folder)) throw error;
   } finally {
     rmSync(draft, { recursive: true, force: true });
   }
 }
+
+/** Installs those of `packagesFolder`. */
+export const installPackages = (): void => installPackagesOf(packagesFolder);

@@ -49,8 +49,9 @@ export function makeBcryptAddon(runtime: Runtime): object {
   const { realm } = runtime;
   const encrypt = (data: string | Uint8Array, saltOrHash: string): string => {
     const [salt] = saltPattern.exec(saltOrHash) ?? [];
-    if (salt === undefined)
+    if (salt === undefined) {
       throw new Error('Invalid salt. Salt must be in the form of: $Vers$log2(NumRounds)$saltvalue');
+    }
     const bytes = Buffer.from(data);
     if (!isUtf8(bytes)) runtime.refuse('bcrypt of bytes that are not UTF-8', 'encode them, for example in base64');
     return hashOnce([bytes, salt], () => hashSync(bytes.toString(), salt));

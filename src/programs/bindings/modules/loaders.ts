@@ -98,7 +98,8 @@ function mainRunner(runtime: Runtime, id: string): object {
   const { getOptionValue } = library.require<{ getOptionValue(name: string): unknown }>('internal/options');
   const replaced: Record<string, object> = {
     'internal/options': {
-      getOptionValue: (name: string) => (name === '--import' ? imageOf(runtime).start.imports : getOptionValue(name)),
+      getOptionValue: (name: string) =>
+        name === '--import' ? (runtime.step ?? imageOf(runtime).start).imports : getOptionValue(name),
     },
     // The binding `errors` gives an error to the callback, if there is one.
     'internal/process/execution': { hasUncaughtExceptionCaptureCallback: () => false },

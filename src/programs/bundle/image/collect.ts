@@ -1,7 +1,7 @@
 /** Collects the files that a program may load, by following the names in each module. */
 import { readFileSync, realpathSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
-import { dirname, extname, join, resolve, sep } from 'node:path';
+import { basename, dirname, extname, join, resolve, sep } from 'node:path';
 import { isOfPackage } from '../stamps.ts';
 import { hasCompiledSyntax, type Compiler, type Output } from './compile.ts';
 import { Contents } from './contents.ts';
@@ -59,6 +59,8 @@ export function listPackageFiles(folder: string): string[] {
 /** What a collector works with. Paths are those of the real disk. */
 export interface Sources {
   readonly root: string;
+  /** The folders of the workspaces that run, or `root` alone. */
+  readonly projects: readonly string[];
   /** What the project's build would write, by path. */
   readonly outputs: ReadonlyMap<string, Output>;
   readonly compiler: Compiler;
@@ -93,12 +95,14 @@ export class Collector {
   readonly #waiting: string[] = [];
 
   constructor(sources: Sources) {
-    const { dependencies = {}, devDependencies = {} } = readManifest(sources.root);
+    const manifests = [sources.root, ...sources.projects].map(readManifest);
+    const forDevelopment = manifests.flatMap(({ devDependencies = {} }) => Object.keys(devDependencies));
+    const compiled = [...sources.outputs].filter(([, { isCopy }]) => !isCopy);
     this.contents = new Contents(sources.root);
     this.#sources = sources;
-    this.#outputPaths = new Map(Array.from(sources.outputs, ([path, { source }]) => [source, path]));
-    this.#dependencies = Object.keys(dependencies);
-    this.#developmentOnly = new Set(Object.keys(devDependencies).filter((name) => !(name in dependencies)));
+    this.#outputPaths = new Map(compiled.map(([path, { source }]) => [source, path]));
+    this.#dependencies = manifests.flatMap(({ dependencies = {} }) => Object.keys(dependencies));
+    this.#developmentOnly = new Set(forDevelopment.filter((name) => !this.#dependencies.includes(name)));
   }
 
   /** Marks a key as seen, and returns whether it was new. */
@@ -121,9 +125,9 @@ export class Collector {
     }
   }
 
-  /** Takes the modules that the project's folder finds under these names. */
-  async collectNames(names: readonly string[]): Promise<void> {
-    const importer = join(this.#sources.root, 'package.json');
+  /** Takes the modules that a folder finds under these names. */
+  async collectNames(names: readonly string[], folder = this.#sources.root): Promise<void> {
+    const importer = join(folder, 'package.json');
     for (const name of names) await this.#follow(importer, { name, use: 'quoted' });
     await this.collect([]);
   }
@@ -136,7 +140,7 @@ export class Collector {
 
     const bytes = this.#read(path);
     this.contents.addFile(path, bytes);
-    if (!isModuleName(path) && extname(path) !== '') return;
+    if ((!isModuleName(path) && extname(path) !== '') || basename(path) === '.env') return;
 
     const text = bytes.toString();
     const isCompiled = needsCompiler(path) || (!this.#sources.outputs.has(path) && hasCompiledSyntax(path, text));
@@ -162,7 +166,7 @@ export class Collector {
         inputs.add(output.source);
         this.contents.addMap(path, [output.source], output.mappings);
       }
-      return Buffer.from(output.code);
+      return output.isCopy ? readFileSync(output.source) : Buffer.from(output.code);
     }
 
     inputs.add(path);
@@ -285,7 +289,9 @@ export class Collector {
       if (isOwn && name.startsWith('.') && mayBeData) inputs.add(resolve(dirname(source), name));
       return;
     }
-    this.contents.addAlias(importer, name, this.findBuilt(aliased));
-    this.#waiting.push(this.findBuilt(aliased));
+    // A step that runs the sources must not mix them with their build.
+    const target = needsCompiler(importer) ? aliased : this.findBuilt(aliased);
+    this.contents.addAlias(importer, name, target);
+    this.#waiting.push(target);
   }
 }

@@ -24,6 +24,8 @@ export interface Output {
   readonly code: string;
   /** The field `mappings` of its source map. */
   readonly mappings: string;
+  /** Set for a copy of `source`, which has no `code`. */
+  readonly isCopy?: true;
 }
 
 /** The tsconfig.json that asks for the decorator metadata of a file, if one does. */
@@ -228,10 +230,19 @@ export class Compiler {
   /** The outputs of each run of `tsc`, by their sources. */
   readonly #builds = new Map<string, ReadonlyMap<string, Output>>();
 
+  /** The configurations that the builds of the start script are or extend, with their outputs by source. */
+  readonly #started = new Map<string, ReadonlyMap<string, Output>>();
+
   /** `usualFormat` is for files whose package.json has no `type`. */
   constructor(inputs: Set<string>, usualFormat: Format) {
     this.#inputs = inputs;
     this.#usualFormat = usualFormat;
+  }
+
+  /** Offers a build of the start script, which may spare a second run of `tsc`. */
+  reuse(config: string, outputs: ReadonlyMap<string, Output>): void {
+    const bySource = new Map(Array.from(outputs.values(), (output) => [output.source, output]));
+    for (const one of withExtended(config)) this.#started.set(one, bySource);
   }
 
   /** `text` is that of the file, without lines of comment. */
@@ -257,7 +268,7 @@ export class Compiler {
 
   /** A project that tsx starts may have settings with which the output of `tsc` would not run. Those are overridden. */
   async #compileWithTsc(config: string, path: string, format: Format): Promise<Output | undefined> {
-    const built = this.#buildOnce(config).get(path);
+    const built = this.#started.get(config)?.get(path) ?? this.#buildOnce(config).get(path);
     if (built === undefined || !built.code.includes('(exports, "__esModule"')) return built;
 
     const { code } = built;

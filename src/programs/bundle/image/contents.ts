@@ -56,6 +56,10 @@ export class Contents {
     else this.#packages.set(place, isUtf8(bytes) ? { text: bytes.toString() } : { base64: bytes.toString('base64') });
   }
 
+  addFolder(path: string): void {
+    if (path !== this.#root) this.#files.set(`${this.locate(path)}/`, '');
+  }
+
   /** Adds only the name of a package's file, so that a program which reads it is not told that it is missing. */
   addName(path: string): void {
     const place = this.locate(path);

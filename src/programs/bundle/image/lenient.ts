@@ -202,7 +202,11 @@ export async function makeLenient(image: Image, root: string, inputs: ReadonlySe
   const compiled = { ...image.compiled };
   for (const place of [...graph.modules.keys()].sort()) {
     const module = graph.modules.get(place)!;
-    const code = await adaptModule(graph, module, place === image.main);
+    const code = await adaptModule(
+      graph,
+      module,
+      [image, ...(image.steps ?? [])].some(({ main }) => main === place),
+    );
     if (code !== module.code) compiled[place] = code;
   }
 

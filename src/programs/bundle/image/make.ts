@@ -1,14 +1,16 @@
 /** Makes the image of a program: its project's modules, and what they may load of its packages. */
 import { readFileSync, realpathSync } from 'node:fs';
-import { dirname, join, relative, resolve, sep } from 'node:path';
+import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { grouped } from '../../../kernel/plain-words.ts';
 import { programLimits } from '../../limits.ts';
-import type { Image } from '../../program.ts';
+import type { Image, Start } from '../../program.ts';
 import { listDataFiles, namesPackage } from '../data-files.ts';
 import { isOfPackage } from '../stamps.ts';
+import { listProjects, type PlannedCommand, type StartPlan } from '../start/plan.ts';
 import { findOutputFolder } from '../tsconfig.ts';
 import { Collector, listPackageFiles } from './collect.ts';
 import { buildProject, Compiler, needsModuleFormat, type Output } from './compile.ts';
+import type { Contents } from './contents.ts';
 import { packageOfName, withoutComments } from './names.ts';
 import {
   findAbove,
@@ -19,20 +21,24 @@ import {
   ProgramRefused,
   readManifest,
 } from './project-files.ts';
-import { planStart, type StartPlan } from './start.ts';
 
 const tooLargeNote =
   `the project has over ${grouped(programLimits.ownModulesMax)} modules, or too many folders: ` +
   'name the folders that the program lists, or loads by computed paths, under `files`';
 
-function findMain({ root, main }: StartPlan, outputs: ReadonlyMap<string, Output>): string {
+/** Large tools that projects list under `dependencies`. They are taken only if a module names them. */
+const unloaded = new Set(['orrery', 'pm2', 'nodemon', 'prisma', 'drizzle-kit', 'tsx', '@nestjs/cli']);
+
+function findMain(root: string, main: string, outputs: ReadonlyMap<string, Output>): string {
   for (const ending of ['', '.js', '.ts', `${sep}index.js`, `${sep}index.ts`]) {
-    const path = main! + ending;
+    const path = main + ending;
     if (outputs.has(path)) return path;
     if (isFile(path)) return realpathSync(path);
   }
-  const name = relative(root, main!);
-  throw new ProgramRefused(`starts ${name}, which does not exist: build the project, or name a file as \`program\``);
+  const name = relative(root, main);
+  throw new ProgramRefused(
+    `starts ${name}, which does not exist: build the project, or give the role a \`start\` such as "npm run build && npm start"`,
+  );
 }
 
 /** The format for the TypeScript among these files, if package.json has no `type`. */
@@ -58,49 +64,99 @@ async function collectNamedPackage(collector: Collector, root: string, written: 
   await collector.collect(isFile(path) ? [realpathSync(path)] : listPackageFiles(realpathSync(path)));
 }
 
-/** Leaves out what a build replaces: TypeScript, and the output of earlier builds. */
-function withoutReplaced(modules: readonly string[], { build }: StartPlan, main: string): readonly string[] {
-  if (build === undefined || needsCompiler(main)) return modules;
-  const folder = findOutputFolder(build);
-  return modules.filter((path) => !needsCompiler(path) && (folder === undefined || !path.startsWith(folder + sep)));
+/** Leaves out what the builds replace: the output of earlier ones, and TypeScript unless a command runs that. */
+function withoutReplaced(modules: readonly string[], builds: readonly string[], runsSources: boolean): string[] {
+  const folders = builds.flatMap((config) => findOutputFolder(config) ?? []);
+  const keepsSources = runsSources || builds.length === 0;
+  return modules.filter((path) =>
+    needsCompiler(path) ? keepsSources : !folders.some((folder) => path.startsWith(folder + sep)),
+  );
+}
+
+function describeStart(
+  { args, env, requires, imports, envFiles, folder }: PlannedCommand,
+  root: string,
+  contents: Contents,
+): Start {
+  const placed = envFiles.map((path) =>
+    isAbsolute(path) && path.startsWith(root + sep) ? contents.locate(path) : path,
+  );
+  return {
+    args,
+    env,
+    requires,
+    imports,
+    envFiles: placed,
+    ...(folder !== root && { folder: contents.locate(folder) }),
+  };
+}
+
+function refuseProblems({ problems }: StartPlan): void {
+  const all = [...new Set(problems)];
+  const listed = all.length === 1 ? ` ${all[0]}` : all.map((problem) => `\n- ${problem}`).join('');
+  if (all.length > 0) throw new ProgramRefused(`cannot be started, because Orrery does not follow${listed}`);
 }
 
 /**
- * The image of what `program` names. `inputs` has the files that it is known to load, and gets all that the image
- * depends on. Throws `ProgramRefused`, or the bundler's error.
+ * The image for a plan. `inputs` has the files that it is known to load, and gets all that the image depends on. Throws
+ * `ProgramRefused`, or the bundler's error.
  */
-export async function makeImage(program: string, dataFiles: readonly string[], inputs: Set<string>): Promise<Image> {
-  const plan = planStart(program);
-  const { root, build, args, env, requires, imports, envFiles } = plan;
+export async function makeImage(plan: StartPlan, dataFiles: readonly string[], inputs: Set<string>): Promise<Image> {
+  const { root, commands } = plan;
   const known = [...inputs].filter((path) => isFile(path) && !isOfPackage(path)).map((path) => realpathSync(path));
-  const modules = listOwnModules(root);
+  const projects = listProjects(plan);
+  const listed = projects.map(listOwnModules);
+  const isTooLarge = listed.includes(undefined);
+  const modules = listed.flatMap((paths) => paths ?? []);
   // `--watch` needs these even if the build fails.
-  for (const path of [...(modules ?? []), join(root, 'nest-cli.json')].filter(isFile)) inputs.add(path);
+  for (const path of [...modules, ...plan.inputs].filter(isFile)) inputs.add(path);
+  refuseProblems(plan);
 
-  const notes = modules === undefined ? [tooLargeNote] : [];
-  const outputs = build === undefined ? new Map<string, Output>() : buildProject(build, inputs, notes);
-  const first = findMain(plan, outputs);
-  const format = chooseFormat(known.length > 0 ? known : listNeighbours(root, first, modules ?? []));
-  const compiler = new Compiler(inputs, format);
-  const collector = new Collector({ root, outputs, compiler, inputs });
-  const main = collector.findBuilt(first);
+  const notes = [...(isTooLarge ? [tooLargeNote] : []), ...plan.notes];
+  const builds = [...new Set(plan.builds)].map((config) => [config, buildProject(config, inputs, notes)] as const);
+  const outputs = new Map(builds.flatMap(([, built]) => [...built]));
+  for (const [path, source] of Object.entries(plan.copies)) {
+    outputs.set(path, { source, code: '', mappings: '', isCopy: true });
+  }
 
-  await collector.collect([main, ...known.sort(), ...[resolve(root, 'package.json')].filter(isFile)]);
-  await collector.collectNames([...requires, ...imports]);
+  const firsts = commands.map(({ main }) => findMain(root, main, outputs));
+  const first = firsts.findLast(needsCompiler) ?? firsts.at(-1)!;
+  const compiler = new Compiler(inputs, chooseFormat(known.length > 0 ? known : listNeighbours(root, first, modules)));
+  for (const [config, built] of builds) compiler.reuse(config, built);
+  const collector = new Collector({ root, projects, outputs, compiler, inputs });
+  const { contents } = collector;
+  const mains = [...firsts.slice(0, -1), collector.findBuilt(firsts.at(-1)!)];
+
+  await collector.collect([...mains, ...known.sort(), ...[resolve(root, 'package.json')].filter(isFile)]);
+  for (const { requires, imports, folder } of commands) await collector.collectNames([...requires, ...imports], folder);
   for (const written of dataFiles.filter(namesPackage)) await collectNamedPackage(collector, root, written);
 
   collector.isOptional = true;
   const named = listDataFiles(root, dataFiles).filter(isModuleName);
-  await collector.collect([...outputs.keys(), ...withoutReplaced(modules ?? [], plan, main), ...named]);
-  const dependencies = modules === undefined ? [] : Object.keys(readManifest(root).dependencies ?? {});
-  await collector.collectNames(dependencies.filter((name) => !collector.namedPackages.has(name) && name !== 'orrery'));
+  // A tool of migrations may find its TypeScript by itself.
+  const runsSources = mains.some(needsCompiler) || mains.slice(0, -1).some(isOfPackage);
+  await collector.collect([...outputs.keys(), ...withoutReplaced(modules, plan.builds, runsSources), ...named]);
+  for (const project of isTooLarge ? [] : projects) {
+    const names = Object.keys(readManifest(project).dependencies ?? {});
+    await collector.collectNames(
+      names.filter((name) => !collector.namedPackages.has(name) && !unloaded.has(name)),
+      project,
+    );
+  }
+  for (const folder of [...plan.folders, ...commands.map((command) => command.folder)]) contents.addFolder(folder);
 
+  const steps = commands.slice(0, -1).map((command, index) => ({
+    main: contents.locate(mains[index]!),
+    ...describeStart(command, root, contents),
+    ...(command.mayFail && { mayFail: command.mayFail }),
+  }));
   return {
-    main: collector.contents.locate(main),
+    main: contents.locate(mains.at(-1)!),
     code: '',
     map: '',
-    start: { args, env, requires, imports, envFiles },
+    start: describeStart(commands.at(-1)!, root, contents),
+    ...(steps.length > 0 && { steps }),
     notes,
-    ...collector.contents.finish(),
+    ...contents.finish(),
   };
 }

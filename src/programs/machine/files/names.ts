@@ -15,6 +15,8 @@ function isWithin(inner: Inode, outer: Inode): boolean {
 
 export class Names {
   umask = 0o022;
+  /** Is told each absolute path outside of packages that leads nowhere. */
+  onMissing: ((path: string) => void) | undefined;
   readonly #drive: Drive;
   #workingFolder: Inode | undefined;
 
@@ -37,8 +39,13 @@ export class Names {
   }
 
   find(path: string, followsLast = true): Inode {
-    const { inode = fail('ENOENT'), endsInSlash } = this.place(path, followsLast || path.endsWith('/'));
-    return endsInSlash && inode.kind !== kinds.folder ? fail('ENOTDIR') : inode;
+    try {
+      const { inode = fail('ENOENT'), endsInSlash } = this.place(path, followsLast || path.endsWith('/'));
+      return endsInSlash && inode.kind !== kinds.folder ? fail('ENOTDIR') : inode;
+    } catch (error) {
+      if (!path.includes('node_modules')) this.onMissing?.(path.startsWith('/') ? path : `${this.cwd}/${path}`);
+      throw error;
+    }
   }
 
   /** Undefined for any error. */

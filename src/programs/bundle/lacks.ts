@@ -1,0 +1,71 @@
+/** Finds what a project has and its simulation lacks. These are warnings, so they change no trace. */
+import { existsSync } from 'node:fs';
+import { basename, dirname, join, posix } from 'node:path';
+import { outsideOfStep } from '../../host/tripwires.ts';
+import { adviseOnAbsentServer } from '../../kernel/program-chart.ts';
+import { programLimits } from '../limits.ts';
+import { programFolder } from '../program.ts';
+import { adviseOnAddon, refusals } from '../runtime/refusals.ts';
+import { rootOfBundle } from './cache.ts';
+import type { ProgramCode } from './find.ts';
+import { findPackage, isModuleName, type Manifest } from './image/project-files.ts';
+import { isOfPackage } from './stamps.ts';
+import { readConfig } from './tsconfig.ts';
+
+const clientPattern = /^(?:redis|ioredis|iovalkey|mysql2?|mariadb|mongodb|mongoose|kafkajs)$/u;
+/** These have a stand-in, or do without their addon. */
+const harmlessAddonPattern = /^(?:bcrypt|argon2|(?:better-)?sqlite3.*|bufferutil|utf-8-validate)$/u;
+
+function hasAddon(project: string, name: string, others: readonly string[]): boolean {
+  if (name === '@prisma/client') return !others.some((other) => other.startsWith('@prisma/adapter-'));
+  if (/^(?:sharp|pg-native|libsql|@node-rs\/.*|@napi-rs\/.*)$/u.test(name)) return true;
+  const folder = findPackage(project, name);
+  return folder !== undefined && !harmlessAddonPattern.test(name) && existsSync(join(folder, 'binding.gyp'));
+}
+
+function adviseOnPackage(project: string, name: string, others: readonly string[]): string | undefined {
+  if (clientPattern.test(name)) return adviseOnAbsentServer(name);
+  if (/^(?:bull|bullmq|bee-queue)$/u.test(name)) return adviseOnAbsentServer('redis');
+  if (/^(?:grpc|@grpc\/grpc-js)$/u.test(name)) return `it needs ${refusals.http2.join(': ')}`;
+  if (/^(?:piscina|tinypool|workerpool|threads|bree)$/u.test(name)) return `it needs ${refusals.threads.join(': ')}`;
+  if (/^(?:execa|shelljs|puppeteer|playwright)$/u.test(name)) return `it needs ${refusals.children.join(': ')}`;
+  if (name === 'throng') return `it needs ${refusals.cluster.join(': ')}`;
+  return hasAddon(project, name, others)
+    ? `it needs a native addon: ${adviseOnAddon(`node_modules/${name}/`)}`
+    : undefined;
+}
+
+/** The dependencies of the projects among `inputs` that cannot work in a simulation, each with a remedy. */
+export function listUnsimulated(inputs: ReadonlySet<string>): string[] {
+  const manifests = [...inputs].filter((path) => basename(path) === 'package.json' && !isOfPackage(path));
+  const lines = manifests.flatMap((path) => {
+    const names = Object.keys(readConfig<Manifest>(path).dependencies ?? {});
+    return names.flatMap((name) => {
+      const advice = adviseOnPackage(dirname(path), name, names);
+      return advice === undefined ? [] : `${name}: ${advice}`;
+    });
+  });
+  return [...new Set(lines)].sort();
+}
+
+/** Makes `Program.onMissing`, which warns of data that the project has and `files` does not name. */
+export function makeMissingFileReporter(
+  { source, bundle, isCurrent }: ProgramCode,
+  warn: (warning: string) => void,
+): (path: string) => void {
+  const root = isCurrent && bundle.postgres === undefined ? rootOfBundle(source, bundle) : undefined;
+  const seen = new Set<string>();
+  return (path) => {
+    if (root === undefined || seen.has(path) || seen.size >= programLimits.missingPathsMax) return;
+    seen.add(path);
+    const name = posix.relative(programFolder, path);
+    // The program may have removed what it was given.
+    const place = posix.join(programFolder, name);
+    const isGiven = (): boolean => Object.keys(bundle.files ?? {}).some((one) => `${one}/`.startsWith(`${place}/`));
+    if (name === '' || name.startsWith('..') || isModuleName(name)) return;
+    outsideOfStep(() => {
+      if (!existsSync(join(root, name)) || isGiven()) return;
+      warn(`looks for ${name}: to give it that, add it or its folder to \`files\``);
+    });
+  };
+}

@@ -1,0 +1,110 @@
+/** What a start script does, and the state of the shell while the script is read. Paths are those of the real disk. */
+import { dirname, join } from 'node:path';
+import { findAbove, isFile } from '../image/project-files.ts';
+import { isOfPackage } from '../stamps.ts';
+
+/** One process of Node. */
+export interface PlannedCommand {
+  /** The first file, perhaps without its extension. */
+  main: string;
+  readonly folder: string;
+  /** Whether it runs through a compiler, such as tsx. */
+  usesCompiler: boolean;
+  /** Whether the script goes on if it fails, and whether it goes on without waiting for it. */
+  mayFail?: true;
+  isInBackground?: true;
+  readonly args: string[];
+  readonly env: Record<string, string>;
+  readonly requires: string[];
+  readonly imports: string[];
+  readonly envFiles: string[];
+}
+
+/** What must happen to start a program. */
+export interface StartPlan {
+  readonly root: string;
+  /** They run one after the other. The last is the program itself. */
+  readonly commands: PlannedCommand[];
+  /** The tsconfig.json of each build. */
+  builds: string[];
+  /** The source of each file that the script copies, by its target, and the folders that the script makes. */
+  readonly copies: Record<string, string>;
+  readonly folders: string[];
+  /** Files that were read for the plan. */
+  readonly inputs: string[];
+  /** What is done differently, and what cannot be done. */
+  readonly notes: string[];
+  readonly problems: string[];
+}
+
+/** What a command inherits. */
+export interface Shell {
+  readonly plan: StartPlan;
+  folder: string;
+  readonly env: Record<string, string>;
+  readonly envFiles: readonly string[];
+  /** The scripts that have led to the command. */
+  readonly callers: readonly string[];
+}
+
+/** Adds a command to the plan. `words` follow its name. */
+export type Follow = (shell: Shell, words: string[], name: string) => void;
+
+class NotFollowed extends Error {}
+
+const startAdvice = 'give the role a `start` without it, such as `start: node dist/main.js`';
+
+/** Gives up one command. `what` quotes no argument, since that may be a secret. */
+export function refuse(what: string, advice = startAdvice): never {
+  throw new NotFollowed(`${what}: ${advice}`);
+}
+
+/** Notes the refusal of `follow` in the plan, so that the rest of the script is still read. */
+export function collectProblem({ problems }: StartPlan, follow: () => void): void {
+  try {
+    follow();
+  } catch (error) {
+    // Node's functions for paths throw this for the mark of a variable.
+    const hasVariable = error instanceof TypeError && error.message.includes('null bytes');
+    if (!hasVariable && !(error instanceof NotFollowed)) throw error;
+    problems.push(hasVariable ? `a variable in a path: ${startAdvice}` : (error as Error).message);
+  }
+}
+
+/** The nearest folder with a package.json. */
+export const findProject = (folder: string): string => dirname(findAbove(folder, 'package.json') ?? `${folder}/.`);
+
+/** The projects whose modules the commands may load. */
+export function listProjects({ root, commands }: StartPlan): string[] {
+  const folders = commands.flatMap(({ folder, main }) => (isOfPackage(main) ? [folder] : [folder, dirname(main)]));
+  return [
+    ...new Set(
+      folders
+        .map(findProject)
+        .map((project) => (project.startsWith(root) && isFile(join(project, 'package.json')) ? project : root)),
+    ),
+  ];
+}
+
+/** Removes from `words` the options with these names, up to a `--`, and gives their values. */
+export function takeValues(words: string[], names: string): string[] {
+  const values: string[] = [];
+  for (let index = 0; index < words.length && words[index] !== '--'; index += 1) {
+    const [name = '', attached] = words[index]!.split(/=(.*)/su);
+    if (!names.split(' ').includes(name)) continue;
+    const [, following = ''] = words.splice(index, attached === undefined ? 2 : 1);
+    values.push(attached ?? following);
+    index -= 1;
+  }
+  return values;
+}
+
+/** Removes the options before the first other word, and gives them. Those named in `valued` have a value. */
+export function takeLeading(words: string[], valued = ''): string[] {
+  const options: string[] = [];
+  while (words[0]?.startsWith('-')) options.push(...words.splice(0, valued.split(' ').includes(words[0]) ? 2 : 1));
+  return options;
+}
+
+/** The words that are no options. */
+export const withoutOptions = (words: readonly string[]): string[] => words.filter((word) => !word.startsWith('-'));
