@@ -14,6 +14,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { SeenObservation } from '../kernel/properties.ts';
 import type { Table } from '../kernel/table.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { ProjectGuess } from '../protocols/project-guess.ts';
 import type { AdversaryDefinition } from './adversaries/define.ts';
 import type { BaselineLearner } from './baseline-learner.ts';
 import type { RoleDefinition } from './define.ts';
@@ -52,6 +53,8 @@ export interface ProjectKind {
   readonly section: string;
   /** The observation kind whose `files` lists what the project wrote, each with a `path` and a blob as `content`. */
   readonly wrote: string;
+  /** A folder without that file is a project too if a file with one of these suffixes contains `mark`. */
+  readonly sources?: { readonly suffixes: readonly string[]; readonly mark: string };
 }
 
 /** What a scenario that names a project need not write. All values are written as in a scenario file. */
@@ -59,12 +62,17 @@ export interface ProjectDefaults {
   readonly words: ValueMap;
   /** What `chaos: true` means, which a hunt assumes. */
   readonly chaos: ValueMap;
+  /** Given a scenario's own keys, the call that finds out the missing ones; undefined if none is needed. */
+  readonly guess?: (words: ValueMap, hasProjectFile: boolean) => ProjectGuess | undefined;
+  /** A file of the user's own settings, in the folder that `variable` names, or else in `folder` of the home folder. */
+  readonly userFile?: { readonly variable: string; readonly folder: string; readonly name: string };
   /** Given the text of the project's file, the paths of the other files that `read` needs. */
   readonly listFiles: (text: string) => readonly string[];
   /** Reads the project's file, and the texts of those others in their order. A missing one is empty. */
   readonly read: (
     text: string,
     others: readonly string[],
+    userText?: string,
   ) => {
     readonly name: string | undefined;
     readonly nodes: Readonly<Record<string, number>>;

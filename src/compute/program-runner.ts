@@ -13,12 +13,13 @@ import { toHex } from '../kernel/bytes.ts';
 import { encode, type Value } from '../kernel/codec.ts';
 import { counted } from '../kernel/plain-words.ts';
 import { withProgram, type ProgramAnswer, type ProgramCall, type ProgramRequest } from '../kernel/programs.ts';
-import { TaskRefused, type TaskDefinition } from '../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../kernel/tasks.ts';
 import { warnOnce } from '../kernel/user-calls.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { Answers } from '../platform/subprocesses/kept-answers.ts';
-import { stopIdlePrograms } from '../platform/subprocesses/program-pool.ts';
+import { stopIdlePrograms, type ProgramPool } from '../platform/subprocesses/program-pool.ts';
+import type { CallOptions } from '../platform/subprocesses/program-process.ts';
 import { dropSpareReply, releaseReply } from '../platform/subprocesses/reply-memory.ts';
 import type { Program } from '../scenario/subprocesses/programs.ts';
 import { startBackends } from './backends.ts';
@@ -34,6 +35,7 @@ interface Computed {
 }
 
 const faultsNamedMax = 5;
+const providersMax = 256;
 /** Made once, because each new error captures a stack. */
 const waitsForProgram = new TaskRefused('the task waits for its program');
 
@@ -45,6 +47,9 @@ export class ProgramRunner {
   readonly #computing = new Set<Promise<void>>();
   readonly #closing = new AbortController();
   readonly #named: string[] = [];
+  /** See `TaskDefinition.replayRequest`. The oldest are dropped first. */
+  readonly #providers = new Map<unknown, () => ProgramRequest>();
+  readonly #replays = new Map<unknown, Promise<ProgramAnswer>>();
   #faults = 0;
   #trouble: Abort | undefined;
   #backendsStarted: Promise<void> | undefined;
@@ -148,6 +153,7 @@ export class ProgramRunner {
       const reached = attempt(task, input, given, answers);
       collectSoonAfter([...given]);
       if (typeof reached !== 'function') {
+        this.#noteProvider(task, input, given, answers.at(-1));
         releaseReplies(answers, reached);
         return reached;
       }
@@ -156,6 +162,34 @@ export class ProgramRunner {
       this.#underWay.set(key, call);
       answers.push(await call);
     }
+  }
+
+  #noteProvider(
+    task: TaskDefinition,
+    input: Value,
+    given: ReadonlyMap<string, Uint8Array>,
+    answer?: ProgramAnswer,
+  ): void {
+    const name = answer && 'head' in answer ? answer.head['provides'] : undefined;
+    if (name === undefined || task.replayRequest === undefined) return;
+
+    const read = ({ blob }: BlobRef): Uint8Array => present(given.get(blob), 'a blob of the input');
+    this.#providers.delete(name);
+    this.#providers.set(name, () => task.replayRequest!(input, { read } as TaskContext));
+    if (this.#providers.size > providersMax) this.#providers.delete(this.#providers.keys().next().value);
+  }
+
+  /** A kept answer does not reach the program, which may then lack what that call would have left there. */
+  async #call(pool: ProgramPool, request: () => ProgramRequest, options: CallOptions): Promise<ProgramAnswer> {
+    const answer = await pool.call(request, options);
+    const name = 'head' in answer ? answer.head['lacks'] : undefined;
+    const provider = this.#providers.get(name);
+    if (provider === undefined) return answer;
+
+    const replay = this.#replays.get(name) ?? pool.call(provider, options).finally(() => this.#replays.delete(name));
+    this.#replays.set(name, replay);
+    const replayed = await replay;
+    return 'fault' in replayed ? replayed : pool.call(request, options);
   }
 
   async #answer(key: string, request: () => ProgramRequest): Promise<ProgramAnswer> {
@@ -173,7 +207,7 @@ export class ProgramRunner {
       const { timeoutMs, slowWarning } = definition;
       const slow = slowWarning && setTimeout(() => warnOnce(slowWarning.words), slowWarning.afterMs);
       const log = (text: string): void => this.#answers?.log?.(text);
-      answer = await pool.call(request, { timeoutMs, signal, log }).finally(() => clearTimeout(slow));
+      answer = await this.#call(pool, request, { timeoutMs, signal, log }).finally(() => clearTimeout(slow));
       if ('fault' in answer && answer.abort !== undefined) {
         const who = pool.python === undefined ? `the ${definition.key}` : 'Python';
         this.#trouble ??= createAbort(answer.abort, `${who} ${answer.fault}`);

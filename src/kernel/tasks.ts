@@ -45,6 +45,14 @@ export interface TaskDefinition {
   /** Whether it calls the scenario's program for this input (kernel/programs). */
   asksProgram?(input: Value): boolean;
   /**
+   * For a task whose program keeps something, and names it as `provides` in its reply: the request that makes it again.
+   * It is sent when the reply to another task says that the program `lacks` that name.
+   */
+  replayRequest?(
+    input: Value,
+    context: TaskContext,
+  ): { readonly head: { readonly [key: string]: Value }; readonly body: readonly Uint8Array[] };
+  /**
    * Computes the result. Throws `TaskRefused` for an input that cannot be served, which the actor
    * learns as `computeFailed`; any other error is a bug and ends the run as `crash`.
    */

@@ -136,20 +136,23 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
 
 /** The text of a scenario file, or of the scenario that the file of a project stands for. */
 export async function readScenarioText(file: string): ReturnType<typeof readText> {
-  const text = file.endsWith('.toml') ? (await import('./subprocesses/projects.ts')).scenarioTextOf(file) : undefined;
+  const text = /\.(?:toml|project)$/u.test(file)
+    ? (await import('./subprocesses/projects.ts')).scenarioTextOf(file)
+    : undefined;
   return text === undefined ? readText(file) : { kind: 'read', text };
 }
 
 async function withProjectWords(
   opened: Opened,
-  { file, systems, givenRoles = [] }: LoadRequest,
+  { file, systems, givenRoles = [], refuseModule }: LoadRequest,
 ): Promise<Opened & { readonly notes?: readonly string[] }> {
   if (opened.kind === 'refused' || givenRoles.length > 0) return opened;
   const system = findProjectSystem(opened.root, systems);
   if (system === undefined) return opened;
 
   const { addProjectWords } = await import('./subprocesses/projects.ts');
-  return { kind: 'opened', ...(await addProjectWords(opened.root, file, system)) };
+  const { problem, ...added } = await addProjectWords(opened.root, file, system, refuseModule === undefined);
+  return problem === undefined ? { kind: 'opened', ...added } : { kind: 'refused', problems: [problem] };
 }
 
 interface ScenarioParts {

@@ -113,7 +113,8 @@ export async function onlyScenario(verb: string, terminal: Terminal): Promise<st
  * one unless `mayBeRun`.
  */
 export async function scenarioFile(argument: string, mayBeRun: boolean = false): Promise<string> {
-  const isPath = !/^(?!\.)[\w.\P{ASCII}-]{1,201}$/u.test(argument) || /\.(?:ya?ml|json|[cm]?[jt]s)$/u.test(argument);
+  const isPath =
+    !/^(?!\.)[\w.\P{ASCII}-]{1,201}$/u.test(argument) || /\.(?:ya?ml|json|project|[cm]?[jt]s)$/u.test(argument);
   if (isPath) return (await projectFileIn(argument)) ?? followRunLink(orMovedBenchmark(argument));
   const there = statSync(argument, { throwIfNoEntry: false });
   if (there?.isDirectory() === false) return argument;

@@ -9,7 +9,7 @@ class _AfterImport:
     """A finder for `sys.meta_path`."""
 
     def __init__(self):
-        self.adapters: dict[str, Callable] = {}
+        self.adapters: dict[str, list[Callable]] = {}
 
     def find_spec(self, name: str, path=None, _target=None) -> "machinery.ModuleSpec | None":
         spec = machinery.PathFinder.find_spec(name, path) if name in self.adapters else None
@@ -20,7 +20,8 @@ class _AfterImport:
 
         def execute_and_adapt(module) -> None:
             execute(module)
-            self.adapters[name](module)
+            for adapt in self.adapters[name]:
+                adapt(module)
 
         spec.loader.exec_module = execute_and_adapt
         return spec
@@ -31,7 +32,7 @@ _finder = _AfterImport()
 
 def after_import(module: str, adapt: Callable) -> None:
     """Calls `adapt` with a library's module, before its importer gets it, or now if it is loaded."""
-    _finder.adapters[module] = adapt
+    _finder.adapters.setdefault(module, []).append(adapt)
     if module in sys.modules:
         adapt(sys.modules[module])
     if _finder not in sys.meta_path:

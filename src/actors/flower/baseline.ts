@@ -51,6 +51,20 @@ function fitChaos({ virtualUs, virtualTimeMaxUs, isWritten }: ObservedBaseline, 
   return { settings, notes: [`${length}, so faults end after ${until}.`] };
 }
 
+/** With `serverRestarts`, a hunt kills the server and the clients, often while the server saves. */
+function aimAtServer(run: ObservedBaseline): Adjustment {
+  if (flowerOptionsOf(run.sections).serverRestarts !== true || run.isWritten('chaos.atOnce'))
+    return { settings: {}, notes: [] };
+
+  const saves = listData(run, 'flower-saving').length;
+  const settings = {
+    'chaos.atOnce': { superlink: 'all', supernode: 'all' },
+    'chaos.kinds': ['kill'],
+    ...(saves > 0 && { 'chaos.at': ['flower-saving'] }),
+  };
+  return { settings, notes: [`Faults kill the server and the clients. The server made ${counted(saves, 'save')}.`] };
+}
+
 function describeLaw({
   of: [name],
   keep = 0,
@@ -112,13 +126,26 @@ function learn(run: ObservedBaseline): Lesson | 'failed' {
 
   const rounds = listData(run, 'flower-round-opened').map(({ round }) => round);
   const [chaos, rules] = [fitChaos(run, rounds.length), learnRules(run)];
-  return { settings: chaos.settings, criteria: rules.settings, notes: [...chaos.notes, ...rules.notes], rounds };
+  const kills = aimAtServer(run);
+  return {
+    settings: { ...chaos.settings, ...kills.settings },
+    criteria: rules.settings,
+    notes: [...chaos.notes, ...kills.notes, ...rules.notes],
+    rounds,
+  };
 }
 
 /** See `SystemDefinition.baseline`. */
 export const flowerLearner: BaselineLearner = {
   settings: { 'flower.baseline': true },
-  watches: ['flower-patience', 'flower-learned', 'flower-state-kept', 'flower-round-opened', 'world-fault-hit'],
+  watches: [
+    'flower-patience',
+    'flower-learned',
+    'flower-state-kept',
+    'flower-saving',
+    'flower-round-opened',
+    'world-fault-hit',
+  ],
   adjust: fitClientTime,
   learn,
 };

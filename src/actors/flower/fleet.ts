@@ -3,11 +3,14 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import {
   acceptsReply,
+  expiryOf,
   isDeliverable,
   makeFlowerId,
   onlineForUs,
+  streamOpenForUs,
   type Registration,
 } from '../../protocols/flower/link-state.ts';
+import { usesStreams } from '../../protocols/flower/scripts.ts';
 import { findNode, listOnline, type LinkStep } from './link-context.ts';
 import type { EventOf } from './step.ts';
 
@@ -28,11 +31,18 @@ export function takeHeartbeat(step: LinkStep, { from: node, message }: EventOf<'
   const { life, isBusy } = message;
   const nodeId = idOf(step, node, life);
   const known = findNode(step.state, nodeId);
+  const restarts = step.state.disk?.life ?? 0;
+  const isStream = usesStreams(step.state.options);
+  if ((message.restarts ?? 0) !== restarts || (isStream && known?.status === 'unregistered')) {
+    return step.send(node, { kind: 'FlowerClosed', life, restarts });
+  }
+
   const isRestart = known !== undefined && known.life !== life;
   if (isRestart && step.mono < known.onlineUntilUs + reactivateAfterUs) return;
 
   const session = known?.life === life ? known : { nodeId, node, life, answered: 0, pulled: null };
-  const registration: Registration = { ...session, status: 'online', onlineUntilUs: step.mono + onlineForUs };
+  const onlineUntilUs = step.mono + (isStream ? streamOpenForUs : onlineForUs);
+  const registration: Registration = { ...session, status: 'online', onlineUntilUs };
   putNode(step, registration);
   if (known?.status !== 'online') step.observe('flower-node-online', { node, nodeId });
   if (!isBusy) promptNode(step, registration);
@@ -50,16 +60,30 @@ function setOffline(step: LinkStep, registration: Registration, status: Registra
   step.observe('flower-node-offline', { node, nodeId });
 }
 
-/** Marks the nodes whose heartbeats are overdue. */
+/** Marks the nodes whose heartbeats are overdue. A stream also ends when a message on it times out. */
 export function expireNodes(step: LinkStep): void {
+  const isStream = usesStreams(step.state.options);
+  const late = step.state.messages.filter(({ instruction }) => isStream && expiryOf(instruction) <= step.mono);
   for (const registration of listOnline(step.state)) {
-    if (registration.onlineUntilUs <= step.mono) setOffline(step, registration, 'offline');
+    const isLate = late.some(({ instruction }) => instruction.nodeId === registration.nodeId);
+    if (isLate || registration.onlineUntilUs <= step.mono)
+      setOffline(step, registration, isStream ? 'unregistered' : 'offline');
   }
 }
 
-/** A node that stops gracefully deactivates its id, and unregisters it unless it has a key. A crash says nothing. */
+/** A client script has ended its stream. */
+export function takeClose(step: LinkStep, { from, message }: EventOf<'FlowerClosed'>): void {
+  const sender = findNode(step.state, idOf(step, from, message.life));
+  if (sender?.status === 'online') setOffline(step, sender, 'unregistered');
+}
+
+/**
+ * A node that stops gracefully deactivates its id, and unregisters it unless it has a key. A crash says nothing,
+ * except to scripts, whose connection it resets.
+ */
 export function takeLeave(step: LinkStep, { peer, reason }: EventOf<'linkDown'>): void {
-  if (reason !== 'closed') return;
+  const isNoticed = step.state.options.roster === undefined ? reason === 'closed' : reason !== 'keepAlive';
+  if (!isNoticed) return;
 
   const lives = listOnline(step.state).filter(({ node }) => node === peer);
   const latest = lives.sort((a, b) => a.life - b.life).at(-1);

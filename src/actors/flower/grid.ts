@@ -2,6 +2,7 @@
 import { present } from '../../kernel/assert.ts';
 import { choose } from '../../kernel/draws.ts';
 import { abridged } from '../../kernel/plain-words.ts';
+import { deviceFailed } from '../../kernel/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { resumptionsPerPack, type Resumption, type ToldReply } from '../../protocols/flower/history.ts';
 import { errorCodes, pullResultOf, type PullResult, type StoredMessage } from '../../protocols/flower/link-state.ts';
@@ -16,6 +17,7 @@ import {
 import { promptNode } from './fleet.ts';
 import { findNode, listOnline, type LinkStep } from './link-context.ts';
 import { advanceRound, closeRound, observePatience, observeResult, observeRules } from './rounds.ts';
+import { beginSave, retryTimer, retryAfterUs } from './server-disk.ts';
 import { describeException, observeFailure, type EventOf } from './step.ts';
 
 const summaryLengthMax = 300;
@@ -87,7 +89,8 @@ export function isWaitOver(step: LinkStep, { ids, onChange }: Wait): boolean {
 function showNodes(step: LinkStep): Pick<Resumption, 'nodes' | 'later'> {
   const nodes = listOnline(step.state).map(({ nodeId }) => nodeId);
   const before = step.state.onlineAtWaking ?? [];
-  if (before.every((nodeId) => nodes.includes(nodeId))) return { nodes };
+  // Scripts do not poll for nodes.
+  if (step.state.options.roster !== undefined || before.every((nodeId) => nodes.includes(nodeId))) return { nodes };
 
   const afterCalls = choose(step.dice, 'calls before nodes leave', callsBeforeLeavingMax + 1);
   return afterCalls === 0 ? { nodes } : { nodes: before, later: { afterCalls, nodes } };
@@ -105,9 +108,19 @@ export function resumeServer(step: LinkStep, nowUs: Micros): void {
   const unregistered = step.state.nodes.filter(({ status }) => status === 'unregistered').map(({ nodeId }) => nodeId);
   const history = [...step.state.history, { nowUs, ...showNodes(step), unregistered, replies: step.state.untold }];
   step.set({ messages, history, untold: [], wait: null, onlineAtWaking: null });
+  callServer(step);
+}
 
-  const { options, digest, packs } = step.state;
-  const input: ServerInput = { settings: serverSettingsOf(options), after: digest, packs, history };
+/** Asks Python for the last resumption. */
+export function callServer(step: LinkStep): void {
+  const { options, digest, packs, history, disk } = step.state;
+  const input: ServerInput = {
+    settings: serverSettingsOf(options),
+    after: digest,
+    packs,
+    history,
+    ...(disk && { disk }),
+  };
   step.compute(serverTask.name, `step-${packs.length * resumptionsPerPack + history.length}`, input);
 }
 
@@ -118,7 +131,22 @@ export function takeResult(step: LinkStep, event: EventOf<'computed'>): void {
     observeFailure(step, result);
     return abortServer(step);
   }
+  if (result.saves === undefined) return applyResult(step, result);
 
+  step.set({ saving: result });
+  beginSave(step);
+}
+
+/** Goes on once a save has taken its time. Messages leave only after the last one. */
+export function finishSave(step: LinkStep): void {
+  const result = present(step.state.saving, 'the result that is being saved');
+  const saves = result.saves!.slice(1);
+  step.set({ saving: saves.length > 0 ? { ...result, saves } : null });
+  if (saves.length > 0) beginSave(step);
+  else applyResult(step, result);
+}
+
+function applyResult(step: LinkStep, result: ServerResult): void {
   if (result.pack !== undefined) {
     step.set({ packs: [...step.state.packs, result.pack], history: step.state.history.slice(resumptionsPerPack) });
   }
@@ -147,6 +175,8 @@ export function takeResult(step: LinkStep, event: EventOf<'computed'>): void {
 
 /** Ends the run where the ServerApp could not be resumed. */
 export function takeFailure(step: LinkStep, { reason }: EventOf<'computeFailed'>): void {
+  // A hunt that may kill the server also draws `compute` for it, which only delays it.
+  if (reason === deviceFailed) return step.arm(retryTimer, retryAfterUs);
   step.observe('flower-python-failed', { reason, traceback: [] });
   abortServer(step);
 }
@@ -161,7 +191,7 @@ function endServer(step: LinkStep, files: NonNullable<LinkStep['state']['end']>[
   step.observe('flower-ended', { files });
 }
 
-function storePushed(step: LinkStep, { pushed, contents }: ServerResult): void {
+function storePushed(step: LinkStep, { pushed, contents, provides }: ServerResult): void {
   const [first] = pushed;
   if (first === undefined) return;
 
@@ -172,7 +202,18 @@ function storePushed(step: LinkStep, { pushed, contents }: ServerResult): void {
   const stored = pushed.map(({ id, node: nodeId, type, group, ...message }): StoredMessage => {
     const { ref: content, summary } = contents[message.content]!;
     const ttlUs = Math.min(message.ttlUs, options.ttl ?? Infinity);
-    const instruction = { id, nodeId, type, group, round, createdUs, ttlUs, content, summary };
+    const instruction = {
+      id,
+      nodeId,
+      type,
+      group,
+      round,
+      createdUs,
+      ttlUs,
+      content,
+      summary,
+      ...(provides !== undefined && { snapshot: provides }),
+    };
     return { instruction, isDelivered: false, reply: null, told: 'pending' };
   });
   step.set({ messages: [...messages, ...stored] });

@@ -6,7 +6,7 @@ import type { Resumption, ToldReply } from '../../protocols/flower/history.ts';
 import type { Registration, StoredMessage } from '../../protocols/flower/link-state.ts';
 import type { FlowerData } from '../../protocols/flower/observations.ts';
 import { flowerOptionsOf, type FlowerOptions } from '../../protocols/flower/options.ts';
-import type { Wait } from '../../protocols/flower/tasks.ts';
+import type { ServerDisk, ServerFile, ServerResult, Wait } from '../../protocols/flower/tasks.ts';
 import type { FlowerStep } from './step.ts';
 
 export interface LinkContext {
@@ -29,6 +29,13 @@ export interface LinkContext {
   readonly alarmAtUs: Micros | null;
   /** The open round, the type of its last messages, and its replies without an error. */
   readonly round: { readonly number: number; readonly type: string; readonly replies: number };
+  /** With `serverRestarts`: what the server has started with, and the files that it has now. */
+  readonly disk?: ServerDisk;
+  readonly files?: readonly ServerFile[];
+  /** A result whose `saves` are not all on the disk yet. */
+  readonly saving?: ServerResult | null;
+  /** When this life began. It is added to `mono`, so that the app's clock goes on after a restart. */
+  readonly startUs?: Micros;
   /** Null until the ServerApp has ended. */
   readonly end: FlowerData['flower-ended'] | null;
 }
@@ -39,9 +46,10 @@ export type LinkStep = FlowerStep<LinkContext>;
 const serverStartUs: Micros = 2_000_000;
 
 /** The state before any node has registered. */
-export function firstContext({ config }: StartInput): LinkContext {
+export function firstContext({ config, incarnation }: StartInput): LinkContext {
   return {
     options: flowerOptionsOf(config),
+    ...(flowerOptionsOf(config).serverRestarts === true && { disk: { life: incarnation, files: [] } }),
     nodes: [],
     messages: [],
     untold: [],

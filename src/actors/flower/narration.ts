@@ -61,6 +61,12 @@ export function narrate(observation: SeenObservation, online = new Map<number, s
       return unusual(`the ClientApp raises ${data.type} at ${data.place}`);
     case 'flower-server-raised':
       return unusual(`the ServerApp raises ${data.type} at ${data.place}`);
+    case 'flower-client-exited':
+      return unusual('the client script ends, and does not connect again');
+    case 'flower-server-restarted': {
+      const torn = data.torn === null ? '' : `; it was killed while it wrote ${data.torn}`;
+      return unusual(`the server starts again with ${counted(data.files, 'file')}${torn}`);
+    }
     case 'flower-unrepeatable':
       return unusual('Python gives another result for the same input');
     case 'flower-python-failed':

@@ -1,28 +1,53 @@
 /** The SuperLink with its ServerApp. fleet.ts serves the SuperNodes, grid.ts the app, and this file keeps the time. */
 import { assert } from '../../kernel/assert.ts';
+import type { Stamp } from '../../kernel/contract.ts';
 import { counted } from '../../kernel/plain-words.ts';
 import { Step } from '../../kernel/step.ts';
-import { microsPerSecond } from '../../kernel/time.ts';
+import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { expiryOf } from '../../protocols/flower/link-state.ts';
+import { flowerOptionsOf } from '../../protocols/flower/options.ts';
 import { flowerProtocol } from '../../protocols/flower/protocol.ts';
 import { serverTask } from '../../protocols/flower/tasks.ts';
 import { isBeforeAlarm, timerId } from '../alarms.ts';
 import { defineRole, roleSetup } from '../define.ts';
 import { stepActions } from '../step-actions.ts';
-import { deliverMessage, expireNodes, storeReply, takeHeartbeat, takeLeave } from './fleet.ts';
-import { abortServer, isWaitOver, pullAwaited, resumeServer, takeFailure, takeResult } from './grid.ts';
+import { deliverMessage, expireNodes, storeReply, takeClose, takeHeartbeat, takeLeave } from './fleet.ts';
+import {
+  abortServer,
+  callServer,
+  finishSave,
+  isWaitOver,
+  pullAwaited,
+  resumeServer,
+  takeFailure,
+  takeResult,
+} from './grid.ts';
 import { firstContext, listOnline, type LinkContext, type LinkStep } from './link-context.ts';
-import { floorToSecond, whyNotLive, type FlowerEvent } from './step.ts';
+import { restoreDisk, retryTimer, saveTimer, takeSaved } from './server-disk.ts';
+import { floorToSecond, whyNotLive, type EventOf, type FlowerEvent } from './step.ts';
 
 const alarmTimer = timerId('superlink', 'alarm');
 
+/** After a restart of the link, the nodes that are up have registered again within this time. */
+const reconnectingUs: Micros = 30_000_000;
+
 const whyNotStopped =
-  'Flower does not resume a run whose SuperLink or ServerApp has died, so no app could pass. ' +
-  'Strike supernodes, or use pause or partition';
+  'Flower does not resume a run whose server has died. ' +
+  'To start it again with its files, set flower.serverRestarts=true';
 
 function ringAlarm(step: LinkStep): void {
   step.set({ alarmAtUs: null });
   expireNodes(step);
+}
+
+function begin(step: LinkStep, event: EventOf<'restored'>): void {
+  if ((step.state.disk?.life ?? 0) === 0) return ringAlarm(step);
+
+  restoreDisk(step, event);
+  const startUs = floorToSecond(step.at);
+  const untilUs = startUs + reconnectingUs;
+  step.set({ startUs, alarmAtUs: untilUs, wait: { ...step.state.wait!, untilUs } });
+  step.arm(alarmTimer, reconnectingUs);
 }
 
 /** Runs after each handler. It resumes the ServerApp when that is due, or else sets the alarm. */
@@ -69,8 +94,12 @@ function describeWait(context: LinkContext): string | undefined {
     : `the ServerApp ${waits}. If it does so without faults too, give it more: ${remedy}`;
 }
 
+function shiftClock(stamp: Partial<Stamp>, startUs?: Micros): Partial<Stamp> {
+  return startUs === undefined ? stamp : { ...stamp, mono: stamp.mono! + startUs };
+}
+
 const { actions } = stepActions(
-  (context: LinkContext, event: FlowerEvent): LinkStep => new Step({ ...context }, event),
+  (context: LinkContext, event: FlowerEvent): LinkStep => new Step({ ...context }, shiftClock(event, context.startUs)),
   settle,
 );
 
@@ -81,6 +110,11 @@ const machine = roleSetup<LinkContext, FlowerEvent>()
       ringAlarm,
       takeHeartbeat,
       takeLeave,
+      takeClose,
+      takeSaved,
+      finishSave,
+      callServer,
+      begin,
       deliverMessage,
       storeReply,
       takeResult,
@@ -91,7 +125,7 @@ const machine = roleSetup<LinkContext, FlowerEvent>()
   .createMachine({
     id: 'superlink',
     context({ input }) {
-      assert(input.incarnation === 0, whyNotStopped);
+      assert(input.incarnation === 0 || flowerOptionsOf(input.config).serverRestarts === true, whyNotStopped);
       return firstContext(input);
     },
     initial: 'running',
@@ -99,7 +133,12 @@ const machine = roleSetup<LinkContext, FlowerEvent>()
       running: {
         always: { guard: 'hasEnded', target: 'ended' },
         on: {
-          restored: { actions: 'ringAlarm' },
+          restored: { actions: 'begin' },
+          saved: { actions: 'takeSaved' },
+          saveFailed: { actions: 'takeSaved' },
+          [saveTimer]: { actions: 'finishSave' },
+          [retryTimer]: { actions: 'callServer' },
+          FlowerClosed: { actions: 'takeClose' },
           linkDown: { actions: 'takeLeave' },
           FlowerHeartbeat: { actions: 'takeHeartbeat' },
           FlowerPull: { actions: 'deliverMessage' },
@@ -127,4 +166,5 @@ export const superlink = defineRole({
   ticks: true,
   whyNotLive,
   whyNotStopped,
+  mayBeStopped: (sections) => flowerOptionsOf(sections)?.serverRestarts === true,
 });

@@ -12,16 +12,20 @@ import { Step } from '../../kernel/step.ts';
 import { deviceFailed } from '../../kernel/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { forgeReplyTask } from '../../protocols/flower/forge-task.ts';
+import { resumptionsPerPack, type ToldReply } from '../../protocols/flower/history.ts';
 import { errorCodes, heartbeatEveryUs } from '../../protocols/flower/link-state.ts';
 import type { Reply } from '../../protocols/flower/messages.ts';
 import { flowerOptionsOf, type FlowerOptions } from '../../protocols/flower/options.ts';
 import { flowerProtocol } from '../../protocols/flower/protocol.ts';
+import { usesStreams } from '../../protocols/flower/scripts.ts';
 import {
   clientTask,
   settingsOf,
   type ClientInput,
   type ClientResult,
+  type ClosingInput,
   type PythonFailure,
+  type ScriptLife,
 } from '../../protocols/flower/tasks.ts';
 import { timerId } from '../alarms.ts';
 import { defineRole, roleSetup } from '../define.ts';
@@ -53,6 +57,10 @@ interface NodeContext {
   readonly isBusy: boolean;
   /** The last reply, which is pushed again if a broken connection has lost it. */
   readonly reply: Reply | null;
+  /** How often the server has restarted, as far as this node knows. */
+  readonly restarts?: number;
+  /** The process of a client script; null before its first message. Each of its streams counts as a `life`. */
+  readonly script?: ScriptLife | null;
 }
 
 type NodeStep = FlowerStep<NodeContext>;
@@ -66,12 +74,15 @@ const retryAfterUs: Micros = 3_000_000;
 /** Keeps an error reply within one frame. */
 const reasonLengthMax = 8_000;
 
+/** Keeps the streams of all incarnations apart. */
+const streamsMax = 1_000_000;
+
 function firstContext({ self, incarnation, config }: StartInput): NodeContext {
   const { superlink = [], supernode = [] } = config['known'] as { readonly [role: string]: readonly NodeId[] };
   const options = flowerOptionsOf(config);
   return {
     link: present(superlink[0], 'the superlink'),
-    life: incarnation,
+    life: usesStreams(options) ? incarnation * streamsMax : incarnation,
     options,
     site: { partition: supernode.indexOf(self), partitions: supernode.length, nodeConfig: options.nodeConfig },
     appState: null,
@@ -92,8 +103,8 @@ function begin(step: NodeStep, { records }: EventOf<'restored'>): void {
 }
 
 function sendHeartbeat(step: NodeStep): void {
-  const { link, life, isBusy } = step.state;
-  step.send(link, { kind: 'FlowerHeartbeat', life, isBusy });
+  const { link, life, isBusy, restarts } = step.state;
+  step.send(link, { kind: 'FlowerHeartbeat', life, isBusy, ...(restarts !== undefined && { restarts }) });
   step.arm(heartbeatTimer, heartbeatEveryUs);
 }
 
@@ -118,10 +129,12 @@ function callClient(step: NodeStep, { message }: EventOf<'FlowerMessage'>): void
   const { round, id, type, summary } = instruction;
   step.set({ serial, askedUs: instruction.createdUs, clockOffsetUs: nowUs - step.mono, isBusy: true, reply: null });
   step.observe('flower-pulled', { round, id, type, summary });
-  step.compute(clientTask.name, `message-${serial}`, {
+  const seenUs = Math.max(instruction.createdUs, floorToSecond(nowUs));
+  step.compute(clientTask.name, nameCall(step.state), {
     settings: settingsOf(options),
     site,
-    nowUs: Math.max(instruction.createdUs, floorToSecond(nowUs)),
+    nowUs: seenUs,
+    ...(usesStreams(options) && { script: tellScript(step, seenUs, { to: '', type, content: instruction.content }) }),
     durationUs: options.clientTime,
     instruction,
     state: appState,
@@ -129,7 +142,65 @@ function callClient(step: NodeStep, { message }: EventOf<'FlowerMessage'>): void
   } satisfies ClientInput);
 }
 
+/** The key of the current task. That of a call which a restart of the server has cut short differs. */
+function nameCall({ serial, restarts }: NodeContext): string {
+  return restarts === undefined ? `message-${serial}` : `message-${restarts}-${serial}`;
+}
+
+/** Adds an event to the history of the client script, and starts that if necessary. */
+function tellScript(step: NodeStep, nowUs: Micros, event: ToldReply): ScriptLife {
+  const { life, appState } = step.state;
+  const before = step.state.script ?? { life, files: appState, after: '', packs: [], history: [] };
+  const script = { ...before, history: [...before.history, { nowUs, nodes: [], unregistered: [], replies: [event] }] };
+  step.set({ script });
+  return script;
+}
+
+/** The server has restarted, or has closed the stream, which a script notices once it is idle. */
+function takeClose(step: NodeStep, { message: { life, restarts = 0 } }: EventOf<'FlowerClosed'>): void {
+  const { options, site, isBusy, clockOffsetUs } = step.state;
+  if (restarts > (step.state.restarts ?? 0)) {
+    // The new run has a new `Context`. Whoever restarts a server script, restarts its clients too.
+    step.cancel(sleepTimer);
+    step.set({
+      restarts,
+      script: null,
+      hasRestarted: true,
+      ...(options.simulation !== undefined && { appState: null }),
+    });
+    return connectAgain(step);
+  }
+  if (!usesStreams(options) || life !== step.state.life || isBusy) return;
+
+  const script = tellScript(step, floorToSecond(step.mono + clockOffsetUs), { to: '', closed: true, content: null });
+  step.set({ isBusy: true });
+  step.compute(clientTask.name, nameCall(step.state), {
+    settings: settingsOf(options),
+    site,
+    durationUs: 0,
+    script,
+    instruction: null,
+  } satisfies ClosingInput);
+}
+
+function connectAgain(step: NodeStep, afterUs: Micros = 0): void {
+  const { options, life } = step.state;
+  step.set({ life: usesStreams(options) ? life + 1 : life, serial: 0, isBusy: false, reply: null });
+  step.arm(heartbeatTimer, registerAfterUs + afterUs);
+}
+
+/** After an exit the node stays busy, and its heartbeats go on only to learn of a restart of the server. */
+function endStream(step: NodeStep, { state, afterClose, sleptUs }: ClientResult): void {
+  step.send(step.state.link, { kind: 'FlowerClosed', life: step.state.life });
+  step.set({ appState: state });
+  if (afterClose === 'reconnects') return connectAgain(step, sleptUs);
+
+  step.set({ script: null });
+  step.observe('flower-client-exited', {});
+}
+
 function takeResult(step: NodeStep, event: EventOf<'computed'>): void {
+  if (event.key !== nameCall(step.state)) return;
   const result = event.result as ClientResult | PythonFailure;
   if ('failure' in result) return abortRun(step, result);
 
@@ -144,10 +215,18 @@ function takeResult(step: NodeStep, event: EventOf<'computed'>): void {
     if (step.state.options.baseline === true) step.observe('flower-state-kept', {});
   }
   step.set({ hasRestarted: false });
-  finishCall(step, result);
+  const { script } = step.state;
+  if (script) {
+    const { at: after = '', pack } = result;
+    const packed = pack && { packs: [...script.packs, pack], history: script.history.slice(resumptionsPerPack) };
+    step.set({ script: { ...script, after, ...packed } });
+  }
+  if (result.afterClose === undefined) finishCall(step, result);
+  else endStream(step, result);
 }
 
-function takeFailure(step: NodeStep, { reason }: EventOf<'computeFailed'>): void {
+function takeFailure(step: NodeStep, { key, reason }: EventOf<'computeFailed'>): void {
+  if (key !== nameCall(step.state)) return;
   if (reason === deviceFailed) replyWithCrash(step);
   else abortRun(step, { failure: { kind: 'refused', reason, traceback: [] } });
 }
@@ -158,8 +237,17 @@ function abortRun(step: NodeStep, failure: PythonFailure): void {
   step.send(step.state.link, { kind: 'FlowerAbort' });
 }
 
-/** Replies as a SuperNode does whose ClientApp's process has died. */
+/** Replies as a SuperNode does whose ClientApp's process has died. A client script is started again. */
 function replyWithCrash(step: NodeStep): void {
+  if (usesStreams(step.state.options)) {
+    step.set({ script: null });
+    return endStream(step, {
+      content: null,
+      state: step.state.appState,
+      afterClose: 'reconnects',
+      sleptUs: retryAfterUs,
+    });
+  }
   const error = { code: errorCodes.clientCrashed, reason: 'ClientApp stopped responding.' };
   finishCall(step, { content: null, state: step.state.appState, error });
 }
@@ -189,7 +277,17 @@ const { actions } = stepActions(
 
 const machine = roleSetup<NodeContext, FlowerEvent>()
   .extend({
-    actions: actions({ begin, sendHeartbeat, retrySoon, answerPrompt, callClient, takeResult, takeFailure, pushReply }),
+    actions: actions({
+      begin,
+      sendHeartbeat,
+      retrySoon,
+      answerPrompt,
+      callClient,
+      takeResult,
+      takeFailure,
+      takeClose,
+      pushReply,
+    }),
   })
   .createMachine({
     id: 'supernode',
@@ -203,6 +301,7 @@ const machine = roleSetup<NodeContext, FlowerEvent>()
           sendRefused: { actions: 'retrySoon' },
           FlowerPrompt: { actions: 'answerPrompt' },
           FlowerMessage: { actions: 'callClient' },
+          FlowerClosed: { actions: 'takeClose' },
           computed: { actions: 'takeResult' },
           computeFailed: { actions: 'takeFailure' },
           [heartbeatTimer]: { actions: 'sendHeartbeat' },

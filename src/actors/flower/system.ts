@@ -1,6 +1,7 @@
 /** Flower: a project's ServerApp and ClientApp run in Python, and these roles carry their messages. */
 import { projectChaos, projectDefaults } from '../../protocols/flower/defaults.ts';
-import { assumeNodeCount, readProjectFile } from '../../protocols/flower/project-file.ts';
+import { planGuess } from '../../protocols/flower/guess.ts';
+import { assumeNodeCount, readProjectFile, readUserNodeCount } from '../../protocols/flower/project-file.ts';
 import type { ProjectDefaults, SystemDefinition } from '../system.ts';
 import { flowerLearner } from './baseline.ts';
 import { narrate } from './narration.ts';
@@ -17,20 +18,30 @@ function listFiles(project: string): string[] {
 function readProject(
   project: string,
   [readme = '', serverInRoot = '', serverInSrc = '']: readonly string[],
+  userConfig = '',
 ): ReturnType<ProjectDefaults['read']> {
   const { nodes } = projectDefaults;
   const { name, supernodes } = readProjectFile(project);
   if (supernodes !== undefined) return { name, nodes: { ...nodes, supernode: supernodes } };
 
   // Current releases of Flower keep the number in the user's own configuration.
-  const count = assumeNodeCount({ project, readme, server: serverInRoot || serverInSrc }, nodes.supernode);
+  const count =
+    readUserNodeCount(project, userConfig) ??
+    assumeNodeCount({ project, readme, server: serverInRoot || serverInSrc }, nodes.supernode);
   return { name, nodes: { ...nodes, supernode: count }, assumedRole: supernode.name };
 }
 
 export const flower: SystemDefinition = {
   ...flowerOutline,
   roles: [superlink, supernode],
-  projectDefaults: { words: projectDefaults, chaos: projectChaos, listFiles, read: readProject },
+  projectDefaults: {
+    words: projectDefaults,
+    chaos: projectChaos,
+    listFiles,
+    read: readProject,
+    guess: planGuess,
+    userFile: { variable: 'FLWR_HOME', folder: '.flwr', name: 'config.toml' },
+  },
   baseline: flowerLearner,
   narrate,
 };

@@ -198,7 +198,11 @@ export async function planScenario(
   const data = known ?? (await readDataFiles(scenario, registry, place, dataFolder, { isHunt: true, isForeign }));
   if (data.kind === 'refused') return data;
   // Nor do those processes read what a project states.
-  const stated = { name: scenario.name, nodes: loaded.words['nodes']! };
+  const stated = {
+    name: scenario.name,
+    nodes: loaded.words['nodes']!,
+    ...listGuessed(loaded.words, openScenario(read.text, file, overrides), kind),
+  };
   const wholeText = kind ? addWords(read.text, file, stated) : read.text;
   const opened = openScenario(wholeText, file, overrides);
   if (opened.kind === 'refused') return opened;
@@ -261,6 +265,17 @@ function assumeForProject(
   const assumed = nodeAt(root, ['chaos']) === undefined ? ['chaos=true'] : [];
   if (runSeconds === undefined || nodeAt(root, [section, 'timeout']) !== undefined) return assumed;
   return [...assumed, `${section}.timeout=${Math.ceil(runSeconds * share)}s`];
+}
+
+/** The keys of a project's section that were guessed, since neither the file nor a flag has them. */
+function listGuessed(
+  words: ValueMap,
+  written: ReturnType<typeof openScenario>,
+  kind: ProjectKind | undefined,
+): ValueMap {
+  if (kind === undefined || written.kind === 'refused') return {};
+  const entries = Object.entries(words[kind.section] ?? {});
+  return { [kind.section]: Object.fromEntries(entries.filter(([key]) => !nodeAt(written.root, [kind.section, key]))) };
 }
 
 /** The text of a valid scenario with further keys. */

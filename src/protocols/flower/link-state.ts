@@ -8,6 +8,8 @@ import type { Instruction, Reply } from './messages.ts';
 export const heartbeatEveryUs: Micros = 20_000_000;
 /** `HEARTBEAT_PATIENCE` × `HEARTBEAT_DEFAULT_INTERVAL`. */
 export const onlineForUs: Micros = 60_000_000;
+/** A silent gRPC stream lasts until Flower's keep-alive ping after 210 s has gone unanswered for 20 s. */
+export const streamOpenForUs: Micros = 230_000_000;
 /** `MESSAGE_TTL_TOLERANCE`. */
 const ttlToleranceUs: Micros = 100_000;
 

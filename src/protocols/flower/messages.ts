@@ -17,6 +17,8 @@ const Instruction = Schema.Struct({
   ttlUs: Schema.Finite,
   content: BlobRefSchema,
   summary: Schema.String,
+  /** In a simulation, names the client's code and files, which Python holds. */
+  snapshot: Schema.optionalKey(Schema.String),
 });
 
 /** A message of the ServerApp. */
@@ -36,14 +38,18 @@ export type Reply = typeof Reply.Type;
 
 const life = CountSchema;
 const serial = CountSchema;
+/** How often the server has restarted, as far as the sender knows; left out for never. */
+const restarts = Schema.optionalKey(CountSchema);
 
 /** All kinds of frames. */
 export const flowerMessages = [
-  defineMessage('FlowerHeartbeat', { life, isBusy: Schema.Boolean }, [], { isUrgent: () => true }),
+  defineMessage('FlowerHeartbeat', { life, isBusy: Schema.Boolean, restarts }, [], { isUrgent: () => true }),
   defineMessage('FlowerPrompt', { life, answered: serial }, ['answered']),
   defineMessage('FlowerPull', { life, serial }, ['serial']),
   defineMessage('FlowerMessage', { life, serial, nowUs: CountSchema, instruction: Instruction }, ['serial']),
   defineMessage('FlowerReply', { life, serial, askedUs: CountSchema, reply: Reply }, ['serial']),
+  // In either direction: a script's stream has ended, or the server has restarted.
+  defineMessage('FlowerClosed', { life, restarts }),
   // Not a part of Flower: it ends a run whose Python has failed.
   defineMessage('FlowerAbort', {}),
 ] as const;

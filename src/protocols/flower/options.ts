@@ -5,11 +5,31 @@ import { AnyValueSchema, CountSchema, SectionRefused, type SectionDefinition } f
 import { described, DurationUs, DurationUsOrOff, withDefault } from '../quantities.ts';
 import { flowerProgram } from './program.ts';
 import { Baseline, fitBaseline, RuleSwitches } from './rules.ts';
+import { prepareScripts } from './scripts.ts';
 
 const Scalar = Schema.Union([Schema.String, Schema.Finite, Schema.Boolean]);
 
+const optional = <Value extends Schema.Top>(schema: Value, description: string) =>
+  Schema.optionalKey(schema.annotate({ description }));
+
 const FlowerSection = Schema.Struct({
-  project: described(withDefault(Schema.String, '.'), 'The folder with pyproject.toml, as seen from the scenario.'),
+  project: described(
+    withDefault(Schema.String, '.'),
+    'The folder with pyproject.toml or the scripts, as seen from the scenario.',
+  ),
+  server: optional(Schema.NonEmptyString, 'The command of the script that calls `start_server`. Guessed if left out.'),
+  clients: optional(
+    Schema.Union([Schema.NonEmptyString, Schema.Array(Schema.NonEmptyString)]),
+    'The command of the script that calls `start_client`, or one for each client. `{index}` counts the clients from 0, `{number}` from 1, and `{count}` is their number.',
+  ),
+  simulation: optional(
+    Schema.NonEmptyString,
+    'The command of the script that calls `start_simulation` or `run_simulation`.',
+  ),
+  serverRestarts: optional(
+    Schema.Boolean,
+    'Whether faults may kill the server, also inside a save. It starts again with its files, and hunts strike it.',
+  ),
   config: described(
     withDefault(Schema.Record(Schema.String, AnyValueSchema), {}),
     'Replaces values of `[tool.flwr.app.config]`.',
@@ -48,7 +68,10 @@ const FlowerSection = Schema.Struct({
 });
 
 /** `config.flower` of both roles. */
-export type FlowerOptions = typeof FlowerSection.Type;
+export type FlowerOptions = typeof FlowerSection.Type & {
+  /** For scripts: the number of nodes, and for a simulation their ids by partition. */
+  readonly roster?: { readonly count: number; readonly members?: readonly number[] };
+};
 
 /** The section `flower`. */
 export const flowerSection: SectionDefinition = {
@@ -56,7 +79,7 @@ export const flowerSection: SectionDefinition = {
   about: 'A Flower project, whose ServerApp and ClientApp run unchanged.',
   schema: FlowerSection,
   program: (section) => flowerProgram(section as FlowerOptions),
-  prepare(section, { counts: { superlink = 0, supernode = 0 } }) {
+  prepare(section, { counts: { superlink = 0, supernode = 0 }, indices }) {
     if (superlink !== 1 || supernode === 0) {
       const remedy = 'write nodes: { superlink: 1, supernode: 4 }';
       throw new SectionRefused(`needs one superlink and at least one supernode: ${remedy}`, []);
@@ -67,7 +90,12 @@ export const flowerSection: SectionDefinition = {
     const fitted = typeof baseline === 'object' && { baseline: fitBaseline(baseline, supernode) };
 
     // The path differs between machines, so it must not reach the actors.
-    return { ...section, ...fitted, project: '' };
+    return {
+      ...section,
+      ...fitted,
+      project: '',
+      ...prepareScripts(section as FlowerOptions, supernode, indices?.['supernode']),
+    };
   },
 };
 

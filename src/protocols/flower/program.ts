@@ -2,8 +2,9 @@
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { ProgramDefinition } from '../define.ts';
+import { checkScripts, listCommands, type Commands } from './scripts.ts';
 
-type ProgramOptions = { readonly project: string; readonly config: ValueMap; readonly timeout: Micros };
+type ProgramOptions = Commands & { readonly project: string; readonly config: ValueMap; readonly timeout: Micros };
 
 /** The time that Python gets beyond its own limit, to say where the app hangs. */
 const graceMs = 10_000;
@@ -17,9 +18,13 @@ const describeWait = (limitMs: number): string =>
 const textsOf = (list: unknown): string[] => (Array.isArray(list) ? list.map(String) : []);
 
 /** The program of the section `flower`. */
-export function flowerProgram({ project, config, timeout }: ProgramOptions): ProgramDefinition {
+export function flowerProgram(options: ProgramOptions): ProgramDefinition {
+  const { project, config, timeout } = options;
   const limitMs = Math.ceil(timeout / 1_000);
-  const quoted = `'${project.replaceAll("'", String.raw`'\''`)}'`;
+  // The scripts are part of the command, which is what a user trusts in a run or a hunt of someone else.
+  const commands = listCommands(options);
+  const words = commands === undefined ? [project] : [project, JSON.stringify(commands)];
+  const quoted = words.map((word) => `'${word.replaceAll("'", String.raw`'\''`)}'`).join(' ');
   return {
     key: 'project',
     command: `exec "\${ORRERY_PYTHON:-python3}" -m orrery_trainer.flower_app ${quoted}`,
@@ -29,7 +34,13 @@ export function flowerProgram({ project, config, timeout }: ProgramOptions): Pro
     processes: 1,
     isRepeatable: true,
     pythonProject: project,
-    opening: () => ({ head: { call: 'open', config, limitMs }, body: [] }),
+    opening: ({ counts }) => {
+      checkScripts(options);
+      return {
+        head: { call: 'open', config, limitMs, ...(commands && { count: counts?.['supernode'] ?? 1 }) },
+        body: [],
+      };
+    },
     refuse: ({ problem, traceback }) =>
       typeof problem === 'string' ? { message: problem, lines: textsOf(traceback) } : undefined,
     advise: ({ warnings }) => textsOf(warnings),

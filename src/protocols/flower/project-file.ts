@@ -54,6 +54,19 @@ export function readProjectFile(text: string): StatedProject {
 }
 
 /**
+ * `num-supernodes` of the default connection in the user's config.toml. `flwr run` moves it there, and leaves the
+ * project's lines as comments, which count for a user who has no such number.
+ */
+export function readUserNodeCount(project: string, userConfig: string): number | undefined {
+  const values = readScalars(userConfig);
+  const count = Number(values.get(`superlink.${values.get('superlink.default')}.options.num-supernodes`));
+  if (Number.isInteger(count)) return count;
+
+  const moved = project.includes('MIGRATION NOTICE') ? project.indexOf('# [tool.flwr.federations') : -1;
+  return moved < 0 ? undefined : readProjectFile(project.slice(moved).replaceAll(/^# /gmu, '')).supernodes;
+}
+
+/**
  * The number of nodes for a project that states none: that of its README, else the minimum in its config, else `usual`.
  * It is raised to what the ServerApp's source waits for. Asking the app itself would run its `main` twice.
  */

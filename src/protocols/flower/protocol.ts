@@ -12,7 +12,7 @@ export const flowerProtocol = defineProtocol({
   version: 1,
   transport: 'stream',
   tolerates: {
-    crash: 'any SuperNodes, as far as the app does; not the SuperLink',
+    crash: 'any SuperNodes, and with `serverRestarts` the SuperLink, as far as the app does',
     byzantine: "SuperNodes, as far as the app's strategy does",
     liars: ['supernode'],
   },

@@ -32,12 +32,19 @@ export type Wait = {
 
 type Settings = { readonly config: ValueMap; readonly seed: number; readonly limitMs: number };
 
+/** A file of the server. A folder, whose path ends with a slash, and a removed file have no content. */
+export type ServerFile<Content = BlobRef> = { readonly path: string; readonly content: Content | null };
+
+/** What a server that may be killed starts with: the files that its earlier lives have left, the oldest first. */
+export type ServerDisk = { readonly life: number; readonly files: readonly ServerFile[] };
+
 /** `after` is the `at` of the last result, which `packs` and all of `history` but its last entry have led to. */
 export type ServerInput = {
   readonly settings: Settings & { readonly audit?: ValueMap };
   readonly after: string;
   readonly packs: readonly BlobRef[];
   readonly history: readonly Resumption[];
+  readonly disk?: ServerDisk;
 };
 
 /** A message as the ServerApp pushes it. */
@@ -66,6 +73,10 @@ export type ServerResult = {
   readonly learned?: FlowerData['flower-learned'];
   readonly patience?: FlowerData['flower-patience'];
   readonly wait?: Wait;
+  /** The `snapshot` of the pushed messages. */
+  readonly provides?: string;
+  /** With a `disk`: the changes of its files, in their order. A `torn` file is written only in part. */
+  readonly saves?: readonly { readonly files: readonly ServerFile<number>[]; readonly torn?: string }[];
   readonly end?: {
     readonly exception?: PythonException;
     readonly files?: readonly { readonly path: string; readonly content: number }[];
@@ -82,6 +93,19 @@ export type ClientInput = {
   readonly state: BlobRef | null;
   /** Whether only the files of that state are left. */
   readonly hasRestarted: boolean;
+  /** For a client script. The last entry of its history has the message. */
+  readonly script?: ScriptLife;
+};
+
+/** The life of a client script: all that it has been given, as for the server, and the files that it started with. */
+export type ScriptLife = Pick<ServerInput, 'after' | 'packs' | 'history'> & {
+  readonly life: number;
+  readonly files: BlobRef | null;
+};
+
+/** Tells a client script that its stream is closed. */
+export type ClosingInput = Required<Pick<ClientInput, 'settings' | 'site' | 'durationUs' | 'script'>> & {
+  readonly instruction: null;
 };
 
 /** What a ClientApp made of a message. */
@@ -91,13 +115,18 @@ export type ClientResult = {
   readonly summary?: string;
   readonly sleptUs?: Micros;
   readonly ttlUs?: Micros;
+  /** Of a client script, as in `ServerResult`. */
+  readonly at?: string;
+  readonly pack?: BlobRef;
+  /** What a client script has done whose stream has ended. */
+  readonly afterClose?: 'exits' | 'reconnects';
   readonly error?: NonNullable<Reply['error']>;
   readonly exception?: PythonException;
 };
 
 /** The options that every call carries. */
-export function settingsOf({ config, seed, timeout }: FlowerOptions): Settings {
-  return { config, seed, limitMs: Math.ceil(timeout / 1_000) };
+export function settingsOf({ config, seed, timeout, roster }: FlowerOptions): Settings {
+  return { config, seed, limitMs: Math.ceil(timeout / 1_000), ...roster };
 }
 
 /** The options that a call of the ServerApp carries. */
@@ -113,6 +142,10 @@ function askPython(request: () => ProgramRequest): ProgramReply | PythonFailure 
     return { failure: { kind: 'died', reason: `Python ${answer.fault}. ${remedy}`, traceback: [] } };
   }
 
+  if ('lacks' in answer.head) {
+    const reason = "Python no longer holds the client's code of this simulation. Run this seed from its start";
+    return { failure: { kind: 'limit', reason, traceback: [] } };
+  }
   const { problem, kind, traceback } = answer.head;
   if (typeof problem !== 'string') return answer;
   return { failure: { kind: String(kind), reason: problem, traceback: Array.isArray(traceback) ? traceback : [] } };
@@ -127,39 +160,89 @@ function storeParts(body: Uint8Array, sizes: readonly number[], context: TaskCon
   return sizes.map((size) => context.write(new Uint8Array(body.subarray(offset, (offset += size)))));
 }
 
-function resumeServer({ settings, after, packs, history }: ServerInput, context: TaskContext): Value {
-  const request = (position: ValueMap, { head, body }: ProgramRequest): ProgramRequest => ({
-    head: { call: 'server', ...settings, ...position, ...head },
-    body,
-  });
-  let answer = askPython(() => request({ after }, encodeHistory([], history.slice(-1), context)));
-  if ('head' in answer && answer.head['unknown'] === true) {
-    // Python is at another point, as after a branch, and needs the history to get here.
-    answer = askPython(() => request({ after: '', expect: after }, encodeHistory(packs, history, context)));
-  }
+/** A request with the last resumption, or with the whole history. A process that starts also gets its `files`. */
+function encodeResumption(
+  fields: ValueMap,
+  { after, packs, history }: Pick<ServerInput, 'after' | 'packs' | 'history'>,
+  files: readonly BlobRef[],
+  isWhole: boolean,
+  context: TaskContext,
+): ProgramRequest {
+  const { head, body } = isWhole
+    ? encodeHistory(packs, history, context)
+    : encodeHistory([], history.slice(-1), context);
+  const position = isWhole ? { after: '', expect: after } : { after };
+  const contents = position.after === '' ? files.map((file) => context.read(file)) : [];
+  return { head: { ...fields, ...position, ...head }, body: [...body, ...contents] };
+}
+
+/** If Python is at another point, as after a branch, it needs the whole history to get here. */
+function resume(request: (isWhole: boolean) => ProgramRequest): ProgramReply | PythonFailure {
+  const answer = askPython(() => request(false));
+  return 'head' in answer && answer.head['unknown'] === true ? askPython(() => request(true)) : answer;
+}
+
+function encodeServerCall(input: ServerInput, isWhole: boolean, context: TaskContext): ProgramRequest {
+  const { settings, disk } = input;
+  const files = disk?.files ?? [];
+  const sizes = files.map(({ path, content }) => [path, content?.bytes ?? null]);
+  const fields = { call: 'server', ...settings, ...(disk && { disk: { life: disk.life, files: sizes } }) };
+  const contents = files.flatMap(({ content }) => content ?? []);
+  return encodeResumption(fields, input, contents, isWhole, context);
+}
+
+function resumeServer(input: ServerInput, context: TaskContext): Value {
+  const answer = resume((isWhole) => encodeServerCall(input, isWhole, context));
   if ('failure' in answer) return answer;
 
   const head = answer.head as ValueMap;
   const parts = head['contents'] as readonly { readonly size: number }[];
   const sizes = parts.map(({ size }) => size);
   const refs = storeParts(answer.body, sizes, context);
-  const pack = packOldest(history, context);
+  const pack = packOldest(input.history, context);
   return { ...head, ...(pack && { pack }), contents: parts.map((part, index) => ({ ...part, ref: refs[index]! })) };
 }
 
-function callClient(input: ClientInput, context: TaskContext): Value {
+function resumeScript(
+  { settings, site }: ClientInput,
+  script: ScriptLife,
+  context: TaskContext,
+): ProgramReply | PythonFailure {
+  const { life, files } = script;
+  const fields = { call: 'script', ...settings, partition: site.partition, life };
+  return resume((isWhole) => encodeResumption(fields, script, files === null ? [] : [files], isWhole, context));
+}
+
+function giveMessage(input: ClientInput, context: TaskContext): ProgramReply | PythonFailure {
   const { settings, site, nowUs, instruction, state, hasRestarted } = input;
   const { id, nodeId: node, type, group, createdUs, ttlUs, content } = instruction;
   const message = { id, type, group, createdUs, ttlUs, size: content.bytes };
-  const answer = askPython(() => ({
-    head: { call: 'client', ...settings, ...site, nowUs, node, message, hasRestarted, stateSize: state?.bytes ?? 0 },
+  const shared = instruction.snapshot === undefined ? {} : { snapshot: instruction.snapshot };
+  return askPython(() => ({
+    head: {
+      call: 'client',
+      ...shared,
+      ...settings,
+      ...site,
+      nowUs,
+      node,
+      message,
+      hasRestarted,
+      stateSize: state?.bytes ?? 0,
+    },
     body: state === null ? [context.read(content)] : [context.read(content), context.read(state)],
   }));
+}
+
+function callClient(input: ClientInput, context: TaskContext): Value {
+  const { script } = input;
+  const answer = script ? resumeScript(input, script, context) : giveMessage(input, context);
   if ('failure' in answer) return answer;
 
   const { size, stateSize, ...head } = answer.head as ValueMap;
   const [reply, next] = storeParts(answer.body, [Number(size), Number(stateSize)], context);
-  return { ...head, content: size === 0 ? null : reply!, state: stateSize === 0 ? null : next! };
+  const pack = script && packOldest(script.history, context);
+  return { ...head, ...(pack && { pack }), content: size === 0 ? null : reply!, state: stateSize === 0 ? null : next! };
 }
 
 const inPython = { version: 1, small: () => false, asksProgram: () => true };
@@ -171,10 +254,11 @@ export const serverTask: TaskDefinition = {
   ...inPython,
   name: 'flower/resume-server',
   work: () => 0,
+  replayRequest: (input, context) => encodeServerCall(input as ServerInput, true, context),
   run: (input, context) => resumeServer(input as ServerInput, context),
 };
 
-/** From `ClientInput` to `ClientResult` or `PythonFailure`. */
+/** From `ClientInput` or `ClosingInput` to `ClientResult` or `PythonFailure`. */
 export const clientTask: TaskDefinition = {
   ...inPython,
   name: 'flower/call-client',

@@ -8,8 +8,8 @@ const isFatal = ({ name, endsLives }: AnyFaultKind): boolean => endsLives === tr
 
 /** Reports such faults among the written ones, and a plan that may draw them. */
 export function checkStops(written: readonly Fault[], plan: ChaosPlan | undefined, context: ResolveContext): void {
-  for (const { name, whyNotStopped } of context.vocabulary.roles.values()) {
-    if (whyNotStopped === undefined) continue;
+  for (const { name, whyNotStopped, mayBeStopped } of context.vocabulary.roles.values()) {
+    if (whyNotStopped === undefined || mayBeStopped?.(context.sections) === true) continue;
 
     const nodes = context.nodes.get(name) ?? [];
     for (const [index, { effect }] of written.entries()) {

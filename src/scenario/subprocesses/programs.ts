@@ -214,6 +214,24 @@ export async function openProgram(
   }
 }
 
+/** Starts a program for one request, and gives the head of its reply or what is wrong. Throws `RunAborted`. */
+export async function askOnce(
+  definition: ProgramDefinition,
+  folder: string,
+  request: ProgramRequest,
+): Promise<Pick<ProgramReply, 'head'> | Pick<Problem, 'message' | 'output'>> {
+  if (isMasking()) (await import('../programs/learn-secrets.ts')).learnFromEnvironment([folder]);
+  try {
+    // It is not known yet whether a hunt will follow, so the user's files are protected as in one.
+    return (await started({ ...definition, isLive: false, isHunt: true }, folder, request, undefined)).opening.reply;
+  } catch (error) {
+    if (!(error instanceof StartFailed)) throw error;
+    return { message: maskText(error.message), output: error.output.map(maskText) };
+  } finally {
+    await stopIdlePrograms();
+  }
+}
+
 type Parts = Pick<Program, 'pool' | 'stored' | 'isForeign'> & Required<Pick<Program, 'opening'>>;
 
 const noReply: ProgramReply = { head: {}, body: new Uint8Array(0) };

@@ -6,32 +6,41 @@
  * its system.
  */
 import { existsSync } from 'node:fs';
-import { basename, dirname, isAbsolute, join, parse } from 'node:path';
+import { homedir } from 'node:os';
+import { basename, dirname, isAbsolute, join, parse, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { present } from '../../kernel/assert.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
+import { printable } from '../../kernel/plain-words.ts';
 import { readText } from '../load.ts';
 import { isUnloaded } from '../needed-systems.ts';
+import type { Problem } from '../problems.ts';
 import { systemsOnDemand } from '../systems-on-demand.ts';
 import { withDefaults } from '../text/overrides.ts';
-import { nodeAt, parseSource, type SourceNode } from '../text/source.ts';
-import { isStoredScenario } from './programs.ts';
+import { nodeAt, parseSource, plainValue, type SourceNode } from '../text/source.ts';
+import { askOnce, isStoredScenario } from './programs.ts';
+import { nameOfSources, searchProject } from './project-search.ts';
 
 const nameLengthMax = 60;
 const kinds = systemsOnDemand.flatMap(({ projectKind }) => projectKind ?? []);
 
 /** The file that makes a folder a project; undefined for any other folder. */
 export async function findProjectFile(folder: string): Promise<string | undefined> {
-  for (const { file, mark } of kinds) {
+  for (const kind of kinds) {
+    const { file, mark } = kind;
     const read = await readText(join(folder, file), 'project file');
     if (read.kind === 'read' && read.text.includes(mark)) return join(folder, file);
+
+    const found = await searchProject(folder, kind);
+    if (found !== undefined) return found;
   }
   return undefined;
 }
 
 /** The scenario that the file of a project stands for; undefined for any other file. */
 export function scenarioTextOf(file: string): string | undefined {
-  const kind = kinds.find((one) => one.file === basename(file));
-  return kind && existsSync(file) ? `${kind.section}: { project: . }\n` : undefined;
+  const kind = kinds.find((one) => basename(file) === (existsSync(file) ? one.file : nameOfSources(one)));
+  return kind && `${kind.section}: { project: . }\n`;
 }
 
 /** Whether a text of YAML names the folder of a project. */
@@ -40,12 +49,16 @@ export function namesProject(text: string, file: string): boolean {
   return parsed.kind === 'parsed' && kinds.some(({ section }) => nodeAt(parsed.root, [section, 'project']));
 }
 
-/** Adds to a scenario what its project states, such as the number of nodes. The notes say what is assumed. */
+/**
+ * Adds to a scenario what its project states, such as the number of nodes. The notes say what is assumed. A guess runs
+ * the project's code, which a text from elsewhere may not ask for.
+ */
 export async function addProjectWords(
   root: SourceNode,
   file: string,
   system: SystemDefinition,
-): Promise<{ root: SourceNode; notes: string[] }> {
+  mayGuess: boolean = false,
+): Promise<{ root: SourceNode; notes: string[]; problem?: Problem }> {
   // A stored run is complete, and replays where its project is missing.
   if (isStoredScenario(file)) return { root, notes: [] };
 
@@ -53,20 +66,37 @@ export async function addProjectWords(
   const folders = [textAt(root, ['programFolder']), textAt(root, [kind.section, 'project'])];
   const folder = folders.reduce((base, path) => (isAbsolute(path) ? path : join(base, path)), dirname(file));
   const readFile = async (path: string): Promise<string> => {
-    const read = await readText(join(folder, path), 'project file');
+    const read = await readText(resolve(folder, path), 'project file');
     return read.kind === 'read' ? read.text : '';
   };
 
   const { projectDefaults } = isUnloaded(system) ? await system.load() : system;
   const defaults = present(projectDefaults, `the defaults of ${system.name}`);
   const text = await readFile(kind.file);
-  const stated = defaults.read(text, await Promise.all(defaults.listFiles(text).map(readFile)));
+  const { userFile } = defaults;
+  const userPath =
+    userFile && resolve(process.env[userFile.variable] || join(homedir(), userFile.folder), userFile.name);
+  const others = await Promise.all(defaults.listFiles(text).map(readFile));
+  const stated = defaults.read(text, others, userPath && (await readFile(userPath)));
 
   // Several scenarios may name one project, and each needs its own folders of results.
-  const isProjectFile = basename(file) === kind.file;
-  const name = toScenarioName(isProjectFile ? (stated.name ?? '') : parse(file).name) || system.name;
+  const isProjectFile = [kind.file, nameOfSources(kind)].includes(basename(file));
+  const hasMark = text.includes(kind.mark);
+  const projectName = stated.name ?? (hasMark ? '' : basename(resolve(folder)));
+  const name = toScenarioName(isProjectFile ? projectName : parse(file).name) || system.name;
+  const named = withDefaults(isProjectFile ? withoutLines(root) : root, { name });
+
+  const guess = mayGuess && existsSync(folder) ? defaults.guess?.(plainValue(root) as ValueMap, hasMark) : undefined;
+  if (guess !== undefined) {
+    const answer = await askOnce(guess.program, resolve(folder), guess.request);
+    if ('message' in answer) return { root, notes: [], problem: { at: { file }, path: '', ...answer } };
+
+    const { words, notes } = guess.read(answer.head);
+    return { root: withDefaults(named, words), notes: notes.map(printable) };
+  }
+
   const { nodes, assumedRole: role } = stated;
-  const completed = withDefaults(isProjectFile ? withoutLines(root) : root, { name, nodes });
+  const completed = withDefaults(named, { nodes });
   if (role === undefined || nodeAt(root, ['nodes', role]) !== undefined) return { root: completed, notes: [] };
 
   const remedy = `If the app needs another number, add --set nodes.${role}=N.`;

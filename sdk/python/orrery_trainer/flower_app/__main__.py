@@ -3,6 +3,7 @@ import contextlib
 import faulthandler
 import gc
 import importlib
+import json
 import os
 import sys
 import traceback
@@ -12,6 +13,9 @@ from ..aborts import Abort
 from ..channel import open_channel
 from ..flower_version import require_flower
 from .problems import Problem, abort_on_trouble
+from .scripts.guess import guess_scripts
+from .scripts.pins import find_old_pin
+from .scripts.sources import read_texts
 
 
 def _read_project_file(folder: str) -> dict:
@@ -35,12 +39,13 @@ def _aborting_on_trouble():
         raise
 
 
-def _start_host(folder: str):
+def _start_host(folder: str, scripts: "dict | None"):
     try:
         version = require_flower()
     except ImportError as error:
-        raise Problem("setup", str(error))
-    toml = _read_project_file(folder)
+        pin = find_old_pin(read_texts(Path(folder)))
+        raise Problem("setup", f"{error}. {pin}" if pin else str(error))
+    toml = {} if scripts else _read_project_file(folder)
 
     os.environ.update(FLWR_TELEMETRY_ENABLED="0", FLWR_DISABLE_UPDATE_CHECK="1", WANDB_MODE="disabled")
     os.environ.setdefault("MPLBACKEND", "Agg")  # `pyplot.show` would wait for a window to be closed.
@@ -58,10 +63,24 @@ def _start_host(folder: str):
         raise Problem("setup", f"flwr {version} cannot be used: {error}. Install it again with its dependencies")
 
     sys.dont_write_bytecode = False
-    return Host(folder, toml)
+    return Host(folder, toml, scripts)
 
 
-def _serve(folder: str) -> None:
+def _guess(folder: str, stated: dict, request: dict) -> dict:
+    """Completes the commands of a project's scripts, and the number of clients. What the sources leave open is tried."""
+    found = guess_scripts(Path(folder), read_texts(Path(folder)), stated)
+    project, limit_s = _start_host(folder, found["scripts"]).project, request["limitMs"] / 1000
+    project.count = request["count"] or max(found["count"], 2)
+    if request["count"] is None:
+        project.count = max(found["count"], project.count_clients(limit_s))
+    if "clients" not in stated:
+        project.choose_first_id(limit_s)
+    project.workspace.close()
+    return {**found, "count": project.count}
+
+
+def _serve(folder: str = ".", commands: str = "null") -> None:
+    scripts = json.loads(commands)
     channel, host = open_channel(), None
     channel.greet()
     while received := channel.receive(bytearray):
@@ -69,8 +88,11 @@ def _serve(folder: str) -> None:
         number = request.pop("id")
         try:
             with _aborting_on_trouble():
-                host = host or _start_host(folder)
-                head, parts = host.answer(request, bytes(body))
+                if request["call"] == "guess":
+                    head, parts = _guess(folder, scripts or {}, request), []
+                else:
+                    host = host or _start_host(folder, scripts)
+                    head, parts = host.answer(request, bytes(body))
         except (Problem, Abort) as problem:
             head, parts = problem.head, []
         sys.stderr.flush()
@@ -85,7 +107,7 @@ if __name__ == "__main__":
     gc.disable()  # Until the libraries are imported.
     # `_exit` does not wait for the threads that apps have left.
     try:
-        _serve(sys.argv[1] if len(sys.argv) > 1 else ".")
+        _serve(*sys.argv[1:])
     except BaseException:
         traceback.print_exc()
         os._exit(1)

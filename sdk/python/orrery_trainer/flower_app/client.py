@@ -1,7 +1,8 @@
 """Lets a ClientApp handle one message, in a fresh virtual process."""
 import math
+from typing import TYPE_CHECKING
 
-from flwr.app import Context, Message
+from flwr.app import Context, Message, RecordDict
 from flwr.common.constant import ErrorCode
 
 from ..aborts import Abort, find_trouble_in_text
@@ -11,10 +12,15 @@ from .process import VirtualProcess
 from .project import LINK_NODE_ID, RUN_ID, Project, act_as, refuse_bad_setup
 from .records import Blob, decode, encode
 
+if TYPE_CHECKING:
+    from .scripts.simulation import Snapshot
+
 TTL_TOLERANCE_S = 0.001
 
 
-def handle_message(project: Project, request: dict, body: bytes, limit_s: float) -> "tuple[tuple[dict, list], bool]":
+def handle_message(
+    project: Project, request: dict, body: bytes, limit_s: float, snapshot: "Snapshot | None" = None
+) -> "tuple[tuple[dict, list], bool]":
     """Gives the answer, and whether it may depend on the time.
 
     The body of the request and of the answer is the content of a message, then the node's state.
@@ -22,13 +28,16 @@ def handle_message(project: Project, request: dict, body: bytes, limit_s: float)
     fields, node = request["message"], request["node"]
     message = Message(content=decode(body[: fields["size"]])[0], metadata=make_metadata(fields, LINK_NODE_ID, node))
     state, files = decode(body[fields["size"] :])
-    if request.get("hasRestarted"):  # A SuperNode has the state in memory, and the files on disk.
+    if snapshot is not None:  # A simulation has the state and the files at its server.
+        serial = {"simulation": str(snapshot.setting["serial"]).encode()}
+        state, files = state if files == serial else RecordDict(), snapshot.files
+    elif request.get("hasRestarted"):  # A SuperNode has the state in memory, and the files on disk.
         state.clear()
     own = {"partition-id": request["partition"], "num-partitions": request["partitions"], **request.get("nodeConfig", {})}
     context = Context(RUN_ID, node, own, state, project.configure(request["config"]))
 
     def main() -> "tuple[dict, Blob]":
-        reply = project.load("clientapp")(message=message, context=context)
+        reply = (snapshot.call if snapshot else project.load("clientapp"))(message=message, context=context)
         if not isinstance(reply, Message):
             raise TypeError(f"the ClientApp's {fields['type']} function returned {type(reply).__name__}, not a Message")
         return _describe_reply(reply, message)
@@ -38,17 +47,23 @@ def handle_message(project: Project, request: dict, body: bytes, limit_s: float)
     try:
         process.activate()
         project.workspace.write(files)
+        project.workspace.append_offsets.clear()
         act_as(node)
         process.run(math.inf, limit_s)
         if not process.main.is_done:
             raise process.endless(process.main, "waits forever")
     finally:
+        offsets = dict(project.workspace.append_offsets)
         files = process.end()
 
     refuse_bad_setup(process.error)
     head, content = process.result or (_describe_failure(process.error), Blob(b""))
     if process.thread_error is not None:
         head["exception"] = describe(process.thread_error)
+    if snapshot is not None:
+        if writes := snapshot.find_writes(files, offsets):
+            content = encode(decode(content.data)[0], writes)
+        files = serial if context.state else {}
     # A SuperNode keeps the context even when the app has raised an exception.
     kept = encode(context.state, files).data if context.state or files else b""
     slept_us = process.now_us - request["nowUs"]

@@ -23,6 +23,7 @@ except ImportError:  # Earlier releases.
 FREE_POLLS = 1000
 POLL_S = 0.1
 PULL_EVERY_S = 3  # As in `send_and_receive` of Flower's HttpGrid.
+HEARTBEAT_S = 30
 PUSHED_MAX = 5000
 TTL_US_MAX = 10**15
 
@@ -104,6 +105,13 @@ class VirtualGrid(Grid):
             self.later = {**self.later, "afterCalls": self.later["afterCalls"] - 1}
         thread.has_stale_nodes = False
         return list(self.nodes)
+
+    def get_nodes(self) -> list:
+        from flwr.proto.node_pb2 import NodeInfo  # Earlier releases have no such method.
+
+        until_s = EPOCH_S + self.now_us / 1e6 + 2 * HEARTBEAT_S
+        facts = {"status": "online", "online_until": until_s, "heartbeat_interval": HEARTBEAT_S}
+        return [NodeInfo(node_id=node, **facts) for node in self.get_node_ids()]
 
     def push_messages(self, messages: Iterable[Message]) -> "list[str]":
         thread, messages = self._thread(), list(messages)

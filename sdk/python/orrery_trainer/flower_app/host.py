@@ -3,7 +3,8 @@
 - `open` imports the project and describes it.
 - `server` resumes the ServerApp with `steps`, from the point `after`. A host that is not there answers `unknown`, and
   is then sent all steps, with the point that it must `expect` before the last one.
-- `client` gives the ClientApp a message.
+- `client` gives the ClientApp a message. For a simulation, it needs the snapshot that a call of `server` `provides`.
+- `script` resumes a client script, as `server` does the ServerApp.
 """
 import gc
 import io
@@ -19,7 +20,7 @@ from ..aborts import Abort
 from .audit import watch_fit_results
 from .client import handle_message
 from .hub import load_hub_data_once
-from .libraries import number_keras_objects
+from .libraries import number_keras_objects, number_torch_storages
 from .patches import seed_hashes
 from .problems import Problem
 from .project import Project
@@ -41,10 +42,28 @@ def _unrepeatable(what: str) -> Problem:
     return Problem("unrepeatable", f"the Python code is not repeatable: {what}. Remove what it depends on, such as {causes}")
 
 
+def _read_steps(request: dict, body: io.BytesIO) -> "list[dict]":
+    for step in request["steps"]:
+        for reply in step["replies"]:
+            reply["data"] = body.read(reply["size"])
+    return request["steps"]
+
+
+def _read_disk(disk: dict, body: io.BytesIO) -> dict:
+    return {**disk, "files": {path: None if size is None else body.read(size) for path, size in disk["files"]}}
+
+
 class Host:
-    def __init__(self, folder: str, toml: dict):
+    def __init__(self, folder: str, toml: dict, scripts: "dict | None" = None):
         self._folder = os.path.relpath(folder)
-        self.project = Project(Path(folder).resolve(), toml)
+        if scripts:
+            from .scripts.clients import ClientScripts, ScriptProject, Snapshots
+
+            self.project = ScriptProject(Path(folder).resolve(), scripts)
+            self._scripts, self._snapshots = ClientScripts(self.project), Snapshots()
+        else:
+            self.project = Project(Path(folder).resolve(), toml)
+        self._disk: "dict | None" = None
         self._is_imported = False
         self._server: "ServerRun | None" = None
         self._steps: list[dict] = []
@@ -55,6 +74,7 @@ class Host:
         install_shortcuts()
         load_hub_data_once(self.project.workspace)
         number_keras_objects()
+        number_torch_storages()
         watch_results()
         watch_fit_results()
         seed_hashes(ClientProxy)
@@ -67,6 +87,8 @@ class Host:
     def _answer(self, request: dict, body: bytes) -> Answer:
         limit_s = request.pop("limitMs", LIMIT_MS) / 1000
         config = self.project.configure(request["config"])
+        if "count" in request:
+            self.project.count, self.project.members = request["count"], request.pop("members", [])
         if not self._is_imported:
             self.project.check_imports(IMPORT_LIMIT_FACTOR * limit_s)
             self._is_imported = True
@@ -79,8 +101,12 @@ class Host:
         if request["call"] == "client":
             return self._call_client(request, body, limit_s)
         try:
+            if request["call"] == "script":
+                return self._call_script(request, io.BytesIO(body), limit_s)
             return self._call_server(request, config, io.BytesIO(body), limit_s)
         except (Problem, Abort):
+            if request["call"] == "script":
+                self._scripts.end(request["partition"])
             self._end_server()
             raise
 
@@ -107,17 +133,47 @@ class Host:
 
     def _call_client(self, request: dict, body: bytes, limit_s: float) -> Answer:
         what = f"the ClientApp gave two results for the same {request['message']['type']} message, state and seed"
+        snapshot = None
+        if "snapshot" in request:
+            if (snapshot := self._snapshots.get(request["snapshot"])) is None:
+                return {"lacks": request["snapshot"]}, []
+            request["snapshot"] = snapshot.digest
         question = digest({**request, "nowUs": 0, "message": {**request["message"], "createdUs": 0}}, body)
         if question in self._reusable and not self._repeats_run():
             self._reusable.move_to_end(question)
             return self._reusable[question]
 
         for _ in range(2 if self._repeats_run() else 1):
-            answer, depends_on_time = handle_message(self.project, request, body, limit_s)
+            answer, depends_on_time = handle_message(self.project, request, body, limit_s, snapshot)
             times = f"{request['nowUs']} {request['message']['createdUs']}" if depends_on_time else ""
             self._require_same(question + times, digest(answer), what)
         if not depends_on_time and question not in self._reusable:
             self._keep(question, answer)
+        return answer
+
+    def _call_script(self, request: dict, body: io.BytesIO, limit_s: float) -> Answer:
+        partition, steps = request["partition"], _read_steps(request, body)
+        files = body.read()
+        point = request["after"] or digest(request["seed"], partition, request["count"], request["life"], files)
+        question = digest(point, steps[0]["replies"])
+        if len(steps) == 1 and question in self._reusable and not self._repeats_run():
+            self._reusable.move_to_end(question)
+            return self._reusable[question]
+        if not request["after"]:
+            self._scripts.restart(request, files, limit_s)
+        elif not self._scripts.is_at(partition, point):
+            return {"unknown": True}, []
+
+        what = "the client script gave two results for the same messages and seed"
+        for step in steps:
+            if step is steps[-1] and request.get("expect", point) != point:
+                raise _unrepeatable(what)
+            question = digest(point, step["replies"])
+            answer, depends_on_time = self._scripts.resume(partition, question, step, limit_s)
+            point = answer[0]["at"]
+            self._require_same(f"{question} {depends_on_time and step['nowUs']}", point, what)
+            if not depends_on_time and question not in self._reusable:
+                self._keep(question, answer)
         return answer
 
     def _keep(self, question: str, answer: Answer) -> None:
@@ -129,16 +185,14 @@ class Host:
             self._reusable_bytes -= sum(map(len, parts))
 
     def _call_server(self, request: dict, config: dict, body: io.BytesIO, limit_s: float) -> Answer:
-        steps = request["steps"]
-        for step in steps:
-            for reply in step["replies"]:
-                reply["data"] = body.read(reply["size"])
+        steps = _read_steps(request, body)
 
         point = request["after"] or request.get("expect")
         if self._server is None or self._server.at != point:
             if request["after"]:
                 return {"unknown": True}, []
             self._runs += 1
+            self._disk = _read_disk(request["disk"], body) if "disk" in request else None
             self._start_server(config, request, steps[0]["nowUs"], steps[:-1], limit_s)
             if point and self._server.at != point:
                 raise _unrepeatable("the ServerApp acted differently on the same replies and seed")
@@ -150,7 +204,7 @@ class Host:
 
     def _start_server(self, config: dict, request: dict, now_us: int, steps: "list[dict]", limit_s: float) -> None:
         self._end_server()
-        self._server = ServerRun(self.project, config, request["seed"], now_us, request.get("audit"))
+        self._server = ServerRun(self.project, config, request["seed"], now_us, request.get("audit"), self._disk)
         for step in steps:
             self._resume(step, limit_s)
 
@@ -164,6 +218,9 @@ class Host:
         head, parts = self._server.resume(step, limit_s)
         where = f"before {head['wait']['place']}" if "wait" in head else "at its end or in the files that it wrote"
         self._require_same(question, head["at"], f"the ServerApp acted differently on the same replies and seed, {where}")
+        if self._server.snapshot is not None:
+            self._snapshots.add(head["at"], self._server.snapshot)
+            head["provides"] = head["at"]
         return head, parts
 
     def _end_server(self) -> None:

@@ -13,6 +13,7 @@ import functools
 import gc
 import hashlib
 import io
+import itertools
 import logging
 import math
 import os
@@ -20,12 +21,13 @@ import queue
 import random
 import signal
 import sys
+import tempfile
 import threading
 import time
 import timeit
 import uuid
 import weakref
-from typing import Callable
+from typing import Callable, Iterator
 
 from .problems import is_app, is_flower, is_library
 from .scheduler import EPOCH_S, VirtualThread, local, never_ready
@@ -68,6 +70,11 @@ def replace(owner: object, name: str, virtual: Callable, applies: Callable = lam
     # Like a built-in function, a static method does not bind when a class has it as an attribute.
     wrapped = functools.wraps(original)(either)
     setattr(owner, name, wrapped if isinstance(owner, type) else _Unbound(wrapped))
+
+
+def call_for_app(function: Callable) -> Callable:
+    """A `virtual` for `replace`, whose locks count as those of its caller."""
+    return lambda _, *arguments, **named: function(*arguments, **named)
 
 
 class _Unbound(staticmethod):
@@ -190,6 +197,16 @@ def _add_handler(original: Callable, logger: logging.Logger, hdlr: logging.Handl
     scheduler = local.thread.scheduler
     hdlr.addFilter(lambda _: local.thread is None or local.thread.scheduler is scheduler)
     scheduler.cleanups.append(lambda: logger.removeHandler(hdlr))
+    if logger is not logging.root:  # Another process may ask whether the logger has a handler yet.
+        scheduler.swaps.append(functools.partial(_swap_handler, logger, hdlr, []))
+
+
+def _swap_handler(logger: logging.Logger, handler: logging.Handler, removed: list) -> None:
+    if removed:
+        logger.handlers.append(removed.pop())
+    elif handler in logger.handlers:
+        logger.removeHandler(handler)
+        removed.append(handler)
 
 
 def _open(original: Callable, *arguments, **named) -> object:
@@ -250,6 +267,16 @@ def _seed(original: Callable, generator: random.Random, a: object = None, versio
     original(generator, _draw_integer(16) if a is None else a, version)
 
 
+def _name_temporary_files(original: Callable) -> Iterator[str]:
+    """A temporary file within the project may be left by a kill, and `torch.save` writes its name into it."""
+    if "/orrery-flower-" not in os.path.abspath(os.fsdecode(_caller().f_locals.get("dir") or "/")):
+        return original()
+    scheduler = local.thread.scheduler
+    scheduler.draws["temporary files"] += 1
+    start = f"{scheduler.seed} {scheduler.draws['temporary files']}"
+    return (hashlib.sha256(f"{start} {attempt}".encode()).hexdigest()[:8] for attempt in itertools.count())
+
+
 def _patch_entropy() -> None:
     from cryptography.hazmat.primitives.asymmetric import ec, ed25519, x25519
 
@@ -260,6 +287,7 @@ def _patch_entropy() -> None:
     random._urandom = os.urandom  # `secrets` and NumPy's unseeded generators draw from here.
     replace(random.Random, "seed", _seed)
     random.seed = random._inst.seed
+    replace(tempfile, "_get_candidate_names", _name_temporary_files)
     replace(uuid, "uuid1", lambda *_, **__: uuid.UUID(bytes=os.urandom(16), version=1))
     replace(ec, "generate_private_key", make_key)
     for kind in (ed25519.Ed25519PrivateKey, x25519.X25519PrivateKey):

@@ -30,7 +30,7 @@ class _ProjectLoader(machinery.SourceFileLoader):
 
     def exec_module(self, module) -> None:
         name = module.__name__
-        _KnownModules.specs[name] = module.__spec__
+        _KnownModules.specs[name, tuple(sys.path)] = module.__spec__
         while name:  # A package without __init__.py has no loader, but refers to its modules.
             _imported.add(name)
             name = name.rpartition(".")[0]
@@ -48,7 +48,7 @@ class _KnownModules:
 
     @classmethod
     def find_spec(cls, name: str, *_) -> "machinery.ModuleSpec | None":
-        return cls.specs.get(name)
+        return cls.specs.get((name, tuple(sys.path)))
 
 
 def import_from(root: str) -> None:
@@ -84,7 +84,7 @@ def _swap_environment(wanted: "dict[bytes, bytes]") -> "dict[bytes, bytes]":
 
 
 class VirtualProcess(Scheduler):
-    """One is active at a time. Besides it, only the ServerApp's may be open."""
+    """One is active at a time. Besides it, those of the server and of client scripts may be open."""
 
     active: "VirtualProcess | None" = None
 
@@ -94,6 +94,8 @@ class VirtualProcess(Scheduler):
         self.resumptions = 0
         self.modules: dict = {}
         self.result_holders: list = []  # Filled by results.py.
+        self.starters: dict[str, Callable] = {}  # Filled by scripts/execution.py.
+        self.swaps: list[Callable[[], None]] = []  # Each exchanges a state of the interpreter with this process's.
         self._workspace, self._folder = workspace, workspace.root
         self._set_aside: list[str] = []
         self._generators: list[tuple] = []
@@ -107,11 +109,13 @@ class VirtualProcess(Scheduler):
             VirtualProcess.active._suspend()
         VirtualProcess.active = self
 
-        self._workspace.put_back(self._set_aside)
+        self._workspace.put_back(self._set_aside, id(self))
         os.chdir(self._folder)
         sys.modules.update(self.modules)
         self._outer_path, sys.path = sys.path, self._path or list(sys.path)
         self._outer_environment = _swap_environment(self.environment or os.environb._data)
+        for swap in self.swaps:
+            swap()
         seed_all(self.number)
         for restore, state in self._generators:
             restore(state)
@@ -130,9 +134,11 @@ class VirtualProcess(Scheduler):
             self._generators.append((torch.set_rng_state, torch.get_rng_state()))
         self._folder = os.getcwd()
         self._leave()
-        self._set_aside = self._workspace.set_aside()
+        self._set_aside = self._workspace.set_aside(id(self))
 
     def _leave(self) -> None:
+        for swap in reversed(self.swaps):
+            swap()
         self.modules = {name: sys.modules.pop(name) for name in _imported if name in sys.modules}
         # A library that extends the path does so only once, so its entries stay.
         added = [path for path in sys.path if path not in self._outer_path and "-packages" in str(path)]

@@ -9,8 +9,9 @@ import traceback
 from pathlib import Path
 from urllib.error import URLError
 
+from flwr.app import Context
 from flwr.clientapp import ClientApp
-from flwr.serverapp import ServerApp
+from flwr.serverapp import Grid, ServerApp
 
 from .problems import Problem, describe
 from .process import VirtualProcess, import_from, shared_modules
@@ -105,6 +106,13 @@ class Project:
             cause = f'{module} has no {_KINDS[kind].__name__} named "{name}"'
             raise Problem("setup", f"{cause}. Correct {kind} in pyproject.toml")
         return app
+
+    def make_grid(self) -> "Grid | None":
+        """The server's Grid, if it is not that of a SuperLink."""
+        return None
+
+    def run_server(self, grid: Grid, context: Context) -> None:
+        self.load("serverapp")(grid, context)
 
     def check_imports(self, limit_s: float) -> None:
         """Imports the apps twice. The first time loads their libraries, which no run then has to do."""

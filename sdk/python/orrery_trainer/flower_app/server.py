@@ -12,6 +12,7 @@ from .process import VirtualProcess
 from .project import LINK_NODE_ID, RUN_ID, Project, act_as, refuse_bad_setup
 from .records import Blob
 from .results import as_npz, average_metrics, is_finite, model_of, take_metrics
+from .saves import SaveLog, restore_files
 from .traffic import Traffic
 
 # After so many steps without news, a polling app is resumed less often, and catches up on its polls.
@@ -28,23 +29,43 @@ def digest(*values: object) -> str:
     return hashlib.sha256(text.encode()).hexdigest()[:32]
 
 
+def _list_files(files: "dict[str, bytes | None]", blobs: "dict[Blob, int]") -> "list[dict]":
+    return [
+        {"path": path, "content": None if data is None else blobs.setdefault(Blob(data), len(blobs))}
+        for path, data in files.items()
+    ]
+
+
 class ServerRun:
     """`at` is a digest of all that the app has been given and has answered."""
 
-    def __init__(self, project: Project, config: dict, seed: object, now_us: int, audit: "dict | None" = None):
+    def __init__(
+        self, project: Project, config: dict, seed: object, now_us: int, audit: "dict | None" = None, disk: "dict | None" = None
+    ):
+        """A server that may be killed has a `disk`, with its `life` and the `files` that earlier ones have left."""
         self.at = digest(config, seed, *([audit] if audit else []))
         self.steps = 0
-        self._grid = VirtualGrid()
+        self.snapshot = None  # What the clients of a simulation get with the last messages.
+        self._workspace, self._saves = project.workspace, disk and SaveLog(project.workspace, disk["files"])
+        if hasattr(project, "count"):
+            self.at = digest(self.at, project.count, project.members)
+        if disk:
+            self.at = digest(self.at, disk, list(disk["files"]))
+        life = f" life {disk['life']}" if disk and disk["life"] > 0 else ""
+        self._grid = project.make_grid() or VirtualGrid()
         self._metric_counts: dict = {}
         self._model: dict[str, bytes] = {}
         self._idle_steps, self._idle_since_us = 0, now_us
 
         context = Context(RUN_ID, LINK_NODE_ID, {}, RecordDict(), dict(config))
         self.process = VirtualProcess(
-            project.workspace, "ServerApp", f"{seed}", now_us, lambda: project.load("serverapp")(self._grid, context)
+            project.workspace, "ServerApp", f"{seed}{life}", now_us, lambda: project.run_server(self._grid, context)
         )
+        if disk:
+            self.process.activate()
+            restore_files(project.workspace, disk["files"])
 
-        self._start_again = lambda: ServerRun(project, config, seed, now_us)
+        self._start_again = lambda: ServerRun(project, config, seed, now_us, disk=disk)
         self._inputs: list[tuple[dict, float]] = []
         self._input_bytes = 0
         self._audit = audit and Audit(audit, self._replay)
@@ -77,7 +98,12 @@ class ServerRun:
 
     def _advance(self, step: dict, limit_s: float) -> "tuple[dict, list[bytes]]":
         has_news = bool(step["replies"]) or step["nodes"] != self._grid.nodes
-        self._run(step, limit_s)
+        self._workspace.before_write = self._saves and self._saves.note_write
+        try:
+            self._run(step, limit_s)
+        finally:
+            self._workspace.before_write = None
+        self.snapshot = self._grid.take_snapshot() if self._grid.pushed and hasattr(self._grid, "take_snapshot") else None
         self._idle_steps += 1
         if has_news or self._grid.pushed:
             self._idle_steps, self._idle_since_us = 0, step["nowUs"]
@@ -92,6 +118,8 @@ class ServerRun:
             "finite": model == self._model or is_finite(model),
         }
         self._grid.pushed, self._grid.pulled, self._grid.metrics, self._model = [], [], [], model
+        if self._saves and (saves := self._saves.take()):
+            head["saves"] = [{**save, "files": _list_files(save["files"], blobs)} for save in saves]
         has_ended = self.process.main.is_done or self.process.thread_error is not None
         head.update({"end": self._end(blobs)} if has_ended else {"wait": self._wait()})
 
@@ -143,5 +171,5 @@ class ServerRun:
         files = {path: data for path, data in self.process.end().items() if data is not None}
         if self._model:
             files.setdefault("final_arrays.npz", as_npz(self._model))
-        end["files"] = [{"path": path, "content": blobs.setdefault(Blob(data), len(blobs))} for path, data in files.items()]
+        end["files"] = _list_files(files, blobs)
         return end

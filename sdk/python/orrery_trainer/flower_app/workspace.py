@@ -10,6 +10,7 @@ import shutil
 import sys
 import traceback
 from pathlib import Path
+from typing import Callable
 
 from ..file_watch import SKIPPED_NAMES, is_tool_folder
 from ..overlay import Overlay, is_small, realpath
@@ -61,6 +62,8 @@ class Workspace(Overlay):
         self._restored: set[str] = set()
         self._opened_beside: set[str] = set()  # The paths in ../ that the current call may have written.
         self._has_warned = False
+        self.append_offsets: dict[str, "int | None"] = {}  # By written file, its former size if it has only grown.
+        self.before_write: "Callable[[str | None], None] | None" = None  # Hears of each write, and of a file that it empties.
 
         self._copy("")
         self._link_neighbours()
@@ -151,6 +154,19 @@ class Workspace(Overlay):
         else:
             super()._observe(event, arguments)
 
+    def _prepare_write(self, path, follows_link: bool = True, destroys: bool = False, appends: bool = False) -> None:
+        super()._prepare_write(path, follows_link, destroys, appends)
+        real = "" if isinstance(path, int) else realpath(os.fsdecode(path))
+        if not real.startswith(f"{self.root}/"):
+            return
+        inner = real.removeprefix(f"{self.root}/")
+        if appends:
+            self.append_offsets.setdefault(inner, os.path.getsize(real) if os.path.exists(real) else 0)
+        else:
+            self.append_offsets[inner] = None
+        if self.before_write is not None and self._downloader not in _stack():
+            self.before_write(inner if destroys and follows_link else None)
+
     def _note_write(self, real: str) -> None:
         """Watches the folder of a write."""
         inner = real.removeprefix(self.root + "/")
@@ -194,21 +210,21 @@ class Workspace(Overlay):
                 if (stamp := _list(f"{self.root}/{folder}").get(name)) is not None:
                     self._listings[folder][name] = stamp
 
-    def set_aside(self) -> "list[str]":
+    def set_aside(self, owner: int) -> "list[str]":
         """Moves the changes out of the copy until `put_back`. Files that are open stay usable."""
         paths = self.changes()
         for index, path in enumerate(paths):
             if os.path.lexists(f"{self.root}/{path}"):
-                os.rename(f"{self.root}/{path}", f"{self.top}/{index}")
+                os.rename(f"{self.root}/{path}", f"{self.top}/{owner}-{index}")
         self.revert(paths)
         return paths
 
-    def put_back(self, paths: "list[str]") -> None:
+    def put_back(self, paths: "list[str]", owner: int) -> None:
         self._restored.update(paths)
         for index, path in enumerate(paths):
             remove(f"{self.root}/{path}")
-            if os.path.lexists(f"{self.top}/{index}"):
-                os.rename(f"{self.top}/{index}", f"{self.root}/{path}")
+            if os.path.lexists(f"{self.top}/{owner}-{index}"):
+                os.rename(f"{self.top}/{owner}-{index}", f"{self.root}/{path}")
 
     def read(self, paths: "list[str]") -> "dict[str, bytes | None]":
         """The content of files, and None for a path that is gone and for a folder, whose path ends with a slash."""

@@ -1,0 +1,77 @@
+"""`start_server` on the simulated link, as on Flower's bidirectional gRPC streams."""
+import hashlib
+import threading
+
+from flwr.app import Message, RecordDict
+from flwr.common import EvaluateIns, EvaluateRes, FitIns, FitRes, serde
+from flwr.server import ClientManager, History
+from flwr.server.compat.grid_client_proxy import GridClientProxy
+from flwr.server.server import init_defaults, run_fl
+from flwr.server.superlink.fleet.grpc_bidi.grpc_bridge import GrpcBridgeClosed
+
+from ..grid import TTL_US_MAX, VirtualGrid
+from ..project import RUN_ID
+from ..scheduler import local
+
+
+def make_server(options: dict) -> tuple:
+    """Flower's Server and its config, from the arguments of a start function."""
+    return init_defaults(**{name: options.get(name) for name in ("server", "config", "strategy", "client_manager")})
+
+
+class _StreamProxy(GridClientProxy):
+    """A stream knows no error replies: whatever fails, closes it. Values pass Flower's checks and rounding."""
+
+    def __init__(self, node: int, grid: VirtualGrid):
+        super().__init__(node, grid, RUN_ID)
+        self.cid = hashlib.sha256(self.cid.encode()).hexdigest()[:32]
+
+    def fit(self, ins: FitIns, timeout: "float | None", group_id: "int | None") -> FitRes:
+        serde.metrics_to_proto(ins.config)
+        return super().fit(ins, timeout, group_id)
+
+    def evaluate(self, ins: EvaluateIns, timeout: "float | None", group_id: "int | None") -> EvaluateRes:
+        serde.metrics_to_proto(ins.config)
+        return serde.evaluate_res_from_proto(serde.evaluate_res_to_proto(super().evaluate(ins, timeout, group_id)))
+
+    def _send_receive_recorddict(self, content: RecordDict, kind: str, timeout: "float | None", group: object) -> RecordDict:
+        message = Message(content, self.node_id, kind, group_id=str(group or ""), ttl=timeout or TTL_US_MAX / 1e6)
+        (reply,) = self.grid.send_and_receive([message])
+        if reply.has_error():
+            raise GrpcBridgeClosed()
+        return reply.content
+
+
+class _Connections:
+    """Tells a client manager at once of each client that connects or disconnects."""
+
+    def __init__(self, grid: VirtualGrid, manager: ClientManager):
+        self._grid, self._manager = grid, manager
+        self._proxies: dict[int, _StreamProxy] = {}
+        self.is_open = True
+
+    def update(self) -> None:
+        for node in sorted(self._proxies.keys() - self._grid.nodes):
+            self._manager.unregister(self._proxies.pop(node))
+        for node in self._grid.nodes:
+            if node not in self._proxies:
+                self._proxies[node] = _StreamProxy(node, self._grid)
+                self._manager.register(self._proxies[node])
+
+    def watch(self) -> None:
+        local.thread.watches_nodes = True
+        while self.is_open:
+            self.update()
+            local.thread.wait(lambda: not self.is_open or self._proxies.keys() != set(self._grid.nodes))
+
+
+def start_server(grid: VirtualGrid, **options: object) -> History:
+    """Stands for `flwr.server.start_server`."""
+    server, config = make_server(options)
+    connections = _Connections(grid, server.client_manager())
+    connections.update()
+    local.thread.scheduler.start(threading.Thread(target=connections.watch, daemon=True))
+    try:
+        return run_fl(server=server, config=config)
+    finally:
+        connections.is_open = False
