@@ -80,7 +80,7 @@ function describeLaw({
     rate === 1 ? name : `${rate} × ${name}`,
     ...(momentum === undefined ? [] : [`${momentum} × last step`]),
   ];
-  return `next model = ${terms.join(' + ')}`;
+  return `next model = ${terms.join(' + ').replace('+ -', '− ')}`;
 }
 
 function describeRules(baseline: Baseline, method: string, { rules = {} }: FlowerOptions): string[] {

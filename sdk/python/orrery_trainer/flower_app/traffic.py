@@ -16,7 +16,7 @@ from .scheduler import local
 
 SAMPLED_WEIGHTS = 1024
 MESSAGES_MAX = 50_000
-# The client manager of `flwr.server` learns of a new node only at its next poll.
+# The client manager of `flwr.server` learns of a new node only when its thread next polls.
 JOIN_DELAY_US = 6_000_000
 
 Layout = tuple[tuple[str, tuple[int, ...]], ...]
@@ -161,7 +161,7 @@ class Traffic:
 
         model = _find_model(content)
         if self._has_pulled:
-            self._open_batch(fields, model)
+            self._open_batch(fields, model, JOIN_DELAY_US if len(local.thread.scheduler.threads) > 1 else 0)
         batch = self._batch_of[fields["id"]] = self.batches[-1]
         batch.asked.append(fields["node"])
         if batch.step is not None and not batch.step.model.equals(model):
@@ -169,14 +169,14 @@ class Traffic:
             if batch.step.before is not None:
                 batch.step.before.following = None
 
-    def _open_batch(self, fields: dict, model: "Model | None") -> None:
+    def _open_batch(self, fields: dict, model: "Model | None", join_delay_us: int) -> None:
         last = self.steps[-1] if self.steps else None
         if model is not None and not (last and last.model.equals(model)):
             self.steps.append(Step(model, _name_method(), fields["type"].startswith("train"), last))
             if last is not None:
                 last.following = model
 
-        is_settled = self._joined_us + JOIN_DELAY_US <= self._pulled_us
+        is_settled = self._joined_us + join_delay_us <= self._pulled_us
         batch = Batch(fields.get("round", len(self.batches) + 1), self._online, is_settled, model and self.steps[-1])
         self.batches.append(batch)
         if batch.step is not None:
