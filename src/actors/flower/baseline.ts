@@ -53,8 +53,9 @@ function fitChaos({ virtualUs, virtualTimeMaxUs, isWritten }: ObservedBaseline, 
 
 /** With `serverRestarts`, a hunt kills the server and the clients, often while the server saves. */
 function aimAtServer(run: ObservedBaseline): Adjustment {
-  if (flowerOptionsOf(run.sections).serverRestarts !== true || run.isWritten('chaos.atOnce'))
+  if (flowerOptionsOf(run.sections).serverRestarts !== true || run.isWritten('chaos.atOnce')) {
     return { settings: {}, notes: [] };
+  }
 
   const saves = listData(run, 'flower-saving').length;
   const settings = {

@@ -66,8 +66,9 @@ export function expireNodes(step: LinkStep): void {
   const late = step.state.messages.filter(({ instruction }) => isStream && expiryOf(instruction) <= step.mono);
   for (const registration of listOnline(step.state)) {
     const isLate = late.some(({ instruction }) => instruction.nodeId === registration.nodeId);
-    if (isLate || registration.onlineUntilUs <= step.mono)
+    if (isLate || registration.onlineUntilUs <= step.mono) {
       setOffline(step, registration, isStream ? 'unregistered' : 'offline');
+    }
   }
 }
 

@@ -18,6 +18,7 @@ import { promptNode } from './fleet.ts';
 import { findNode, listOnline, type LinkStep } from './link-context.ts';
 import { advanceRound, closeRound, observePatience, observeResult, observeRules } from './rounds.ts';
 import { beginSave, retryTimer, retryAfterUs } from './server-disk.ts';
+import { isOrderFree, nameTurns, sortReplies } from './shared-calls.ts';
 import { describeException, observeFailure, type EventOf } from './step.ts';
 
 const summaryLengthMax = 300;
@@ -51,7 +52,8 @@ function queueResult(step: LinkStep, message: StoredMessage, result: PullResult)
   const { content, error, createdUs, ttlUs, summary } = present(message.reply, 'the stored reply');
   const shown = abridged(error?.reason ?? summary, summaryLengthMax);
   step.observe('flower-replied', { ...about, code: error?.code ?? null, summary: shown });
-  queue({ to: id, content, ...(error && { error }), ...(ttlUs !== null && { createdUs, ttlUs }) });
+  const sender = isOrderFree(step) && error === null && { sender: about.node };
+  queue({ to: id, content, ...sender, ...(error && { error }), ...(ttlUs !== null && { createdUs, ttlUs }) });
   if (error === null) step.set({ round: { ...step.state.round, replies: step.state.round.replies + 1 } });
 }
 
@@ -106,7 +108,10 @@ export function resumeServer(step: LinkStep, nowUs: Micros): void {
   }
 
   const unregistered = step.state.nodes.filter(({ status }) => status === 'unregistered').map(({ nodeId }) => nodeId);
-  const history = [...step.state.history, { nowUs, ...showNodes(step), unregistered, replies: step.state.untold }];
+  const history = [
+    ...step.state.history,
+    { nowUs, ...showNodes(step), unregistered, replies: sortReplies(step.state.untold) },
+  ];
   step.set({ messages, history, untold: [], wait: null, onlineAtWaking: null });
   callServer(step);
 }
@@ -199,7 +204,8 @@ function storePushed(step: LinkStep, { pushed, contents, provides }: ServerResul
   const { options, history, messages } = step.state;
   const round = step.state.round.number;
   const createdUs = history.at(-1)!.nowUs;
-  const stored = pushed.map(({ id, node: nodeId, type, group, ...message }): StoredMessage => {
+  const turns = nameTurns(step, pushed);
+  const stored = pushed.map(({ id, node: nodeId, type, group, ...message }, index): StoredMessage => {
     const { ref: content, summary } = contents[message.content]!;
     const ttlUs = Math.min(message.ttlUs, options.ttl ?? Infinity);
     const instruction = {
@@ -212,6 +218,7 @@ function storePushed(step: LinkStep, { pushed, contents, provides }: ServerResul
       ttlUs,
       content,
       summary,
+      ...(turns && { turn: turns[index]! }),
       ...(provides !== undefined && { snapshot: provides }),
     };
     return { instruction, isDelivered: false, reply: null, told: 'pending' };

@@ -29,6 +29,8 @@ export interface LinkContext {
   readonly alarmAtUs: Micros | null;
   /** The open round, the type of its last messages, and its replies without an error. */
   readonly round: { readonly number: number; readonly type: string; readonly replies: number };
+  /** In a hunt: the last round with messages, and how many batches it has had. */
+  readonly batches?: { readonly round: number; readonly count: number };
   /** With `serverRestarts`: what the server has started with, and the files that it has now. */
   readonly disk?: ServerDisk;
   readonly files?: readonly ServerFile[];

@@ -17,6 +17,8 @@ const Instruction = Schema.Struct({
   ttlUs: Schema.Finite,
   content: BlobRefSchema,
   summary: Schema.String,
+  /** In a hunt, its place among the messages to its node. Unlike ids, faults rarely change it, so it seeds the call. */
+  turn: Schema.optionalKey(Schema.String),
   /** In a simulation, names the client's code and files, which Python holds. */
   snapshot: Schema.optionalKey(Schema.String),
 });

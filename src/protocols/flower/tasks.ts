@@ -215,8 +215,8 @@ function resumeScript(
 
 function giveMessage(input: ClientInput, context: TaskContext): ProgramReply | PythonFailure {
   const { settings, site, nowUs, instruction, state, hasRestarted } = input;
-  const { id, nodeId: node, type, group, createdUs, ttlUs, content } = instruction;
-  const message = { id, type, group, createdUs, ttlUs, size: content.bytes };
+  const { id, nodeId: node, type, group, createdUs, ttlUs, content, turn } = instruction;
+  const message = { id, type, group, createdUs, ttlUs, size: content.bytes, ...(turn !== undefined && { turn }) };
   const shared = instruction.snapshot === undefined ? {} : { snapshot: instruction.snapshot };
   return askPython(() => ({
     head: {

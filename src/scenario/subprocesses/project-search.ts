@@ -9,20 +9,21 @@ const filesMax = 2_000;
 const fileBytesMax = 32 * 1024 * 1024;
 const skippedName = /^(?:\.|(?:node_modules|site-packages|__pycache__)$)/u;
 /** These files mark a Python environment or a run. */
-const skippedMarks = ['pyvenv.cfg', 'conda-meta', 'scenario.resolved.yaml'];
+const skippedMarks = new Set(['pyvenv.cfg', 'conda-meta', 'scenario.resolved.yaml']);
 
 async function listFiles(top: string, isWanted: (name: string) => boolean): Promise<string[]> {
   const folders = [{ path: top, depth: 0 }];
   const files: string[] = [];
   for (const { path, depth } of folders) {
     const entries = await readdir(path, { withFileTypes: true }).catch(() => []);
-    if (depth > 0 && entries.some(({ name }) => skippedMarks.includes(name))) continue;
+    if (depth > 0 && entries.some(({ name }) => skippedMarks.has(name))) continue;
 
     for (const entry of entries.filter(({ name }) => !skippedName.test(name))) {
       const inner = join(path, entry.name);
       if (entry.isFile() && isWanted(entry.name) && files.length < filesMax) files.push(inner);
-      if (entry.isDirectory() && depth < depthMax && folders.length < foldersMax)
+      if (entry.isDirectory() && depth < depthMax && folders.length < foldersMax) {
         folders.push({ path: inner, depth: depth + 1 });
+      }
     }
   }
   return files;

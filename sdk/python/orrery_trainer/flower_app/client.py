@@ -20,8 +20,8 @@ TTL_TOLERANCE_S = 0.001
 
 def handle_message(
     project: Project, request: dict, body: bytes, limit_s: float, snapshot: "Snapshot | None" = None
-) -> "tuple[tuple[dict, list], bool]":
-    """Gives the answer, and whether it may depend on the time.
+) -> "tuple[tuple[dict, list], VirtualProcess]":
+    """Gives the answer, and the ended process, which tells what that may depend on.
 
     The body of the request and of the answer is the content of a message, then the node's state.
     """
@@ -42,7 +42,7 @@ def handle_message(
             raise TypeError(f"the ClientApp's {fields['type']} function returned {type(reply).__name__}, not a Message")
         return _describe_reply(reply, message)
 
-    seed = f"{request['seed']} {node} {fields['id']}"
+    seed = f"{request['seed']} {request['partition']} {fields['turn']}" if "turn" in fields else f"{request['seed']} {node} {fields['id']}"
     process = VirtualProcess(project.workspace, "ClientApp", seed, request["nowUs"], main)
     try:
         process.activate()
@@ -68,7 +68,9 @@ def handle_message(
     kept = encode(context.state, files).data if context.state or files else b""
     slept_us = process.now_us - request["nowUs"]
     head = {**head, **content.head(), "stateSize": len(kept), "sleptUs": slept_us}
-    return (head, [content.data, kept]), process.has_seen_time or "ttlUs" in head
+    process.has_seen_time |= "ttlUs" in head
+    process.has_seen_ids |= "turn" not in fields
+    return (head, [content.data, kept]), process
 
 
 def _describe_reply(reply: Message, message: Message) -> "tuple[dict, Blob]":

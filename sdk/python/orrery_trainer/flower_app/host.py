@@ -10,7 +10,6 @@ import gc
 import io
 import math
 import os
-from collections import OrderedDict
 from pathlib import Path
 
 import flwr
@@ -23,8 +22,10 @@ from .hub import load_hub_data_once
 from .libraries import number_keras_objects, number_torch_storages
 from .patches import seed_hashes
 from .problems import Problem
+from .process import VirtualProcess
 from .project import Project
 from .results import watch_results
+from .reuse import OTHER_TIME_US, Answer, Answers, watch_ids
 from .server import ServerRun, digest
 from .shortcuts import install_shortcuts
 
@@ -32,9 +33,6 @@ LIMIT_MS = 60_000
 IMPORT_LIMIT_FACTOR = 3  # The first import of a large library is slow.
 COLLECT_AFTER_OBJECTS = 2000
 REMEMBERED_MAX = 50_000
-REUSABLE_BYTES_MAX = 128 * 2**20
-
-Answer = tuple[dict, list[bytes]]
 
 
 def _unrepeatable(what: str) -> Problem:
@@ -69,8 +67,9 @@ class Host:
         self._steps: list[dict] = []
         self._runs = 0
         self._answers: dict[str, str] = {}
-        self._reusable: OrderedDict[str, Answer] = OrderedDict()
-        self._reusable_bytes = 0
+        self._reusable = Answers()
+        self._clock_effects: dict[tuple, bool] = {}
+        watch_ids()
         install_shortcuts()
         load_hub_data_once(self.project.workspace)
         number_keras_objects()
@@ -138,17 +137,33 @@ class Host:
             if (snapshot := self._snapshots.get(request["snapshot"])) is None:
                 return {"lacks": request["snapshot"]}, []
             request["snapshot"] = snapshot.digest
-        question = digest({**request, "nowUs": 0, "message": {**request["message"], "createdUs": 0}}, body)
-        if question in self._reusable and not self._repeats_run():
-            self._reusable.move_to_end(question)
-            return self._reusable[question]
 
-        for _ in range(2 if self._repeats_run() else 1):
-            answer, depends_on_time = handle_message(self.project, request, body, limit_s, snapshot)
-            times = f"{request['nowUs']} {request['message']['createdUs']}" if depends_on_time else ""
-            self._require_same(question + times, digest(answer), what)
-        if not depends_on_time and question not in self._reusable:
-            self._keep(question, answer)
+        message = request["message"]
+        general = digest({**request, "nowUs": 0, "node": 0, "message": {**message, "createdUs": 0, "id": ""}}, body)
+        with_ids = f"{general} {request['node']} {message['id']}"
+        with_times = f"{with_ids} {request['nowUs']} {message['createdUs']}"
+        known = self._reusable.find(general, with_ids, with_times)
+        if known and not self._repeats_run():
+            return known
+
+        def compute(delay_us: int = 0) -> "tuple[Answer, VirtualProcess]":
+            times = {"nowUs": request["nowUs"] + delay_us, "message": {**message, "createdUs": message["createdUs"] + delay_us}}
+            return handle_message(self.project, {**request, **times}, body, limit_s, snapshot)
+
+        answer, process = compute()
+        depends_on_time = process.has_seen_time
+        if process.library_clocks and not depends_on_time:
+            # Libraries read the clock for logs and progress bars. One trial at another time shows whether that is all.
+            kind = (message["type"], frozenset(process.library_clocks), "error" in answer[0], answer[0]["stateSize"] > 0)
+            if kind not in self._clock_effects:
+                self._clock_effects[kind] = compute(OTHER_TIME_US)[0] != answer
+            depends_on_time = self._clock_effects[kind]
+
+        question = with_times if depends_on_time else with_ids if process.has_seen_ids else general
+        self._require_same(question, digest(answer), what)
+        if self._repeats_run() and not known:
+            self._require_same(question, digest(compute()[0]), what)
+        self._reusable.keep(question, answer)
         return answer
 
     def _call_script(self, request: dict, body: io.BytesIO, limit_s: float) -> Answer:
@@ -156,9 +171,8 @@ class Host:
         files = body.read()
         point = request["after"] or digest(request["seed"], partition, request["count"], request["life"], files)
         question = digest(point, steps[0]["replies"])
-        if len(steps) == 1 and question in self._reusable and not self._repeats_run():
-            self._reusable.move_to_end(question)
-            return self._reusable[question]
+        if len(steps) == 1 and not self._repeats_run() and (known := self._reusable.find(question)):
+            return known
         if not request["after"]:
             self._scripts.restart(request, files, limit_s)
         elif not self._scripts.is_at(partition, point):
@@ -172,17 +186,9 @@ class Host:
             answer, depends_on_time = self._scripts.resume(partition, question, step, limit_s)
             point = answer[0]["at"]
             self._require_same(f"{question} {depends_on_time and step['nowUs']}", point, what)
-            if not depends_on_time and question not in self._reusable:
-                self._keep(question, answer)
+            if not depends_on_time:
+                self._reusable.keep(question, answer)
         return answer
-
-    def _keep(self, question: str, answer: Answer) -> None:
-        """The runs of a hunt often give a node the same message at another time."""
-        self._reusable[question] = answer
-        self._reusable_bytes += sum(map(len, answer[1]))
-        while self._reusable_bytes > REUSABLE_BYTES_MAX or len(self._reusable) > REMEMBERED_MAX:
-            _, (_, parts) = self._reusable.popitem(last=False)
-            self._reusable_bytes -= sum(map(len, parts))
 
     def _call_server(self, request: dict, config: dict, body: io.BytesIO, limit_s: float) -> Answer:
         steps = _read_steps(request, body)

@@ -39,6 +39,8 @@ POOL_THREADS = 32  # Python's default depends on the machine's cores.
 # These modules act for their caller.
 _AGENTS = {__name__, "threading", "queue", "sched", "random", "secrets", "uuid"}
 _AGENTS |= {"concurrent.futures._base", "concurrent.futures.thread"}
+# Functions of these names tell their caller the time, in whichever library. `eval` runs a "<module>".
+_DATE_FUNCTIONS = {"now", "utcnow", "today", "time", "<module>"}
 # These loops of Flower do nothing until the set of nodes changes.
 _NODE_POLLS = {"sample_nodes", "_update_client_manager"}
 
@@ -111,7 +113,10 @@ def _stamps_message(frame) -> bool:
 def _read_clock_us() -> int:
     frame = _caller()
     path = frame.f_code.co_filename
-    local.thread.scheduler.has_seen_time |= not _stamps_message(frame)
+    if is_app(path) or frame.f_code.co_name in _DATE_FUNCTIONS:
+        local.thread.scheduler.has_seen_time |= not _stamps_message(frame)
+    else:
+        local.thread.scheduler.library_clocks.add((path, frame.f_lineno))
     if not is_library(path) and not is_flower(path):
         local.thread.scheduler.now_us += READING_US
     return EPOCH_S * 1_000_000 + local.thread.scheduler.now_us

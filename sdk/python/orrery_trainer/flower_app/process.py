@@ -92,6 +92,8 @@ class VirtualProcess(Scheduler):
         super().__init__(name, seed, now_us, main)
         self.number = int.from_bytes(hashlib.sha256(seed.encode()).digest()[:4], "little")
         self.resumptions = 0
+        self.has_seen_ids = False  # Set by reuse.py.
+        self.library_clocks: set[tuple[str, int]] = set()  # The lines at which libraries have read the clock.
         self.modules: dict = {}
         self.result_holders: list = []  # Filled by results.py.
         self.starters: dict[str, Callable] = {}  # Filled by scripts/execution.py.

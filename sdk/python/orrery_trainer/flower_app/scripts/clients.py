@@ -32,7 +32,8 @@ class ClientScripts:
         """Gives the answer, and whether it may depend on the time."""
         client = self._alive[partition]
         head, parts = client.resume(step["replies"][0], step["nowUs"], limit_s)
-        has_seen_time = client.process.has_seen_time
+        # What libraries read from the clock ends in logs.
+        has_seen_time = client.process.has_seen_time or bool(client.process.library_clocks and head["stateSize"])
         client.at = digest(question, has_seen_time and step["nowUs"], head, parts)
         return ({**head, "at": client.at}, parts), has_seen_time
 
