@@ -28,6 +28,7 @@ export const contract: readonly Clause[] = [
       'a pushed message gets its id': true,
       'a reply names its message and node': true,
       'type, group and receiver of a reply': ['query', '7', 1],
+      'the list of nodes': [[true, 'online', 30]],
       'a second pull': [messageUnavailable],
       'the fourth message': { ...firstFacts, count: 4, inFile: 4, partition: 0 },
       'queued messages': ['reply 2', 'reply 3'],

@@ -70,3 +70,13 @@ test.each([
 ])('a megabyte of %s does not keep the name from being read', (_, text) => {
   expect(readProjectFile(`${text}\n[project]\nname = "deep"`).name).toBe('deep');
 });
+
+test("the number of nodes is found after `flwr run` has moved it to the user's configuration", () => {
+  const stated = '[tool.flwr.federations.local]\noptions.num-supernodes = 7';
+  const moved = `# CONFIGURATION MIGRATION NOTICE:\n${stated.replaceAll(/^/gmu, '# ')}`;
+  const user =
+    '[superlink]\ndefault = "b"\n[superlink.a]\noptions.num-supernodes = 3\n[superlink.b.options]\nnum-supernodes = 9';
+  const count = (project: string, config: string) =>
+    flower.projectDefaults!.read(project, [], config).nodes['supernode'];
+  expect([count(stated, user), count(moved, user), count(moved, ''), count('', '')]).toEqual([7, 9, 7, 4]);
+});

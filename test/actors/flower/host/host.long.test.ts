@@ -13,6 +13,12 @@ test('apps that use PyTorch repeat', async (context) => {
   needs(context, 'torch');
   needs(context, 'tensorboard');
   expect(await reportOn('Torch')).toMatch(/\nOK\n/u);
+  expect(await reportOn('Tensors', 'reuse_test.py')).toMatch(/\nOK\n/u);
+});
+
+test('a call is computed again only if the client has read what differs', async (context) => {
+  needs(context, 'flwr');
+  expect(await reportOn('Reuse', 'reuse_test.py')).toMatch(/\nOK\n/u);
 });
 
 test.for([

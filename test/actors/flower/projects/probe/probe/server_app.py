@@ -57,6 +57,7 @@ class Probe:
         yield "a pushed message gets its id", ids == [message.metadata.message_id]
         yield "a reply names its message and node", [about.reply_to_message_id, about.src_node_id] == [*ids, node]
         yield "type, group and receiver of a reply", [about.message_type, about.group_id, about.dst_node_id]
+        yield "the list of nodes", [[one.node_id == node, one.status, one.heartbeat_interval] for one in self.grid.get_nodes()]
         yield "a second pull", self.pull(ids)
 
         first, second = self.push(node), self.push(node)

@@ -1,0 +1,58 @@
+/** What the scripts in projects/streams must see, on Flower's bidirectional gRPC streams and on the simulated ones. */
+import type { RealScripts } from './real-scripts.ts';
+
+interface Clause {
+  /** The probe's case. */
+  readonly name: string;
+  readonly seen: Readonly<Record<string, unknown>>;
+  readonly faults?: readonly object[];
+  /** Causes the same faults among real processes. */
+  readonly disturb?: (scripts: RealScripts) => Promise<void>;
+}
+
+const closed = 'GrpcBridgeClosed';
+
+export const streamContract: readonly Clause[] = [
+  {
+    name: 'errors',
+    seen: {
+      'the second call': { index: 0, calls: 2, inFile: 2 },
+      'the length of a cid': 32,
+      'a loss': Math.fround(0.1),
+      'a list in the config': 'ValueError',
+      'an exception': closed,
+      'a list among the metrics': closed,
+      'the clients that are left': [],
+      'a call of a client that is gone': closed,
+    },
+  },
+  {
+    name: 'deadlines',
+    seen: {
+      'a time-out': closed,
+      'a time-out of a client that retries': closed,
+      'the clients that return': [{ index: 1, calls: 3, inFile: 3 }],
+    },
+  },
+  {
+    name: 'kills',
+    faults: [
+      { id: 'kill', at: '1m', kill: { id: 'supernode-00' }, restart: '2s' },
+      { id: 'pause', at: '1m', pause: { id: 'supernode-01' }, for: '15s' },
+    ],
+    async disturb(scripts) {
+      await scripts.printed('probe: a client sleeps');
+      scripts.clients[1]!.kill('SIGSTOP');
+      scripts.clients[0]!.kill('SIGKILL');
+      const from = scripts.log.length;
+      scripts.startClient(0);
+      await scripts.printed('Sent reply', from);
+      scripts.clients[1]!.kill('SIGCONT');
+    },
+    seen: {
+      'a killed client': closed,
+      'a restarted client': { index: 0, calls: 1, inFile: 3 },
+      'a paused client': { index: 1, calls: 2, inFile: 2 },
+    },
+  },
+];
