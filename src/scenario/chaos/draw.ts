@@ -77,7 +77,8 @@ export function drawSingle(
   const { min, max } = plan.lastingUs;
   const beginUs = Math.max(chaosFromUs, fromUs);
   const atUs = beginUs + Math.floor((plan.untilUs - beginUs) / (isWide ? 4 : 16));
-  const wantedUs = stopsNodes(kind) ? min : Math.floor(Math.min((min + max) / 2, plan.untilUs / (isWide ? 2 : 6)));
+  const wantedUs =
+    stopsNodes(kind) && !isWide ? min : Math.floor(Math.min((min + max) / 2, plan.untilUs / (isWide ? 2 : 6)));
   const forUs = Math.min(Math.max(min, wantedUs), plan.untilUs - atUs);
   const field = { ...chaosFieldOf(plan, context), draws: new GreatestDraws(context.key, version), version };
   const fields = kind.draw({ name: 'single', who, atRecord: false }, field);
