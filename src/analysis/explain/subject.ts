@@ -14,6 +14,7 @@ import { runFiles } from '../../run/folder/place.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
+import { namesSources } from '../../scenario/project-name.ts';
 import { kindOfPhrase } from '../../scenario/properties/expectations.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -55,6 +56,7 @@ const refused = (...messages: readonly string[]): FoundSubject => ({ kind: 'refu
 /** Finds the run to explain. */
 export async function findSubject(request: SubjectRequest): Promise<FoundSubject> {
   const { path, seed, overrides } = request;
+  if (namesSources(path)) return load(request, path, null);
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return refused(`orrery: ${path} does not exist`);
   if (found.isFile()) return load(request, path, null);

@@ -135,12 +135,19 @@ async function learnScenario(first: Planned, request: HuntRequest): Promise<Plan
   const learner = findLearner(scenario, registry);
   if (learner === undefined || request.baseline === undefined) return first;
 
+  // What is assumed comes first, since the baseline run may take long.
+  for (const note of first.notes) request.baseline.tell(note);
   const isWritten = (path: string): boolean => isDecided(first.writtenRoot, path);
   const plan = async (learned: readonly string[], wallSeconds?: number): Promise<Planned> => {
     const runSeconds = fitRunSeconds(request, wallSeconds);
     const again = await planScenario(file, request, first.scenario.text, { learned, runSeconds, files });
     assert(again.kind === 'planned', () => ('problems' in again ? again.problems.map(problemText).join('; ') : ''));
-    return { ...first, subject: again.subject, scenario: { ...again.scenario, givenOverrides: request.overrides } };
+    return {
+      ...first,
+      notes: [],
+      subject: again.subject,
+      scenario: { ...again.scenario, givenOverrides: request.overrides },
+    };
   };
   // A project that names no version gets the latest hunt.
   if ((scenario.draws ?? 1) < 5 && (isWritten('draws') || first.scenario.isProject !== true)) {

@@ -17,6 +17,7 @@ import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
+import { namesSources } from '../../scenario/project-name.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { refusalOfVariants } from '../../scenario/subprocesses/programs.ts';
@@ -55,6 +56,7 @@ const refused = (...messages: readonly string[]): RunToShrink => ({ kind: 'refus
 /** Opens a run. Problems with the user's arguments are returned as messages. */
 export async function openFailingRun(request: FailingRunRequest): Promise<RunToShrink> {
   const path = namedRun(request.run);
+  if (namesSources(path)) return openFile(path, request, null);
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) {
     return refused(

@@ -11,6 +11,7 @@ import { showingProgramLogs } from '../../platform/user-logs.ts';
 import { openInspector, type BreakPoint } from '../../run/break-point.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
+import { namesSources } from '../../scenario/project-name.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import type { ReplayFlags, Surroundings } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
@@ -22,10 +23,11 @@ import { runScenario } from './run.ts';
 export async function replay(run: string, flags: ReplayFlags, surroundings: Surroundings): Promise<number> {
   const path = namedRun(run);
   const found = await stat(path).catch(() => undefined);
-  if (flags.breakAt !== undefined && found?.isFile() === true) {
+  const isScenario = found?.isFile() ?? namesSources(path);
+  if (flags.breakAt !== undefined && isScenario) {
     throw new CommandRefused('--break-at requires a run folder, whose events are numbered: run the scenario first');
   }
-  if (found?.isFile() === true) return runScenario(path, { ...flags, twice: true }, surroundings);
+  if (isScenario) return runScenario(path, { ...flags, twice: true }, surroundings);
   if (flags.seed !== undefined || flags.set.length > 0) {
     throw new CommandRefused('--seed and --set go with a scenario file; a run folder has its own');
   }

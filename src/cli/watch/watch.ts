@@ -9,6 +9,7 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { guardProcess } from '../../platform/guard.ts';
 import { forkOwn, ownModule } from '../../platform/own-processes.ts';
+import { namesSources } from '../../scenario/project-name.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import { shownPath } from '../../terminal/scenario-names.ts';
@@ -33,7 +34,7 @@ const entry = ownModule('./run-process', import.meta.url);
 
 /** Returns the exit code of an interruption. Throws `CommandRefused`. */
 export async function watch(file: string, flags: RunFlags, terminal: Terminal): Promise<number> {
-  if (!existsSync(file)) throw new CommandRefused(`${file} does not exist`);
+  if (!existsSync(file) && !namesSources(file)) throw new CommandRefused(`${file} does not exist`);
   if (flags.resume === 'latest' || flags.fromJournal === 'latest') {
     throw new CommandRefused('with --watch, "latest" would be another run each time: give the folder of the run');
   }

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
+import { namesSources } from '../../scenario/project-name.ts';
 import type { HuntResults } from './results.ts';
 
 /** Relative to the working folder. */
@@ -51,7 +52,7 @@ function store(root: string, failure: HuntFailure | undefined): void {
 export function huntFailure(): HuntFailure | undefined {
   try {
     const failure = Schema.decodeUnknownSync(HuntFailure)(JSON.parse(readFileSync(failurePath, 'utf8')));
-    return existsSync(failure.file) ? failure : undefined;
+    return existsSync(failure.file) || namesSources(failure.file) ? failure : undefined;
   } catch {
     return undefined;
   }

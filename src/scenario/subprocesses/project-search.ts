@@ -2,6 +2,7 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ProjectKind } from '../../actors/system.ts';
+import { nameOfSources } from '../project-name.ts';
 
 const depthMax = 5;
 const foldersMax = 2_000;
@@ -36,9 +37,6 @@ async function contains(path: string, mark: string): Promise<boolean> {
     return false; // A file that cannot be read marks no project.
   }
 }
-
-/** The name that stands for a project without a project file. No such file exists. */
-export const nameOfSources = ({ section }: ProjectKind): string => `${section}.project`;
 
 /** The project file of the only subfolder that has one, or else what stands for a folder with such sources. */
 export async function searchProject(folder: string, kind: ProjectKind): Promise<string | undefined> {

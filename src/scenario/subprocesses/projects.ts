@@ -15,11 +15,12 @@ import { printable } from '../../kernel/plain-words.ts';
 import { readText } from '../load.ts';
 import { isUnloaded } from '../needed-systems.ts';
 import type { Problem } from '../problems.ts';
+import { nameOfSources } from '../project-name.ts';
 import { systemsOnDemand } from '../systems-on-demand.ts';
 import { withDefaults } from '../text/overrides.ts';
 import { nodeAt, parseSource, plainValue, type SourceNode } from '../text/source.ts';
 import { askOnce, isStoredScenario } from './programs.ts';
-import { nameOfSources, searchProject } from './project-search.ts';
+import { searchProject } from './project-search.ts';
 
 const nameLengthMax = 60;
 const kinds = systemsOnDemand.flatMap(({ projectKind }) => projectKind ?? []);

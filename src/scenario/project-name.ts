@@ -1,0 +1,16 @@
+/** Commands name a project without a project file as `FOLDER/SECTION.project`. No such file exists. */
+import { existsSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
+import type { ProjectKind } from '../actors/system.ts';
+import { systemsOnDemand } from './systems-on-demand.ts';
+
+/** That name for one kind of project. */
+export const nameOfSources = ({ section }: ProjectKind): string => `${section}.project`;
+
+/** Whether a path is such a name, and so counts as a scenario file. */
+export function namesSources(path: string): boolean {
+  const isKnown = systemsOnDemand.some(
+    ({ projectKind }) => projectKind && nameOfSources(projectKind) === basename(path),
+  );
+  return isKnown && !existsSync(path) && existsSync(dirname(path));
+}
