@@ -25,7 +25,7 @@ import type { DeliveryDefinition } from './delivery.ts';
 import type { IdleKeys } from './idle-keys.ts';
 import type { CastStandIns, PlaceSection } from './placed-sections.ts';
 import type { RadioUse } from './radio-use.ts';
-import type { ResultDefinition } from './result.ts';
+import type { OrderedWork, ResultDefinition } from './result.ts';
 import type { DefaultsInput } from './section-defaults.ts';
 import type { NetworkOpening, ProgramDefinition, SummaryUse } from './section-supplies.ts';
 import type { SiteDefinition, SiteRules } from './sites.ts';
@@ -431,6 +431,8 @@ export interface ProtocolDefinition {
   readonly phrases: readonly Property[];
   readonly measures: readonly Measure[];
   readonly outcome?: RunOutcome;
+  /** Gives a run its model and metrics.json, if none of its protocols has an `outcome`. */
+  readonly orderedWork?: OrderedWork;
   /** What the fault `steal` does with the secrets of a node. */
   readonly thief?: Thief;
 }

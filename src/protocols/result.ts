@@ -16,6 +16,8 @@ type Measures = Readonly<Record<string, number>>;
 export interface DeliveredResult {
   /** The content of metrics.json, and the same as lines of a terminal. */
   readonly stated?: { readonly document: object; readonly lines: readonly string[] };
+  /** The delivered model, where the protocol has no `outcome` that names it. */
+  readonly modelFile?: Uint8Array;
   /** The run's measures, of which those of a model describe the delivered one. */
   readonly measures: Measures;
   /** For an earlier scenario, the values that its studies and tests have always read. */
@@ -39,4 +41,22 @@ export interface ResultDefinition {
   readonly watch: (section: ValueMap) => ResultWatch | undefined;
   /** Undefined for a document that is damaged, or another protocol's. */
   readonly describe: (document: unknown) => ResultWords | undefined;
+}
+
+/** Gives the bytes with this SHA-256, if the run still has them. */
+export type ReadBlob = (name: string) => Uint8Array | undefined;
+
+/** Follows the trainings that users order during a run. */
+export interface OrderedWorkWatch extends Pick<ResultWatch, 'observe'> {
+  /** The SHA-256 of the model that was delivered last. */
+  readonly model: string | null;
+  end(latest: Measures, read: ReadBlob): DeliveredResult;
+}
+
+/** The result of a protocol whose nodes train on request, and go on running afterwards. */
+export interface OrderedWork extends Pick<ResultDefinition, 'describe'> {
+  /** Takes all prepared sections. Undefined if no node can order work. */
+  readonly watch: (sections: Readonly<Record<string, ValueMap>>) => OrderedWorkWatch | undefined;
+  /** Matches the phrases by which a scenario expects an order to fail. */
+  readonly failurePhrases?: RegExp;
 }

@@ -28,7 +28,8 @@ export function readResultWords(folder: string, { protocols }: Registry): Result
   } catch {
     return damaged;
   }
-  return [...protocols.values()].flatMap(({ outcome }) => outcome?.result?.describe(document) ?? [])[0] ?? damaged;
+  const definitions = [...protocols.values()].map(({ outcome, orderedWork }) => outcome?.result ?? orderedWork);
+  return definitions.flatMap((definition) => definition?.describe(document) ?? [])[0] ?? damaged;
 }
 
 /** The section of the report. */

@@ -15,7 +15,7 @@ import type {
   RunWithModel,
 } from '../protocols/define.ts';
 import { namedValuesIn } from '../protocols/named-measures.ts';
-import type { DeliveredResult, ResultWatch } from '../protocols/result.ts';
+import type { DeliveredResult, OrderedWork, OrderedWorkWatch, ResultWatch } from '../protocols/result.ts';
 import type { RunStatistics, StatisticsDefinition } from '../protocols/statistics.ts';
 import type { JobWatch } from '../scenario/invitations/stewardship.ts';
 import { propertyOfPhrase } from '../scenario/properties/expectations.ts';
@@ -74,6 +74,12 @@ function isAboutFailure(line: Expectation, vocabulary: Registry, outcome: Protoc
   return property?.kind === 'eventually' && property.watches.some(showsProgress);
 }
 
+/** Whether a line of `expect` says that an order fails, or breaks a promise of progress. */
+function isAboutFailedOrder(line: Expectation, vocabulary: Registry, { failurePhrases }: OrderedWork): boolean {
+  if (line.kind === 'breaks') return propertyOfPhrase(vocabulary, line.phrase, 'eventually')?.kind === 'eventually';
+  return 'phrase' in line && failurePhrases?.test(line.phrase) === true;
+}
+
 const warningsMax = 20;
 
 type WrittenFile = { readonly path: string; readonly content: BlobRef };
@@ -92,6 +98,7 @@ export class OutcomeWatch {
   readonly #artifact: ArtifactDefinition | undefined;
   readonly #statistics: StatisticsDefinition | undefined;
   readonly #result: ResultWatch | undefined;
+  readonly #orders: readonly OrderedWorkWatch[];
   readonly #expectsFailure: boolean;
   /** By node, the observations of the artifact's kind. */
   readonly #counts = new Map<string, number>();
@@ -126,7 +133,12 @@ export class OutcomeWatch {
     this.#artifact = outcome?.artifact?.isWanted(this.#section) === true ? outcome.artifact : undefined;
     this.#statistics = outcome?.statistics?.isWanted(this.#section) === true ? outcome.statistics : undefined;
     this.#result = outcome?.result?.watch(this.#section);
-    this.#expectsFailure = scenario.expect.some((line) => isAboutFailure(line, vocabulary, outcome));
+    const works = outcome ? [] : [...vocabulary.protocols.values()].flatMap(({ orderedWork }) => orderedWork ?? []);
+    this.#orders = works.flatMap((work) => work.watch(prepared) ?? []);
+    this.#expectsFailure = scenario.expect.some(
+      (line) =>
+        isAboutFailure(line, vocabulary, outcome) || works.some((work) => isAboutFailedOrder(line, vocabulary, work)),
+    );
     const projectKinds = registry.own.size === 0 ? registry.systems.flatMap((system) => system.projectKind ?? []) : [];
     this.#wroteKind = projectKinds.find(({ section }) => section in scenario.sections)?.wrote;
     this.#kinds = new Set([
@@ -147,6 +159,7 @@ export class OutcomeWatch {
       if (scorer.watches.includes(kind) && kept.length < limits.scoredObservationsMax) kept.push(observation);
     }
     this.#result?.observe(observation);
+    for (const watch of this.#orders) watch.observe(observation);
     if (!honest || !this.#kinds.has(kind)) return;
     const { files } = data;
     if (kind === this.#wroteKind && Array.isArray(files)) this.#files = files;
@@ -183,7 +196,7 @@ export class OutcomeWatch {
 
   /** The latest model by its SHA-256; null where there is none yet. */
   get model(): string | null {
-    return this.#model;
+    return this.#model ?? this.#orders.findLast(({ model }) => model !== null)?.model ?? null;
   }
 
   /** What ended the rounds before the last one, where something did. */
@@ -227,7 +240,13 @@ export class OutcomeWatch {
       return kept === undefined ? [] : { path, bytes: kept };
     });
     const delivered: DeliveredResult = this.#result?.end(this.#model, this.#latest) ?? { measures: this.#latest };
-    const { measures, stated, whyFruitless, ...aboutMeasures } = delivered;
+    for (const watch of this.#orders) {
+      Object.assign(
+        delivered,
+        watch.end(delivered.measures, (name) => blobs.named(name)),
+      );
+    }
+    const { measures, stated, whyFruitless, modelFile = null, ...aboutMeasures } = delivered;
     const isExcused = this.#isStopRequested || this.#expectsFailure;
     return {
       ...(stated && { result: stated }),
@@ -241,7 +260,7 @@ export class OutcomeWatch {
       measures,
       ...aboutMeasures,
       modelHash: this.#model,
-      modelFile: bytes === undefined || write === undefined ? null : write(this.#section, bytes),
+      modelFile: bytes === undefined || write === undefined ? modelFile : write(this.#section, bytes),
     };
   }
 }

@@ -7,9 +7,9 @@ import { restorePosts } from '../../src/actors/market/requester/endings.ts';
 import { noPosts, postIn } from '../../src/actors/market/requester/posts.ts';
 import { shardedIds, shardedSummary } from '../../src/actors/market/requester/sharded-posts.ts';
 import type { State } from '../../src/actors/market/requester/state.ts';
-import { fileOfState, marketMarks } from '../../src/apps/market/cli/market/posting/model-file.ts';
 import type { BlobRef } from '../../src/kernel/blobs.ts';
 import { decode, type ValueMap } from '../../src/kernel/codec.ts';
+import { fileOfState, marketMarks } from '../../src/protocols/market/posting/model-file.ts';
 import type { Form } from '../../src/protocols/market/posting/operations.ts';
 
 const stored = (file: string) => new Uint8Array(readFileSync(join(import.meta.dirname, 'stored', 'market', file)));

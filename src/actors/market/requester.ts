@@ -17,7 +17,7 @@ import {
 } from '../../protocols/market/entries.ts';
 import { requesterOptionsOf, requestersSection } from '../../protocols/market/exchange/options.ts';
 import { averageTask, cutPieceTask } from '../../protocols/market/posting/shard-tasks.ts';
-import { evaluateTask, prepareTask, showModel, storePiece } from '../../protocols/market/posting/tasks.ts';
+import { evaluateTask, prepareTask, resultTask, showModel, storePiece } from '../../protocols/market/posting/tasks.ts';
 import { arrivalsOf, jobCountOf } from '../../protocols/market/workload.ts';
 import { nodesOf } from '../chain/client/job.ts';
 import type { Own } from '../chain/client/part.ts';
@@ -168,6 +168,6 @@ const requesting = partyRole<State>(
 export const requester = defineRole({
   ...requesting,
   section: requestersSection,
-  tasks: [...requesting.tasks, prepareTask, evaluateTask, cutPieceTask, averageTask],
+  tasks: [...requesting.tasks, prepareTask, evaluateTask, resultTask, cutPieceTask, averageTask],
   acts: [...requesting.acts!, storePiece, showModel],
 });

@@ -54,7 +54,8 @@ const forwarded = (target: () => TransportEvents | undefined): TransportEvents =
 type Configured = Pick<LiveNodeOptions, 'specification' | 'tasks' | 'environment'>;
 
 const scenarioText =
-  'name: peer\nnodes: { peer: 1 }\nsessions: { identity: own, strangers: ask }\nexpect: [sometimes: session-opened]\n';
+  'name: peer\nnodes: { peer: 1 }\nsessions: { identity: own, strangers: ask }\n' +
+  'peerWork: { result: full }\nexpect: [sometimes: session-opened]\n';
 
 /** The deadline of a handshake includes the dial, for which a proxy has 30 s and the peer 10 s more. */
 const behindProxy = ['sessions.limits.timeout=50s'];

@@ -19,7 +19,8 @@ export const cases: SystemCases = {
     owner: 'models trainer foreignWeights roundGflopMax',
     requesters: `dataset label ignore categories verbatim
       decimal missing predict targets features testData testLabel
-      inputs channels imageSize colour tables seed batch hidden rate inFlight purpose retention revokeAt`,
+      inputs channels imageSize colour tables seed batch hidden rate inFlight purpose retention revokeAt
+      leaseTestData result tuning`,
   },
   storingScenarios: {
     'scenarios/data-stays-home.yaml': [],

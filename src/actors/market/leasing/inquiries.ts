@@ -17,6 +17,7 @@ import {
 import { dataLeaseLimits } from '../../../protocols/market/data-leases/fields.ts';
 import { isProductNamed, type LeaseInput, type LeaseReport } from '../../../protocols/market/data-leases/operations.ts';
 import { trainingDefaults, trainingDigest, type LeaseTraining } from '../../../protocols/market/home/terms.ts';
+import { scaleEpochs } from '../../../protocols/market/result/tuning.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
@@ -57,7 +58,11 @@ export function inquire(step: Step, own: Own<Leasing>, call: string, input: Leas
     name: input.name ?? null,
     missedIn: null,
     priceMax: input.priceMax ?? null,
-    training: { ...trainingDefaults, ...input.training },
+    training: {
+      ...trainingDefaults,
+      ...(own.state.scalesEpochs && scaleEpochs(input.training ?? {})),
+      ...input.training,
+    },
     start: input.start === undefined ? null : 'awaited',
     entries: {},
   };

@@ -17,6 +17,7 @@ import {
 import { dataLeaseKey, isDisputed } from '../../../protocols/market/data-leases/entries.ts';
 import { dataLeasesProtocol } from '../../../protocols/market/data-leases/protocol.ts';
 import { hasDataLeases } from '../../../protocols/market/data-leases/rules.ts';
+import { requesterOptionsOf } from '../../../protocols/market/exchange/options.ts';
 import { homeProtocol } from '../../../protocols/market/home/protocol.ts';
 import { definePart, type Happened, type Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
@@ -129,7 +130,10 @@ function computed(step: Step, own: Own<Leasing>, event: Happened<'computed' | 'c
 
 const part = definePart<Leasing>({
   name: 'leasing',
-  initial: ({ config }) => (hasDataLeases(genesisPlanOf(config).market) ? idle : null),
+  initial({ config }) {
+    if (!hasDataLeases(genesisPlanOf(config).market)) return null;
+    return requesterOptionsOf(config).tuning === 'scaled' ? { ...idle, scalesEpochs: true } : idle;
+  },
   start(step, own, _, records) {
     restoreLeases(own, records);
     restoreJoints(step, own, records);

@@ -86,6 +86,8 @@ export type Inquiry = {
 export type Leasing = {
   readonly held: { readonly [lease: Digest]: Held };
   readonly joints?: { readonly [id: Digest]: HeldJoint };
+  /** Set under `requesters.tuning: scaled`. */
+  readonly scalesEpochs?: true;
   readonly inquiries: readonly Inquiry[];
   /** The height at which an order last ended. An older proof may show a move that was made since. */
   readonly endedAt: number;

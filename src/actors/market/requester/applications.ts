@@ -221,5 +221,9 @@ export function advanceApplications(step: Step, own: Own<State>): void {
   const hasDeviceJustFailed = own.state.failedIn === step.context.ticks;
   if (hasDeviceJustFailed) return;
   updateCurrent(own, { prepared: 'underWay' });
-  step.compute(prepareTask.name, postLabel, { pieces, input });
+  step.compute(prepareTask.name, postLabel, {
+    pieces,
+    input,
+    ...(own.state.options.tuning === 'scaled' && { scalesRate: true }),
+  });
 }

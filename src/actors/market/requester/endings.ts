@@ -6,7 +6,8 @@ import { hasEnded } from '../../../protocols/market/entries.ts';
 import { trainTask } from '../../../protocols/market/exchange/tasks.ts';
 import { outcomeKey, type Outcome } from '../../../protocols/market/outcomes.ts';
 import type { JobSummary } from '../../../protocols/market/posting/operations.ts';
-import { evaluateTask } from '../../../protocols/market/posting/tasks.ts';
+import { evaluateTask, resultTask } from '../../../protocols/market/posting/tasks.ts';
+import type { LeaseShare } from '../../../protocols/market/result/job-result.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
@@ -26,6 +27,7 @@ import {
   type Post,
 } from './posts.ts';
 import { isFiledPiece, isLostPiece, pieceLabel, planIn, type Piece } from './sharded-posts.ts';
+import { listShares, noteLease } from './shares.ts';
 import { numberIn, numberLabel, type State } from './state.ts';
 
 /** Ended jobs stay on the disk with their models, under this prefix and their numbers modulo `endedKept`. */
@@ -40,6 +42,7 @@ export const deletedLabel = 'deleted';
 /** The item is false if the ledger has no outcome. */
 const outcomeLabel = 'outcome';
 const accuracyLabel = 'accuracy';
+const metricsLabel = 'metrics';
 /** Status periods for which it asks for a model before it computes that itself. */
 const askingTicks = 10;
 
@@ -165,6 +168,25 @@ export function evaluateEnd(
     : undefined;
 }
 
+/** Under `requesters.result: full`, adds its result to the record of a job. Undefined while that is made. */
+export function addResult(
+  step: Step,
+  own: Own<State>,
+  post: Pick<Post, 'state' | 'dense'> | undefined,
+  end: Ended,
+  leases: readonly LeaseShare[],
+): Ended | undefined {
+  const { model, summary } = end;
+  const { job, status, done } = summary;
+  if (own.state.options.result !== 'full' || post === undefined || model === null || done === null) return end;
+
+  const facts = { status, done, leases, hasMoved: model.state.blob !== post.state.blob };
+  const input = { facts, state: model.state, dense: post.dense };
+  const result = madeIn(step, own, { job, label: metricsLabel, era: 0 }, resultTask, input);
+  if (result !== undefined) return { ...end, model: { ...model, result } };
+  return metricsLabel in own.state.folders[job]!.items ? end : undefined;
+}
+
 /** Whether no end of a job is being written, and no write has just failed. */
 export const mayFile = (step: Step, { filing, filingFailedIn }: State): boolean =>
   filing === null && filingFailedIn !== step.context.ticks;
@@ -183,7 +205,11 @@ function file(step: Step, own: Own<State>, id: Digest, number: number): void {
 
   const folder = own.state.folders[id]!;
   const { piece, order } = postIn(folder) ?? {};
-  if (piece === undefined || planIn(own.state.folders[piece.of]) === undefined) return saveEnd(step, own, end);
+  const leases = listShares(folder, end.summary.done ?? 0);
+  if (piece === undefined || planIn(own.state.folders[piece.of]) === undefined) {
+    const whole = addResult(step, own, postIn(folder), end, leases);
+    return whole && saveEnd(step, own, whole);
+  }
 
   const { summary, model } = end;
   const isOtherJob = order === null && folder.job === null && model === null;
@@ -192,7 +218,12 @@ function file(step: Step, own: Own<State>, id: Digest, number: number): void {
   // The ledger keeps no outcome of a draft.
   const wasFunded = folder.items[outcomeLabel]!.value !== false || (summary.done ?? 0) > 0;
   const state = wasFunded ? (model?.state ?? null) : null;
-  putItem(own, piece.of, pieceLabel(id), 0, { ...piece.place, summary, state } satisfies Piece);
+  putItem(own, piece.of, pieceLabel(id), 0, {
+    ...piece.place,
+    summary,
+    state,
+    ...(leases.length > 0 && { leases }),
+  } satisfies Piece);
   saveItems(step, own, piece.of, pieceLabel(id));
 }
 
@@ -266,6 +297,7 @@ export function tendPost(step: Step, own: Own<State>, id: Digest): void {
   const { job, items } = folders[id]!;
   if (job === null && number >= sponsor.drafted) return tendUndrafted(step, own, id, number);
   unpack(step, own, id);
+  noteLease(step, own, id);
   if (deletedLabel in items || (job !== null && hasEnded(job.status))) return file(step, own, id, number);
   if (job === null || job.done === 0) return;
   // A lease may have been paid while the requester was away.

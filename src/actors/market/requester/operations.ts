@@ -2,9 +2,9 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { PrivateRef } from '../../../kernel/vault.ts';
-import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import {
+  identifyPost,
   jobsCalled,
   requesterOperations,
   uploadBytesMax,
@@ -77,10 +77,7 @@ function materialOf(state: State, { table, upload }: PostInput): readonly BlobRe
 }
 
 function post(step: Step, own: Own<State>, call: string, input: PostInput): void {
-  // The limits of a post do not make it another job.
-  const { name: given, queue: _queue, baseFeeMax: _baseFeeMax, ...wanted } = input;
-  const asked = digestOf('market-post', wanted);
-  const name = given ?? `job-${asked.slice(0, 10)}`;
+  const { name, asked } = identifyPost(input);
   const { applications, folders, ended } = own.state;
   const waiting = applications.find((one) => one.name === name);
   const open = Object.values(folders)
@@ -148,7 +145,8 @@ function giveModel(
 
   const shown = piece === undefined ? model.state : averaged?.[found.sharding!.averaged.indexOf(piece)];
   if (shown === undefined) return step.decline(call, 'unknownPiece: name one of sharding.averaged of the job');
-  askVault(step, `model ${job} ${call}`, showModel.call({ ...model, state: shown, call }));
+  const kept = piece === undefined ? model : { state: shown, form: model.form };
+  askVault(step, `model ${job} ${call}`, showModel.call({ ...kept, call }));
 }
 
 export function vaultAnswered(step: Step, own: Own<State>, about: string, result: Value): void {

@@ -12,7 +12,7 @@ import { tokensOf } from '../../../protocols/market/profits.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { dropItems, madeIn, putItem, saveItems } from '../party/folders.ts';
-import { conclude, concludeUndrafted, evaluateEnd, mayFile, saveEnd } from './endings.ts';
+import { addResult, conclude, concludeUndrafted, evaluateEnd, mayFile, saveEnd } from './endings.ts';
 import { findLostJob, findUnrecordedJob, isPosting, savePost } from './new-posts.ts';
 import { revokes } from './posting.ts';
 import { stopIn, stopLabel } from './posts.ts';
@@ -162,7 +162,9 @@ function endJob(at: At): void {
     model: state?.blob ?? null,
     endedAt: Math.max(...pieces.map((piece) => piece.summary.endedAt ?? 0)) || step.height,
   };
-  const end = evaluateEnd(step, own, plan, summary, state);
+  const evaluated = evaluateEnd(step, own, plan, summary, state);
+  const leases = pieces.flatMap((piece) => piece.leases ?? []);
+  const end = evaluated && addResult(step, own, plan, evaluated, leases);
   if (end !== undefined) saveEnd(step, own, { ...end, averaged: averaged.map((piece) => piece.state!) });
 }
 

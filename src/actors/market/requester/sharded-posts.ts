@@ -12,6 +12,7 @@ import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { JobSummary } from '../../../protocols/market/posting/operations.ts';
 import { placesOf, stepsOfPiece, type Place, type Sharding } from '../../../protocols/market/posting/shards.ts';
 import type { Prepared } from '../../../protocols/market/posting/tasks.ts';
+import type { LeaseShare } from '../../../protocols/market/result/job-result.ts';
 import type { Consent } from '../../../protocols/personal-data/consent.ts';
 import type { Folder } from '../party/state.ts';
 import { blankSummary, openSummary, postIn, stopIn, type Order, type Post } from './posts.ts';
@@ -31,7 +32,11 @@ export type Plan = Prepared &
   };
 
 /** A piece that has been posted. `state` is its last one, and is null unless it was funded and has ended. */
-export type Piece = Place & { readonly summary: JobSummary; readonly state: BlobRef | null };
+export type Piece = Place & {
+  readonly summary: JobSummary;
+  readonly state: BlobRef | null;
+  readonly leases?: readonly LeaseShare[];
+};
 
 export const shardedIdOf = (account: string, name: string, asked: Digest): Digest =>
   digestOf('market-sharded-job', [account, name, asked]);

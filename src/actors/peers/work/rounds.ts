@@ -50,6 +50,7 @@ import {
   type Training,
   type WorkNode,
 } from './state.ts';
+import { addRound, nameTally } from './tally.ts';
 
 /** Keeps a fast training well below a session's rate limit. */
 const pauseBetweenRounds = fromMs(100);
@@ -153,7 +154,13 @@ const collected = continuation('collected', (node, { attempt, shards }: Attempt,
   const updates = [...trained, ...submitted.map(({ worker, update, samples }) => ({ worker, update, samples }))];
   const input = { settings: training!.settings, weights: training!.weights, test: dataset!.test, updates };
   const submitters = submitted.map(({ submitter }) => submitter);
-  compute(node, nextModelTask, input, merged({ attempt, workers, updates: updates.length, submitters }));
+  const keys = [
+    ...trained.map(({ worker }) => worker),
+    ...submitters.map((one) => (typeof one === 'string' ? node.key : one.key)),
+  ];
+  const weighed = updates.map(({ samples }, place) => ({ site: keys[place]!, weight: samples }));
+  const counted = training!.tally && { tally: addRound(node, training!.tally, weighed) };
+  compute(node, nextModelTask, input, merged({ attempt, workers, updates: updates.length, submitters, ...counted }));
 });
 
 export function endAttempt(node: WorkNode): void {
@@ -176,11 +183,14 @@ function halt(node: WorkNode, problem: string): void {
   saveRecord(node, 'training', node.state.training);
 }
 
-type Merge = { attempt: string; workers: readonly string[]; updates: number; submitters: readonly Submitter[] };
+type Merge = { attempt: string; workers: readonly string[]; updates: number; submitters: readonly Submitter[] } & Pick<
+  Training,
+  'tally'
+>;
 
 const merged = continuation(
   'merged',
-  (node, { attempt, workers, updates, submitters }: Merge, model: Fallible<Evaluated>) => {
+  (node, { attempt, workers, updates, submitters, ...counted }: Merge, model: Fallible<Evaluated>) => {
     if (node.state.attempt !== attempt) return;
     if (isError(model)) return isTransient(model) ? endAttempt(node) : halt(node, model.reason);
     const [before, { weights, accuracy, loss }] = [node.state.training!, model];
@@ -190,9 +200,15 @@ const merged = continuation(
     const missing = remoteShards(node).length - workers.length;
     const report = { ...point, training: before.id, phase, workers, missing, weights: weights.blob };
     change(node, { submitted: node.state.submitted.slice(submitters.length) });
-    const training = { ...before, weights, round, rounds: Math.max(round, before.rounds), phase };
+    const training = { ...before, ...counted, weights, round, rounds: Math.max(round, before.rounds), phase };
     const amended = withAmenders(training, before.phase, submitters);
-    adopt(node, amended, point, roundSaved({ attempt, submitters, report }));
+    const tallied = nameTally(node, amended);
+    adopt(
+      node,
+      amended,
+      point,
+      roundSaved({ attempt, submitters, report: { ...report, ...(tallied && { model: tallied }) } }),
+    );
   },
 );
 

@@ -9,6 +9,7 @@ import type { OpenedBundle, BundleSource } from '../../../protocols/peers/bundle
 import { lineOf, logLinesMax, type ReplyBody, type RequestBody } from '../../../protocols/peers/requests/messages.ts';
 import type { Rating } from '../../../protocols/peers/requests/rules.ts';
 import { peerWorkSection, type Workload } from '../../../protocols/peers/training/options.ts';
+import type { Tally } from '../../../protocols/peers/training/result.ts';
 import type { Order } from '../../../protocols/peers/training/rules.ts';
 import type { HeldModel, SplitData, Update } from '../../../protocols/peers/training/tasks.ts';
 import type { PacketSource } from '../../../protocols/peers/ueps/acts.ts';
@@ -44,6 +45,7 @@ export type Training = HeldModel & {
   readonly timeoutSeconds: number;
   /** The keys of the workers whose gradients were applied since the training last ran. */
   readonly amendedBy?: readonly string[];
+  readonly tally?: Tally;
 };
 
 export type CurvePoint = {
@@ -99,6 +101,8 @@ export type WorkState = {
 
   /** The least time that a request waits, where the scenario or its carrier sets one. */
   readonly requestSeconds?: number;
+  /** Set under `peerWork.result: full`. */
+  readonly keepsTally?: true;
   readonly workload: (Workload & { readonly peers: readonly string[] }) | null;
 };
 
@@ -133,6 +137,7 @@ export function initialState({ config }: StartInput): WorkState {
     submitted: [],
     problem: null,
     ...(workload?.requestSeconds !== undefined && { requestSeconds: workload.requestSeconds }),
+    ...(workload?.result === 'full' && { keepsTally: true }),
     workload: workload !== undefined && workload.rounds > 0 && peers.length > 1 ? { ...workload, peers } : null,
   };
 }

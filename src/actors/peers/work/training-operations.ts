@@ -3,7 +3,14 @@ import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { between, CountSchema, DigestSchema } from '../../../protocols/define.ts';
-import { excessOf, parametersOf, Settings, trainingLimits } from '../../../protocols/peers/training/rules.ts';
+import { TrainingResult } from '../../../protocols/learning/result/training-result.ts';
+import {
+  excessOf,
+  fitToTable,
+  parametersOf,
+  Settings,
+  trainingLimits,
+} from '../../../protocols/peers/training/rules.ts';
 import {
   gradientTask,
   modelFileTask,
@@ -17,6 +24,7 @@ import { FileContent, keysOf, Name, operation, optional, Peers, type WorkOperati
 import { adopt, endAttempt, scheduleRound } from './rounds.ts';
 import { change, nameOf, newId, type Training, type WorkNode } from './state.ts';
 import { enqueueGradient, forwardGradient } from './submissions.ts';
+import { beginTally, nameTally } from './tally.ts';
 
 const noModel =
   'this node has no model; run dataset.distribute and training.start first, ' +
@@ -118,9 +126,12 @@ const trainingStart = operation({
       Settings.fields.hidden,
       'Units of the hidden layer; 0 is softmax regression. Default: as before, or 0.',
     ),
-    epochs: optional(Settings.fields.epochs, 'Passes over a shard in each round. Default: as before, or 1.'),
+    epochs: optional(
+      Settings.fields.epochs,
+      'Passes over a shard in each round. Default: as before, or 1; more for a small table.',
+    ),
     batch: optional(Settings.fields.batch, 'Samples in each step. Default: as before, or 16.'),
-    rate: optional(Settings.fields.rate, 'The learning rate. Default: as before, or 0.02.'),
+    rate: optional(Settings.fields.rate, 'The learning rate. Default: as before, or 0.02; up to 0.2 for a table.'),
     timeoutSeconds: optional(
       between(1, trainingLimits.timeoutSecondsMax),
       'How long a round waits for a worker. Default: 60.',
@@ -136,17 +147,10 @@ const trainingStart = operation({
     }
     const { inputs, classes, seed, test, description } = dataset;
     const before = !fresh && training?.dataset === dataset.id ? training : null;
-    const settings = {
-      inputs,
-      classes,
-      seed,
-      hidden: 0,
-      epochs: 1,
-      batch: 16,
-      rate: 0.02,
-      ...before?.settings,
-      ...chosen,
-    };
+    const usual = { inputs, classes, seed, hidden: 0, epochs: 1, batch: 16, rate: 0.02 };
+    const isOpen = dataset.name === 'csv' && (chosen.epochs ?? chosen.rate ?? chosen.batch) === undefined;
+    const fitted = isOpen && fitToTable(Math.max(...dataset.shards.map(({ samples }) => samples)), usual);
+    const settings = { ...usual, ...fitted, ...before?.settings, ...chosen };
     const obstacle =
       occupationOf(node) ?? excessOf(settings, Math.max(...dataset.shards.map(({ data }) => data.bytes)));
     if (obstacle !== undefined) return node.decline(id, obstacle);
@@ -169,7 +173,12 @@ const initialised = continuation('initialised', (node, { id, first }: Start, mod
   change(node, { isPreparing: false });
   if (isError(model)) return node.decline(id, model.reason);
   const { weights, accuracy, loss } = model;
-  adopt(node, { ...first, weights }, { round: 0, accuracy, loss, updates: 0 }, statusSaved(id));
+  adopt(
+    node,
+    { ...first, weights, ...beginTally(node, weights.blob) },
+    { round: 0, accuracy, loss, updates: 0 },
+    statusSaved(id),
+  );
   endAttempt(node);
 });
 
@@ -233,9 +242,15 @@ const modelGet = operation({
   about: 'Gives the current model as a safetensors file. A worker gives the last model that it received.',
   readOnly: true,
   input: {},
-  result: { round: CountSchema, parameters: CountSchema, digest: DigestSchema, safetensors: FileContent },
+  result: {
+    round: CountSchema,
+    parameters: CountSchema,
+    digest: DigestSchema,
+    safetensors: FileContent,
+    result: optional(TrainingResult, "At a coordinator: the model's figures on the test data, and each peer's share."),
+  },
   run(node, _input, id) {
-    const model = node.state.training ?? node.state.received;
+    const model = nameTally(node, node.state.training) ?? node.state.training ?? node.state.received;
     if (model === null) node.decline(id, noModel);
     else compute(node, modelFileTask, { description: null, ...model }, answered({ id }));
   },

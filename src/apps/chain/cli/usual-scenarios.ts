@@ -39,5 +39,6 @@ export const usualMarket = {
     market: { rules: 4, ...deadlines },
   },
   market: { jobs: 0, workerStake: 1_000_000 },
+  requesters: { result: 'full', tuning: 'scaled' },
   expect: [{ sometimes: 'member-joined' }],
 } satisfies ValueMap;

@@ -7,6 +7,7 @@ import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../terminal/terminal.ts';
+import { writeResultBeside } from '../../learning/cli/result-file.ts';
 import { clientOf, type PeerClient } from '../client.ts';
 import { peerFolder } from '../folder.ts';
 import { OperationRefused, type RefusalKind } from '../refused.ts';
@@ -82,8 +83,17 @@ export function operate(operation: string, command: Command, terminal: Terminal)
         result[field] = `${bytes.length} bytes, ${out === undefined ? 'which --out FILE saves' : `written to ${out}`}`;
       } else if (out !== undefined) delete result[field];
     }
-    for (const line of json === true ? [printableJson(result)] : resultLines(result)) terminal.result(line);
+    const lines = operation === 'model.get' ? await reportModel(result, out, terminal) : resultLines(result);
+    for (const line of json === true ? [printableJson(result)] : lines) terminal.result(line);
   });
+}
+
+/** Writes a coordinator's result beside the saved model, and gives the lines for a terminal. */
+async function reportModel({ result, ...model }: Json, out: string | undefined, terminal: Terminal): Promise<string[]> {
+  const { isTrainingResult, listResultLines } = await import('../../../protocols/learning/result/words.ts');
+  if (!isTrainingResult(result)) return resultLines(model);
+  if (out !== undefined) writeResultBeside(out, result, terminal.words);
+  return [...resultLines(model), ...listResultLines(result)];
 }
 
 async function inputOf(command: Command, { input: stdin }: Terminal): Promise<Json> {

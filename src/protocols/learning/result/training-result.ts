@@ -19,6 +19,7 @@ const { optionalKey: optional, Finite, Int } = Schema;
 export type ResultFigures = typeof ResultFigures.Type;
 const ResultFigures = Schema.Struct({
   round: Int,
+  /** 0 if the rows are those of whoever ordered the training. */
   sites: Int,
   samples: Finite,
   loss: optional(Finite),
@@ -126,7 +127,8 @@ function makeFigures(
   return { ...figures, ...readSums(sums, names) };
 }
 
-function readSums(
+/** The trivial score and the recall by class that follow from sums. `names` are those of the classes. */
+export function readSums(
   { isRegression, classRows, recall, targets }: HeldOutSums,
   names: readonly string[],
 ): Partial<ResultFigures> {

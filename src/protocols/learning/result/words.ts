@@ -21,9 +21,8 @@ function describeFigures(figures: ResultFigures | undefined): string[] {
       : [`${isRegression === true ? 'R²' : 'accuracy'} ${accuracy.toFixed(3)}${describeTrivial(figures)}`]),
     ...(loss === undefined ? [] : [`loss ${loss.toFixed(3)}`]),
   ];
-  return parts.length === 0
-    ? []
-    : [`On ${counted(samples, 'held-out row')} of ${counted(sites, 'site')}: ${parts.join(', ')}.`];
+  const holders = sites === 0 ? '' : ` of ${counted(sites, 'site')}`;
+  return parts.length === 0 ? [] : [`On ${counted(samples, 'held-out row')}${holders}: ${parts.join(', ')}.`];
 }
 
 function describeTrivial({ trivial, samples }: ResultFigures): string {

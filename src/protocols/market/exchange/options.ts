@@ -10,6 +10,7 @@ import { simplexOptionsOf, simplexSection } from '../../chain/simplex/options.ts
 import { dataWords } from '../../data-sets/words.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { idleIf, valueAt } from '../../idle-keys.ts';
+import { defined } from '../../learning/round-commit/carried.ts';
 import { dataFiles, loadParts, notesOnData } from '../../learning/training/data.ts';
 import { idleReadingKeys } from '../../learning/training/idle-keys.ts';
 import { Name } from '../../personal-data/documents.ts';
@@ -36,6 +37,17 @@ const Words = Schema.Struct({
     Schema.optionalKey(Schema.Record(Name, Schema.Struct(readingWords))),
     'By name, the data on which the operation `market.post` can make a job.',
   ),
+  leaseTestData: readingWords.testData.annotateKey({
+    description: "A CSV file of your own with a data product's columns, on which a run scores the leased model.",
+  }),
+  result: described(
+    Schema.optionalKey(Schema.Literals(['full', 'brief'])),
+    "With full, `market.model` gives a job's result, and a run fails if nobody served its orders. The default from draws 5 on.",
+  ),
+  tuning: described(
+    Schema.optionalKey(Schema.Literals(['scaled', 'fixed'])),
+    "With scaled, a post's default rate grows with its providers, and a linear lease's epochs with its ε. The default from draws 5 on.",
+  ),
   seed: option(between(0, 0xffff_ffff), 1, "Seed of the data, and of each job's rows and first weights."),
   batch: option(between(1, networkLimits.batch), jobDefaults.batch, 'Samples of one step.'),
   hidden: option(between(1, networkLimits.hidden), jobDefaults.hidden, 'Width of the hidden layer of an mlp.'),
@@ -59,10 +71,11 @@ type Words = typeof Words.Type;
 /** `train` and `test` are null for a surrogate. */
 export type RequesterOptions = Pick<
   Words,
-  'seed' | 'batch' | 'hidden' | 'rate' | 'inFlight' | 'purpose' | 'retention' | 'revokeAt'
+  'seed' | 'batch' | 'hidden' | 'rate' | 'inFlight' | 'purpose' | 'retention' | 'revokeAt' | 'result' | 'tuning'
 > & {
   readonly train: BlobRef | null;
   readonly test: BlobRef | null;
+  readonly leaseTest?: BlobRef;
   readonly tables?: { readonly [name: string]: BlobRef };
 };
 
@@ -88,6 +101,14 @@ function packedTables(section: ValueMap, input: PrepareInput): Pick<RequesterOpt
     }
   });
   return tables.length === 0 ? {} : { tables: Object.fromEntries(tables) };
+}
+
+function keepLeaseTest({ leaseTestData }: Words, input: PrepareInput): BlobRef | undefined {
+  const bytes = input.files.get(leaseTestData ?? '');
+  if (bytes === undefined) return undefined;
+  const isCompressed = bytes[0] === 0x1f && bytes[1] === 0x8b;
+  if (isCompressed) throw new SectionRefused('the file is compressed: unpack it', ['leaseTestData']);
+  return input.write(bytes);
 }
 
 function refuse(message: string): never {
@@ -161,6 +182,7 @@ function prepare(section: ValueMap, input: PrepareInput): RequesterOptions {
     train: blobOf(parts?.train),
     test: blobOf(parts?.test),
     ...packedTables(section, input),
+    ...defined({ result: words.result, tuning: words.tuning, leaseTest: keepLeaseTest(words, input) }),
   };
 }
 
@@ -185,10 +207,17 @@ export const requestersSection: SectionDefinition = {
   about:
     'The data, the models and the consents of the jobs that requesters post. The jobs themselves are under `market`.',
   schema: Words as unknown as SectionDefinition['schema'],
-  files: (section) => [...new Set(allWordsOf(section).flatMap(dataFiles))],
+  withDefaults: (section, { draws = 1 }) => (draws >= 5 ? { result: 'full', tuning: 'scaled', ...section } : section),
+  files: (section) => [
+    ...new Set([...allWordsOf(section).map(dataFiles), wordsOf(section).leaseTestData ?? []].flat()),
+  ],
   notesOnFiles: (section, input) => allWordsOf(section).flatMap((words) => notesOnData(words, input)),
   prepare,
   advise,
+  deploymentWarning: ({ leaseTestData }) =>
+    leaseTestData === undefined
+      ? undefined
+      : 'Only a run reads requesters.leaseTestData. Give that file to `orrery market model --test-data`.',
   idleKeys: [
     idleIf(
       [...Object.keys(readingWords), 'batch', 'rate', 'hidden', 'inFlight'],

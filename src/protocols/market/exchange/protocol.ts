@@ -9,6 +9,7 @@ import { defineProtocol } from '../../define.ts';
 import { sometimes } from '../../sometimes.ts';
 import type { MarketEvents } from '../events.ts';
 import type { MarketData } from '../observations.ts';
+import { marketWork } from '../result/watch.ts';
 import { presentRequestersAreServed } from './liveness.ts';
 import { exchangeMessages } from './messages.ts';
 import { roundsAverageSettledPieces } from './shard-properties.ts';
@@ -123,5 +124,13 @@ export const exchangeProtocol = defineProtocol({
       kind: 'job-evaluated',
       field: 'accuracy',
     },
+    {
+      name: 'leaseAccuracy',
+      about: "For `atEnd`: the accuracy or R² of the last data lease's model on `requesters.leaseTestData`.",
+      bounds: { max: 1 },
+      kind: 'world-run-ended',
+      field: 'leaseAccuracy',
+    },
   ],
+  orderedWork: marketWork,
 });

@@ -37,7 +37,17 @@ export function readingOf(declared: ProductShape): { readonly encoding: Encoding
     declaredEncoding({ dataset: 'sites', model: null, label, sites, ...(missing && { missing }) }),
     'a declared encoding',
   );
-  const form: RowForm = {
+  return { encoding, form: makeRowForm(encoding, { label, decimal, missing, vocabulary: rest.vocabulary }) };
+}
+
+type RowWords = Pick<RowForm, 'decimal' | 'missing'> & {
+  readonly label: string;
+  readonly vocabulary: number | undefined;
+};
+
+/** How the rows of a CSV file are read into a product's encoding. */
+export function makeRowForm(encoding: Encoding, { label, decimal, missing, ...rest }: RowWords): RowForm {
+  return {
     empty: selectSamples(probeOf(encoding, rest.vocabulary), []),
     scales: scalesOf(encoding),
     decimal,
@@ -48,7 +58,6 @@ export function readingOf(declared: ProductShape): { readonly encoding: Encoding
     unused: [],
     source: { name: 'the shape', missingKey: "the shape's missing" },
   };
-  return { encoding, form };
 }
 
 const wordsBytesMax = 600;

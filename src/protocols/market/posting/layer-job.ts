@@ -121,6 +121,15 @@ function batchOf(data: Dataset, features: Features, rows: Uint32Array, inputBits
   return encodeTensors([inputs, labels]);
 }
 
+/** The layers of a job in full, the shape of a sample, and whether that shape matters to them. */
+export function fitLayers(data: Dataset, { layers = [defaultHiddenWidth] }: LayerSettings) {
+  const { shape } = fittedTo(data);
+  const given = spelledOut(layers, data.classes, data.channels * data.height === 1);
+  const givenLayers = layersOf(given, shape, data.classes);
+  const spatial = isSpatial(givenLayers);
+  return { words: spatial ? withFlattening(given, givenLayers) : given, shape, spatial };
+}
+
 /** Every row is in exactly one batch. Their sizes differ by one at most, and none exceeds the first. Throws `JobRefused`. */
 export function layerJob(data: Dataset, settings: LayerSettings): LayerJob {
   if ('vocabulary' in data) throw new JobRefused('the layers of a job take numbers, and these features are tokens');
@@ -128,11 +137,7 @@ export function layerJob(data: Dataset, settings: LayerSettings): LayerJob {
     throw new JobRefused(`a number to predict is beyond ±${targetMax}: let the targets be standardised`);
   }
   const outputs = data.classes;
-  const { shape } = fittedTo(data);
-  const given = spelledOut(settings.layers ?? [defaultHiddenWidth], outputs, data.channels * data.height === 1);
-  const givenLayers = layersOf(given, shape, outputs);
-  const spatial = isSpatial(givenLayers);
-  const words = spatial ? withFlattening(given, givenLayers) : given;
+  const { words, shape, spatial } = fitLayers(data, settings);
 
   const { features, ...scale } = inputsOf(data, spatial);
   const predicts = data.targets === undefined ? 'classes' : 'numbers';

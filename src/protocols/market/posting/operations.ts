@@ -1,7 +1,9 @@
 /** What the owner of a requester can ask of it: the input and the result of each operation. */
 import * as Schema from 'effect/Schema';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
+import { digestOf } from '../../chain/ledger/blocks.ts';
 import { between, CountSchema, DigestSchema, listOf } from '../../define.ts';
+import { TrainingResult } from '../../learning/result/training-result.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { stepsMax } from '../calls.ts';
 import { lifeBlocksMax } from '../jobs.ts';
@@ -130,9 +132,21 @@ export const requesterOperations = {
       "The last state of an ended job or of an averaged `piece` of it, and its layers. It needs the owner's token.",
     changes: true,
     input: struct({ ...ofJob.fields, piece: optional(DigestSchema) }),
-    result: struct({ ...JobSummarySchema.fields, state: Schema.Uint8Array, form: orNull(FormSchema) }),
+    result: struct({
+      ...JobSummarySchema.fields,
+      state: Schema.Uint8Array,
+      form: orNull(FormSchema),
+      result: optional(TrainingResult),
+    }),
   },
 } as const;
+
+/** The name of a post, and the digest of what it asks for. Its limits do not make it another job. */
+export function identifyPost(input: PostInput): { readonly name: string; readonly asked: string } {
+  const { name, queue: _queue, baseFeeMax: _baseFeeMax, ...wanted } = input;
+  const asked = digestOf('market-post', wanted);
+  return { name: name ?? `job-${asked.slice(0, 10)}`, asked };
+}
 
 /** The jobs that a name, an id or the beginning of an id stands for. The id of a piece stands for its job. */
 export function jobsCalled(text: string, jobs: readonly JobSummary[]): JobSummary[] {

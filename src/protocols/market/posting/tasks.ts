@@ -3,18 +3,21 @@ import * as Schema from 'effect/Schema';
 import { defineAct } from '../../../crypto/acts.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
-import { decode, encode } from '../../../kernel/codec.ts';
+import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { TaskRefused, type TaskContext } from '../../../kernel/tasks.ts';
 import { privateHandle, type PrivateRef } from '../../../kernel/vault.ts';
-import { DatasetRefused, decodeDataset, featuresPerSample } from '../../../ml/data/dataset.ts';
+import { DatasetRefused, decodeDataset, featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
 import { defineTask, type MadeJob } from '../exchange/tasks.ts';
+import { makeJobResult, scoreJobFile, type JobFacts } from '../result/job-result.ts';
+import { scaleRate } from '../result/tuning.ts';
 import { decodeTensors } from '../vm/tensor-bytes.ts';
 import { JobRefused } from '../work-proof/kinds.ts';
 import { stateDigest, termsOf } from '../work-proof/terms.ts';
-import { layerJob } from './layer-job.ts';
+import { fitLayers, layerJob } from './layer-job.ts';
 import { accuracyOn } from './layer-model.ts';
 import { spelledOut } from './layers.ts';
 import { materialIn, type ContractMaterial, type TableMaterial } from './material.ts';
+import { fileOfState } from './model-file.ts';
 import { FormSchema, type Form, type PostInput } from './operations.ts';
 import { divideJob } from './shard-tasks.ts';
 import { prologueGas, type Sharding } from './shards.ts';
@@ -28,7 +31,7 @@ export type Prepared = MadeJob & {
   readonly dense: { readonly layers: readonly string[]; readonly form: BlobRef; readonly test: BlobRef } | null;
 };
 
-type Preparation = { readonly pieces: readonly BlobRef[]; readonly input: PostInput };
+type Preparation = { readonly pieces: readonly BlobRef[]; readonly input: PostInput; readonly scalesRate?: true };
 
 /** The trial of an owner's contract takes each batch once, and at least so many steps. */
 const triedStepsMin = 64;
@@ -52,19 +55,24 @@ function written(
   };
 }
 
-function fromTable({ train, test, encoding }: TableMaterial, input: PostInput, context: TaskContext): Prepared {
+/** The form of the job that `input` asks for, on samples like `data`. */
+export function makeForm(data: Dataset, input: PostInput, encoding: string | null): Form {
+  const { words: layers, shape, spatial } = fitLayers(data, input);
+  return { layers, inputs: featuresPerSample(data), outputs: data.classes, encoding, ...(spatial && { shape }) };
+}
+
+function fromTable(
+  { train, test, encoding }: TableMaterial,
+  { input, scalesRate }: Preparation,
+  context: TaskContext,
+): Prepared {
   const data = decodeDataset(train.slice(), 'the training rows');
   const heldOut = test.slice();
   decodeDataset(heldOut, 'the test rows');
-  const job = layerJob(data, input);
-  const { layers, shape } = job;
-  const form: Form = {
-    layers,
-    inputs: featuresPerSample(data),
-    outputs: data.classes,
-    encoding,
-    ...(shape && { shape }),
-  };
+  const form = makeForm(data, input, encoding);
+  const { layers, shape } = form;
+  const scaled = scalesRate && shape === undefined && { rate: scaleRate(layers, input.providers ?? 1) };
+  const job = layerJob(data, { ...scaled, ...input });
   const made = written(job, triedStepGas(job, 1, input.stepGas), input, context);
   return { ...made, dense: { layers, form: context.write(encode(form)), test: context.write(heldOut) } };
 }
@@ -81,7 +89,8 @@ function fromContract(contract: ContractMaterial, input: PostInput, context: Tas
 const preparationGas = ({ pieces }: Preparation): number =>
   pieces.reduce((sum, { bytes }) => sum + 10 * bytes, 10_000_000);
 
-export const prepareTask = defineTask('prepare-post', preparationGas, ({ pieces, input }, context): Prepared => {
+export const prepareTask = defineTask('prepare-post', preparationGas, (preparation, context): Prepared => {
+  const { pieces, input } = preparation;
   const bytes = concatBytes(...pieces.map((piece) => context.read(piece)));
   if (input.upload !== undefined && stateDigest(bytes, context.sha256) !== input.upload) {
     throw new TaskRefused('noUpload: the pieces do not have the SHA-256 of the upload: send them again');
@@ -89,7 +98,7 @@ export const prepareTask = defineTask('prepare-post', preparationGas, ({ pieces,
   try {
     const material = materialIn(bytes);
     if (material === undefined) throw new JobRefused('the upload is neither a table nor a contract');
-    return 'code' in material ? fromContract(material, input, context) : fromTable(material, input, context);
+    return 'code' in material ? fromContract(material, input, context) : fromTable(material, preparation, context);
   } catch (error) {
     if (error instanceof JobRefused || error instanceof DatasetRefused) {
       throw new TaskRefused(`badJob: ${error.message}`);
@@ -109,6 +118,19 @@ export const evaluateTask = defineTask(
     accuracyOn(decodeDataset(read(test), 'the test rows'), read(state), formIn(read(form))),
 );
 
+type Ending = Pick<Prepared, 'dense'> & { readonly state: BlobRef; readonly facts: JobFacts };
+
+/** Makes the `TrainingResult` of an ended job. */
+export const resultTask = defineTask(
+  'make-result',
+  ({ dense, state }: Ending) => 200 * ((dense?.test.bytes ?? 0) + state.bytes),
+  ({ dense, state, facts }, { read, write }): BlobRef => {
+    const file = dense && fileOfState(read(state), formIn(read(dense.form)), {});
+    const scores = dense && file ? scoreJobFile(file, decodeDataset(read(dense.test), 'the test rows')) : undefined;
+    return write(encode(makeJobResult(facts, scores)));
+  },
+);
+
 /** A piece goes from the vault into a blob, so that no trace or journal holds the owner's rows. */
 export const storePiece = defineAct('market/store-piece', ({ piece }: { readonly piece: PrivateRef }, vault): BlobRef =>
   vault.blobs.write((vault.get(piece.private) as Uint8Array).slice()),
@@ -123,13 +145,17 @@ export function builtInForm(state: Uint8Array): Form | null {
   return { layers: spelledOut(widths, outputs, true), inputs: matrices[0]!.shape[0]!, outputs, encoding: null };
 }
 
-export type KeptModel = { readonly state: BlobRef; readonly form: BlobRef | 'builtIn' | null };
+export type KeptModel = {
+  readonly state: BlobRef;
+  readonly form: BlobRef | 'builtIn' | null;
+  readonly result?: BlobRef;
+};
 
 /** Hands a model to the operation `call` as private content, which the vault forgets with the answer. */
 export const showModel = defineAct('market/show-model', (input: KeptModel & { readonly call: string }, vault) => {
   const { call, form } = input;
   const state = vault.blobs.read(input.state);
-  const shown = (field: string, value: Uint8Array | Form | null): PrivateRef => {
+  const shown = (field: string, value: Value): PrivateRef => {
     const handle = privateHandle(`operation/${call}/${field}`);
     vault.put(handle, value, 'memory');
     return { private: handle };
@@ -137,5 +163,6 @@ export const showModel = defineAct('market/show-model', (input: KeptModel & { re
   return {
     state: shown('state', state.slice()),
     form: shown('form', form === 'builtIn' ? builtInForm(state) : form && formIn(vault.blobs.read(form))),
+    ...(input.result && { result: shown('result', decode(vault.blobs.read(input.result))) }),
   };
 });

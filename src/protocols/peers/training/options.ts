@@ -22,6 +22,12 @@ const Workload = Schema.Struct({
   requestSeconds: Schema.optionalKey(
     described(between(1, 86_400), 'The least time that any other request of a peer waits for its reply. Default: 5.'),
   ),
+  result: Schema.optionalKey(
+    described(
+      Schema.Literals(['full', 'brief']),
+      "With full, a coordinator counts each peer's share and gives a result with its model. The default from draws 5 on.",
+    ),
+  ),
   control: described(
     withDefault(Schema.Boolean, false),
     'Whether each peer also tries to pause, stop or query another once a second, authorised or not.',
@@ -54,6 +60,7 @@ export const peerWorkSection: SectionDefinition = {
   key: 'peerWork',
   about: 'Training that one peer gives to others.',
   schema: Workload,
+  withDefaults: (section, { draws = 1 }) => (draws >= 5 ? { result: 'full', ...section } : section),
   idleKeys: [notWith('rounds', 0, ['authorizing', 'workers', 'samples', 'timeoutSeconds', 'control'])],
   timeouts: [
     {

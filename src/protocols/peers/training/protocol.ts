@@ -10,6 +10,7 @@ import {
   workPhrases,
 } from './invariants.ts';
 import { peerWorkSection } from './options.ts';
+import { peersWork } from './watch.ts';
 
 export const peerWorkProtocol: ProtocolDefinition = defineProtocol({
   name: 'peer-work',
@@ -38,6 +39,7 @@ export const peerWorkProtocol: ProtocolDefinition = defineProtocol({
     'peer-training-restored': 'a coordinator read its model from disk',
   },
   section: peerWorkSection,
+  orderedWork: peersWork,
   invariants: [onlyAuthorized, requestsEndOnce, bundlesAreAuthentic, pausesHold, roundsOnlyGrow],
   phrases: workPhrases,
   measures: [

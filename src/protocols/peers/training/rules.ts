@@ -23,6 +23,7 @@ export const trainingLimits = {
   /** Floating-point operations of one worker in one round. */
   operationsMax: 5e10,
   timeoutSecondsMax: 3_600,
+  epochsMax: 20,
   curvePointsMax: 200,
 } as const;
 
@@ -31,7 +32,7 @@ export const Settings = Schema.Struct({
   /** 0 for softmax regression. */
   hidden: between(0, 512),
   classes: between(2, 256),
-  epochs: between(1, 20),
+  epochs: between(1, trainingLimits.epochsMax),
   batch: between(1, 1_024),
   rate: Schema.Finite.check(Schema.isGreaterThan(0), Schema.isLessThanOrEqualTo(1_000)),
   seed: CountSchema,
@@ -75,4 +76,18 @@ export function excessOf(settings: Settings, shardBytes: number): string | undef
     return `a round takes ${operations} operations, and the limit is ${operationsMax}: lower \`epochs\``;
   }
   return undefined;
+}
+
+const tableDefaults = { stepsPerRound: 100, rate: 0.2, featuresAtFullRate: 100 } as const;
+
+/** The epochs and the rate for shards of a table with so many rows. A gradient grows with the number of features. */
+export function fitToTable(
+  rows: number,
+  { inputs, batch }: Pick<Settings, 'inputs' | 'batch'>,
+): Pick<Settings, 'epochs' | 'rate'> {
+  const { stepsPerRound, rate, featuresAtFullRate } = tableDefaults;
+  return {
+    epochs: Math.min(trainingLimits.epochsMax, Math.ceil(stepsPerRound / Math.ceil(rows / batch))),
+    rate: rate * Math.min(1, featuresAtFullRate / inputs),
+  };
 }

@@ -19,11 +19,12 @@ import { ownersByHash } from '../../../ml/data/sharding.ts';
 import type { TableOptions } from '../../../ml/data/table/reading.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
 import { coordinateMax, faultOfDelta } from '../../../ml/merging/merge.ts';
-import { modelFileMarks, modelFileOf, parametersOfFile } from '../../../ml/models/model-file.ts';
+import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { mergeTask } from '../../../ml/tasks/merging-tasks.ts';
 import { evaluateTask, firstWeightsTask, trainTask } from '../../../ml/tasks/training-tasks.ts';
 import { readTar } from '../bundles/tar.ts';
+import { makeModelFile, makePeerResult, type TalliedModel } from './result.ts';
 import { modelOf, parametersOf, trainingLimits, type Order, type Settings } from './rules.ts';
 
 export interface PeerTask<Input, Result> extends TaskDefinition {
@@ -248,15 +249,12 @@ export type HeldModel = {
 
 export const modelFileTask = defineTask(
   'model-file',
-  ({ weights }: HeldModel) => weights.bytes,
+  ({ weights }: HeldModel | TalliedModel) => weights.bytes,
   (held, context): ValueMap => {
-    const { settings, round, weights, description } = held;
-    const metadata = {
-      ...modelFileMarks,
-      ...(description && { data: new TextDecoder().decode(context.read(description)) }),
-    };
-    const safetensors = context.write(modelFileOf(modelOf(settings), context.read(weights), metadata));
-    return { round, parameters: parametersOf(settings), digest: weights.blob, safetensors };
+    const { settings, round, weights } = held;
+    const safetensors = context.write(makeModelFile(held, context.read));
+    const result = 'tally' in held && { result: makePeerResult(held, context.read) };
+    return { round, parameters: parametersOf(settings), digest: weights.blob, safetensors, ...result };
   },
 );
 

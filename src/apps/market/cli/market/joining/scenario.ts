@@ -23,7 +23,7 @@ export interface StrangersScenario {
   readonly parameters: MarketParameters;
 }
 
-function scenarioText({ network }: OpenGenesis, file: string): string {
+function scenarioText({ network }: OpenGenesis, file: string, strangerRole: string): string {
   const byRole = Map.groupBy(network.founders, ({ id }) => parseNodeId(id)?.role ?? id);
   const other = [...byRole.keys()].find((role) => !founderRoles.has(role));
   if (other !== undefined) {
@@ -37,6 +37,7 @@ function scenarioText({ network }: OpenGenesis, file: string): string {
     chain: { statusEvery: `${network.statusEveryUs}us` },
     ledger: network.ledger,
     market: { jobs: 0 },
+    ...(strangerRole === 'requester' && { requesters: { result: 'full', tuning: 'scaled' } }),
     expect: [{ sometimes: 'member-joined' }],
   };
   return heading + yamlText(words);
@@ -52,7 +53,7 @@ export async function strangersScenario(
   const damaged = (why: string): Error => new CommandRefused(`${file} is damaged (${why}): get an unchanged copy`);
   const { network, written: _, ...stated } = genesis;
   if (!network.ledger['market']) throw new CommandRefused(`the chain of ${file} has no market`);
-  const text = scenarioText(genesis, file);
+  const text = scenarioText(genesis, file, strangerRole);
   const { systems } = await engine();
   const refuseModule = (): string => 'a genesis names no code';
   const loaded = await loadScenario({ file, text, overrides: [], systems, strangerRole, refuseModule });

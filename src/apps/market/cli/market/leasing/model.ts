@@ -1,10 +1,19 @@
 /** `orrery market model` for a data lease: a folder with the model and all that its verification needs. */
 import { existsSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { concatBytes, toHex } from '../../../../../kernel/bytes.ts';
+import { printable } from '../../../../../kernel/plain-words.ts';
+import { DatasetRefused } from '../../../../../ml/data/dataset.ts';
+import { gunzipData } from '../../../../../platform/gunzip.ts';
 import { sha256Node } from '../../../../../platform/sha256.ts';
 import { replaceFolder } from '../../../../../platform/whole-file.ts';
+import type { TrainingResult } from '../../../../../protocols/learning/result/training-result.ts';
+import { listResultLines } from '../../../../../protocols/learning/result/words.ts';
+import type { DataLease } from '../../../../../protocols/market/data-leases/entries.ts';
 import type { leaseOperations, LeaseReport } from '../../../../../protocols/market/data-leases/operations.ts';
+import { trainingDefaults, type LeaseTraining } from '../../../../../protocols/market/home/terms.ts';
+import { makeLeaseResult, type TestTable } from '../../../../../protocols/market/result/lease-result.ts';
+import { adviseEpochs } from '../../../../../protocols/market/result/tuning.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { textOfFile } from '../../../../chain/cli/files.ts';
 import { folderOf, type Call } from '../../../../chain/cli/flags.ts';
@@ -12,12 +21,26 @@ import type { Shown } from '../../../../chain/cli/outcomes.ts';
 import { readerOf } from '../../../../chain/cli/reader.ts';
 import { handoversBefore } from '../../../../chain/cli/trusting.ts';
 import { notVerified } from '../../../../chain/cli/verifier.ts';
+import { readBytes } from '../../../../learning/cli/privacy/document-files.ts';
 import { jointFiles, jointFormat, leaseFiles } from './folder.ts';
 import { followJointLinks } from './joint-links.ts';
 import { followLinks } from './links.ts';
-import { awaitLease, leaseFailed, leasingNodeOf, shortId, shownLease, type LeasingNode } from './reports.ts';
+import {
+  awaitLease,
+  leaseFailed,
+  leasingNodeOf,
+  shortId,
+  shownLease,
+  statusWords,
+  type LeasingNode,
+} from './reports.ts';
 
-type LeaseModelFlags = { readonly out?: string; readonly state?: string; readonly unfinished?: boolean };
+type LeaseModelFlags = {
+  readonly out?: string;
+  readonly state?: string;
+  readonly unfinished?: boolean;
+  readonly testData?: string;
+};
 type File = { readonly sha256: string; readonly size: number };
 
 async function fetchFile(node: LeasingNode, lease: string, { sha256, size }: File): Promise<Uint8Array> {
@@ -36,7 +59,7 @@ async function fetchFile(node: LeasingNode, lease: string, { sha256, size }: Fil
 
 type LeaseResult = (typeof leaseOperations)['market.leaseResult']['result']['Type'];
 type Files = [name: string, content: string | Uint8Array][];
-type Fetched = { readonly files: Files; readonly model: File };
+type Fetched = { readonly files: Files; readonly model: File; readonly terms: unknown; readonly product?: string };
 
 const jsonText = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
 
@@ -55,7 +78,13 @@ async function fetchRound(call: Call, node: LeasingNode, lease: string, result: 
 async function fetchSingle(call: Call, lease: string): Promise<Fetched> {
   const node = leasingNodeOf(call);
   const result = await node.ask('market.leaseResult', { lease });
-  return { files: await fetchRound(call, node, lease, result), model: result.model };
+  const { model, terms, proved } = result;
+  return {
+    files: await fetchRound(call, node, lease, result),
+    model,
+    terms,
+    product: (proved.value as DataLease).name,
+  };
 }
 
 async function fetchJoint(call: Call, lease: string): Promise<Fetched> {
@@ -73,7 +102,38 @@ async function fetchJoint(call: Call, lease: string): Promise<Fetched> {
     }
     for (const [name, content] of own) files.push([join(jointFiles.member(place + 1), name), content]);
   }
-  return { files, model };
+  return { files, model, terms };
+}
+
+const testMebibytesMax = 256;
+
+function readTestTable({ testData: name }: LeaseModelFlags): TestTable {
+  if (name === undefined) return 'Owners measure nothing. For figures, give rows of your own with --test-data.';
+  return { name, bytes: readBytes(name, testMebibytesMax), gunzip: gunzipData };
+}
+
+function makeResult(report: LeaseReport, { files, terms, product = '' }: Fetched, table: TestTable): TrainingResult {
+  const [file, ...parts] = files.flatMap(([name, bytes]) =>
+    basename(name) === leaseFiles.model ? [bytes as Uint8Array] : [],
+  );
+  const members = report.members?.map(({ name, merged: rounds, leftBecause }) => ({
+    name,
+    rounds,
+    part: rounds === 0 ? undefined : parts.shift(),
+    reason: leftBecause ?? undefined,
+  })) ?? [{ name: product, rounds: report.modelRound! }];
+  const stopped = report.status === 'settled' ? undefined : `the lease is ${statusWords(report)}`;
+
+  const training = terms as LeaseTraining;
+  const hasFixedSteps = (['localEpochs', 'rate', 'samplingRate'] as const).every(
+    (key) => training[key] === trainingDefaults[key],
+  );
+  const advice = hasFixedSteps ? adviseEpochs({ model: training.model, epsilon: training.epsilon }) : undefined;
+  try {
+    return makeLeaseResult({ file: file!, members, stopped, advice, terms: training }, table);
+  } catch (error) {
+    throw error instanceof DatasetRefused ? new CommandRefused(printable(error.message)) : error;
+  }
 }
 
 function refuseExisting(folder: string): void {
@@ -91,6 +151,7 @@ export async function leaseModel(call: Call<LeaseModelFlags>, first: LeaseReport
     throw new CommandRefused('the model of a data lease comes with its artifact and proof: name a folder with --out');
   }
   refuseExisting(folder);
+  const table = readTestTable(call.flags);
   const report = await awaitLease(call, first, ({ hasEnded }) => hasEnded);
   if (report.modelRound === null) throw leaseFailed(report, 'the requester has no model');
   if (report.status !== 'settled' && unfinished !== true) {
@@ -98,9 +159,10 @@ export async function leaseModel(call: Call<LeaseModelFlags>, first: LeaseReport
   }
 
   const isJoint = report.members !== undefined;
-  const { files, model } = await (isJoint ? fetchJoint : fetchSingle)(call, lease);
+  const fetched = await (isJoint ? fetchJoint : fetchSingle)(call, lease);
+  const result = makeResult(report, fetched, table);
   refuseExisting(folder);
-  replaceFolder(folder, files);
+  replaceFolder(folder, [...fetched.files, ['metrics.json', jsonText(result)]]);
   try {
     if (checkpoint !== undefined && isJoint) await followJointLinks(folder, { checkpoint });
     else if (checkpoint !== undefined) await followLinks(join(folder, leaseFiles.artifact), { checkpoint });
@@ -114,7 +176,12 @@ export async function leaseModel(call: Call<LeaseModelFlags>, first: LeaseReport
   const file = join(folder, leaseFiles.model);
   const verify = `orrery privacy verify ${folder} --checkpoint ${checkpoint ?? join(folderOf(call), 'genesis.json')}`;
   return {
-    json: { ...json, folder, file, model: model.sha256 },
-    lines: [...lines, `${file} is the model of round ${report.modelRound}.`, `\`${verify}\` checks it offline.`],
+    json: { ...json, folder, file, model: fetched.model.sha256, result },
+    lines: [
+      ...lines,
+      `${file} is the model of round ${report.modelRound}.`,
+      ...listResultLines(result),
+      `\`${verify}\` checks it offline.`,
+    ],
   };
 }

@@ -14,7 +14,7 @@ const leaseFlags = (): Option[] => [
   new Option('--require-private', 'lease nothing if the model would not be private (default: warn)'),
   new Option('--seed <n>', 'the seed of the first weights (default: 1)'),
   new Option('--rounds <n>', 'the rounds, each of which is paid by itself (default: 10)'),
-  new Option('--local-epochs <n>', 'the epochs of a round (default: 1)'),
+  new Option('--local-epochs <n>', 'the epochs of a round (default: 1; for a linear model ε/2, up to 20)'),
   new Option('--optimizer <name>', 'the optimiser (default: sgd)'),
   new Option('--rate <rate>', 'the learning rate (default: 0.5)'),
   new Option('--momentum <share>', 'the momentum of sgd (default: 0)'),

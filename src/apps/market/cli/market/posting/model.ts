@@ -5,23 +5,36 @@ import type { ValueMap } from '../../../../../kernel/codec.ts';
 import { addVersion } from '../../../../../platform/model-version.ts';
 import { isEmptyOrBeginsAs } from '../../../../../platform/own-files.ts';
 import { replaceFile } from '../../../../../platform/whole-file.ts';
+import { listResultLines } from '../../../../../protocols/learning/result/words.ts';
 import { hasEnded, marketJobKey } from '../../../../../protocols/market/entries.ts';
 import { outcomeKey } from '../../../../../protocols/market/outcomes.ts';
+import {
+  fileOfState,
+  marketMarks,
+  predictsNumbers,
+  torchModule,
+} from '../../../../../protocols/market/posting/model-file.ts';
 import type { Form, JobSummary } from '../../../../../protocols/market/posting/operations.ts';
 import { averageStates } from '../../../../../protocols/market/posting/shards.ts';
+import { adviseRate } from '../../../../../protocols/market/result/tuning.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import type { Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outcomes.ts';
 import { readerOf } from '../../../../chain/cli/reader.ts';
 import { notVerified } from '../../../../chain/cli/verifier.ts';
+import { writeResultBeside } from '../../../../learning/cli/result-file.ts';
 import { foreignJobRefusal } from '../../overview/foreign-job.ts';
 import { digestOf, replaceFile as replaceMachineFile } from '../../vm/files.ts';
 import { leaseModel } from '../leasing/model.ts';
 import { findLease } from '../leasing/reports.ts';
-import { fileOfState, marketMarks, predictsNumbers, torchModule } from './model-file.ts';
 import { jobJson, Requester, standingWords } from './requester.ts';
 
-export type ModelFlags = { readonly out?: string; readonly state?: string; readonly unfinished?: boolean };
+export type ModelFlags = {
+  readonly out?: string;
+  readonly state?: string;
+  readonly unfinished?: boolean;
+  readonly testData?: string;
+};
 
 /** Adds to a result what it was verified against. */
 type Verified = (json: ValueMap, lines: readonly string[]) => Shown;
@@ -105,6 +118,15 @@ function formRows(form: Form, accuracy: number | null): string[][] {
   ];
 }
 
+/** A requester whose scenario has an earlier `draws` keeps no result, and has the fixed default rate. */
+function adviseEarlierRequester({ name, sharding }: JobSummary, form: Form | null): string[] {
+  if (name === null || form === null) return [];
+  return [
+    "For recall by class and the providers' shares in later jobs, write requesters.result: full in the node's scenario.",
+    ...(sharding !== undefined && form.shape === undefined ? [adviseRate(form.layers, sharding.shards)] : []),
+  ];
+}
+
 export async function fetchModel(call: Call<ModelFlags>, text: string): Promise<Shown> {
   const { out = 'model.safetensors', state: stateFile, unfinished } = call.flags;
   if (stateFile !== undefined && resolve(stateFile) === resolve(out)) {
@@ -115,13 +137,16 @@ export async function fetchModel(call: Call<ModelFlags>, text: string): Promise<
   const lease = found === undefined ? await findLease(call, text) : undefined;
   if (lease !== undefined) return leaseModel(call, lease);
   if (found === undefined) throw await foreignJobRefusal(call, text, requester.unknown(text));
+  if (call.flags.testData !== undefined) {
+    throw new CommandRefused('a job is scored on the rows that its post held out: give --test-data to `market post`');
+  }
   refuseOtherFile(out, found.job);
   const job = await requester.follow(found, ({ isOpen }) => !isOpen, 'The job goes on: repeat the command');
   if (job.status !== 'settled' && unfinished !== true) {
     const advice = job.done === 0 ? 'no step was trained' : '--unfinished takes its last model';
     throw new ChainFailed('declined', 'notSettled', `${standingWords(job)}: ${advice}`);
   }
-  const { state, form } = await requester.ask('market.model', { job: job.job });
+  const { state, form, result } = await requester.ask('market.model', { job: job.job });
   const digest = digestOf(state);
   const verified = await verify(call, requester, job, digest);
   const file = fileOfState(state, form, { [marketMarks.job]: job.job, [marketMarks.state]: digest });
@@ -132,14 +157,17 @@ export async function fetchModel(call: Call<ModelFlags>, text: string): Promise<
   refuseOtherFile(out, job.job);
   if (stateFile !== undefined) replaceMachineFile('tensors', stateFile, state);
   replaceFile(out, addVersion(file), { flush: true });
+  if (result !== undefined) writeResultBeside(out, result, call.terminal.words);
   const json = {
     ...jobJson(job),
     model: digest,
     file: out,
+    ...(result && { result }),
     ...(form && { layers: form.layers, module: torchModule(form) }),
   };
   const origin =
     job.sharding === undefined ? '' : `, the mean of ${job.sharding.averaged.length} of ${job.sharding.shards} shards`;
   const rows = [['file', out], ['state', `${digest}${origin}`], ...(form === null ? [] : formRows(form, job.accuracy))];
-  return verified(json, [`${standingWords(job)}.`, ...tableLines(rows)]);
+  const resultLines = result === undefined ? adviseEarlierRequester(job, form) : listResultLines(result);
+  return verified(json, [`${standingWords(job)}.`, ...tableLines(rows), ...resultLines]);
 }

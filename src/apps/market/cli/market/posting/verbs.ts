@@ -18,7 +18,7 @@ const tableFlags = (): Option[] => [
   new Option('--colour <mode>', 'images: one channel or three').choices(['grey', 'rgb']),
   new Option('--test-data <file>', 'rows on which the model is measured (default: a fifth of the table)'),
   new Option('--batch <rows>', 'the rows of a step (default: 32; more for a large table, fewer for a large model)'),
-  new Option('--rate <number>', 'the first learning rate (default: 0.2)'),
+  new Option('--rate <number>', 'the first learning rate (default: 0.2; more for a linear model or several providers)'),
   new Option('--seed <n>', 'decides the test rows, the batches and the first weights (default: 1)'),
 ];
 
@@ -58,6 +58,7 @@ const postFlags = (): Option[] => [
 const modelFlags = (): Option[] => [
   new Option('--out <path>', 'the file (default: model.safetensors); for a data lease, a folder (default: lease-ID)'),
   new Option('--state <file>', 'also write the state, whose SHA-256 the chain holds, for `orrery vm run`'),
+  new Option('--test-data <file>', "for a data lease: a CSV file with the product's columns, to score the model on"),
   new Option('--unfinished', 'take the last model of a job that did not settle'),
   waiting(600),
   ...partyFlags(),

@@ -1,13 +1,13 @@
 /** The state of a job as a safetensors file. */
-import { parseEncoding } from '../../../../../ml/data/encoding.ts';
-import type { Shape } from '../../../../../ml/models/layers.ts';
-import { modelFileMarks } from '../../../../../ml/models/model-file.ts';
-import { writeSafetensors, type Metadata } from '../../../../../ml/models/safetensors.ts';
-import { provenanceMarks } from '../../../../../protocols/learning/training/provenance.ts';
-import { layersIn, weightsIn } from '../../../../../protocols/market/posting/layer-model.ts';
-import { hasWindow, type Layer, type WindowLayer } from '../../../../../protocols/market/posting/layers.ts';
-import type { Form } from '../../../../../protocols/market/posting/operations.ts';
-import { decodeTensors } from '../../../../../protocols/market/vm/tensor-bytes.ts';
+import { parseEncoding } from '../../../ml/data/encoding.ts';
+import type { Shape } from '../../../ml/models/layers.ts';
+import { modelFileMarks } from '../../../ml/models/model-file.ts';
+import { writeSafetensors, type Metadata } from '../../../ml/models/safetensors.ts';
+import { provenanceMarks } from '../../learning/training/provenance.ts';
+import { decodeTensors } from '../vm/tensor-bytes.ts';
+import { layersIn, weightsIn } from './layer-model.ts';
+import { hasWindow, type Layer, type WindowLayer } from './layers.ts';
+import type { Form } from './operations.ts';
 
 export const marketMarks = { job: 'orrery.market.job', state: 'orrery.market.state' } as const;
 

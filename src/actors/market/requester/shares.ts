@@ -1,0 +1,53 @@
+/** Which providers' steps are in a job's model. The ledger forgets ended leases, so the requester notes those it sees. */
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import type { Lease, MarketJob } from '../../../protocols/market/entries.ts';
+import type { LeaseShare } from '../../../protocols/market/result/job-result.ts';
+import type { Own } from '../../chain/client/part.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { putItem, saveItems } from '../party/folders.ts';
+import type { Folder } from '../party/state.ts';
+import type { State } from './state.ts';
+
+const leasePrefix = 'seen lease ';
+/** The providers of a job's later leases stay unknown. */
+const notedLeasesMax = 128;
+
+/** `holder` made the state with which the lease began. */
+type SeenLease = Pick<Lease, 'number' | 'node' | 'first' | 'steps'> & Pick<MarketJob, 'holder'>;
+
+/** Saves the running lease of a job, under `requesters.result: full`. */
+export function noteLease(step: Step, own: Own<State>, id: Digest): void {
+  const { job } = own.state.folders[id]!;
+  if (own.state.options.result !== 'full' || !job?.lease || job.lease.number > notedLeasesMax) return;
+  const { number, node, first, steps } = job.lease;
+  putItem(own, id, `${leasePrefix}${number}`, 0, {
+    number,
+    node,
+    first,
+    steps,
+    holder: job.holder,
+  } satisfies SeenLease);
+  saveItems(step, own, id, `${leasePrefix}${number}`);
+}
+
+/**
+ * The leases of a job that has ended with `done` steps. Going back from its end, a lease counts if the job went on from
+ * its last step and from its provider, and is void if its steps were taken again. Others are left out as unknown.
+ */
+export function listShares({ items, job }: Folder, done: number): LeaseShare[] {
+  const seen = Object.entries(items)
+    .flatMap(([label, { value }]) => (label.startsWith(leasePrefix) ? [value as SeenLease] : []))
+    .sort((a, b) => b.number - a.number);
+
+  const shares: LeaseShare[] = [];
+  let next = { first: done, holder: job?.done === done ? job.holder : null };
+  for (const lease of seen) {
+    const end = lease.first + lease.steps;
+    if (end > next.first) shares.push({ provider: lease.node, steps: 0 });
+    else if (end === next.first && next.holder !== null) {
+      shares.push({ provider: lease.node, steps: next.holder === lease.node ? lease.steps : 0 });
+    }
+    if (lease.first <= next.first) next = lease;
+  }
+  return shares;
+}

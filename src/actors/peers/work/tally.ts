@@ -1,0 +1,32 @@
+/** Counts the rounds and the share of each peer in a coordinator's model, under `peerWork.result: full`. */
+import { truncated } from '../../../kernel/plain-words.ts';
+import { addReasons, countRound, type WeighedSite } from '../../../protocols/learning/training/contributions.ts';
+import type { TalliedModel, Tally } from '../../../protocols/peers/training/result.ts';
+import { entriesOf, nameOf, type Training, type WorkNode } from './state.ts';
+
+const reasonLengthMax = 200;
+
+/** The tally of a new model. Its sites are the keys of the peers with a shard. */
+export function beginTally({ state }: WorkNode, first: string): Pick<Training, 'tally'> {
+  if (state.keepsTally !== true) return {};
+  const { test, shards } = state.dataset!;
+  return { tally: { test, first, sites: shards.map(({ key }) => ({ site: key, rounds: 0, weight: 0 })) } };
+}
+
+/** Adds a round, and why workers were absent from it. */
+export function addRound(node: WorkNode, tally: Tally, updates: readonly WeighedSite[]): Tally {
+  const reasons = entriesOf(node.state.absent).map(([key, words]) => {
+    const reason = words.replace(`${nameOf(node, key)}: `, '');
+    return [key, truncated(reason, reasonLengthMax)] as const;
+  });
+  const { sites } = addReasons({ hasMoved: true, sites: countRound(tally.sites, updates) }, reasons);
+  return { ...tally, sites };
+}
+
+/** The model with the names of its peers. Undefined if it has no tally. */
+export function nameTally(node: WorkNode, training: Training | null): TalliedModel | undefined {
+  if (training?.tally === undefined) return undefined;
+  const { settings, round, rounds, weights, description, tally } = training;
+  const sites = tally.sites?.map((one) => ({ ...one, site: nameOf(node, one.site) })) ?? null;
+  return { settings, round, rounds, weights, description, tally: { ...tally, sites } };
+}

@@ -1,0 +1,96 @@
+/** The result of a training whose orderer holds both the model's file and the held-out rows, and scores it there. */
+import { compareText } from '../../../kernel/ids.ts';
+import type { Dataset } from '../../../ml/data/dataset.ts';
+import { fittedTo, LayersModel, type NetworkModel } from '../../../ml/models/models.ts';
+import { computeRSquared, sumHeldOut } from '../../../ml/training/held-out-sums.ts';
+import { evaluateLocally, outputsOf } from '../../../ml/training/local-training.ts';
+import type { DeliveredResult, ResultWords } from '../../result.ts';
+import { defined } from '../round-commit/carried.ts';
+import { sumWeights, type Contributions } from '../training/contributions.ts';
+import { readSums, type ResultFigures, type TrainingResult } from './training-result.ts';
+import { listWarnings } from './warnings.ts';
+import { describeResult, isTrainingResult, listResultLines } from './words.ts';
+
+/** A model that Orrery computes without a user's code. */
+export type BuiltInModel = NetworkModel | LayersModel;
+
+/** The inverse of `modelWords`, for samples like `data`. Undefined for a model that is not built in. */
+export function parseModelWords(words: string, data: Dataset): BuiltInModel | undefined {
+  const { channels, height, width, classes } = data;
+  const fitted = fittedTo(data);
+  if (words === 'softmax') return { name: 'softmax', inputs: fitted.inputs, classes };
+  if (words === 'cnn') return { name: 'cnn', channels, height, width, classes };
+
+  const hidden = /^mlp with (\d{1,5}) /u.exec(words)?.[1];
+  if (hidden !== undefined) return { name: 'mlp', inputs: fitted.inputs, hidden: Number(hidden), classes };
+
+  const [, layers = '', written] = /^layers \((.*)\) with the loss (.*)$/u.exec(words) ?? [];
+  const loss = LayersModel.fields.loss.literals.find((name) => name === written);
+  return loss && { name: 'layers', layers: layers.split(', '), loss, ...fitted };
+}
+
+/** The figures of a model on rows that no site holds. */
+export type Scores = Omit<ResultFigures, 'round' | 'sites'>;
+
+/** Scores weights on `test`, whose classes have these `names`. Undefined without rows, or if the loss is not finite. */
+export function scoreWeights(
+  model: BuiltInModel,
+  weights: Float32Array,
+  test: Dataset,
+  names: readonly string[] = [],
+): Scores | undefined {
+  const samples = test.labels.length;
+  if (samples === 0) return undefined;
+  const { accuracy, loss } = evaluateLocally(model, weights, test);
+  if (!Number.isFinite(loss)) return undefined;
+
+  const sums = sumHeldOut(test, {}, () => outputsOf(model, weights, test, 0));
+  return { samples, loss, accuracy: sums.targets ? computeRSquared(sums.targets) : accuracy, ...readSums(sums, names) };
+}
+
+/** What the orderer of a training knows of it. */
+export interface FileFacts {
+  readonly round: number;
+  readonly contributions: Contributions;
+  /** The weight of a share of 1; by default that of all contributions. */
+  readonly totalWeight?: number;
+  /** Whether sites take turns on the same rows, so that none is needed in every round. */
+  readonly takesTurns?: boolean;
+  readonly hasMoved?: boolean | undefined;
+  readonly scores?: Scores | undefined;
+  readonly stopped?: string | undefined;
+  readonly note?: string | undefined;
+  readonly advice?: string | undefined;
+}
+
+/** Makes the content of metrics.json. */
+export function makeFileResult(facts: FileFacts): TrainingResult {
+  const { round, contributions, hasMoved, scores, stopped, note, advice, takesTurns = false } = facts;
+  const { totalWeight = sumWeights(contributions) } = facts;
+  const sites = contributions
+    .map(({ weight, ...site }) => ({ ...site, ...(totalWeight > 0 && { share: weight / totalWeight }) }))
+    .sort((a, b) => compareText(a.site, b.site));
+  const evaluation = scores && { round, sites: 0, ...scores };
+  const result = { format: 1, round, ...defined({ stopped, evaluation, note, hasMoved }), sites } as const;
+
+  // Others take over from a site that fails its turn, so the model lacks no rows.
+  const replaced = sites.filter(({ rounds }) => takesTurns && rounds === 0);
+  const others = sites.filter((site) => !replaced.includes(site));
+  const warnings = [
+    ...(stopped === undefined ? [] : [`The training is incomplete: ${stopped}.`]),
+    ...replaced.map(({ site, reason }) => `${site} counted in no round: ${reason}.`),
+    ...listWarnings({ ...result, sites: others }, { key: '', selectsSites: takesTurns }),
+    ...(advice === undefined ? [] : [advice]),
+  ];
+  return warnings.length === 0 ? result : { ...result, warnings };
+}
+
+/** A result as a run states it. */
+export const stateResult = (result: TrainingResult): NonNullable<DeliveredResult['stated']> => ({
+  document: result,
+  lines: listResultLines(result),
+});
+
+/** The words of a metrics.json; undefined if it is damaged. */
+export const describeDocument = (document: unknown): ResultWords | undefined =>
+  isTrainingResult(document) ? describeResult(document) : undefined;

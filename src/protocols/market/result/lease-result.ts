@@ -1,0 +1,106 @@
+/** The result of a data lease. Owners measure nothing, so its figures come from rows of the requester. */
+import { DatasetRefused, encodeDataset, type Dataset, type NamedFile } from '../../../ml/data/dataset.ts';
+import type { Gunzip } from '../../../ml/data/datasets.ts';
+import type { Encoding } from '../../../ml/data/encoding.ts';
+import { firstWeights } from '../../../ml/models/first-weights.ts';
+import { parametersOfFile } from '../../../ml/models/model-file.ts';
+import { ModelRefused } from '../../../ml/models/model-refused.ts';
+import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
+import { addUp } from '../../../ml/training/held-out-sums.ts';
+import { joinPersons } from '../../learning/learner/persons.ts';
+import { readPersonalRows } from '../../learning/private-training/personal-rows.ts';
+import { makeFileResult, parseModelWords, scoreWeights, type BuiltInModel } from '../../learning/result/file-result.ts';
+import type { TrainingResult } from '../../learning/result/training-result.ts';
+import type { Contributions } from '../../learning/training/contributions.ts';
+import { encodingIn, provenanceMarks } from '../../learning/training/provenance.ts';
+import { probeOf } from '../../learning/training/site-shape.ts';
+import { makeRowForm } from '../home/shape.ts';
+import type { LeaseTraining } from '../home/terms.ts';
+import { readLineage } from '../joint-leases/merge.ts';
+
+/** A product that took part in the first `rounds`. In a joint lease, `part` is its last model, which states its rows. */
+export interface LeaseMember {
+  readonly name: string;
+  readonly rounds: number;
+  readonly part?: Uint8Array | undefined;
+  readonly reason?: string | undefined;
+}
+
+/** What a requester has of an ended lease. */
+export interface LeaseFacts {
+  readonly file: Uint8Array;
+  readonly members: readonly LeaseMember[];
+  readonly terms: (Pick<LeaseTraining, 'rate' | 'seed'> & { readonly start: unknown }) | undefined;
+  readonly stopped: string | undefined;
+  readonly advice?: string | undefined;
+}
+
+/** A CSV file with the columns of the product, or a sentence that says why there is none. */
+export type TestTable = (NamedFile & { readonly gunzip: Gunzip }) | string;
+
+type Leased = {
+  readonly model: BuiltInModel;
+  readonly weights: Float32Array;
+  readonly encoding: Encoding;
+  readonly vocabulary: number | undefined;
+};
+
+/** Undefined for a model that the owner has installed, or a file that contradicts its own metadata. */
+function readLeased(file: Uint8Array): Leased | undefined {
+  try {
+    const { metadata, tensors } = readSafetensors(file);
+    const encoding = encodingIn(metadata);
+    if (encoding === undefined) return undefined;
+
+    const embedding = encoding.kind === 'tokens' ? tensors.find(({ name }) => name === '0.weight') : undefined;
+    const vocabulary = embedding?.shape[0];
+    const model = parseModelWords(metadata[provenanceMarks.model] ?? '', probeOf(encoding, vocabulary));
+    return model && { model, encoding, vocabulary, weights: parametersOfFile(model, file) };
+  } catch (error) {
+    const isUnfit = [SafetensorsRefused, ModelRefused, DatasetRefused, RangeError].some((one) => error instanceof one);
+    if (isUnfit) return undefined;
+    throw error;
+  }
+}
+
+function readTestRows(table: Exclude<TestTable, string>, { encoding, vocabulary }: Leased): Dataset {
+  const form = makeRowForm(encoding, { label: encoding.label ?? 'label', missing: 'skip', vocabulary });
+  const { persons } = readPersonalRows(table, form, 'subject', table.gunzip);
+  return joinPersons([...persons.values()].map((rows) => encodeDataset(rows))).data;
+}
+
+/** Undefined where the requester no longer has the first weights. */
+function haveWeightsMoved({ terms }: LeaseFacts, leased: Leased | undefined): boolean | undefined {
+  if (terms?.start !== null || leased === undefined) return terms?.rate === 0 ? false : undefined;
+  return firstWeights(leased.model, terms.seed).some((weight, at) => weight !== leased.weights[at]);
+}
+
+function weighMembers(members: readonly LeaseMember[]): Contributions {
+  const rows = members.map(({ part }) => (part && readLineage(part)?.rows) ?? 1);
+  const rowsIn = (round: number): number => addUp(rows.filter((_, place) => members[place]!.rounds > round));
+  return members.map(({ name: site, rounds, reason }, place) => {
+    const weight = addUp(Array.from({ length: rounds }, (_, round) => rows[place]! / rowsIn(round)));
+    return { site, rounds, weight, ...(reason !== undefined && { reason }) };
+  });
+}
+
+/** Makes the result of an ended lease. Throws `DatasetRefused` for a table that does not fit the model. */
+export function makeLeaseResult(facts: LeaseFacts, table: TestTable): TrainingResult {
+  const { file, members, stopped, advice } = facts;
+  const leased = readLeased(file);
+  const known = {
+    round: Math.max(...members.map(({ rounds }) => rounds)),
+    contributions: weighMembers(members),
+    hasMoved: haveWeightsMoved(facts, leased),
+    stopped,
+    advice,
+  };
+  if (leased === undefined) {
+    return makeFileResult({ ...known, note: 'The model is not a built-in one: score it with its own code.' });
+  }
+  if (typeof table === 'string') return makeFileResult({ ...known, note: table });
+
+  const scores = scoreWeights(leased.model, leased.weights, readTestRows(table, leased), leased.encoding.outputs);
+  const subject = scores === undefined ? 'The loss is not finite on' : 'The figures are those of';
+  return makeFileResult({ ...known, scores, note: `${subject} the complete rows of ${table.name}.` });
+}

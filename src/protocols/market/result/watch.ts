@@ -1,0 +1,95 @@
+/** The result of a run of the market: that of the job or the data lease that ended last. */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Observation } from '../../../kernel/properties.ts';
+import { describeDocument, stateResult } from '../../learning/result/file-result.ts';
+import { defined } from '../../learning/round-commit/carried.ts';
+import type { DeliveredResult, OrderedWork, OrderedWorkWatch, ReadBlob } from '../../result.ts';
+import type { LeaseInput } from '../data-leases/operations.ts';
+import type { RequesterOptions } from '../exchange/options.ts';
+import type { PostInput } from '../posting/operations.ts';
+import { ObservedJobs } from './observed-jobs.ts';
+import { ObservedLeases } from './observed-leases.ts';
+
+const orderKinds: ReadonlySet<string> = new Set(['job-drafted', 'data-lease-requested', 'joint-lease-begun']);
+
+class MarketWatch implements OrderedWorkWatch {
+  readonly #options: RequesterOptions;
+  readonly #jobs = new ObservedJobs();
+  readonly #leases = new ObservedLeases();
+  /** The calls of `market.post` and `market.lease` that were not declined. */
+  readonly #calls = new Map<unknown, Observation>();
+  readonly #leaseInputs = new Map<unknown, LeaseInput>();
+  #isOrdered = false;
+  #isCancelled: boolean;
+  #firstEnd = '';
+  model: string | null = null;
+
+  constructor(options: RequesterOptions) {
+    this.#options = options;
+    this.#isCancelled = options.revokeAt !== null;
+  }
+
+  readonly #listPosts = (requester: NodeId): PostInput[] =>
+    [...this.#calls.values()]
+      .filter(({ node, data }) => node === requester && data['name'] === 'market.post')
+      .map(({ data }) => data['input'] as PostInput);
+
+  observe(observation: Observation): void {
+    const { kind, data, honest, role } = observation;
+    if (!honest && role !== 'owner') return;
+    this.#followCalls(observation);
+    this.#isOrdered ||= orderKinds.has(kind);
+    if (kind === 'job-closed' || kind === 'data-lease-ended') this.#firstEnd ||= ` (${String(data['reason'])})`;
+
+    const [ofJob, ofLease] = [this.#jobs.model, this.#leases.model];
+    this.#jobs.observe(observation, this.#listPosts);
+    this.#leases.observe(observation);
+    if (this.#jobs.model !== ofJob) this.model = this.#jobs.model;
+    if (this.#leases.model !== ofLease) this.model = this.#leases.model;
+  }
+
+  #followCalls(observation: Observation): void {
+    const { kind, data } = observation;
+    if (kind === 'world-operation-called') {
+      const { name, call } = data;
+      if (name === 'market.post' || name === 'market.lease') this.#calls.set(call, observation);
+      this.#isCancelled ||= name === 'market.cancel' || name === 'market.cancelLease';
+    } else if (kind === 'world-operation-ended') {
+      const { call, outcome, result } = data;
+      const called = this.#calls.get(call)?.data;
+      if (outcome === 'declined') this.#calls.delete(call);
+      else if (outcome === 'answered' && called?.['name'] === 'market.lease') {
+        this.#leaseInputs.set((result as ValueMap)['lease'], called['input'] as LeaseInput);
+      }
+    }
+  }
+
+  end(latest: DeliveredResult['measures'], read: ReadBlob): DeliveredResult {
+    const job = this.#jobs.deliver(this.#options, read);
+    const lease = this.#leases.deliver(this.#options, this.#leaseInputs, read);
+    const last = this.model === this.#leases.model ? (lease ?? job) : (job ?? lease);
+    const jobAccuracy = job?.result.stopped === undefined ? job?.result.evaluation?.accuracy : undefined;
+    const leaseAccuracy = lease?.result.evaluation?.accuracy;
+    const whyNoAccuracy = lease?.result.note?.replace(/\.$/u, '') ?? 'no data lease has ended with a model';
+
+    // An earlier scenario may rehearse an order that nobody serves.
+    const isFull = this.#options.result === 'full';
+    const isJudged = isFull && this.#isOrdered && !this.#isCancelled;
+    const isFruitless = isJudged && !this.#jobs.hasContribution && !this.#leases.hasContribution;
+    return {
+      measures: { ...latest, ...defined({ jobAccuracy, leaseAccuracy }) },
+      ...(!isFull && { legacyMeasures: { ...latest, ...defined({ leaseAccuracy }) } }),
+      ...(leaseAccuracy === undefined && { whyOmitted: { leaseAccuracy: whyNoAccuracy } }),
+      ...(last && { stated: stateResult(last.result), modelFile: last.file }),
+      ...(isFruitless && { whyFruitless: `no provider or owner contributed to what was ordered${this.#firstEnd}` }),
+    };
+  }
+}
+
+/** What a run states of its requesters' orders. */
+export const marketWork: OrderedWork = {
+  watch: ({ requesters }) => requesters && new MarketWatch(requesters as RequesterOptions),
+  describe: describeDocument,
+  failurePhrases: /(?:lease|job) (?:was refused|was cancelled|expired|failed)$|^an owner was convicted$/u,
+};

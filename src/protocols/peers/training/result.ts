@@ -1,0 +1,43 @@
+/** The result of a training among peers, on the rows that its coordinator has held out. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { TaskContext } from '../../../kernel/tasks.ts';
+import { decodeDataset } from '../../../ml/data/dataset.ts';
+import { floatsOfBytes } from '../../../ml/floats.ts';
+import { modelFileMarks, modelFileOf } from '../../../ml/models/model-file.ts';
+import { makeFileResult, scoreWeights } from '../../learning/result/file-result.ts';
+import type { TrainingResult } from '../../learning/result/training-result.ts';
+import type { Contributions } from '../../learning/training/contributions.ts';
+import { encodingIn } from '../../learning/training/provenance.ts';
+import { modelOf } from './rules.ts';
+import type { HeldModel } from './tasks.ts';
+
+/** What a coordinator keeps for the result. `first` is the SHA-256 of the first weights. */
+export type Tally = { readonly test: BlobRef; readonly first: string; readonly sites: Contributions | null };
+
+/** A coordinator's model with all that its result needs. The sites of `tally` have their names. */
+export type TalliedModel = HeldModel & { readonly rounds: number; readonly tally: Tally };
+
+type Read = TaskContext['read'];
+
+const readMarks = ({ description }: HeldModel, read: Read) => ({
+  ...modelFileMarks,
+  ...(description && { data: new TextDecoder().decode(read(description)) }),
+});
+
+/** Makes the safetensors file of a peer's model. */
+export const makeModelFile = (held: HeldModel, read: Read): Uint8Array =>
+  modelFileOf(modelOf(held.settings), read(held.weights), readMarks(held, read));
+
+/** Scores a coordinator's model. */
+export function makePeerResult(held: TalliedModel, read: Read): TrainingResult {
+  const { settings, weights, round, rounds, tally } = held;
+  const test = decodeDataset(read(tally.test), 'the test rows');
+  const names = encodingIn(readMarks(held, read))?.outputs;
+  return makeFileResult({
+    round,
+    contributions: tally.sites ?? [],
+    hasMoved: weights.blob !== tally.first,
+    scores: scoreWeights(modelOf(settings), floatsOfBytes(read(weights)), test, names),
+    stopped: round < rounds ? `this is round ${round} of ${rounds}` : undefined,
+  });
+}
