@@ -53,9 +53,15 @@ const forwarded = (target: () => TransportEvents | undefined): TransportEvents =
 
 type Configured = Pick<LiveNodeOptions, 'specification' | 'tasks' | 'environment'>;
 
-const scenarioText =
-  'name: peer\nnodes: { peer: 1 }\nsessions: { identity: own, strangers: ask }\n' +
-  'peerWork: { result: full }\nexpect: [sometimes: session-opened]\n';
+/** On a slow line, one frame of a shard takes minutes. The pings of the WebSocket still notice a dead peer in 40 s. */
+const frameMsMax = 600_000;
+
+const scenarioText = `name: peer
+nodes: { peer: 1 }
+sessions: { identity: own, strangers: ask, limits: { pingAfter: ${frameMsMax}ms } }
+peerWork: { result: full, waitsBySize: true }
+expect: [sometimes: session-opened]
+`;
 
 /** The deadline of a handshake includes the dial, for which a proxy has 30 s and the peer 10 s more. */
 const behindProxy = ['sessions.limits.timeout=50s'];
@@ -156,6 +162,7 @@ export class LonePeer implements OperatedPeer {
       events: forwarded(() => events),
       blobs: this.#blobs,
       protocols: role.protocols,
+      limits: { stallLimitMs: frameMsMax },
       log: this.#options.log,
     });
     wire.setProxy(this.#proxy); // Before the actor's first step, and so before its first dial.

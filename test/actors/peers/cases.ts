@@ -6,7 +6,7 @@ export const cases: SystemCases = {
   tour: { scenario: 'man-in-the-middle' },
   appliedKeys: {
     chat: 'chatsMax unreadMax unsentMax retryAfter giveUpAfter linger groups members messages every close',
-    peerWork: 'rounds authorizing workers samples timeoutSeconds requestSeconds result control',
+    peerWork: 'rounds authorizing workers samples timeoutSeconds requestSeconds waitsBySize result control',
     proxy: 'clients fallback',
     sessions: `handshake pattern pinned mode strangers contacts advertise limits identity outsiders dials answers
       probeEvery discovery`,

@@ -27,7 +27,7 @@ export const orderJob = (table: object, post: { readonly providers?: number; rea
 export const withoutNoise = { epsilon: 100_000 };
 
 /** A lease of one product for each of these CSV texts, scored on test.csv. Each row is a person. */
-export function orderLease(tables: readonly string[], shape: object, training: object) {
+export function orderLease(tables: readonly string[], shape: object, training: object, after = '2s') {
   const products = tables.map((_, place) => `p${place}`);
   const offers = products.flatMap((product, place) => {
     const node = `owner-0${place}`;
@@ -50,7 +50,7 @@ export function orderLease(tables: readonly string[], shape: object, training: o
     operate: [
       ...offers,
       {
-        at: { observe: 'product-offered', after: '2s' },
+        at: { observe: 'product-offered', after },
         name: 'market.lease',
         input: { product, moreProducts, training },
         expect: 'answered',

@@ -3,6 +3,7 @@
  * keeps one too.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { pieceBytes } from '../../../protocols/peers/bundles/acts.ts';
 import type { ReplyBody } from '../../../protocols/peers/requests/messages.ts';
 import { pieceNames } from '../../../protocols/peers/training/rules.ts';
 import {
@@ -15,7 +16,7 @@ import {
 } from '../../../protocols/peers/training/tasks.ts';
 import { compute, continuation, gather, isError, resume, save, type Fallible } from './continuations.ts';
 import { saveRecord } from './records.ts';
-import { errorWords, request, requestStatistics } from './requests.ts';
+import { errorWords, request, requestStatistics, secondsToWait } from './requests.ts';
 import { nearest } from './scores.ts';
 import { change, entriesOf, nameOf, newId, type Continuation, type Dataset, type WorkNode } from './state.ts';
 
@@ -118,7 +119,8 @@ const datasetSaved = continuation('datasetSaved', (node, report: Report, failure
 /** Sends the pieces of a shard one after the other. `next` gets the last reply. */
 export function deliver(node: WorkNode, shard: Shard, next: Continuation, piece = 0): void {
   const source = { name: pieceNames(shard.data.bytes)[piece]!, content: shard.data, piece };
-  request(node, shard.key, { kind: 'Deploy', source }, pieceSent({ shard, piece, next }));
+  const seconds = secondsToWait(node, remoteShards(node).length * Math.min(pieceBytes, shard.data.bytes));
+  request(node, shard.key, { kind: 'Deploy', source }, pieceSent({ shard, piece, next }), seconds);
 }
 
 const pieceSent = continuation(

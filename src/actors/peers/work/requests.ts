@@ -1,5 +1,6 @@
 /** Requests to peers. Each connects if necessary, and ends exactly once: with its reply, an error or a time-out. */
 import { microsPerMs, microsPerSecond } from '../../../kernel/time.ts';
+import { slowestLine } from '../../../protocols/carried-timeouts.ts';
 import { sealBundle } from '../../../protocols/peers/bundles/acts.ts';
 import {
   errorCodes,
@@ -31,6 +32,15 @@ const expectations = {
 
 const hasIntent = (question: Question, intent: number): boolean =>
   question.kind === 'Packet' && question.source.intent === intent;
+
+/** Allows for encodings, and for what else uses the line. */
+const transferFactor = 2;
+
+/** The time-out of a request while `bytes` cross this node's line. */
+export function secondsToWait({ state }: WorkNode, bytes: number, usual: number = expectations.Deploy.seconds): number {
+  const transferSeconds = Math.ceil((transferFactor * 8 * bytes) / slowestLine.bandwidthBitsPerSecond);
+  return Math.max(usual + (state.waitsBySize ? transferSeconds : 0), state.requestSeconds ?? 0);
+}
 
 export function request(
   node: WorkNode,

@@ -101,6 +101,7 @@ export type WorkState = {
 
   /** The least time that a request waits, where the scenario or its carrier sets one. */
   readonly requestSeconds?: number;
+  readonly waitsBySize?: true;
   /** Set under `peerWork.result: full`. */
   readonly keepsTally?: true;
   readonly workload: (Workload & { readonly peers: readonly string[] }) | null;
@@ -137,6 +138,7 @@ export function initialState({ config }: StartInput): WorkState {
     submitted: [],
     problem: null,
     ...(workload?.requestSeconds !== undefined && { requestSeconds: workload.requestSeconds }),
+    ...(workload?.waitsBySize === true && { waitsBySize: true }),
     ...(workload?.result === 'full' && { keepsTally: true }),
     workload: workload !== undefined && workload.rounds > 0 && peers.length > 1 ? { ...workload, peers } : null,
   };

@@ -21,6 +21,7 @@ import {
 import { answered, compute, continuation, isError, save, type Fallible } from './continuations.ts';
 import { distribute, remoteShards } from './distribution.ts';
 import { FileContent, keysOf, Name, operation, optional, Peers, type WorkOperation } from './operation.ts';
+import { secondsToWait } from './requests.ts';
 import { adopt, endAttempt, scheduleRound } from './rounds.ts';
 import { change, nameOf, newId, type Training, type WorkNode } from './state.ts';
 import { enqueueGradient, forwardGradient } from './submissions.ts';
@@ -134,13 +135,12 @@ const trainingStart = operation({
     rate: optional(Settings.fields.rate, 'The learning rate. Default: as before, or 0.02; up to 0.2 for a table.'),
     timeoutSeconds: optional(
       between(1, trainingLimits.timeoutSecondsMax),
-      'How long a round waits for a worker. Default: 60.',
+      'How long a round waits for a worker. Default: 60, and more for a large model.',
     ),
     fresh: optional(Schema.Boolean, 'Discards the current model and its settings.'),
   },
   result: statusFields,
   run(node, { rounds = 10, timeoutSeconds: asked, fresh = false, ...chosen }, id) {
-    const timeoutSeconds = asked ?? Math.max(60, node.state.requestSeconds ?? 0);
     const { dataset, training } = node.state;
     if (dataset === null) {
       return node.decline(id, occupationOf(node) ?? 'there is no data set; run dataset.distribute first');
@@ -154,6 +154,7 @@ const trainingStart = operation({
     const obstacle =
       occupationOf(node) ?? excessOf(settings, Math.max(...dataset.shards.map(({ data }) => data.bytes)));
     if (obstacle !== undefined) return node.decline(id, obstacle);
+    const timeoutSeconds = asked ?? secondsToWait(node, 4 * parametersOf(settings) * dataset.shards.length, 60);
     const plan = { settings, timeoutSeconds, phase: 'running' } as const;
     change(node, { absent: {}, problem: null });
     if (before?.settings.hidden === settings.hidden) {

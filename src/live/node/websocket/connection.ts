@@ -4,6 +4,7 @@
  * One loop writes and one reads, so concurrent sends never interleave. While the node is busy with a frame the socket
  * is not read, and TCP slows the sender down.
  */
+import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientOptions, WebSocket } from 'ws';
 import type { Frame } from '../../../host/frames.ts';
@@ -24,6 +25,12 @@ export interface ConnectionParts {
   readonly now: Clock;
   readonly ended: (reason: string) => void;
 }
+
+/** So much of an unfinished message is a sign of life. A peer that trickles single bytes still loses its connection. */
+const progressBytesMin = 16 * 1_024;
+
+/** `ws` reports only whole messages, so this asks its TCP socket. */
+const countBytesRead = (socket: WebSocket): number => (Reflect.get(socket, '_socket') as Socket).bytesRead;
 
 /** Compression would let a small message become a large one. Pings are answered here, within a limit. */
 export function socketOptions(
@@ -123,16 +130,19 @@ export class Connection {
       now,
     } = this.#parts;
     const allowed = new TokenBucket(controlFrames, now);
-    // A peer is not silent while this node does not read.
-    const silence = setTimeout(
-      () => void (socket.isPaused ? silence.refresh() : this.end('keepAlive')),
-      keepAliveMs + keepAliveTimeoutMs,
-    );
-    const controlled = (): void => void (allowed.take() ? silence.refresh() : this.reject('flood'));
-    socket
-      .on('message', () => silence.refresh())
-      .on('ping', controlled)
-      .on('pong', controlled);
+    // A peer is not silent while this node does not read, or while a large message arrives over a slow line.
+    let bytesBefore = 0;
+    const silence = setTimeout(() => {
+      const isArriving = countBytesRead(socket) - bytesBefore >= progressBytesMin;
+      if (socket.isPaused || isArriving) heard();
+      else this.end('keepAlive');
+    }, keepAliveMs + keepAliveTimeoutMs);
+    const heard = (): void => {
+      bytesBefore = countBytesRead(socket);
+      silence.refresh();
+    };
+    const controlled = (): void => void (allowed.take() ? heard() : this.reject('flood'));
+    socket.on('message', heard).on('ping', controlled).on('pong', controlled);
     socket.on('ping', (data) => {
       if (socket.bufferedAmount < messageBytesMax) socket.pong(data);
     });

@@ -1,5 +1,5 @@
 /** The defaults of jobs and data leases under `requesters.tuning: scaled`. None of them changes a price. */
-import type { LeaseTraining } from '../home/terms.ts';
+import { trainingDefaults, type LeaseTraining } from '../home/terms.ts';
 
 /** A job's first learning rate for one provider, and the most for several. */
 const rates = { linear: { usual: 0.5, most: 2 }, deep: { usual: 0.2, most: 0.8 } } as const;
@@ -19,17 +19,25 @@ export const adviseRate = (layers: readonly string[], providers: number): string
   `At the same price, give the rate ${scaleRate(layers, providers)}, or write requesters.tuning: scaled.`;
 
 /** Less noise allows more steps. This applies to a linear model whose steps the requester has left open. */
-export function scaleEpochs(changes: Partial<Omit<LeaseTraining, 'start'>>): { readonly localEpochs?: number } {
+export function scaleEpochs(
+  changes: Partial<Omit<LeaseTraining, 'start'>>,
+): Partial<Pick<LeaseTraining, 'localEpochs' | 'rate'>> {
   const { model = 'softmax', epsilon = 0, localEpochs, rate, samplingRate } = changes;
   const isConvex = typeof model === 'string' ? model === 'softmax' : isLinear(model.layers);
   const epochs = Math.min(localEpochsMax, Math.floor(epsilon / 2));
-  return isConvex && epochs > 1 && (localEpochs ?? rate ?? samplingRate) === undefined ? { localEpochs: epochs } : {};
+  if (!isConvex || epochs <= 1 || (localEpochs ?? rate ?? samplingRate) !== undefined) return {};
+
+  // A regression converges in few steps, and then only jitters. So its steps get smaller as they get more.
+  const isRegression =
+    typeof model !== 'string' &&
+    (model.layers.includes('dense 1') || (model.loss ?? 'cross-entropy') !== 'cross-entropy');
+  return { localEpochs: epochs, ...(isRegression && { rate: trainingDefaults.rate / epochs }) };
 }
 
 /** What a lease with the fixed default of one epoch is told, if more would suit it. */
 export function adviseEpochs(changes: Parameters<typeof scaleEpochs>[0]): string | undefined {
-  const { localEpochs } = scaleEpochs(changes);
+  const { localEpochs, rate = trainingDefaults.rate } = scaleEpochs(changes);
   if (localEpochs === undefined) return undefined;
-  const remedy = `At the same price, give ${localEpochs} local epochs, or write requesters.tuning: scaled.`;
+  const remedy = `At the same price, give ${localEpochs} local epochs and the rate ${Number(rate.toPrecision(2))}, or write requesters.tuning: scaled.`;
   return `One epoch a round learns less than this ε allows. ${remedy}`;
 }

@@ -22,6 +22,12 @@ const Workload = Schema.Struct({
   requestSeconds: Schema.optionalKey(
     described(between(1, 86_400), 'The least time that any other request of a peer waits for its reply. Default: 5.'),
   ),
+  waitsBySize: Schema.optionalKey(
+    described(
+      Schema.Boolean,
+      'Whether shards, and the rounds of `training.start`, get the time that they need at 100 kbit/s, as with `orrery peer`.',
+    ),
+  ),
   result: Schema.optionalKey(
     described(
       Schema.Literals(['full', 'brief']),

@@ -7,7 +7,7 @@ import { modelFileMarks, modelFileOf } from '../../../ml/models/model-file.ts';
 import { makeFileResult, scoreWeights } from '../../learning/result/file-result.ts';
 import type { TrainingResult } from '../../learning/result/training-result.ts';
 import type { Contributions } from '../../learning/training/contributions.ts';
-import { encodingIn } from '../../learning/training/provenance.ts';
+import { encodingIn, modelWords, provenanceMarks } from '../../learning/training/provenance.ts';
 import { modelOf } from './rules.ts';
 import type { HeldModel } from './tasks.ts';
 
@@ -19,8 +19,10 @@ export type TalliedModel = HeldModel & { readonly rounds: number; readonly tally
 
 type Read = TaskContext['read'];
 
-const readMarks = ({ description }: HeldModel, read: Read) => ({
+const readMarks = ({ description, settings, tally }: HeldModel & { readonly tally?: Tally }, read: Read) => ({
   ...modelFileMarks,
+  // The traces of earlier scenarios hold the digest of a file without this mark.
+  ...(tally && { [provenanceMarks.model]: modelWords(modelOf(settings)) }),
   ...(description && { data: new TextDecoder().decode(read(description)) }),
 });
 

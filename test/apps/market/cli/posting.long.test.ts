@@ -25,6 +25,7 @@ const scenario = {
   simplex: { steadyBlocks: true, emptyBlockAfter: '400ms' },
   ledger: { market: { ...patient, rules: 2, beaconMembers: 2, sweepBlocks: 2, probationLeases: 0 } },
   market: { jobs: 0 },
+  requesters: { result: 'full', tuning: 'scaled' },
   expect: [{ sometimes: 'member-joined' }],
 };
 
@@ -76,6 +77,9 @@ async function postShards(network: DeployedChain): Promise<void> {
   const { json, words } = await market('model', 'shards', '--out', network.file('shards.safetensors'));
   expect(json, words).toMatchObject({ job: posted.json['job'], status: 'settled', verified: { against: 'node' } });
   expect(json['accuracy']).toBeGreaterThan(0.9);
+  const result = JSON.parse(readFileSync(network.file('shards.metrics.json'), 'utf8'));
+  const sites = [{ site: 'provider-00', share: 1 }];
+  expect(result).toMatchObject({ hasMoved: true, evaluation: { accuracy: json['accuracy'] }, sites });
   expect((await market('jobs')).json['jobs']).toHaveLength(4);
   expect((await market('jobs', 'shards')).json['pieces']).toHaveLength(4);
 
@@ -126,6 +130,7 @@ test.skipIf(!hasModule('numpy'))('a posted table becomes a proved model that pre
     const { json, words } = await market('model', job, '--out', file);
     expect(json, words).toMatchObject({ model: first.json['model'], verified: { against: 'node' } });
     expect(await market('model', 'own', '--out', file)).toMatchObject({ exitCode: 2 });
+    expect(json['result']).toMatchObject(first.json['result'] as object);
     module = String(json['module']);
   } finally {
     await network.kill(...nodes);

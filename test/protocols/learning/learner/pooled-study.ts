@@ -35,6 +35,14 @@ function describeTask(kind: Kind, folder: string): object {
     : { model: 'softmax', label: 'y', sites: { folder, columns, classes } };
 }
 
+/** Writes a kind of data, or a data set of scikit-learn, by site and as train.csv and test.csv sorted by label. */
+export function writePooledData(root: string, name: string, seed: number): { folder: string; score: number } {
+  const wanted = JSON.stringify([root, { [name]: name in kinds ? kinds[name as Kind] : name }, [seed]]);
+  const given = [join(import.meta.dirname, 'pooled-study.py'), wanted, '--pooled'];
+  const scores = JSON.parse(execFileSync(python, given, { encoding: 'utf8' })) as Record<string, number>;
+  return { folder: join(root, `${name}-${seed}`), score: scores[`${name}-${seed}`]! };
+}
+
 export class PooledStudy {
   readonly #folder: string;
   readonly #scores: Readonly<Record<string, number>>;

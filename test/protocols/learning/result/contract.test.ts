@@ -7,21 +7,17 @@ import type { TrainingResult } from '../../../../src/protocols/learning/result/t
 import { runScenario } from '../../../../src/testing/run-scenario.ts';
 import { readingSites, SiteProject } from '../../../support/learning/site-project.ts';
 import {
-  classes,
   classification,
   makeRows,
   regression,
   trainedRows,
   ways,
   writeTable,
-  type Row,
   type Way,
 } from '../../../support/learning/unequal-sites.ts';
 import { needs, python } from '../../../support/python.ts';
 
 const [rounds, swarm, , gossip] = ways;
-const sites = [0, 1, 2, 3];
-const heldOut = (some: readonly number[] = sites): Row[] => some.flatMap((site) => makeRows(site, 'test'));
 const classifier = { ...classification, model: { layers: ['dense 3'] } };
 const regressor = { ...regression, model: { layers: ['dense 1'] } };
 
@@ -31,6 +27,7 @@ const regressor = { ...regression, model: { layers: ['dense 1'] } };
  */
 const markingTrainer = `
 import { readSync, writeFileSync } from 'node:fs';
+import { heldOut, mean, near, predict, readTensor, rescore, sites, sum } from './rescoring.ts';
 const say = (head) => writeFileSync(1, JSON.stringify(head) + '\\n');
 const byte = Buffer.alloc(1);
 const read = () => (readSync(0, byte) === 0 ? process.exit(0) : byte[0]);
@@ -82,45 +79,6 @@ async function train(...given: Parameters<typeof prepare>) {
   const run = await runScenario(scenario, { folder: project.folder });
   const { result, modelFile } = run.execution.outcome;
   return { ...run, result: result?.document as TrainingResult, file: Buffer.from(modelFile ?? []) };
-}
-
-function readTensor(file: Buffer, name: string): number[] {
-  const start = 8 + file.readUInt32LE(0);
-  const [from, to] = JSON.parse(file.toString('utf8', 8, start))[name].data_offsets as [number, number];
-  return Array.from({ length: (to - from) / 4 }, (_, at) => file.readFloatLE(start + from + 4 * at));
-}
-
-function predict(file: Buffer, { u, v }: Row): number[] {
-  const weights = readTensor(file, '0.weight');
-  return readTensor(file, '0.bias').map((bias, at) => bias + u * weights[2 * at]! + v * weights[2 * at + 1]!);
-}
-
-const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0);
-const mean = (rows: readonly Row[], figure: (row: Row) => number): number => sum(rows.map(figure)) / rows.length;
-const near = (figure: number): number => expect.closeTo(figure, 6);
-
-function rescore(file: Buffer, rows: readonly Row[] = heldOut()) {
-  const hit = (row: Row): number => Number(predict(file, row)[row.label] === Math.max(...predict(file, row)));
-  const loss = (row: Row): number => Math.log(sum(predict(file, row).map(Math.exp))) - predict(file, row)[row.label]!;
-  const byClass = classes.map((_, label) => rows.filter((row) => row.label === label));
-  return {
-    samples: rows.length,
-    accuracy: near(mean(rows, hit)),
-    loss: near(mean(rows, loss)),
-    trivial: { accuracy: near(Math.max(...byClass.map(({ length }) => length)) / rows.length), samples: rows.length },
-    classes: byClass.map((own, label) => ({
-      class: classes[label],
-      samples: own.length,
-      recall: near(mean(own, hit)),
-    })),
-  };
-}
-
-function rescoreRegression(file: Buffer) {
-  const centre = mean(heldOut(), ({ amount }) => amount);
-  const error = mean(heldOut(), (row) => (predict(file, row)[0]! - row.amount) ** 2);
-  const accuracy = near(1 - error / mean(heldOut(), ({ amount }) => (amount - centre) ** 2));
-  return { accuracy, loss: near(error), trivial: { accuracy: 0 } };
 }
 
 describe.each(ways)('$key', (way) => {
