@@ -136,15 +136,18 @@ test('dependencies are pinned, explained and locked without a registry', () => {
     'tools/api-reference/package.json',
     'tools/bundled/package.json',
     'test/programs/packages/package.json',
+    'test/programs/orms/package.json',
   ];
   const names = manifests.flatMap((file) => [...dependenciesOf(JSON.parse(readText(file)) as Manifest).keys()]);
   const reasons = 'docs/dependencies.md';
   expectNone([
     ...manifests.flatMap((file) => checkPins(file, readText(file))),
     ...checkExplanations(new Set(names), reasons, readText(reasons)),
-    ...['package-lock.json', 'test/programs/packages/package-lock.json'].flatMap((file) =>
-      checkLock(file, readText(file)),
-    ),
+    ...[
+      'package-lock.json',
+      'test/programs/packages/package-lock.json',
+      'test/programs/orms/package-lock.json',
+    ].flatMap((file) => checkLock(file, readText(file))),
   ]);
 });
 

@@ -51,6 +51,10 @@ const ancestorsMax = 7;
 const othersMax = 3;
 const lastLinesMax = 12;
 const framesMax = 6;
+const adviceLinesMax = 8;
+
+/** What Orrery tells the author of a program. Its remedy comes last, so it is not cut like other output. */
+const advicePattern = /^ *orrery: |Orrery does not simulate|^If (?:this module|a supervisor) /u;
 
 /** Lines of a stack trace, which verdict.json has as well. */
 const placeInCode = /^\s*at /u;
@@ -89,10 +93,19 @@ function findingLines(finding: Finding): string[] {
   // The lines after the first are the stack and the last output of a process.
   const [said, ...last] = message.split('\n');
   const who = node === '' ? '' : ` ${node},`;
+  const saidMax = advicePattern.test(said!) ? adviceLinesMax : 3;
   return [
     ...(property === '' ? [] : wrapped(`property: ${property}`, '  ', 2)),
-    ...wrapped(`${said!} (${who.trimStart()} event ${event}, at ${toSecondsText(at)} s)`.replace('( ', '('), '  ', 3),
-    ...shownOf(last).map(shortened),
+    ...wrapped(
+      `${said!} (${who.trimStart()} event ${event}, at ${toSecondsText(at)} s)`.replace('( ', '('),
+      '  ',
+      saidMax,
+    ),
+    ...shownOf(last).flatMap((line) =>
+      advicePattern.test(line) && line.length > reportColumnsMax
+        ? wrapped(line, '  ', adviceLinesMax)
+        : shortened(line),
+    ),
     ...(timeline === undefined ? listed('facts', finding.facts, factsMax, factText) : timelineLines(timeline)),
   ];
 }
@@ -102,7 +115,8 @@ function shownOf(lines: readonly string[]): string[] {
   const numbered = [...lines.entries()];
   const frames = numbered.filter(([, line]) => placeInProgram.test(line)).slice(0, framesMax);
   const others = numbered.filter(([, line]) => !placeInCode.test(line)).slice(-lastLinesMax);
-  return [...frames, ...others].sort(([a], [b]) => a - b).map(([, line]) => line);
+  const advice = numbered.filter(([, line]) => line.startsWith('orrery: '));
+  return [...new Set([...frames, ...others, ...advice])].sort(([a], [b]) => a - b).map(([, line]) => line);
 }
 
 function factText({ node, sequence, at, words }: Fact): string {

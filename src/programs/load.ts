@@ -63,8 +63,7 @@ export async function loadProgram(
   guardHeap();
   const code = await findCode(file, options.files ?? [], inputs, options.start);
   const warn = (warning: string): void => warnOnce(`the program of the role "${name}" ${warning}`);
-  const unsimulated = namesFile(file) ? [] : listUnsimulated(inputs);
-  if (unsimulated.length > 0) warn(['has dependencies that fail if it uses them:', ...unsimulated].join('\n  - '));
+  for (const warning of namesFile(file) ? [] : listUnsimulated(inputs)) warn(warning);
   if (typeof code === 'string') return code;
   for (const warning of code.warnings ?? []) warn(warning);
   if (options.start !== undefined && code.isCurrent && !isFile(join(code.source, 'package.json'))) {

@@ -294,8 +294,8 @@ function seedNotes(asked: number | undefined, used: number): string[] {
   return [`The scenario's own seed ${used} takes precedence over --seed ${asked}; --set seed=${asked} replaces it.`];
 }
 
-function refused(at: Problem['at'], path: string, message: string): Refused {
-  return { kind: 'refused', problems: [{ at, path, message }] };
+function refused(at: Problem['at'], path: string, lines: string): Refused {
+  return { kind: 'refused', problems: lines.split(/\n(?=cannot be )/u).map((message) => ({ at, path, message })) };
 }
 
 const wordsByCode: Readonly<Record<string, string>> = {

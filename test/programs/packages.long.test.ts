@@ -1,13 +1,15 @@
 /** Published packages run unmodified: alone as under real Node, and as networks under faults. */
 import { execFile } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { runScenario } from '../../src/testing/testing.ts';
 import { orrery, secondNode, verdictLineOf } from '../end-to-end/orrery-process.ts';
+import { folderWith } from '../support/programs/programs.ts';
 import { installPackages, packagesFolder } from '../support/programs/published-packages.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { printedAlone } from './alone.ts';
 
 beforeAll(installPackages);
 
@@ -32,6 +34,16 @@ describe.each(versions)('on Node $version', ({ node }) => {
     expect(real.length).toBeGreaterThan(4);
     expect(JSON.parse(await simulated)[name]).toEqual(real);
   });
+});
+
+test.each([
+  ["{ target: 'pino-pretty' }", /^\{"level":30.*"msg":"hello"\}$/u],
+  ["{ target: 'pino/file', options: { destination: 'log' } }", /worker threads/u],
+])("pino's transport %s needs a thread only if it does more than print", async (transport, pattern) => {
+  const main = `require('pino')({ transport: ${transport} }).info('hello');`;
+  const folder = folderWith({ 'package.json': '{}', 'index.js': main });
+  symlinkSync(join(packagesFolder, 'node_modules'), join(folder, 'node_modules'));
+  expect((await printedAlone(folder)).join()).toMatch(pattern);
 });
 
 async function verdictOfCommand(name: string, node: string, ...flags: string[]): Promise<Record<string, string>> {

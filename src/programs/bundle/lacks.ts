@@ -8,7 +8,7 @@ import { programFolder } from '../program.ts';
 import { adviseOnAddon, refusals } from '../runtime/refusals.ts';
 import { rootOfBundle } from './cache.ts';
 import type { ProgramCode } from './find.ts';
-import { findPackage, isModuleName, type Manifest } from './image/project-files.ts';
+import { findPackage, isFile, isModuleName, type Manifest } from './image/project-files.ts';
 import { isOfPackage } from './stamps.ts';
 import { readConfig } from './tsconfig.ts';
 
@@ -35,14 +35,14 @@ function adviseOnPackage(project: string, name: string, others: readonly string[
     : undefined;
 }
 
-/** The dependencies of the projects among `inputs` that cannot work in a simulation, each with a remedy. */
+/** The dependencies of the projects among `inputs` that cannot work in a simulation, as warnings with a remedy. */
 export function listUnsimulated(inputs: ReadonlySet<string>): string[] {
   const manifests = [...inputs].filter((path) => basename(path) === 'package.json' && !isOfPackage(path));
   const lines = manifests.flatMap((path) => {
     const names = Object.keys(readConfig<Manifest>(path).dependencies ?? {});
     return names.flatMap((name) => {
       const advice = adviseOnPackage(dirname(path), name, names);
-      return advice === undefined ? [] : `${name}: ${advice}`;
+      return advice === undefined ? [] : `fails if it uses its dependency ${name}: ${advice}`;
     });
   });
   return [...new Set(lines)].sort();
@@ -65,7 +65,8 @@ export function makeMissingFileReporter(
     if (name === '' || name.startsWith('..') || isModuleName(name)) return;
     outsideOfStep(() => {
       if (!existsSync(join(root, name)) || isGiven()) return;
-      warn(`looks for ${name}: to give it that, add it or its folder to \`files\``);
+      const other = isFile(join(root, name)) ? 'its folder' : `begin \`start\` with "mkdir -p ${name}"`;
+      warn(`looks for ${name}: add it to \`files\` of the role, or ${other}`);
     });
   };
 }

@@ -130,7 +130,7 @@ async function makeFittingImage(
   const plan = planStart(program, start);
   const image = await makeImage(plan, dataFiles, inputs);
   const isTyped = [image, ...(image.steps ?? [])].some(({ main }) => needsCompiler(main));
-  const isLenient = namesFile(program) || isTyped || plan.commands.some(({ usesCompiler }) => usesCompiler);
+  const isLenient = namesFile(program) || isTyped || plan.commands.some(({ compilers }) => compilers.length > 0);
   return isLenient ? makeLenient(image, plan.root, inputs) : image;
 }
 

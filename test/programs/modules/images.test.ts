@@ -305,6 +305,10 @@ test('a later process finds what the first found, and prints the same', async ()
   expect([logOf(ran, 'app-00'), logOf(ran, 'app-01')]).toEqual([['found'], ['found']]);
 });
 
+test('a bundle of format 3 runs', async () => {
+  expect(await printedBy(storedProject(), 'programs/steps.bundle')).toBe('migrated /app/api 80');
+});
+
 test('a bundle of format 2 runs', async () => {
   const folder = storedProject();
   expect((await run(folder, 'programs/listing.yaml')).line['verdict']).toBe('pass');

@@ -78,7 +78,10 @@ test.each<[string, string, Files?]>([
   [
     'cross-env MODE="a b" babel-node d',
     '1',
-    { 'd.js': "import e from './e'; console.log(e);", 'e.js': 'export default 1' },
+    {
+      'd.js': "import e from './e'; import(__dirname + '/e').then((all) => console.log(e * all.default));",
+      'e.js': 'export default 1',
+    },
   ],
   ['cp sample .env && dotenv -- node a && env-cmd node b && node a', 'a.js|e b.js|e a.js|-', { sample: 'MODE=e' }],
   ['cp sample x.env && dotenvx run -f x.env -- npm start -w apps/api', 'api.js|e', { sample: 'MODE=e' }],
@@ -152,7 +155,7 @@ test('a file that the project has and the program misses is named', async () => 
   expect(logOf(await runRole({ program, files: ['data'] }), 'app-00')).toEqual(['[ true, false ]']);
   expect(printed()).not.toContain('looks for');
   await runRole({ program });
-  expect(printed().match(/looks for [^:]*/gu)).toEqual(['looks for data/up.sql']);
+  expect(printed().match(/looks for [^:]*/gu)).toEqual(['looks for data']);
 });
 
 test("a kept image follows PM2's settings, and holds only the chosen variables", async () => {

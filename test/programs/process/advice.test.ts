@@ -1,6 +1,7 @@
 /** What is not simulated comes with advice, which a restart policy does not hide. */
 import { expect, test } from 'vitest';
 import { runScenario } from '../../../src/testing/testing.ts';
+import { orreryHere } from '../../support/orrery-here.ts';
 import { folderWith, runPrograms } from '../../support/programs/programs.ts';
 
 test.each([
@@ -32,4 +33,23 @@ test.each([
   const scenario = { name: 'advice', roles, nodes: { app: 1 }, expect: [{ sometimes: 'program-log' }] };
   const { findings } = await runScenario(scenario, { folder });
   expect(findings).toMatchObject([{ property: '', message: expect.stringContaining(advice) }]);
+});
+
+test.each([
+  ['node thread', ['pino(pretty({ sync: true }))']],
+  ['node servers', ["'localhost:6379': ROLE }`", "'localhost:3306': ROLE }`"]],
+  ['absent && turbo dev', ['`start` without it s.yaml:2', '`start: npm start -w api`']],
+])('the terminal shows each remedy for "%s" to its end', async (start, endings) => {
+  const far = `${'long/'.repeat(15)}thread.js`;
+  const folder = folderWith({
+    'package.json': JSON.stringify({ scripts: { start } }),
+    'thread.js': `require('./${far}');`,
+    [far]: "new (require('worker_threads').Worker)(__filename);",
+    'servers.js': `for (const port of [6379, 3306]) require('net').connect(port).on('error', () => {});
+      setTimeout(() => { console.log('line\\n'.repeat(20)); process.exit(1); }, 1000);`,
+    's.yaml': 'name: s\nroles: { app: { program: . } }\nnodes: { app: 1 }\nexpect: [{ sometimes: program-log }]',
+  });
+  const { stderr } = await orreryHere(['run', 's.yaml', '--no-report'], { folder });
+  const report = stderr.replaceAll(/^\[.*/gmu, '').replaceAll(/\s+/gu, ' ');
+  for (const ending of endings) expect(report).toContain(ending);
 });

@@ -3,7 +3,8 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { basename, dirname, extname, join, resolve, sep } from 'node:path';
 import { isOfPackage } from '../stamps.ts';
-import { hasCompiledSyntax, type Compiler, type Output } from './compile.ts';
+import { adaptPackageFile } from './adapted.ts';
+import type { Compiler, Output } from './compile.ts';
 import { Contents } from './contents.ts';
 import {
   computesNames,
@@ -34,14 +35,6 @@ const tools = new Set(['typescript', 'ts-node', 'orrery']);
 
 /** What `require` may add to the name of a built file. */
 const builtEndings = ['', '.js', `${sep}index.js`];
-
-const addonLoaderPattern = /node_modules\/(?:bindings|node-gyp-build(?:-optional-packages)?)\/[\w-]+\.js$/u;
-/** Stands in for the packages that search the disk for an addon. */
-const addonLoaderCode = `module.exports = (name) => require(require('path').resolve('/', name.bindings ?? name)
-  .replace(/(\\.node)?$/, '.node'));`;
-const addonFinderPattern = /node-pre-gyp\/lib\/node-pre-gyp\.js$/u;
-const addonFinderCode = `exports.find = (manifest) =>
-  require('path').resolve(manifest, '..', require(manifest).binary.module_name + '.node');`;
 
 /** The folder of the installed package that a file belongs to. */
 const findPackageFolder = (path: string): string | undefined =>
@@ -90,6 +83,8 @@ export class Collector {
   readonly #dependencies: readonly string[];
   readonly #developmentOnly: ReadonlySet<string>;
   readonly #packages = new Map<string, Package>();
+  /** The names in the node_modules of each folder that was taken. */
+  readonly #installed = new Map<string, ReadonlySet<string>>();
   /** Files, folders and names that need no second look. */
   readonly #seen = new Set<string>();
   readonly #waiting: string[] = [];
@@ -143,7 +138,8 @@ export class Collector {
     if ((!isModuleName(path) && extname(path) !== '') || basename(path) === '.env') return;
 
     const text = bytes.toString();
-    const isCompiled = needsCompiler(path) || (!this.#sources.outputs.has(path) && hasCompiledSyntax(path, text));
+    const { outputs, compiler } = this.#sources;
+    const isCompiled = needsCompiler(path) || (!outputs.has(path) && compiler.takesJavaScript(path, text));
     const code = withoutComments(isCompiled ? await this.#compile(path, text) : text);
     for (const found of findNames(code)) {
       if (!this.#isWorthFollowing(found, owner)) continue;
@@ -170,10 +166,8 @@ export class Collector {
     }
 
     inputs.add(path);
-    if (addonLoaderPattern.test(path.replaceAll(sep, '/'))) return Buffer.from(addonLoaderCode);
-    if (addonFinderPattern.test(path.replaceAll(sep, '/'))) return Buffer.from(addonFinderCode);
     if (!isOfPackage(path)) this.#takeSourceMap(path);
-    return readFileSync(path);
+    return adaptPackageFile(path, readFileSync(path));
   }
 
   /** Takes the source map beside a module. Like Node, this ignores an invalid one. */
@@ -209,7 +203,9 @@ export class Collector {
     if (!isAboveProject && isFile(manifest)) this.#waiting.push(manifest);
 
     const packages = join(folder, 'node_modules');
-    const manifests = listPackages(packages).map((name) => join(packages, name, 'package.json'));
+    const names = listPackages(packages);
+    this.#installed.set(folder, new Set(names));
+    const manifests = names.map((name) => join(packages, name, 'package.json'));
     for (const path of manifests.filter(isFile)) this.contents.addName(path);
     this.#takeFolder(dirname(folder));
   }
@@ -244,9 +240,15 @@ export class Collector {
     return owner !== undefined || !this.isOptional || !this.#developmentOnly.has(named);
   }
 
+  /** Most quoted words name no package, so the disk is asked only for those in a list. */
+  #findInstalled(folder: string, name: string): string | undefined {
+    if (this.#installed.get(folder)?.has(name) !== false) return findPackage(folder, name);
+    return folder === dirname(folder) ? undefined : this.#findInstalled(dirname(folder), name);
+  }
+
   /** Takes the manifest of a package and the link to it. Returns false if it is not installed. */
   #takeInstalled(importer: string, name: string): boolean {
-    const folder = findPackage(dirname(importer), name);
+    const folder = this.#findInstalled(dirname(importer), name);
     if (folder === undefined) return false;
     if (this.#markSeen(`installed ${folder}`)) {
       this.contents.addLink(folder);

@@ -64,7 +64,7 @@ export async function hasTopLevelAwait(code: string): Promise<boolean> {
 }
 
 /** Whether JavaScript has what only a compiler reads: an import with `assert`, or decorators in the project's code. */
-export function hasCompiledSyntax(path: string, text: string): boolean {
+function hasCompiledSyntax(path: string, text: string): boolean {
   if (/\.json['"]\s*assert\s*\{/u.test(text)) return true;
   return !isOfPackage(path) && /^[ \t]*@[\w$]/mu.test(text) && /\bclass [\w$]+ (?:\{|extends)/u.test(text);
 }
@@ -206,11 +206,13 @@ const keepingModuleFormat: Plugin = {
 };
 
 async function compileWithBundler(path: string, format?: Format): Promise<Output> {
+  const isAsBabel = format === 'cjs' && !needsCompiler(path);
   const { outputFiles } = await build({
     entryPoints: [path],
     absWorkingDir: dirname(path),
     outfile: 'compiled.js',
     ...(format && { format }),
+    ...(isAsBabel && { supported: { 'dynamic-import': false } }),
     plugins: format === 'esm' ? [keepingModuleFormat] : [],
     platform: 'node',
     target: 'node24',
@@ -225,6 +227,8 @@ async function compileWithBundler(path: string, format?: Format): Promise<Output
 
 /** Compiles the files that a program loads as TypeScript. */
 export class Compiler {
+  /** Whether the project's JavaScript with imports becomes CommonJS, as under Babel. */
+  usesBabel = false;
   readonly #inputs: Set<string>;
   readonly #usualFormat: Format;
   /** The outputs of each run of `tsc`, by their sources. */
@@ -245,9 +249,19 @@ export class Compiler {
     for (const one of withExtended(config)) this.#started.set(one, bySource);
   }
 
+  #needsBabel(path: string, text: string): boolean {
+    if (!this.usesBabel || isOfPackage(path) || findDeclaredFormat(path) === 'esm') return false;
+    return /^[ \t]*(?:import|export)\b/mu.test(text);
+  }
+
+  /** Whether a file of JavaScript must be compiled. */
+  takesJavaScript(path: string, text: string): boolean {
+    return hasCompiledSyntax(path, text) || this.#needsBabel(path, text);
+  }
+
   /** `text` is that of the file, without lines of comment. */
   async compile(path: string, text: string): Promise<Output> {
-    if (!needsCompiler(path)) return compileWithBundler(path);
+    if (!needsCompiler(path)) return compileWithBundler(path, this.#needsBabel(path, text) ? 'cjs' : undefined);
     const format = this.#formatOf(path, text);
     const config = findPackage(dirname(path), 'typescript') && findMetadataConfig(path);
     const built = config ? await this.#compileWithTsc(config, path, format) : undefined;

@@ -92,9 +92,8 @@ function describeStart(
 }
 
 function refuseProblems({ problems }: StartPlan): void {
-  const all = [...new Set(problems)];
-  const listed = all.length === 1 ? ` ${all[0]}` : all.map((problem) => `\n- ${problem}`).join('');
-  if (all.length > 0) throw new ProgramRefused(`cannot be started, because Orrery does not follow${listed}`);
+  const lines = [...new Set(problems)].map((problem) => `cannot be started, because Orrery does not follow ${problem}`);
+  if (lines.length > 0) throw new ProgramRefused(lines.join('\n'));
 }
 
 /**
@@ -122,6 +121,7 @@ export async function makeImage(plan: StartPlan, dataFiles: readonly string[], i
   const firsts = commands.map(({ main }) => findMain(root, main, outputs));
   const first = firsts.findLast(needsCompiler) ?? firsts.at(-1)!;
   const compiler = new Compiler(inputs, chooseFormat(known.length > 0 ? known : listNeighbours(root, first, modules)));
+  compiler.usesBabel = commands.some(({ compilers }) => compilers.some((name) => /babel|sucrase|^esm$/u.test(name)));
   for (const [config, built] of builds) compiler.reuse(config, built);
   const collector = new Collector({ root, projects, outputs, compiler, inputs });
   const { contents } = collector;

@@ -31,12 +31,12 @@ export const valuedOptions = `-r --require --import ${envFileOptions} ${loaderOp
 
 /** Preloaded compilers, whose work is done when the image is made. */
 const compilerPattern =
-  /^(?:tsx|ts-node|tsconfig-paths|@swc-node|@(?:swc|babel)\/register|esbuild-register|esm|source-map-support)(?:\/|$)/u;
+  /^(?:tsx|ts-node|tsconfig-paths|@swc-node|@?(?:swc|babel|sucrase|esbuild)[/-]register|esm|source-map-support)(?:\/|$)/u;
 
 function applyOptions({ plan }: Shell, command: PlannedCommand, options: string[]): void {
   const takeModules = (names: string): string[] => {
     const modules = takeValues(options, names);
-    command.usesCompiler ||= modules.some((name) => compilerPattern.test(name));
+    command.compilers.push(...modules.filter((name) => compilerPattern.test(name)));
     return modules.filter((name) => !compilerPattern.test(name));
   };
   command.requires.push(...takeModules('-r --require'));
@@ -57,8 +57,8 @@ export function followNode(shell: Shell, words: string[], name = 'node'): void {
     refuse('two programs at once', 'give each a role of its own, with its command as `start`');
   }
   const lists = { args: [], requires: [], imports: [], envFiles: [...shell.envFiles] };
-  const usesCompiler = !/^(?:node|node-dev|ts-node)$/u.test(name);
-  const command: PlannedCommand = { main: '', folder, env: { ...env }, usesCompiler, ...lists };
+  const compilers = /^(?:node|node-dev|ts-node)$/u.test(name) ? [] : [name];
+  const command: PlannedCommand = { main: '', folder, env: { ...env }, compilers, ...lists };
   applyOptions(shell, command, env['NODE_OPTIONS']?.match(/\S+/gu) ?? []);
   applyOptions(shell, command, takeLeading(words, valuedOptions));
   if (name === 'tsx' && words[0] === 'watch') {

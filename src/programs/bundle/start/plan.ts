@@ -8,8 +8,8 @@ export interface PlannedCommand {
   /** The first file, perhaps without its extension. */
   main: string;
   readonly folder: string;
-  /** Whether it runs through a compiler, such as tsx. */
-  usesCompiler: boolean;
+  /** The compilers through which it runs, such as tsx. */
+  readonly compilers: string[];
   /** Whether the script goes on if it fails, and whether it goes on without waiting for it. */
   mayFail?: true;
   isInBackground?: true;

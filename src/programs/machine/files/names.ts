@@ -35,17 +35,23 @@ export class Names {
   place(path: string, followsLast: boolean): Place {
     const { root } = this.#drive.volume.tree;
     this.#workingFolder ??= root.entries!.get(programFolder.slice(1)) ?? root;
-    return placeOf(root, this.#workingFolder, path, followsLast);
+    try {
+      return placeOf(root, this.#workingFolder, path, followsLast);
+    } catch (error) {
+      this.#noteMissing(`${path}/..`);
+      throw error;
+    }
+  }
+
+  #noteMissing(path: string): void {
+    if (!path.includes('node_modules')) this.onMissing?.(path.startsWith('/') ? path : `${this.cwd}/${path}`);
   }
 
   find(path: string, followsLast = true): Inode {
-    try {
-      const { inode = fail('ENOENT'), endsInSlash } = this.place(path, followsLast || path.endsWith('/'));
-      return endsInSlash && inode.kind !== kinds.folder ? fail('ENOTDIR') : inode;
-    } catch (error) {
-      if (!path.includes('node_modules')) this.onMissing?.(path.startsWith('/') ? path : `${this.cwd}/${path}`);
-      throw error;
-    }
+    const { inode, endsInSlash } = this.place(path, followsLast || path.endsWith('/'));
+    if (inode !== undefined) return endsInSlash && inode.kind !== kinds.folder ? fail('ENOTDIR') : inode;
+    this.#noteMissing(path);
+    return fail('ENOENT');
   }
 
   /** Undefined for any error. */
