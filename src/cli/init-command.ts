@@ -13,11 +13,11 @@ const trainerTemplateNames = ['lora'];
 export function addInit(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('init')
-    .description('write a project with roles or a program, a scenario and tests; overwrites nothing')
+    .description('write a new project, or draft the scenario of an existing service; overwrites nothing')
     .argument('[dir]', 'the folder of the project', '.')
     .addOption(
-      new Option('--template <name>', 'what to start from')
-        .choices([...templateNames, 'program', ...trainerTemplateNames])
+      new Option('--template <name>', "what to start from; `service` in a service's folder")
+        .choices([...templateNames, 'program', 'service', ...trainerTemplateNames])
         .default('protocol'),
     )
     .option('--with-bug', 'plant a bug that a plain run misses and a hunt finds')
@@ -28,8 +28,9 @@ export function addInit(program: Command, surroundings: Surroundings, end: (exit
         ['find a lost write in an ordinary HTTP service', 'orrery init store --template program'],
       ),
     )
-    .action(async (folder: string, flags: InitFlags) => {
+    .action(async (folder: string, flags: InitFlags, command: Command) => {
       const { init } = await import('./verbs/init.ts');
-      end(init(folder, flags, surroundings));
+      const isDefault = command.getOptionValueSource('template') === 'default';
+      end(init(folder, { ...flags, isDefault }, surroundings));
     });
 }

@@ -162,6 +162,7 @@ export class Evaluation {
     }
     slot.applied += 1;
     if (outcome.holds) {
+      if (outcome.excused !== undefined) slot.standing = { because: outcome.excused, facts: [], isExcuse: true };
       slot.held += 1;
       return;
     }
@@ -230,6 +231,11 @@ export class Evaluation {
         ({ property, breaks, held, expired }) => property.kind === 'eventually' && !breaks && held === 0 && !expired,
       )
       .map(({ property }) => property.name);
+  }
+
+  /** What properties that hold had to let pass. */
+  listExcused(): string[] {
+    return this.#slots.flatMap(({ standing }) => (standing?.isExcuse ? [standing.because] : []));
   }
 
   /** Whether each property was judged, once the run has ended. Only a complete run can miss something. */

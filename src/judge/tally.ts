@@ -28,7 +28,13 @@ export interface PropertyTally {
 }
 
 /** Progress towards a property, in words and with its facts. */
-export type Standing = { readonly because: string; readonly facts: readonly Fact[]; readonly isInconclusive?: boolean };
+export type Standing = {
+  readonly because: string;
+  readonly facts: readonly Fact[];
+  readonly isInconclusive?: boolean;
+  /** Whether `because` says what a property that holds had to let pass. */
+  readonly isExcuse?: true;
+};
 
 /** The end of a run; `complete` is false when it was interrupted, so that a missing observation proves nothing. */
 export interface RunEnd {

@@ -57,6 +57,8 @@ export interface Outcome {
    * An `eventually` that ends so is always `vacuous`.
    */
   readonly isInconclusive?: boolean;
+  /** @internal Of a property that holds: what it had to let pass. The verdict names it. */
+  readonly excused?: string;
   /** @internal The start of `because` that identifies a violation. Those with equal signatures are one failure. */
   readonly signature?: string;
   /** @internal The class of a violation, where it is not `fail`. */

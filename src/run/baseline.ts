@@ -11,6 +11,7 @@ import type { Observation } from '../kernel/properties.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { Expectation, MeasureExpectation, ResolvedScenario } from '../scenario/resolved.ts';
 import { nodeAt, type SourceNode } from '../scenario/text/source.ts';
+import { findServiceLearner } from './service-baseline.ts';
 
 /** What is read of a baseline run. */
 export interface BaselineRun {
@@ -53,10 +54,12 @@ export function baselineOf(written: ResolvedScenario): ResolvedScenario {
   return { ...scenario, world: 'sim', faults: [], reseed: [], wrap: [], expect };
 }
 
-/** The learner of the system whose roles a scenario runs, if that has one. */
-export function findLearner({ nodes }: ResolvedScenario, { systems, own }: Registry): BaselineLearner | undefined {
-  const isUsed = ({ name }: { readonly name: string }): boolean => name in nodes && !own.has(name);
-  return systems.find(({ baseline, roles }) => baseline !== undefined && roles.some(isUsed))?.baseline;
+/** The learner of the system whose roles a scenario runs, or that of a service. */
+export function findLearner(scenario: ResolvedScenario, registry: Registry): BaselineLearner | undefined {
+  const { systems, own } = registry;
+  const isUsed = ({ name }: { readonly name: string }): boolean => name in scenario.nodes && !own.has(name);
+  const system = systems.find(({ baseline, roles }) => baseline !== undefined && roles.some(isUsed));
+  return system?.baseline ?? findServiceLearner(scenario, registry);
 }
 
 /** Whether a scenario has a value at a path, or turns off all of its first key, as `chaos: false` does. */

@@ -20,6 +20,7 @@ import { abridged, printable } from '../kernel/plain-words.ts';
 import { factOf, observing, type Observation } from '../kernel/properties.ts';
 import { microsPerMs, type Micros } from '../kernel/time.ts';
 import type { WorldData } from '../kernel/world-kinds.ts';
+import { isClientError, isRateLimited } from '../protocols/http-callers.ts';
 import { unroutedWords } from '../protocols/http-calls.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
@@ -41,6 +42,9 @@ function endWords({ outcome, result, reason = '', detail }: CallEnd): string {
   return `${outcome === 'declined' ? outcome : 'left open'} (${abridged(reason, 200)}${said})`;
 }
 
+/** An operation is out of service once so many calls in a row have failed. */
+const outageCallsMin = 3;
+
 export class CallTally {
   /** The calls that did not end as expected. */
   readonly broken: Finding[] = [];
@@ -56,10 +60,15 @@ export class CallTally {
   readonly #answeredNames: Set<string>;
   /** By operation, a call that a program did not seem to know. */
   readonly #unrouted = new Map<string, CallEnd>();
+  /** By `NODE OPERATION`, the calls in a row that were not served, with the last of them. */
+  readonly #unserved = new Map<string, { readonly node: string; readonly end: CallEnd; readonly times: number }>();
+  /** The operations that need not work after the faults. */
+  readonly #ignored: readonly string[];
   readonly #openSince = new Map<string, Micros>();
   readonly #latenciesUs: Micros[] = [];
   /** Whether the scenario has final checks that the run has not reached the end of. */
   #isUnverified: boolean;
+  readonly #hasEnding: boolean;
   #hasUnreadKeys = false;
   #calls = 0;
   #declined = 0;
@@ -67,6 +76,8 @@ export class CallTally {
   constructor({ written: ordinary, workloads, ending }: CallPlan, expect: ResolvedScenario['expect']) {
     const written = [...ordinary, ...(ending?.verify ?? [])];
     this.#answeredNames = new Set(ending?.baseline?.fails);
+    this.#ignored = [...(ending?.baseline?.fails ?? []), ...(ending?.probes?.ignore ?? [])];
+    this.#hasEnding = ending !== undefined;
     this.#isUnverified = ending !== undefined;
     this.#written = new Map(written.map((call) => [call.id, call]));
     this.#unmade = new Set(this.#written.keys());
@@ -102,6 +113,7 @@ export class CallTally {
       this.#unanswered.delete(group);
       this.#answeredNames.add(end.name);
     }
+    this.#noteService(node, end);
     if (end.outcome === 'declined') this.#declined += 1;
     if (this.#unanswered.has(group)) this.#unanswered.set(group, end);
     this.#openSince.delete(end.call);
@@ -113,6 +125,27 @@ export class CallTally {
     const message = `${happened}, and had to be ${printable(expectedWords(expected))}`;
     const facts = [factOf(observation, happened)];
     this.broken.push({ class: 'fail', property: expectationOfCall(line), at, node, event: sequence, message, facts });
+  }
+
+  #noteService(node: string, end: CallEnd): void {
+    const { name, outcome, reason } = end;
+    const key = `${node} ${name}`;
+    const isSound =
+      outcome === 'answered' || reason === 'nodeDown' || (isClientError(reason) && !isRateLimited(reason));
+    if (isSound) this.#unserved.delete(key);
+    else this.#unserved.set(key, { node, end, times: (this.#unserved.get(key)?.times ?? 0) + 1 });
+  }
+
+  /** Words on an operation that one of these nodes kept failing until the end; undefined if there is none. */
+  findOutage(isService: (node: string) => boolean): string | undefined {
+    const outage = [...this.#unserved.values()].find(
+      ({ node, end, times }) =>
+        isService(node) &&
+        times >= outageCallsMin &&
+        !this.#ignored.includes(end.name) &&
+        (isFinalCall(end.call) || !this.#hasEnding),
+    );
+    return outage && printable(`the last ${outage.end.name} at ${outage.node} was ${endWords(outage.end)}`);
   }
 
   counts(): CallCounts {

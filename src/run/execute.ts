@@ -38,7 +38,7 @@ import { decodeRecording, recordingName, type Recording } from '../simulator/rec
 import { RememberingSigner } from '../simulator/signing.ts';
 import type { SimWorldOptions, WireForm } from '../simulator/world-options.ts';
 import { SimWorld, type Progress } from '../simulator/world.ts';
-import { withCorruptionRemark, withInterruptionRemark } from './fault-remarks.ts';
+import { withCookieRemark, withCorruptionRemark, withInterruptionRemark } from './fault-remarks.ts';
 import { JudgedRun, type FinishedRun, type JudgedRunPorts } from './judged-run.ts';
 import { requireMemory } from './machine-memory.ts';
 import type { RunRecorder, RunWatch } from './recorder.ts';
@@ -268,7 +268,7 @@ class RunningScenario {
     const judged = this.#judged.finish(this.#blobs, { at: now, ...end, isQuiet, unfinished: this.#world.unfinished() });
     const remarked = (finding: Finding): Finding =>
       withInterruptionRemark(
-        withCorruptionRemark(finding, counters.corruptions, this.#scenario),
+        withCorruptionRemark(withCookieRemark(finding, this.#scenario), counters.corruptions, this.#scenario),
         counters.interruptions,
       );
     const execution: Execution = {

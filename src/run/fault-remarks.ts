@@ -23,6 +23,13 @@ export function withCorruptionRemark(
   return withRemark(finding, `${finding.property === '' ? '\n' : ' '}${remark}`);
 }
 
+/** Before `draws: 5`, callers keep no cookies unless they are told to. */
+export function withCookieRemark(finding: Finding, { draws = 1 }: ResolvedScenario): Finding {
+  const isRefused = draws < 5 && /\(status 40[13]\)/u.test(JSON.stringify([finding.message, finding.facts.at(-1)]));
+  const remark = '\n(warning: callers keep cookies only with "draws: 5", or with "cookies: true" under `http`)';
+  return isRefused ? withRemark(finding, remark) : finding;
+}
+
 /** Says where the latest kills before a failure fell inside file calls. `interruptions` has the time of each. */
 export function withInterruptionRemark(
   finding: Finding,

@@ -18,6 +18,7 @@ import { expectedOfStatistics, resolveWrittenFaults } from './beside-statistics.
 import { checkTogether } from './bounds.ts';
 import { hasCalls, resolveCalls, resolveInvite } from './calls/calls.ts';
 import { drawChaos, drawSingle } from './chaos/draw.ts';
+import { drawMidCall } from './chaos/mid-call.ts';
 import { readChaos, type ChaosPlan } from './chaos/read.ts';
 import { resolveEnvironment } from './environment.ts';
 import { checkStops } from './faults/stop-refusals.ts';
@@ -342,7 +343,9 @@ class Resolver {
     this.#options.onChaos?.(plan, context, written);
     const version = this.#draws(words);
     const single = words.chaos?.singles && drawSingle(plan, context, { seed: words.seed!, fromUs, version });
-    const drawn = single || drawChaos(plan, context, fromUs, version);
+    const durations = words.chaos?.midCall;
+    const midCall = durations && drawMidCall(durations, plan, context, { seed: words.seed!, fromUs });
+    const drawn = single || midCall || drawChaos(plan, context, fromUs, version);
     const taken = new Set(drawn.map(({ id }) => id));
     for (const [index, { id }] of written.entries()) {
       if (taken.has(id)) {

@@ -71,6 +71,9 @@ export const noEvidence: Evidence = {
   operations: {},
 };
 
+/** The shortfall of a run that was not judged while its service was broken. One such run makes a hunt vacuous. */
+const outageName = 'every run with a broken service is judged';
+
 /** The counts of one expectation in one run. */
 function countJudgement({ isJudged, lapse, ...expectation }: Judgement): Evidence['expectations'][number] {
   return { ...expectation, runs: Number(isJudged), excusedRuns: 0, ...(lapse !== undefined && { lapsedRuns: 1 }) };
@@ -89,7 +92,12 @@ export function countEvidence(
   const unexplored = evidence.unexplored && { unexplored: evidence.unexplored.map((name) => ({ name, runs: 1 })) };
   if (!complete) return { ...noEvidence, expectations, ...unexplored };
 
-  const { shortfalls, dueAfterFault, operations } = evidence;
+  const { outage, dueAfterFault, operations } = evidence;
+  const isUnjudged =
+    evidence.shortfalls.length > 0 ||
+    evidence.expectations.some(({ kind, isRequired, isJudged }) => isRequired && !isJudged && kind !== 'sometimes');
+  const isHidden = outage !== undefined && isUnjudged && missed.size === 0;
+  const shortfalls = [...evidence.shortfalls, ...(isHidden ? [{ name: outageName, because: outage }] : [])];
   const crashes = (evidence.exits ?? [])
     .filter((one) => one.crashes > 0)
     .map((one) => ({
@@ -189,7 +197,7 @@ function sumOperations(parts: readonly Evidence[]): Evidence['operations'] {
  */
 export function findUnjudged({ expectations, shortfalls, completeRuns }: Evidence): string[] {
   return [
-    ...shortfalls.filter(({ runs }) => runs === completeRuns),
+    ...shortfalls.filter(({ name, runs }) => runs === completeRuns || name === outageName),
     ...expectations.filter(({ kind, isRequired, runs }) => isRequired && runs === 0 && kind !== 'sometimes'),
   ].map(({ name }) => name);
 }

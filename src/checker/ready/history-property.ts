@@ -43,6 +43,8 @@ export interface Checker<Data, Reading> {
   read(data: Data, call: Call, history: History, result: unknown): Reading;
   judge(data: Data, call: Call, history: History, reading: Reading): Anomaly | undefined;
   conclude(data: Data, history: History): Evidence | Anomaly;
+  /** What `conclude` has let pass among all keys, in words; undefined for nothing. */
+  describeExcused?(all: readonly Data[], history: History): string | undefined;
 }
 
 interface KeyState<Data, Reading> {
@@ -236,7 +238,12 @@ class HistoryJudge<Data, Reading> {
     if (isChecked && unreadKey === undefined && unreadNode !== undefined) {
       return vacuous(`${unreadNode}, which may hide a loss: if it holds no copy, leave it out of \`finally.verify\``);
     }
-    if (unreadKey === undefined) return isChecked ? satisfied : idleOutcome(idle, hasAnswer);
+    const excused = this.#checker.describeExcused?.(
+      Array.from(state.keys.values(), ({ data }) => data),
+      state,
+    );
+    const passed = excused === undefined ? satisfied : { ...satisfied, excused };
+    if (unreadKey === undefined) return isChecked ? passed : idleOutcome(idle, hasAnswer);
     return vacuous(`${unreadKey === '' ? '' : `for the key ${tokenWords(unreadKey)}, `}${unread}`);
   }
 }

@@ -111,6 +111,12 @@ export function queueChecker(
       return undefined;
     },
     conclude: (data, history) => judgeLosses(data, history, ack),
+    describeExcused(all, history) {
+      const { length } = all.flatMap((data) => findMissing(data, history, ack).missing);
+      if (length === 0) return undefined;
+      const remedy = 'if a status such as 503 means that nothing was taken, list it under `declined`';
+      return `the loss of ${counted(length, 'item')}, excused by dequeues with an unknown outcome; ${remedy}`;
+    },
   };
 }
 
@@ -149,7 +155,12 @@ function judgeDelivery(
   return { because, wrong: dequeue, related: callsOf([deliveries[used - 1]!, inTime.at(-1)!]) };
 }
 
-function judgeLosses(data: QueueData, history: History, ack: MappedOperation | undefined): Evidence | Anomaly {
+/** Counts the acknowledged enqueues, and lists those whose item no client has consumed. */
+function findMissing(
+  data: QueueData,
+  history: History,
+  ack: MappedOperation | undefined,
+): { acknowledged: number; missing: Call[] } {
   const { calls, settledTick } = history;
   let acknowledged = 0;
   const missing: Call[] = [];
@@ -165,6 +176,12 @@ function judgeLosses(data: QueueData, history: History, ack: MappedOperation | u
     }
     for (const enqueue of owed.slice(consumed)) missing.push(enqueue);
   }
+  return { acknowledged, missing };
+}
+
+function judgeLosses(data: QueueData, history: History, ack: MappedOperation | undefined): Evidence | Anomaly {
+  const { calls } = history;
+  const { acknowledged, missing } = findMissing(data, history, ack);
   if (acknowledged === 0) return 'idle';
   if (data.emptyDequeue === null || data.undrained.size > 0) return 'unread';
 

@@ -57,7 +57,8 @@ const specifierIn = (manifest: Manifest, name: string): string | undefined =>
 const isTable = (value: unknown): value is Table =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-function readManifest(folder: string): { readonly manifest: Manifest; readonly indent: string } | undefined {
+/** The package.json of a folder, if it has one. Throws `CommandRefused`. */
+export function readManifest(folder: string): { readonly manifest: Manifest; readonly indent: string } | undefined {
   const path = join(folder, 'package.json');
   if (!existsSync(path)) return undefined;
   try {

@@ -1,5 +1,6 @@
 /**
- * `orrery init`: writes a project from `assets/templates/common` and one folder beside it.
+ * `orrery init`: writes a project from `assets/templates/common` and one folder beside it, or drafts the scenario
+ * of the service that is there.
  *
  * A file that exists is kept. Only package.json, which `npm install` has usually written before, gets the keys that it
  * lacks.
@@ -7,14 +8,18 @@
 import { existsSync, lstatSync, readFileSync, readdirSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 import { assert } from '../../kernel/assert.ts';
-import { shellWord } from '../../kernel/plain-words.ts';
+import { printable, shellWord } from '../../kernel/plain-words.ts';
 import { createFile, replaceFile } from '../../platform/whole-file.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
 import { installationFor, manifestFor, packageRoot } from './init-manifest.ts';
+import { isService, readProject, type Project } from './init-service/project.ts';
+import { draftService } from './init-service/scenario.ts';
 
 export interface InitFlags {
   readonly template: string;
+  /** Whether the user has named no template. */
+  readonly isDefault?: boolean;
   readonly withBug?: boolean;
 }
 
@@ -46,6 +51,36 @@ function initTrainer(given: string, { template, withBug }: InitFlags, terminal: 
   const files = readTemplate(template);
   const { next } = JSON.parse(files.get('template.json')!) as { readonly next: readonly string[] };
   files.delete('template.json');
+  return writeFiles(given, { template, files, notes: [], next }, terminal);
+}
+
+function initService(given: string, project: Project, terminal: Surroundings['terminal']): number {
+  const { file, files, notes } = draftService(project);
+  const isKept = lstatSync(resolve(given, file), { throwIfNoEntry: false }) !== undefined;
+  const told = [
+    ...(isKept ? [`For a new draft, move ${file} away.`] : notes),
+    'The guide is node_modules/orrery/docs/guides/services.md. Your .gitignore should list runs/',
+  ];
+  return writeFiles(
+    given,
+    { template: 'service', files, notes: told, next: [`npx orrery hunt ${file} --first`] },
+    terminal,
+  );
+}
+
+/** Files to write, and the sentences and commands to print after them. */
+interface NewFiles {
+  readonly template: string;
+  readonly files: ReadonlyMap<string, string>;
+  readonly notes: readonly string[];
+  readonly next: readonly string[];
+}
+
+function writeFiles(
+  given: string,
+  { template, files, notes, next }: NewFiles,
+  terminal: Surroundings['terminal'],
+): number {
   let kept = 0;
   try {
     for (const [path, text] of files) {
@@ -56,6 +91,7 @@ function initTrainer(given: string, { template, withBug }: InitFlags, terminal: 
   } catch (error) {
     throw unwritable(given, error);
   }
+  for (const note of notes) terminal.words(printable(note));
   terminal.words('Next:');
   if (resolve(given) !== process.cwd()) terminal.words(`  cd ${shellWord(given)}`);
   for (const line of next) terminal.words(`  ${line}`);
@@ -64,6 +100,16 @@ function initTrainer(given: string, { template, withBug }: InitFlags, terminal: 
 }
 
 export function init(given: string, flags: InitFlags, { terminal }: Surroundings): number {
+  const isAsked = flags.template === 'service';
+  const mayDraft = (isAsked || flags.isDefault === true) && flags.withBug !== true && resolve(given) !== packageRoot;
+  const project = mayDraft ? readProject(resolve(given)) : undefined;
+  if (project !== undefined && (isAsked || isService(project))) return initService(given, project, terminal);
+  if (isAsked) {
+    throw new CommandRefused(
+      'The template service takes an existing service: name the folder of its package.json, without --with-bug.',
+    );
+  }
+
   if (readTemplate(flags.template).has('train.py')) return initTrainer(given, flags, terminal);
   const folder = resolve(given);
   const { name, files, isGuided } = filesOf(flags);

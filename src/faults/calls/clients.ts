@@ -16,6 +16,7 @@ type ClientState = {
   readonly number: number;
   readonly last: (PlainCall & Partial<CallEnd>) | null;
   readonly memory: Value;
+  readonly isDone?: true;
 };
 
 interface Source {
@@ -105,6 +106,7 @@ export class Clients {
   /** The call of this id; undefined if its client has no more, or no node runs a version that takes it. */
   next(id: string): NextCall | undefined {
     const client = this.#clients.get(clientOf(id))!;
+    if (client.state.isDone) return undefined;
     const { who, timeoutUs, retry } = client.workload;
     const inState = who.kind === 'state' ? this.#world.nodesInState(who.role, who.state) : [];
     // While no node is in the state, such as during an election, a client tries any node of the role.
@@ -158,6 +160,13 @@ export class Clients {
     client.state = { ...client.state, last };
     if (client.maker instanceof DrawnCalls) client.maker.ended(this.#world.roleOf(last.node), last);
     this.#pause(client, this.#world.now);
+  }
+
+  nodeStopped(node: NodeId): void {
+    for (const client of this.#clients.values()) {
+      const isDone = client.workload.untilStop === true && client.state.last !== null && client.nodes.includes(node);
+      if (isDone) client.state = { ...client.state, isDone };
+    }
   }
 
   /** The index of the workload that made a call; undefined for any other call. */

@@ -296,6 +296,7 @@ export class CallDriver {
   }
 
   nodeStopped(node: NodeId): void {
+    this.#clients.nodeStopped(node);
     for (const [id, call] of this.#open) {
       if (call.node === node && this.#ownersFor(call.name) === undefined) {
         this.#end(id, { outcome: 'unknown', reason: 'nodeStopped' });

@@ -43,6 +43,8 @@ export interface Workload {
   readonly everyUs: Micros;
   readonly fromUs: Micros;
   readonly untilUs?: Micros;
+  /** Whether its clients also end when one of its nodes stops. */
+  readonly untilStop?: boolean;
   readonly timeoutUs: Micros;
   readonly retry?: RetryPolicy;
   /** The weight of each operation; equal ones if left out. */

@@ -94,6 +94,7 @@ function workloadWords({ who }: SelectorSchemas) {
       optional(DurationUs),
       'No call begins later. Without `calls`: 10s after `from`, or 2s after chaos and timed faults if that is later.',
     ),
+    untilStop: described(optional(Schema.Boolean), 'Whether the clients also end when one of their nodes stops.'),
     timeout: described(optional(DurationUs), 'After this time the outcome of a call is unknown; 2s by default.'),
     ...retryWords,
     mix: described(

@@ -29,6 +29,7 @@ import { isModulePath } from '../../kernel/modules.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import { formatMisfits, fromJsonForm, jsonFormRemedy } from '../../protocols/json-form.ts';
+import { midCallId } from '../chaos/mid-call.ts';
 import { resolveSelector } from '../faults/selectors.ts';
 import { resolveTrigger } from '../faults/triggers.ts';
 import { nearestWord } from '../nearest-word.ts';
@@ -97,10 +98,16 @@ export function resolveCalls(
   const byDefault = virtualTime === undefined ? restUs : null;
   // A re-created run writes out the calls of its workloads, which then only draw probes.
   const isWrittenOut = words.recording !== undefined && loads.every(({ until }) => until === 0);
+  const implicit = run.faults.some(({ id, drawn }) => drawn && id === midCallId) ? { untilStop: true } : {};
   const plan = {
     written: reader.lines(lines, youngerKey('operate', registry), loads.length > 0 && !isWrittenOut),
     workloads: loads.map((load, index) =>
-      reader.workload(load, Array.isArray(words[key]) ? [key, index] : [key], calmFromUs, isWrittenOut),
+      reader.workload(
+        { ...implicit, ...load },
+        Array.isArray(words[key]) ? [key, index] : [key],
+        calmFromUs,
+        isWrittenOut,
+      ),
     ),
     endsAfterUs: afterCalls === undefined ? byDefault : afterCalls,
   };

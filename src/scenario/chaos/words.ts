@@ -130,6 +130,11 @@ export function chaosWords(roleNames: readonly string[]) {
     singles: optional(Schema.Boolean).annotateKey(
       about('Whether the first seeds have one fault each: every kind on one node, then on as many as `atOnce` allows.'),
     ),
+    midCall: optional(Schema.Record(Schema.String, DurationUs)).annotateKey(
+      about(
+        'Operations with their durations. If `kinds` has kill, odd seeds draw only a kill within one, which ends the workloads.',
+      ),
+    ),
     together: optional(Share).annotateKey(
       about('Chance that a fault strikes several nodes of a role, up to its `atOnce`; none when left out.'),
     ),

@@ -203,6 +203,7 @@ function putIntoList(
   value: SourceNode,
   at: Position,
 ): SourceNode {
+  if (step === '+' && rest.length === 0) return { ...list, items: [...list.items, value] };
   const ids = list.items.map(idOf);
   const index = ids.includes(step) ? ids.indexOf(step) : /^\d+$/u.test(step) ? Number(step) : -1;
   const item = list.items[index];
