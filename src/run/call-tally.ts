@@ -82,6 +82,8 @@ export class CallTally {
     this.#written = new Map(written.map((call) => [call.id, call]));
     this.#unmade = new Set(this.#written.keys());
     for (const { name, workload } of clientsOf(workloads)) {
+      // A kill may end such a workload within its first calls. The probes then have to be answered.
+      if (workloads[workload]!.untilStop === true && ending?.probes !== undefined) continue;
       this.#groups.set(name, workloads.length === 1 ? 'the workload' : `workload ${workload + 1}`);
     }
     const mustHappen =

@@ -16,7 +16,7 @@ import { observing } from '../kernel/properties.ts';
 import { isRecord } from '../kernel/rich-values.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../kernel/time.ts';
 import type { WorldData } from '../kernel/world-kinds.ts';
-import { isClientError, isLoginFailure, isRateLimited } from '../protocols/http-callers.ts';
+import { isClientError, isLoginFailure, isRateLimited, readStatus } from '../protocols/http-callers.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { virtualTimeDefaultUs } from '../scenario/run-limits.ts';
@@ -82,7 +82,7 @@ function listCalls({ observations }: ObservedRun): Call[] {
   });
 }
 
-/** The default latency is that between regions, under which a migration of many statements outlasts a workload. */
+/** At the default latency, a migration of many statements outlasts a workload. */
 function fitLatency(run: ObservedRun): Adjustment | undefined {
   const kinds = new Set(run.observations.map(({ kind }) => kind));
   if (run.isWritten('network.latency') || kinds.has('world-fault-hit')) return undefined;
@@ -96,6 +96,9 @@ function fitLatency(run: ObservedRun): Adjustment | undefined {
 }
 
 const isSuccess = ({ outcome, isAbsent }: Call): boolean => outcome === 'answered' && isAbsent !== true;
+
+const isRefusal = ({ reason }: Call): boolean =>
+  isClientError(reason) && readStatus(reason) > 0 && !isRateLimited(reason);
 
 /** Whether a result is a list, or a page of one. */
 function isList({ result }: Call): boolean {
@@ -117,7 +120,7 @@ function learn(service: Service, run: ObservedBaseline): Lesson | 'failed' {
     if (unserved.includes(name) || isRateLimited(reason)) return isClientError(reason);
     // A drawn key has to take some change. Any other refusal may rest on data that no probe can put right.
     const isDrawn = hasInput(name) && service.operations.get(name)!.http?.needs.length === 0;
-    return !isDrawn && own.some((call) => isClientError(call.reason) && !isRateLimited(call.reason));
+    return !isDrawn && own.some(isRefusal);
   });
   const isExplained =
     unserved.length > 0 &&
@@ -157,9 +160,14 @@ function planChaos(
   const isOwn = isWritten('chaos');
   if (!hasProbes || (!isOwn && (isWritten('faults') || isWritten('finally.heal')))) return {};
 
-  const changes = calls
-    .filter((call) => isSuccess(call) && !isFinalCall(call.call) && operations.get(call.name)!.changes)
+  const served = calls
+    .filter((call) => isSuccess(call) && !isFinalCall(call.call))
     .filter(({ role }) => !isOwn || isWritten(`chaos.atOnce.${role}`));
+  const changes = served.flatMap((call) => {
+    const operation = operations.get(call.name)!;
+    if (operation.http?.hasSignUp === true && /^c\d+-1$/u.test(call.call)) return [{ ...call, name: 'signUp' }];
+    return operation.changes ? [call] : [];
+  });
   const durations = [...Map.groupBy(changes, ({ name }) => name)].flatMap(([name, own]) => {
     const medianUs = own.map(({ tookUs }) => tookUs).sort((a, b) => a - b)[own.length >> 1]!;
     return medianUs < microsPerMs ? [] : [[name, `${Math.ceil(medianUs / microsPerMs)}ms`]];

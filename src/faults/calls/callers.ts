@@ -123,6 +123,14 @@ export class Callers {
     const owner = traits.isShared ? everyone : callerOf(call);
     const parents = Object.fromEntries(traits.needs.map((field) => [field, call.input[field] as KeptValue]));
     const records = ids.map((given) => ({ ...parents, ...given }));
+    // An answer with another value for an id that the call named has replaced that id.
+    if (
+      records.length === 1 &&
+      !agree(records[0]!, parents) &&
+      (traits.method === 'PUT' || traits.method === 'PATCH')
+    ) {
+      this.#known = this.#known.filter((old) => !traits.needs.every((field) => old.ids[field] === parents[field]));
+    }
     for (const record of records) this.#remember({ owner, ids: record });
     return records.map((input) => ({ ...call, input }));
   }

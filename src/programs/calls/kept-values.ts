@@ -20,11 +20,12 @@ function readSource(source: string, { headers, body }: Answer, cookies: readonly
   }
 
   const text = body.toString();
-  const steps = source === '.' ? [] : source.split('.');
-  return steps.reduce<unknown[]>(
-    (parts, step) => parts.flatMap((part) => stepInto(part, step)),
-    [jsonIn(text) ?? text],
-  );
+  const whole = jsonIn(text) ?? text;
+  const alternatives = source.split(' or ').map((path) => {
+    const steps = path === '.' ? [] : path.split('.');
+    return steps.reduce<unknown[]>((parts, step) => parts.flatMap((part) => stepInto(part, step)), [whole]);
+  });
+  return alternatives.find((values) => values.some((value) => ['string', 'number'].includes(typeof value))) ?? [];
 }
 
 /** The values at a source: one for each item of a `*`, and undefined where there is no text or number. */

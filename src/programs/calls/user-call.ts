@@ -172,7 +172,8 @@ export class UserCall {
     const reply = yield { operation, input };
     if (reasonOf(reply) !== undefined) return reply;
     for (const [name, source] of Object.entries(keptBy(operation))) {
-      const [value] = this.#tokenNames.includes(name) ? findValues(source, reply.answer!, this.#session.cookies) : [];
+      const values = this.#tokenNames.includes(name) ? findValues(source, reply.answer!, this.#session.cookies) : [];
+      const value = values.find((one) => one !== undefined);
       if (value !== undefined) this.#session = { ...this.#session, tokens: { ...this.#session.tokens, [name]: value } };
     }
     return reply;

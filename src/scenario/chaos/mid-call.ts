@@ -5,6 +5,7 @@
 import { calledKind, operationsOf } from '../../faults/calls/plan.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { observerSelection } from '../../faults/selector-words.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { ResolveContext } from '../resolve-context.ts';
 import { ChaosDraws } from './draw.ts';
@@ -27,7 +28,7 @@ export function drawMidCall(
   const known = new Set(
     plan.roles.flatMap(({ role }) => Object.keys(operationsOf(context.vocabulary.roles.get(role)!))),
   );
-  for (const name of names.filter((one) => !known.has(one))) {
+  for (const name of names.filter((one) => !known.has(one) && one !== 'signUp')) {
     context.report(['chaos', 'midCall', name], 'is no operation of a role under chaos.atOnce: remove it');
   }
   if (seed % 2 === 0 || !plan.kinds.some(({ name }) => name === 'kill')) return undefined;
@@ -47,7 +48,11 @@ export function drawMidCall(
       fromUs + 1,
       Math.floor((fromUs + beforeUs) / 2),
     );
-    const trigger = { kind: 'record', record: calledKind, where: { name }, offsetUs, sinceUs, beforeUs } as const;
+    // A caller signs up within its first call.
+    const match: { where: ValueMap; sinceUs?: Micros } = known.has(name)
+      ? { where: { name }, sinceUs }
+      : { where: { call: 'c1-1' } };
+    const trigger = { kind: 'record', record: calledKind, ...match, offsetUs, beforeUs } as const;
     return [{ id: midCallId, drawn: true, trigger, effect: { kind: 'kill', who: observerSelection, restartAfterUs } }];
   }
   return undefined;

@@ -132,7 +132,7 @@ export function chaosWords(roleNames: readonly string[]) {
     ),
     midCall: optional(Schema.Record(Schema.String, DurationUs)).annotateKey(
       about(
-        'Operations with their durations. If `kinds` has kill, odd seeds draw only a kill within one, which ends the workloads.',
+        'Operations, or `signUp`, with their durations. If `kinds` has kill, odd seeds draw only a kill within one.',
       ),
     ),
     together: optional(Share).annotateKey(

@@ -28,6 +28,9 @@ export function toCamelCase(text: string): string {
   return /^[A-Z]/u.test(joined) ? joined[0]!.toLowerCase() + joined.slice(1) : `the${joined}`;
 }
 
+/** The usual places of a value in an answer that is not described. */
+const guessPlaces = (names: readonly string[]): string => [...names, ...names.map((name) => `*.${name}`)].join(' or ');
+
 /** A path without the names of its parameters. */
 const shapeOf = (path: string): string => path.replaceAll(parameterPattern, '{}').replace(/\/$/u, '');
 
@@ -109,7 +112,7 @@ export class OperationDrafter {
     const { schema, hasLocation } = endpoint.response;
     const own = toCamelCase(parameter);
     const patterns = [new RegExp(`^${own}$`, 'iu'), /^(?:id|uuid)$/iu, /^(?:slug|key|code)$/u];
-    const guess = endpoint === find('POST') ? own.replace(/.*Id$/u, 'id') : undefined;
+    const guess = endpoint === find('POST') ? guessPlaces([own.replace(/.*Id$/u, 'id')]) : undefined;
     const place = this.#findField(schema, patterns) ?? (hasLocation ? 'header location' : guess);
     if (place === undefined) return;
 
@@ -135,6 +138,13 @@ export class OperationDrafter {
     const text = JSON.stringify([...requests.values()]);
     for (const { name, endpoint, place } of this.#ids.values()) {
       if (text.includes(`{${name}}`)) keep(endpoint, { [name]: place });
+    }
+
+    // An update may change a slug.
+    for (const endpoint of this.#endpoints.filter(({ method }) => method === 'PUT' || method === 'PATCH')) {
+      const isBySlug = requests.get(endpoint)!.request.endsWith('{slug}') && this.#isId('slug');
+      const place = isBySlug ? this.#findField(endpoint.response.schema, [/^slug$/u]) : undefined;
+      if (place !== undefined) keep(endpoint, { slug: place });
     }
 
     const token = this.#findToken(login.at(-1));
@@ -177,7 +187,7 @@ export class OperationDrafter {
     const header = type === 'apiKey' ? String(name).toLowerCase() : 'authorization';
     const prefix = /\b(Token|JWT):? [x<{]/u.exec(String(description).replace(/.*Bearer.*/su, ''))?.[1] ?? 'Bearer';
     return {
-      place: place ?? 'token',
+      place: place ?? guessPlaces(['token', 'accessToken', 'access_token']),
       headers: { [header]: header === 'authorization' ? `${prefix} {token}` : '{token}' },
     };
   }
@@ -278,7 +288,7 @@ export class OperationDrafter {
       const isNested = Object.keys(asPart(this.#api.resolve(items)['properties'])).length > 0;
       const isSpared =
         endpoint === this.#logIn || endpoint === this.#signUp ? required !== undefined : passwordName.test(field);
-      return !isNested && !isSpared && pattern === undefined && !/url$|image|photo|avatar/iu.test(field);
+      return !isNested && !isSpared && pattern === undefined && !/url$|image|photo|avatar|token/iu.test(field);
     });
     return Object.fromEntries(
       fields.map(([field, schema]) => [field, this.#draftValue(schema, field, endpoint, depth)]),

@@ -110,7 +110,7 @@ export function draftEnvironment(project: Project, statedPort?: string): { env: 
   const uses = code.matchAll(/(?:\benv\.|(?:\benv[[(]|\.get(?:OrThrow)?(?:<\w+>)?\()['"])([A-Z][A-Z\d_]+)/gu);
   const lists = Array.from(code.matchAll(/\{([^{}]{1,2000})\}\s*=\s*process\.env/gu), ([, list]) => list!);
   const used = [...Array.from(uses, ([, name]) => name!), ...(lists.join().match(/\b[A-Z][A-Z\d_]+/gu) ?? [])];
-  const names = [...new Set([...Object.keys(example), ...used])].filter((name) => !/^(?:TEST|PROD)_/u.test(name));
+  const names = [...new Set([...Object.keys(example), ...used])].filter((name) => !/^(?:TEST|PROD)_|^PWD$/u.test(name));
 
   const portVariable = names.find((name) => portName.test(name));
   const ports = [
