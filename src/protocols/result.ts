@@ -32,13 +32,13 @@ export interface DeliveredResult {
 export interface ResultWatch {
   observe(observation: Observation): void;
   /** `model` is the SHA-256 of the run's model, and `latest` has the last value of each measure. */
-  end(model: string | null, latest: Measures): DeliveredResult;
+  end(model: string | null, latest: Measures, read: ReadBlob): DeliveredResult;
 }
 
 /** `section` is the protocol's prepared section. */
 export interface ResultDefinition {
   /** Undefined if the section has no such result. */
-  readonly watch: (section: ValueMap) => ResultWatch | undefined;
+  readonly watch: (section: ValueMap, draws: number) => ResultWatch | undefined;
   /** Undefined for a document that is damaged, or another protocol's. */
   readonly describe: (document: unknown) => ResultWords | undefined;
 }

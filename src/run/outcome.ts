@@ -132,7 +132,7 @@ export class OutcomeWatch {
     const outcome = this.#protocol?.outcome;
     this.#artifact = outcome?.artifact?.isWanted(this.#section) === true ? outcome.artifact : undefined;
     this.#statistics = outcome?.statistics?.isWanted(this.#section) === true ? outcome.statistics : undefined;
-    this.#result = outcome?.result?.watch(this.#section);
+    this.#result = outcome?.result?.watch(this.#section, scenario.draws ?? 1);
     const works = outcome ? [] : [...vocabulary.protocols.values()].flatMap(({ orderedWork }) => orderedWork ?? []);
     this.#orders = works.flatMap((work) => work.watch(prepared) ?? []);
     this.#expectsFailure = scenario.expect.some(
@@ -239,12 +239,10 @@ export class OutcomeWatch {
       const kept = blobs.named(content.blob);
       return kept === undefined ? [] : { path, bytes: kept };
     });
-    const delivered: DeliveredResult = this.#result?.end(this.#model, this.#latest) ?? { measures: this.#latest };
+    const read = (name: string): Uint8Array | undefined => blobs.named(name);
+    const delivered: DeliveredResult = this.#result?.end(this.#model, this.#latest, read) ?? { measures: this.#latest };
     for (const watch of this.#orders) {
-      Object.assign(
-        delivered,
-        watch.end(delivered.measures, (name) => blobs.named(name)),
-      );
+      Object.assign(delivered, watch.end(delivered.measures, read));
     }
     const { measures, stated, whyFruitless, modelFile = null, ...aboutMeasures } = delivered;
     const isExcused = this.#isStopRequested || this.#expectsFailure;
@@ -319,7 +317,12 @@ export class JobOutcomeWatch implements Pick<OutcomeWatch, keyof OutcomeWatch> {
 
   end(blobs: BlobStore): Outcome {
     const others = this.#others.end(blobs);
-    const outcomes = new Map([...this.#begun].map(([id, { watch, model }]) => [id, watch.end({ named: () => model })]));
+    const outcomes = new Map(
+      [...this.#begun].map(([id, { watch, model }]) => [
+        id,
+        watch.end({ named: (name) => (name === watch.model ? model : blobs.named(name)) }),
+      ]),
+    );
     const latest = [...outcomes.values()].at(-1) ?? others;
     const jobs = this.#jobs
       .list()

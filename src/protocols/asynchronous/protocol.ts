@@ -2,10 +2,19 @@
 import { defineProtocol } from '../define.ts';
 import { deliveryRecords, localLearnerOutcome } from '../learning/learner/delivery.ts';
 import { learnerMeasures, learnerRecords } from '../learning/learner/observations.ts';
+import type { WeighUpdates } from '../learning/result/observed-rounds.ts';
 import { everySiteServed, siteRecords } from '../learning/training/site-delivery.ts';
 import { asynchronousInvariants, asynchronousPhrases } from './invariants.ts';
 import { asynchronousMessages } from './messages.ts';
 import { asynchronousSection } from './options.ts';
+import { stalenessWeight } from './rules.ts';
+
+/** Weighs the updates of a buffer as `applyBufferTask` does without sites. */
+function weighUpdates(section: Readonly<Record<string, unknown>>): WeighUpdates {
+  const exponent = Number(section['stalenessExponent']);
+  return (updates, round) =>
+    updates.map(({ version }) => stalenessWeight(round - 1 - version!, exponent) / updates.length);
+}
 
 export const asynchronousProtocol = defineProtocol({
   name: 'asynchronous',
@@ -52,7 +61,7 @@ export const asynchronousProtocol = defineProtocol({
     },
   ],
   outcome: {
-    ...localLearnerOutcome(asynchronousSection.key),
+    ...localLearnerOutcome(asynchronousSection.key, { weighUpdates }),
     stopped: { kind: 'parameter-server-stopped', words: ({ words }) => String(words) },
   },
 });

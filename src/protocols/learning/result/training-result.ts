@@ -11,6 +11,7 @@ import { findContribution, LineageSchema, sumWeights } from '../training/contrib
 import { trainedOf } from '../training/provenance.ts';
 import { siteMeanNames } from '../training/site-figures.ts';
 import { hasFullResult, sharesMetrics } from '../training/site-metrics.ts';
+import type { WeighUpdates } from './observed-rounds.ts';
 import { listWarnings } from './warnings.ts';
 
 const { optionalKey: optional, Finite, Int } = Schema;
@@ -84,6 +85,8 @@ export interface ResultWay {
   readonly key: string;
   /** Whether its sites end with different models. */
   readonly hasOwnModels?: (section: ValueMap) => boolean;
+  /** How it weighs the updates from a dealt data set, if not by their rows. */
+  readonly weighUpdates?: (section: ValueMap) => WeighUpdates;
 }
 
 /** Makes the result of a received model. `section` is the prepared one. */
@@ -96,13 +99,25 @@ export function makeResult(received: Received, section: ValueMap, way: ResultWay
   const details = defined({ resumedRounds, bestRound, stopped, evaluation, note, hasMoved: lineage?.hasMoved, sites });
   const result = { format: 1, round, ...details } as const;
 
-  const warnings = listWarnings(result, { key: way.key, selectsSites: section['selection'] !== undefined });
+  const warnings = listWarnings(result, {
+    key: way.key,
+    selectsSites: selectsSites(section),
+    isDealt: section['sites'] === undefined,
+    isMasked: section['secureAggregation'] !== undefined,
+  });
   return warnings.length === 0 ? result : { ...result, warnings };
+}
+
+/** A masked training always has a selection, which may be of all sites. */
+function selectsSites({ selection, privacy }: ValueMap): boolean {
+  const { mechanism, samplingRate } = (privacy ?? {}) as ValueMap;
+  const selectsAll = selection === undefined || (selection as ValueMap)['fraction'] === 1;
+  return !selectsAll || (mechanism === 'dp-fedavg' && Number(samplingRate) < 1);
 }
 
 /** The figures which, under `result: brief`, are means that describe no model on all rows. */
 export function listMisnamed(section: ValueMap, way: ResultWay): (keyof typeof siteMeanNames)[] {
-  if (hasFullResult(section)) return [];
+  if (hasFullResult(section) || section['sites'] === undefined) return [];
   if (way.hasOwnModels?.(section) === true) return ['accuracy', 'loss'];
   return parseEncoding(trainedOf(section).modelProvenance?.encoding)?.predicts === 'numbers' ? ['accuracy'] : [];
 }
@@ -144,7 +159,8 @@ export function readSums(
   return defined({ trivial: { accuracy: most / samples, samples, class: nameOf(classRows.indexOf(most)) }, classes });
 }
 
-function listExpectedSites(section: ValueMap): NodeId[] {
+/** The nodes that train, where the section names them. */
+export function listExpectedSites(section: ValueMap): NodeId[] {
   const { role = '', count = 0, indices } = (section['learners'] ?? {}) as Partial<Learners>;
   return Array.from({ length: count }, (_, place) => makeNodeId(role, indices?.[place] ?? place));
 }
@@ -173,10 +189,18 @@ function listSites(
 
 function writeNote(section: ValueMap, way: ResultWay, figures: ResultFigures | undefined): string | undefined {
   if (section['sites'] === undefined) return undefined;
-  const isMasked = hasFullResult(section) && section['secureAggregation'] !== undefined;
-  const ofMasks = "Masks hide each site's share. Where a site hides a failed training, that round counts for it too.";
-  const notes = [noteOnFigures(section, way, figures) ?? [], isMasked ? ofMasks : []].flat();
+  const notes = [noteOnFigures(section, way, figures) ?? [], noteOnMasks(section) ?? []].flat();
   return notes.length === 0 ? undefined : notes.join(' ');
+}
+
+function noteOnMasks(section: ValueMap): string | undefined {
+  if ((section['privacy'] as ValueMap | undefined)?.['mechanism'] === 'dp-fedavg') {
+    const doubt = 'Under dp-fedavg, nodes cannot tell whether any site contributed';
+    const why = "a training that fails on a site's rows counts as an update of zero, and noise alone moves the weights";
+    return `${doubt}: ${why}. Each owner finds such rounds in the site's log, in the lines failure-hidden.`;
+  }
+  if (!hasFullResult(section) || section['secureAggregation'] === undefined) return undefined;
+  return "Masks hide each site's share. Where a site hides a failed training, that round counts for it too.";
 }
 
 function noteOnFigures(section: ValueMap, way: ResultWay, figures: ResultFigures | undefined): string | undefined {
@@ -190,7 +214,11 @@ function noteOnFigures(section: ValueMap, way: ResultWay, figures: ResultFigures
 
   const ofMean = `${siteMeanNames.accuracy} is a mean of the sites' own scores, not this model's score on all rows.`;
   if (listMisnamed(section, way).length > 0) return `${ofMean} For that, write ${key}.result: full.`;
-  if (!hasFullResult(section) || (section['sites'] as ValueMap)['format'] === null) return undefined;
+  if (!hasFullResult(section)) return undefined;
+  if ((section['sites'] as ValueMap)['format'] === null && figures.isRegression !== true) {
+    const mean = "The accuracy is the mean of the sites' own, by their rows. For an R², that is not the R² of all rows";
+    return figures.accuracy === undefined ? undefined : `${mean}: let evaluate return score_regression(y, predicted).`;
+  }
 
   const needs = "a trainer that gives its outputs (predict), and each site's policy to allow";
   if (figures.isRegression === true) {

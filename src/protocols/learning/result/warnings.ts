@@ -9,10 +9,18 @@ const roundsPartMin = 0.5;
 const sharePartMin = 0.04;
 /** By how much gossiping sites' own models may score better at home than the delivered one does on all rows. */
 const disagreementMax = 0.03;
+/** A model is still learning if, late in a long training, its accuracy rises and its loss falls by so much. */
+const lateProgress = { roundsMin: 10, accuracyGain: 0.01, lossPart: 0.08 } as const;
 const namedSitesMax = 10;
 
 /** `key` is that of the training's section. A training that `selectsSites` leaves them out of rounds on purpose. */
-type Training = { readonly key: string; readonly selectsSites: boolean };
+type Training = {
+  readonly key: string;
+  readonly selectsSites: boolean;
+  readonly isMasked?: boolean;
+  /** Whether its workers were dealt their rows. One sentence then names all that hardly counted. */
+  readonly isDealt?: boolean;
+};
 
 /** One sentence for each. */
 export function listWarnings(result: TrainingResult, training: Training): string[] {
@@ -20,13 +28,42 @@ export function listWarnings(result: TrainingResult, training: Training): string
   const unevaluated = sites.filter(({ isEvaluated }) => isEvaluated === false).map(({ site }) => site);
   return [
     ...(hasMoved === false ? ['The weights have not moved: this is the model that the training began with.'] : []),
+    ...warnOfEmptyRounds(result, training),
     ...warnOfSites(result, training),
     ...(unevaluated.length > 0 ? [`The figures lack the held-out rows of ${fewOf(unevaluated)}.`] : []),
     ...(evaluation === undefined ? [] : warnOfFigures(evaluation, training)),
   ];
 }
 
-function warnOfSites({ round, resumedRounds = 0, sites = [] }: TrainingResult, { selectsSites }: Training): string[] {
+/** Warns of a model that has become much better since the `earlier` figures of the same rows. */
+export function warnOfEarlyEnd(
+  result: TrainingResult,
+  earlier: Partial<ResultFigures>,
+  key: string,
+): string | undefined {
+  const { round, evaluation, stopped } = result;
+  if (round < lateProgress.roundsMin || stopped !== undefined) return undefined;
+  if (evaluation?.samples !== earlier.samples) return undefined;
+
+  const gain = Number(evaluation?.accuracy) - Number(earlier.accuracy);
+  const hasFallen = Number(evaluation?.loss) < (1 - lateProgress.lossPart) * Number(earlier.loss);
+  const found = `Its score rose by ${gain.toFixed(3)} after round ${earlier.round}`;
+  const isLearning = hasFallen && gain > lateProgress.accuracyGain;
+  return isLearning ? `The model may not have converged. ${found}: raise ${key}.rounds.` : undefined;
+}
+
+/** Behind masks a round may be empty. Where all sites miss the same rounds, none falls below the median. */
+function warnOfEmptyRounds({ round, resumedRounds = 0, sites = [] }: TrainingResult, training: Training): string[] {
+  const [most, all] = [Math.max(0, ...sites.map(({ rounds }) => rounds)), round - resumedRounds];
+  if (training.isMasked !== true || training.selectsSites || most === 0 || most >= all) return [];
+  const why = 'Behind masks, a round is empty if too few sites stay, or if every training fails or changes nothing.';
+  return [`No site counted in more than ${most} of ${all} rounds. ${why}`];
+}
+
+function warnOfSites(
+  { round, resumedRounds = 0, sites = [] }: TrainingResult,
+  { selectsSites, isDealt }: Training,
+): string[] {
   const counts = sites.map(({ rounds }) => rounds).filter((rounds) => rounds > 0);
   const median = counts.sort((a, b) => a - b)[counts.length >>> 1] ?? 0;
   const describe = ({ site, rounds, share = 1, reason }: SiteResult): string[] => {
@@ -37,6 +74,11 @@ function warnOfSites({ round, resumedRounds = 0, sites = [] }: TrainingResult, {
     }
     return share * sites.length < sharePartMin ? [`${site} has a share of only ${(100 * share).toPrecision(2)}%.`] : [];
   };
+
+  if (isDealt === true) {
+    const names = sites.filter((one) => describe(one).length > 0).map(({ site }) => site);
+    return names.length === 0 ? [] : [`${names.length} of ${sites.length} workers hardly counted: ${fewOf(names)}.`];
+  }
 
   const warnings = sites.flatMap(describe);
   const more = warnings.splice(namedSitesMax).length;

@@ -2,11 +2,11 @@
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
 import type { DeliveredResult, ResultDefinition, ResultWatch } from '../../result.ts';
 import { defined } from '../round-commit/carried.ts';
 import { siteMeanNames } from '../training/site-figures.ts';
 import { hasFullResult } from '../training/site-metrics.ts';
+import { DealtWatch } from './dealt-watch.ts';
 import { ObservedRounds } from './observed-rounds.ts';
 import {
   listMisnamed,
@@ -16,6 +16,7 @@ import {
   type ResultFigures,
   type ResultWay,
 } from './training-result.ts';
+import { warnOfEarlyEnd } from './warnings.ts';
 import { describeResult, isTrainingResult, listResultLines } from './words.ts';
 
 type Measures = DeliveredResult['measures'];
@@ -29,12 +30,18 @@ function replaceFigures(latest: Measures, { accuracy, loss, metrics = {} }: Part
   return { ...Object.fromEntries([...others, ...named]), ...defined({ accuracy, loss }) };
 }
 
+/** The quarter is that of the sum of all rates, of which a cosine schedule spends most early. */
+const isBeforeLastQuarter = (round: number, { rounds, rateSchedule }: ValueMap): boolean =>
+  round <= (rateSchedule === 'cosine' ? 0.4 : 0.75) * Number(rounds);
+
 class SitesWatch implements ResultWatch {
   readonly #section: ValueMap;
   readonly #way: ResultWay;
   readonly #rounds = new ObservedRounds();
   /** By model: the receipt whose figures cover the most rows. A late site may have heard of no others. */
   readonly #receipts = new Map<unknown, { readonly node: NodeId; readonly received: Received }>();
+  /** The pooled figures from before the last quarter of the training. */
+  #earlier: ValueMap | undefined;
   #firstFailure: string | undefined;
 
   constructor(section: ValueMap, way: ResultWay) {
@@ -46,6 +53,9 @@ class SitesWatch implements ResultWatch {
     const { kind, node, data, honest } = observation;
     this.#rounds.observe(observation);
     if (kind === 'task-failed' || kind === 'site-left') this.#firstFailure ??= `${node}: ${String(data['reason'])}`;
+    if (kind === 'round-evaluated' && honest && isBeforeLastQuarter(Number(data['round']), this.#section)) {
+      this.#earlier = data;
+    }
     if (kind !== 'model-received' || !honest) return;
 
     const received = readReceived(data);
@@ -80,7 +90,9 @@ class SitesWatch implements ResultWatch {
     const { node, received } = receipt;
     const ofNodes = this.#rounds.hasHiddenFailures ? undefined : received.lineage?.sites;
     const sites = ofNodes ?? this.#rounds.count(node, received.round);
-    const result = makeResult({ ...received, lineage: { ...received.lineage, sites } }, this.#section, this.#way);
+    const plain = makeResult({ ...received, lineage: { ...received.lineage, sites } }, this.#section, this.#way);
+    const warning = this.#earlier && warnOfEarlyEnd(plain, this.#earlier, this.#way.key);
+    const result = warning === undefined ? plain : { ...plain, warnings: [...(plain.warnings ?? []), warning] };
     const isEmpty = sites.every(({ rounds }) => rounds === 0) && result.round !== result.resumedRounds;
     return {
       stated: { document: result, lines: listResultLines(result) },
@@ -97,35 +109,12 @@ class SitesWatch implements ResultWatch {
   }
 }
 
-/** Nodes that gossip on a common data set evaluate different models, and go on when their training fails. */
-class OwnModelsWatch implements ResultWatch {
-  #furthest: ValueMap | undefined;
-  /** The nodes whose training has failed in their open round, and whether any round has closed without that. */
-  readonly #failing = new Set<NodeId>();
-  #hasLearned = false;
-
-  observe({ kind, node, data, honest }: Observation): void {
-    if (kind === 'task-failed' && data['task'] === 'learning/train' && data['reason'] !== deviceFailed) {
-      this.#failing.add(node);
-    } else if (kind === 'round-finished' && !this.#failing.delete(node)) this.#hasLearned = true;
-    else if (kind === 'round-evaluated' && honest && Number(data['round']) >= Number(this.#furthest?.['round'] ?? 0)) {
-      this.#furthest = data;
-    }
-  }
-
-  end(model: string | null, latest: Measures): DeliveredResult {
-    if (model === null) return { measures: latest };
-    const measures = this.#furthest?.['weights'] === model ? replaceFigures(latest, this.#furthest) : latest;
-    return { measures, ...(!this.#hasLearned && { whyFruitless: 'the training failed at every node in every round' }) };
-  }
-}
-
 /** The `result` of a protocol's outcome. */
 export const defineResult = (way: ResultWay): ResultDefinition => ({
-  watch(section) {
+  watch(section, draws) {
     if (section['statistics'] !== undefined) return undefined;
     if (section['sites'] !== undefined) return new SitesWatch(section, way);
-    return way.hasOwnModels && new OwnModelsWatch();
+    return new DealtWatch(section, way, draws);
   },
   describe: (document) => (isTrainingResult(document) ? describeResult(document) : undefined),
 });

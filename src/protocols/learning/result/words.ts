@@ -56,7 +56,15 @@ export function describeResult({ evaluation, note, sites = [], warnings = [] }: 
   };
 }
 
-/** The same as lines of a terminal. */
+/** The result in a few lines of a terminal, without its tables. */
+export function listBriefLines(result: TrainingResult): string[] {
+  const { sentences, warnings } = describeResult(result);
+  const [worst] = (result.evaluation?.classes ?? []).toSorted((a, b) => a.recall - b.recall);
+  const recall = worst && `The lowest recall is ${worst.recall.toFixed(3)}, of "${printable(worst.class)}". `;
+  return [...sentences, `${recall ?? ''}More is in metrics.json.`, ...warnings.map((text) => `warning: ${text}`)];
+}
+
+/** All of the result as lines of a terminal. */
 export function listResultLines(result: TrainingResult): string[] {
   const { sentences, tables, warnings } = describeResult(result);
   const tableLines = tables.flatMap(({ columns, rows }) => [

@@ -16,6 +16,7 @@ import {
   type Way,
 } from '../../../support/learning/unequal-sites.ts';
 import { needs, python } from '../../../support/python.ts';
+import { heldOut, near, readTensor, rescore, rescoreRegression, sites, sum } from './rescoring.ts';
 
 const [rounds, swarm, , gossip] = ways;
 const classifier = { ...classification, model: { layers: ['dense 3'] } };
@@ -27,7 +28,6 @@ const regressor = { ...regression, model: { layers: ['dense 1'] } };
  */
 const markingTrainer = `
 import { readSync, writeFileSync } from 'node:fs';
-import { heldOut, mean, near, predict, readTensor, rescore, sites, sum } from './rescoring.ts';
 const say = (head) => writeFileSync(1, JSON.stringify(head) + '\\n');
 const byte = Buffer.alloc(1);
 const read = () => (readSync(0, byte) === 0 ? process.exit(0) : byte[0]);
@@ -205,10 +205,18 @@ describe('behind masks', () => {
     expect(ends).toMatchObject([{ data: { reason: expect.stringContaining('4 of 4 workers cannot train') } }]);
   });
 
+  test('the result tells if all sites fail from a later round on', async () => {
+    const { observations, result } = await train(rounds, { ...marking('0123', 2), ...masked, rounds: 3 }, {}, policy);
+    const told = observations.find(({ kind }) => kind === 'model-received')!.data['lineage'];
+    expect(told).toMatchObject({ sites: sites.map(() => ({ rounds: 1 })) });
+    expect(result.warnings![0]).toContain('No site counted in more than 1 of 3 rounds');
+  });
+
   const noised = { ...masked, privacy: { mechanism: 'dp-fedavg', epsilon: 8, noiseMultiplier: 3 }, rounds: 2 };
 
   test('a model of noise alone does not pass', async () => {
-    const { findings, observations } = await train(rounds, { ...marking('0123', 1), ...noised });
+    const { findings, observations, result } = await train(rounds, { ...marking('0123', 1), ...noised });
+    expect(result.note).toContain('nodes cannot tell whether any site contributed');
     expect(findings).toMatchObject([{ property: 'something was learned' }]);
     expect(observations.filter(({ kind }) => kind === 'update-refused')).toEqual([]);
   });
@@ -246,6 +254,9 @@ serve(lambda job: first, lambda weights, job: (weights, {"loss": 1, "samples": 2
   const section = { ...readingSites, dataset: 'sites', trainer: `"${python}" own.py`, rounds: 1 };
   const { result, file } = await train(rounds, section, {}, { 'own.py': code });
   expect(result.evaluation).toMatchObject(rescoreRegression(file));
+
+  const withoutSums = code.replace('score_regression(amount, u)', '{"loss": 1, "accuracy": 0.5, "samples": 20}');
+  expect((await train(rounds, section, {}, { 'own.py': withoutSums })).result.note).toContain('not the R² of all rows');
 });
 
 test.each([
@@ -284,9 +295,41 @@ test("a regression has no pooled R² if a policy keeps the targets' sums", async
   expect(result.note).toContain('allow trivial');
 });
 
-test('gossip on a common data set does not pass if every training fails', async () => {
-  const section = { ...marking('0123'), dataset: 'csv:table.csv', sites: undefined, label: undefined, rounds: 2 };
-  expect((await train(gossip, section)).findings).toMatchObject([{ property: 'something was learned' }]);
+describe.each(ways)('$key on a data set that is dealt', (way) => {
+  const files = { 'all.csv': writeTable(makeRows(2, 'train')), 'held.csv': writeTable(heldOut()) };
+  const table = { dataset: 'csv:all.csv', testData: 'held.csv', features: 'raw', sites: undefined };
+  const labelled = { ...table, label: 'kind', ignore: ['amount'], partition: 'dirichlet' };
+
+  test('states the figures of its classifier, and names a worker that died', async () => {
+    const faults = [{ id: 'loss', at: 'round 2', kill: { id: `${way.role}-03` } }];
+    const words = { faults, network: { latency: '50ms' }, draws: 1 };
+    const { result, file, measures } = await train(way, { ...classifier, ...labelled }, words, files);
+    const figures = rescore(file);
+    const classes = figures.classes.toSorted((a, b) => String(a.class).localeCompare(String(b.class)));
+    expect(result).toMatchObject({ round: 6, hasMoved: true, evaluation: { ...figures, classes } });
+    expect(measures).toMatchObject({ accuracy: figures.accuracy, loss: figures.loss });
+    expect(result.warnings).toContain(`1 of 4 workers hardly counted: "${way.role}-03".`);
+  });
+
+  test('states the R² of weights that have not moved', async () => {
+    const numbers = { label: 'amount', ignore: ['kind'], predict: 'numbers', targets: 'raw', rate: 0, rounds: 2 };
+    const { result, file } = await train(way, { ...regressor, ...table, ...numbers }, {}, files);
+    expect(result).toMatchObject({ hasMoved: false, evaluation: rescoreRegression(file) });
+  });
+
+  test('states the shares that are in the weights', async () => {
+    const section = { ...marking('2'), ...labelled, batch: 64, ...(way === swarm && { outerMomentum: 0 }) };
+    const { result, file } = await train(way, section, {}, files);
+    const weights = readTensor(file, 'w');
+    const shares = weights.map((weight) => expect.closeTo(weight / sum(weights), 4));
+    expect(result.sites!.flatMap(({ share }) => share ?? [])).toEqual(way === gossip ? [] : shares);
+    expect(result.sites!.map((one) => one.rounds > 0)).toEqual([true, true, false, true]);
+  });
+
+  test('does not pass if every training fails', async () => {
+    const { findings } = await train(way, { ...marking('0123'), ...labelled, rounds: 2 }, {}, files);
+    expect(findings[0]).toMatchObject({ property: 'something was learned' });
+  });
 });
 
 test('the summary, the report and metrics.json state each training of a queue by itself', async () => {

@@ -1,0 +1,72 @@
+/** What a run computes at its end from a data set that was dealt to the workers. No node takes part in that. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { equalBytes } from '../../../kernel/bytes.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { decodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
+import { samplesOfShares } from '../../../ml/data/partitions.ts';
+import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
+import { firstWeights } from '../../../ml/models/first-weights.ts';
+import type { DataModel } from '../../../ml/models/models.ts';
+import { computeRSquared, sumHeldOut } from '../../../ml/training/held-out-sums.ts';
+import { evaluateLocally, outputsOf } from '../../../ml/training/local-training.ts';
+import type { ReadBlob } from '../../result.ts';
+import { defined } from '../round-commit/carried.ts';
+import type { LearningOptions } from '../training/learning.ts';
+import type { Received } from './training-result.ts';
+
+/** The part of a prepared section that is read here. */
+export type DealtOptions = Omit<LearningOptions, 'model'> & { readonly model: DataModel; readonly seed: number };
+
+/** What an evaluation has measured. */
+export type Scores = { readonly accuracy?: number; readonly loss?: number };
+
+function readData(ref: BlobRef | null, read: ReadBlob): Dataset | undefined {
+  const bytes = ref === null ? undefined : read(ref.blob);
+  return bytes && decodeDataset(bytes, 'data set');
+}
+
+/** A trainer's process cannot be asked after the run. A model that fails here must not cost the run its verdict. */
+function tryModel<Result>({ name }: DataModel, compute: () => Result): Result | undefined {
+  try {
+    return name === 'process' ? undefined : compute();
+  } catch {
+    return undefined;
+  }
+}
+
+/** Scores a model on the test set. `scores` are those that a node has observed for the same weights, if any has. */
+export function scoreModel(
+  { model, test, seed }: DealtOptions,
+  delivered: { readonly round: number; readonly weights: Uint8Array; readonly scores: Scores | undefined },
+  read: ReadBlob,
+): Pick<Received, 'evaluation' | 'sums'> {
+  const data = readData(test, read);
+  if (data === undefined) return {};
+  const weights = floatsOfBytes(delivered.weights);
+  const scores = delivered.scores ?? tryModel(model, () => evaluateLocally(model, weights, data, seed));
+  if (scores === undefined) return {};
+
+  const sums = sumHeldOut(data, scores, () => tryModel(model, () => outputsOf(model, weights, data, seed)));
+  // Nodes observe 0 for what a trainer does not measure, and for a negative R².
+  const ifMeasured = (figure: number | undefined): number | undefined =>
+    Number.isFinite(figure) && (figure !== 0 || model.name !== 'process') ? figure : undefined;
+  const accuracy = ifMeasured(sums.targets === undefined ? scores.accuracy : computeRSquared(sums.targets));
+  const figures = defined({ accuracy, loss: ifMeasured(scores.loss) });
+  return { sums, evaluation: { round: delivered.round, sites: 0, samples: data.labels.length, ...figures } };
+}
+
+/** Whether `weights` differ from the first ones; undefined if those cannot be had. */
+export function differsFromFirst(options: DealtOptions, weights: Uint8Array, read: ReadBlob): boolean | undefined {
+  const { model, start, seed } = options;
+  const first = start === null ? tryModel(model, () => bytesOfFloats(firstWeights(model, seed))) : read(start.blob);
+  return first && !equalBytes(first, weights);
+}
+
+/** The rows of each worker, where these cut their own shards. */
+export function countRows(options: DealtOptions, workers: readonly NodeId[], read: ReadBlob): [NodeId, number][] {
+  const { train, partition, seed } = options;
+  const data = workers.length === 0 ? undefined : readData(train, read);
+  if (data === undefined) return [];
+  const shares = samplesOfShares({ partition, seed, workers, data: train!.blob }, data);
+  return [...shares].map(([worker, rows]) => [worker, rows.length]);
+}

@@ -1,0 +1,142 @@
+/** Finds the result of a training on one data set that is dealt to the workers. It changes nothing of the trace. */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Observation } from '../../../kernel/properties.ts';
+import { deviceFailed } from '../../../kernel/tasks.ts';
+import { addUp } from '../../../ml/training/held-out-sums.ts';
+import type { DeliveredResult, ReadBlob, ResultWatch } from '../../result.ts';
+import { defined } from '../round-commit/carried.ts';
+import { listedSitesMax, type Contributions } from '../training/contributions.ts';
+import { countRows, differsFromFirst, scoreModel, type DealtOptions, type Scores } from './dealt-data.ts';
+import { ObservedRounds, type WeighUpdates } from './observed-rounds.ts';
+import { listExpectedSites, makeResult, type ResultWay } from './training-result.ts';
+import { listBriefLines } from './words.ts';
+
+type Measures = DeliveredResult['measures'];
+
+/** Follows one such training. */
+export class DealtWatch implements ResultWatch {
+  readonly #section: ValueMap & DealtOptions;
+  readonly #way: ResultWay;
+  readonly #draws: number;
+  readonly #rounds = new ObservedRounds();
+  readonly #storedRows = new Map<NodeId, number>();
+  /** The models of the highest round, by their SHA-256. Gossip, and a swarm that has split, have several. */
+  readonly #models = new Map<unknown, { readonly holder: NodeId; readonly scores?: Scores }>();
+  #round = 0;
+  /** Gossiping nodes go on when their training fails. These are the ones whose open round has failed. */
+  readonly #failing = new Set<NodeId>();
+  #hasLearned = false;
+  #firstFailure: string | undefined;
+
+  constructor(section: ValueMap, way: ResultWay, draws: number) {
+    this.#section = section as ValueMap & DealtOptions;
+    this.#way = way;
+    this.#draws = draws;
+  }
+
+  /** The quadratic model has no data, and no result. */
+  get #listsWorkers(): boolean {
+    return this.#section.test !== null && this.#rounds.siteCount <= listedSitesMax;
+  }
+
+  observe(observation: Observation): void {
+    const { kind, node, data, honest } = observation;
+    if (this.#listsWorkers) this.#rounds.observe(observation);
+
+    if (kind === 'shard-stored') this.#storedRows.set(node, Number(data['samples']));
+    else if (kind === 'task-failed') this.#noteFailure(observation);
+    else if (kind === 'round-finished') this.#noteFinishedRound(observation);
+    else if (honest && (kind === 'round-closed' || kind === 'round-evaluated' || kind === 'model-received')) {
+      this.#noteModel(observation);
+    }
+  }
+
+  #noteFailure({ node, role, data: { task, reason } }: Observation): void {
+    if (!String(task).startsWith('learning/train') || reason === deviceFailed) return;
+    this.#firstFailure ??= `${node}: ${String(reason)}`;
+    if (role === 'gossip-learner') this.#failing.add(node);
+  }
+
+  #noteFinishedRound({ node, role, data }: Observation): void {
+    if (this.#failing.delete(node)) return;
+    this.#hasLearned = true;
+    // Under noise or consents, a node observes each update that it releases.
+    const isCounted = (this.#section['privacy'] ?? this.#section['consent']) !== undefined;
+    if (role === 'gossip-learner' && this.#listsWorkers && !isCounted) this.#rounds.add(node, Number(data['round']));
+  }
+
+  #noteModel({ kind, node, data }: Observation): void {
+    this.#hasLearned ||= Number(data['attendance']) > 0;
+    const round = Number(data['round']);
+    if (round < this.#round) return;
+    if (round > this.#round) this.#models.clear();
+    this.#round = round;
+
+    // A committee has one model in a round, which its evaluation does not name.
+    const weights = data['weights'] ?? [...this.#models.keys()][0];
+    if (kind === 'round-evaluated') this.#models.set(weights, { holder: node, scores: data });
+    else if (!this.#models.has(weights)) this.#models.set(weights, { holder: node });
+  }
+
+  end(model: string | null, latest: Measures, read: ReadBlob): DeliveredResult {
+    const described = model === null ? { measures: latest } : this.#describe(model, latest, read);
+    // An earlier scenario may rehearse a training that visibly ends without a model.
+    const isJudged = model !== null || this.#draws >= 5;
+    if (this.#hasLearned || this.#firstFailure === undefined || !isJudged) return described;
+    return { ...described, whyFruitless: `no worker contributed to the training (${this.#firstFailure})` };
+  }
+
+  #describe(model: string, latest: Measures, read: ReadBlob): DeliveredResult {
+    const [section, round, weights] = [this.#section, this.#round, read(model)];
+    const { holder, scores } = this.#models.get(model) ?? {};
+    if (holder === undefined || weights === undefined || section.test === null) {
+      return scores === undefined ? { measures: latest } : replaceScores(latest, scores);
+    }
+
+    const scored = scoreModel(section, { round, weights, scores }, read);
+    const hasMoved = differsFromFirst(section, weights, read);
+    const lineage = { sites: this.#countWorkers(holder, read), ...defined({ hasMoved }) };
+    const result = makeResult({ round, ...scored, lineage }, section, this.#way);
+    const stated = { document: result, lines: listBriefLines(result) };
+    return { stated, ...replaceScores(latest, scores ?? scored.evaluation) };
+  }
+
+  #countWorkers(holder: NodeId, read: ReadBlob): Contributions | null {
+    if (!this.#listsWorkers) return null;
+    const [section, { hasOwnModels, weighUpdates }] = [this.#section, this.#way];
+    // Consents decide anew in each round which rows count.
+    if (section['consent'] !== undefined) return this.#rounds.count(holder, this.#round);
+
+    const rows = new Map([...countRows(section, listExpectedSites(section), read), ...this.#storedRows]);
+    const weigh = hasOwnModels === undefined ? (weighUpdates?.(section) ?? weighByRows(rows, section)) : undefined;
+    return this.#rounds
+      .count(holder, this.#round, weigh)
+      .map((one) => (rows.get(one.site) === 0 ? { ...one, rounds: 0, reason: 'it was dealt no rows' } : one));
+  }
+}
+
+/** An update weighs as much as its worker has rows. In a swarm without noise, those are the rows of its steps. */
+function weighByRows(rows: ReadonlyMap<NodeId, number>, { batch, privacy }: ValueMap): WeighUpdates {
+  return (updates) => {
+    const counts = updates.map(({ worker, steps }) => {
+      const own = rows.get(worker) ?? 0;
+      return steps === undefined || privacy !== undefined ? own : steps * Math.min(Number(batch), own);
+    });
+    const total = Math.max(1, addUp(counts));
+    return counts.map((count) => count / total);
+  };
+}
+
+/** Replaces the figures of whichever model was evaluated last. */
+function replaceScores(latest: Measures, scores: Scores | undefined): DeliveredResult {
+  const { accuracy: observed, loss: _, ...others } = latest;
+  if (observed === undefined) return { measures: latest };
+  if (scores === undefined) {
+    const why = 'only an earlier model was evaluated, and not the delivered one';
+    return { measures: others, legacyMeasures: latest, whyOmitted: { accuracy: why, loss: why } };
+  }
+  // The summary shows the measures in the order of `latest`.
+  const { accuracy, loss } = scores;
+  return { measures: { ...(loss === undefined ? others : latest), ...defined({ accuracy, loss }) } };
+}
