@@ -112,18 +112,22 @@ const getsReplies: Property<{ isExcused: boolean }> = property({
   },
 });
 
-/** A rule of learning. Only a baseline run can break `movement`, so every other run meets it. */
-function requireRule(rule: Rule): Property<null> {
+/** A rule of learning. Only a baseline run without faults can break `movement`, so every other run meets it. */
+function requireRule(rule: Rule): Property<{ hasFaults: boolean }> {
   return property({
     name: ruleNames[rule],
     kind: 'always',
-    watches: ['flower-judged', 'flower-ended'],
-    start,
-    observe(_, observation) {
+    watches: ['flower-judged', 'flower-ended', 'world-fault-hit'],
+    start: (): { hasFaults: boolean } => ({ hasFaults: false }),
+    observe(state, observation) {
+      if (observation.kind === 'world-fault-hit') {
+        state.hasFaults = true;
+        return irrelevant;
+      }
       if (observation.kind === 'flower-ended') return rule === 'movement' ? satisfied : irrelevant;
       const { round, method, breach } = observation.data;
       if (observation.data.rule !== rule) return irrelevant;
-      if (breach === null) return satisfied;
+      if (breach === null || (rule === 'movement' && state.hasFaults)) return satisfied;
 
       const lines = [
         `after round ${round}, ${breach}`,

@@ -79,6 +79,10 @@ export const flowerSection: SectionDefinition = {
   about: 'A Flower project, whose ServerApp and ClientApp run unchanged.',
   schema: FlowerSection,
   program: (section) => flowerProgram(section as FlowerOptions),
+  advise: ({ rules }) =>
+    Object.values(rules ?? {}).includes(true)
+      ? ['flower.rules: true changes nothing. A hunt applies each rule that held in its run without faults.']
+      : [],
   prepare(section, { counts: { superlink = 0, supernode = 0 }, indices }) {
     if (superlink !== 1 || supernode === 0) {
       const remedy = 'write nodes: { superlink: 1, supernode: 4 }';

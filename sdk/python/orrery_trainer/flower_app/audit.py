@@ -98,6 +98,9 @@ class Audit:
         """The steps of this run beside those of a probe, for as long as the same nodes replied."""
         with _muted():
             self._replay(probe)
+        if not (probe.steps and probe.steps[0].model.equals(self.traffic.steps[0].model)):
+            return []  # The app has read something that its first run has changed.
+
         pairs = []
         for step, other in zip(self.traffic.steps, probe.steps):
             if [reply.node for reply in step.replies] != [reply.node for reply in other.replies]:
