@@ -44,6 +44,7 @@ type TrialInput = ValueMap & { readonly shard: BlobRef; readonly batch: number }
 export const tryTrainerTask: TaskDefinition = {
   name: 'learning/try-trainer',
   version: 1,
+  small: () => false,
   asksProgram: () => true,
   work: (input: TrialInput) => trainTask.work({ ...input, shard: null }),
   run(input: TrialInput, context: TaskContext) {
