@@ -1515,8 +1515,68 @@ class MarketModelResultForm(_MarketModelResultForm):
     encoding: Optional[str]
 
 
+_MarketModelResultResultEvaluationTrivial = TypedDict("_MarketModelResultResultEvaluationTrivial", {
+    "class": str,
+}, total=False)
+
+
+class MarketModelResultResultEvaluationTrivial(_MarketModelResultResultEvaluationTrivial):
+    accuracy: float
+    samples: float
+
+
+MarketModelResultResultEvaluationClassesItem = TypedDict("MarketModelResultResultEvaluationClassesItem", {
+    "class": str,
+    "samples": float,
+    "recall": float,
+})
+
+
+class _MarketModelResultResultEvaluation(TypedDict, total=False):
+    loss: float
+    accuracy: float
+    isRegression: bool
+    metrics: Dict[str, float]
+    trivial: MarketModelResultResultEvaluationTrivial
+    classes: List[MarketModelResultResultEvaluationClassesItem]
+
+
+class MarketModelResultResultEvaluation(_MarketModelResultResultEvaluation):
+    round: int
+    sites: int
+    samples: float
+
+
+class _MarketModelResultResultSitesItem(TypedDict, total=False):
+    share: float
+    isEvaluated: bool
+    reason: str
+
+
+class MarketModelResultResultSitesItem(_MarketModelResultResultSitesItem):
+    site: str
+    rounds: int
+
+
+class _MarketModelResultResult(TypedDict, total=False):
+    resumedRounds: int
+    bestRound: int
+    stopped: str
+    evaluation: MarketModelResultResultEvaluation
+    note: str
+    hasMoved: bool
+    sites: List[MarketModelResultResultSitesItem]
+    warnings: List[str]
+
+
+class MarketModelResultResult(_MarketModelResultResult):
+    format: Literal[1]
+    round: int
+
+
 class _MarketModelResult(TypedDict, total=False):
     sharding: MarketModelResultSharding
+    result: MarketModelResultResult
 
 
 class MarketModelResult(_MarketModelResult):
