@@ -15,7 +15,6 @@ import {
   writeTable,
   type Way,
 } from '../../../support/learning/unequal-sites.ts';
-import { heldOut, mean, near, predict, readTensor, rescore, sites, sum } from './rescoring.ts';
 import { needs, python } from '../../../support/python.ts';
 import { heldOut, near, readTensor, rescore, rescoreRegression, sites, sum } from './rescoring.ts';
 
