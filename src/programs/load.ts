@@ -12,7 +12,7 @@ import { listUnsimulated, makeMissingFileReporter } from './bundle/lacks.ts';
 import { namesFile } from './bundle/start/scripts.ts';
 import { storedBytesOf } from './bundle/stored.ts';
 import { withholdUnread, type StorableCode } from './bundle/withhold.ts';
-import type { Program, ProgramOptions } from './program.ts';
+import { isImage, type Program, type ProgramOptions } from './program.ts';
 import { programRole } from './role.ts';
 import { refusalOfNode } from './runtime/fit.ts';
 import { guardHeap } from './runtime/heap-guard.ts';
@@ -66,6 +66,7 @@ export async function loadProgram(
   for (const warning of namesFile(file) ? [] : listUnsimulated(inputs)) warn(warning);
   if (typeof code === 'string') return code;
   for (const warning of code.warnings ?? []) warn(warning);
+  if (isImage(code.bundle)) for (const command of code.bundle.skipped ?? []) warn(`starts without ${command}`);
   if (options.start !== undefined && code.isCurrent && !isFile(join(code.source, 'package.json'))) {
     warn("is no project's folder, so its `start` has no effect");
   }

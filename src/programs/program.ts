@@ -91,6 +91,8 @@ export interface Image extends Bundle {
   readonly steps?: readonly StartStep[];
   /** Lines for the log of each process. */
   readonly notes: readonly string[];
+  /** The commands of the start script that are not run, each with what follows from that. */
+  readonly skipped?: readonly string[];
   /** Present if imports also work as they do in a script, or under tsx. */
   readonly lenient?: {
     /** The names that are imported from each CommonJS module. */

@@ -54,6 +54,9 @@ export function adviseOnLimit(text: string): string | undefined {
   if (text.includes('unable to determine transport target')) {
     return `orrery: the transports of pino need worker threads, which are not simulated: ${refusals.threads[1]}`;
   }
+  if (/Cannot find module '\.prisma\/|@prisma\/client did not initialize/u.test(text)) {
+    return `orrery: the project lacks the output of "prisma generate": ${adviseOnAddon('prisma')}`;
+  }
   if (!missedAddonPattern.test(text)) return undefined;
   return `orrery: native addons are not simulated: ${adviseOnAddon(text)}`;
 }

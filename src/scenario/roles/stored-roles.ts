@@ -220,7 +220,7 @@ function commonFolder(paths: readonly string[]): string {
 /** File names that usually hold secrets. */
 const secretPattern = new RegExp(
   [
-    String.raw`^\.|^id_|secret|credential|passw(?:or)?d|passphrase|private|api[-_]?key|service[-_]?account`,
+    String.raw`^\.(?!sequelizerc$)|^id_|secret|credential|passw(?:or)?d|passphrase|private|api[-_]?key|service[-_]?account`,
     // A language model's tokenizer.json, added_tokens.json and special_tokens_map.json are its vocabulary.
     String.raw`^(?!added_tokens\.json$|special_tokens_map\.json$).*token(?!i[sz])`,
     String.raw`(?:^|[._-])env(?:[._-]|$)|\.(?:pem|key|p12|pfx|jks|kdbx)$`,

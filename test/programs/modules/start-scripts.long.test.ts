@@ -145,6 +145,24 @@ test('all that cannot run is named at once, each with its whole remedy', async (
   expect(printed()).not.toContain('bcrypt');
 });
 
+test('each command that is left out gets a warning', async () => {
+  const printed = capturePrinted();
+  expect(await printedBy(makeProject('tsup && prisma db push && node a'))).toBe('a.js|-');
+  expect(printed()).toMatch(/without tsup: .*build the project[^]*without prisma db push: .*migration\.sql/u);
+});
+
+test('a tool loads seeds with their devDependencies, and needs no second Node for its flags', async () => {
+  const files = {
+    'tool.js': "require('v8flags')(() => require(process.argv[2]));",
+    'seeds/users.js': "console.log(require('faker'));",
+    'node_modules/faker/index.js': "module.exports = 'Ada';",
+    'node_modules/v8flags/index.js': "module.exports = (done) => require('child_process').exec('node', done);",
+  };
+  expect(await printedBy(makeProject('node tool ./seeds/users', files, { devDependencies: { faker: '1' } }))).toBe(
+    'Ada',
+  );
+});
+
 test('a file that the project has and the program misses is named', async () => {
   const files = {
     'a.js': "console.log(['data/up.sql', 'none.sql'].map(require('fs').existsSync));",

@@ -23,6 +23,7 @@ test.each([
   ['pg-native', `require('bindings')('addon');`, 'use pg itself'],
   ['pino', `throw new Error('unable to determine transport target for "a"');`, 'leave out `transport`'],
   ['@prisma/client', `require('child_process').exec('uname');`, '@prisma/adapter-pg'],
+  ['@prisma/client', `require('.prisma/client/default');`, 'prisma generate'],
   ['throng', `require('cluster').fork();`, 'one node for each worker'],
 ])('a program that prints the error of %s and exits is not restarted', async (name, code, advice) => {
   const folder = folderWith({

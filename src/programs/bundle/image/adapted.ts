@@ -1,4 +1,4 @@
-/** The modules of packages that an image holds in another form, because they reach for an addon or a thread. */
+/** The modules of packages that an image holds in another form, because they need an addon, thread or process. */
 import { sep } from 'node:path';
 
 /** These search the disk for an addon, which need not have been built. */
@@ -20,6 +20,8 @@ const printingTransportCode = `
 const adaptations: readonly (readonly [pattern: RegExp, adapt: (text: string) => string])[] = [
   [/node_modules\/(?:bindings|node-gyp-build(?:-optional-packages)?)\/[\w-]+\.js$/u, () => addonLoaderCode],
   [/node-pre-gyp\/lib\/node-pre-gyp\.js$/u, () => addonFinderCode],
+  // Commands ask a second Node for its flags, to pass them on.
+  [/node_modules\/v8flags\/index\.js$/u, () => 'module.exports = (done) => process.nextTick(done, null, []);'],
   [/node_modules\/pino\/lib\/transport\.js$/u, (text) => text + printingTransportCode],
 ];
 

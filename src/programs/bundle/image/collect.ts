@@ -1,7 +1,7 @@
 /** Collects the files that a program may load, by following the names in each module. */
 import { readFileSync, realpathSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
-import { basename, dirname, extname, join, resolve, sep } from 'node:path';
+import { basename, dirname, extname, join, relative, resolve, sep } from 'node:path';
 import { isOfPackage } from '../stamps.ts';
 import { adaptPackageFile } from './adapted.ts';
 import type { Compiler, Output } from './compile.ts';
@@ -32,6 +32,10 @@ const unreadPattern = /\.(?:[cm]?ts|[jt]sx|map|md|flow|tsbuildinfo|c|cc|cpp|h|hp
 const sideFolderPattern = /^(?:tests?|examples?|bench(?:marks?)?|docs?|browser|coverage|deps)[\\/]/u;
 /** Large tools that packages mention, and Orrery, which a project's properties import. */
 const tools = new Set(['typescript', 'ts-node', 'orrery']);
+
+/** Modules that are loaded by computed paths, and may need devDependencies as a seed needs its faker. */
+const listedModulePattern =
+  /^(?!.*(?:\.spec|\.test|__tests__))(?=.*(?:seed|migrat|knexfile|ormconfig|data-?source|(?:config|plugins|routes)[\\/]))/iu;
 
 /** What `require` may add to the name of a built file. */
 const builtEndings = ['', '.js', `${sep}index.js`];
@@ -142,7 +146,7 @@ export class Collector {
     const isCompiled = needsCompiler(path) || (!outputs.has(path) && compiler.takesJavaScript(path, text));
     const code = withoutComments(isCompiled ? await this.#compile(path, text) : text);
     for (const found of findNames(code)) {
-      if (!this.#isWorthFollowing(found, owner)) continue;
+      if (!this.#isWorthFollowing(path, found, owner)) continue;
       const named = found.use === 'quoted' ? packageOfName(found.name) : undefined;
       if (named !== undefined && owner?.dependencies.has(named) === false) owner.mentions.push([path, found]);
       else await this.#follow(path, found);
@@ -231,13 +235,14 @@ export class Collector {
     return this.#packages.get(folder);
   }
 
-  /** `owner` is the package of the module that has the name, or undefined for a module of the project. */
-  #isWorthFollowing({ name, use }: ModuleName, owner: Package | undefined): boolean {
+  /** `owner` is the package of `importer`, or undefined for a module of the project. */
+  #isWorthFollowing(importer: string, { name, use }: ModuleName, owner: Package | undefined): boolean {
     const named = packageOfName(name);
     // A path that the project only quotes may lead to its data or secrets.
     if (named === undefined) return use !== 'quoted' || (owner !== undefined && /^\.\.?\/\w/u.test(name));
     if (tools.has(named) && (use === 'quoted' || this.isOptional)) return false;
-    return owner !== undefined || !this.isOptional || !this.#developmentOnly.has(named);
+    if (owner !== undefined || !this.isOptional || !this.#developmentOnly.has(named)) return true;
+    return use !== 'quoted' && listedModulePattern.test(relative(this.#sources.root, importer));
   }
 
   /** Most quoted words name no package, so the disk is asked only for those in a list. */

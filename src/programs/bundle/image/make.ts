@@ -111,7 +111,7 @@ export async function makeImage(plan: StartPlan, dataFiles: readonly string[], i
   for (const path of [...modules, ...plan.inputs].filter(isFile)) inputs.add(path);
   refuseProblems(plan);
 
-  const notes = [...(isTooLarge ? [tooLargeNote] : []), ...plan.notes];
+  const notes = isTooLarge ? [tooLargeNote] : [];
   const builds = [...new Set(plan.builds)].map((config) => [config, buildProject(config, inputs, notes)] as const);
   const outputs = new Map(builds.flatMap(([, built]) => [...built]));
   for (const [path, source] of Object.entries(plan.copies)) {
@@ -157,6 +157,7 @@ export async function makeImage(plan: StartPlan, dataFiles: readonly string[], i
     start: describeStart(commands.at(-1)!, root, contents),
     ...(steps.length > 0 && { steps }),
     notes,
+    ...(plan.skipped.length > 0 && { skipped: [...new Set(plan.skipped)] }),
     ...contents.finish(),
   };
 }

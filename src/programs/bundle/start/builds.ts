@@ -113,7 +113,7 @@ function followNest(shell: Shell, words: string[]): void {
   const { tsConfigPath, plugins = [], assets = [] } = { ...whole.compilerOptions, ...compilerOptions };
   for (const name of plugins.map((plugin) => (typeof plugin === 'string' ? plugin : plugin.name))) {
     if (name.startsWith('@nestjs/swagger')) {
-      plan.notes.push(`the plugin ${name} is left out, so the OpenAPI document has fewer types`);
+      plan.skipped.push(`the plugin ${name}: the OpenAPI document has fewer types`);
     } else {
       plan.problems.push(`the plugin ${name} of Nest: run "nest build", and give the role \`start: node dist/main\``);
     }
@@ -127,7 +127,7 @@ function followNest(shell: Shell, words: string[]): void {
 }
 
 function skipBuild({ plan }: Shell, _: string[], name: string): void {
-  plan.notes.push(`${name} is not run: if the program needs its output, build the project after each change`);
+  plan.skipped.push(`${name}: if the program needs its output, build the project after each change`);
 }
 
 /** The `tsc` of a web page in a folder of its own only checks types. */
@@ -146,7 +146,7 @@ function skipMigration(shell: Shell, words: string[], name: string): void {
   }
   const files = name === 'prisma' ? './prisma/migrations/*/migration.sql' : './drizzle/*.sql';
   const remedy = `give the role postgres the SQL, such as \`program: ${files}\`, or name a migrated SQLite file under \`files\``;
-  shell.plan.notes.push(`${command} is not run: ${remedy}`);
+  shell.plan.skipped.push(`${command}: ${remedy}`);
 }
 
 /** By their names, which spaces separate. */
@@ -160,7 +160,7 @@ export const buildCommands: Readonly<Record<string, Follow>> = {
   'webpack rollup parcel esbuild tsup tsdown swc babel ncc gulp tsoa tailwindcss postcss sass': skipBuild,
   'prisma drizzle-kit': skipMigration,
   'sleep wait-on wait-port wait-for wait-for-it wait-for-it.sh pg_isready docker docker-compose': ({ plan }, _, name) =>
-    plan.notes.push(`${name} is not run: the nodes of the scenario start together`),
+    plan.skipped.push(`${name}: the nodes of the scenario start together`),
   // A build begins with nothing, and follows the `paths` of tsconfig.json. Checks change no program.
   'rm rimraf del del-cli tsc-alias echo true : chmod clear eslint tslint prettier biome standard husky': () => {},
 };

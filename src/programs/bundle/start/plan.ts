@@ -32,8 +32,8 @@ export interface StartPlan {
   readonly folders: string[];
   /** Files that were read for the plan. */
   readonly inputs: string[];
-  /** What is done differently, and what cannot be done. */
-  readonly notes: string[];
+  /** What is left out, and what cannot be followed. Each has a remedy after a colon. */
+  readonly skipped: string[];
   readonly problems: string[];
 }
 

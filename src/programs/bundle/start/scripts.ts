@@ -197,7 +197,7 @@ export function planStart(program: string, start?: string): StartPlan {
     copies: {},
     folders: [],
     inputs: [],
-    notes: [],
+    skipped: [],
     problems: [],
   };
   const shell: Shell = { plan, folder: root, env: {}, envFiles: [], callers: [] };

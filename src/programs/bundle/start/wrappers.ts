@@ -74,7 +74,7 @@ const unwrapPm2: Unwrap = ({ plan, folder }, words, name) => {
   const verbPattern = /^(?:start(?:Or\w+)?|restart|reload)$/u;
   const file = withoutOptions(words).find((word) => !verbPattern.test(word)) ?? 'ecosystem.config.js';
   if (/^(?:logs?|save|delete|stop|kill|flush|monit|list|status)$/u.test(file)) return [];
-  plan.notes.push(`${name} is not run: each node has one process, which only the role's \`restart\` starts again`);
+  plan.skipped.push(`${name}: each node has one process, which only the role's \`restart\` starts again`);
 
   const isSettings = /\.(?:json|ya?ml|config\.c?js)$/u.test(file);
   const apps: Pm2App[] = isSettings
