@@ -5,6 +5,8 @@ import type { Value, ValueMap } from './codec.ts';
 export const logKind = 'program-log';
 /** The observation of a wait that only the simulation has caused. */
 export const limitedKind = 'program-limited';
+/** The observation of a query that waits for a lock of its own program's idle transaction. */
+export const blockedKind = 'program-blocked';
 /** The property that forbids the crashes which a restart policy tolerates. */
 export const noCrashName = 'no program crashes';
 

@@ -1,7 +1,7 @@
 /** What the machines of programs send each other, and what they observe by themselves. */
 import * as Schema from 'effect/Schema';
 import { lookUpKind } from '../kernel/program-chart.ts';
-import { limitedKind, logKind, noCrashName } from '../kernel/program-lines.ts';
+import { blockedKind, limitedKind, logKind, noCrashName } from '../kernel/program-lines.ts';
 import { factOf, satisfied, violated, type Property } from '../kernel/properties.ts';
 import { interruptedKind } from '../kernel/saves.ts';
 import type { StepCommand } from '../kernel/step.ts';
@@ -79,6 +79,7 @@ export const tcpProtocol = defineProtocol({
     [crashKind]: 'A program with a restart policy has ended with an `error`, and an exit `code` other than 0.',
     [lookUpKind]: 'The look-up of a `name` meets the fault `dns`, with its `error` or `delayUs`.',
     [limitedKind]: 'A wait begins or ends (`isWaiting`) that real PostgreSQL might not have; `reason` says why.',
+    [blockedKind]: 'A wait for an idle transaction of the same program begins or ends (`isWaiting`), with a `reason`.',
     [interruptedKind]: 'A kill or a loss of power falls inside a file call of a program: `where` names the point.',
   },
   invariants: [],

@@ -47,6 +47,13 @@ const hostEvents = [
   'operation',
 ];
 
+const postgresLimits = {
+  unexplored:
+    'races inside transactions after their first write or row lock, within one statement, or above READ COMMITTED; ' +
+    'deadlocks of transactions; serialization failures',
+  unexploredBeforeDraws5: 'races inside transactions, since PostgreSQL ran one at a time: write "draws: 5"',
+};
+
 function firstContext({ self, incarnation, config }: StartInput): ProgramContext {
   return {
     self,
@@ -97,7 +104,7 @@ export function programRole(
     knows: [],
     isProgram: true,
     ...restartPartsOf(program),
-    ...(program.bundle.postgres && { unexplored: 'races inside transactions, since PostgreSQL ran one at a time' }),
+    ...(program.bundle.postgres && postgresLimits),
     stopInside: (node) => void stops.set(node, new Stop(compiled(program.bundle))),
     fileDamage,
     recovery: asItWas,

@@ -19,7 +19,7 @@ import type { Value } from '../kernel/codec.ts';
 import { inIdOrder } from '../kernel/ids.ts';
 import { isStateKind } from '../kernel/node-states.ts';
 import { happeningOf } from '../kernel/program-chart.ts';
-import { limitedKind } from '../kernel/program-lines.ts';
+import { blockedKind, limitedKind } from '../kernel/program-lines.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { SupervisedRole } from '../programs/restarts/restarter.ts';
@@ -137,7 +137,7 @@ export class JudgedRun {
   #appliedBeforeFault: ReadonlyMap<string, number> | undefined;
   readonly #triggerFields: TriggerFields;
   readonly #unexplored: readonly string[];
-  /** For unexplored.ts: waits that only the simulation has caused, later stops of nodes, and the run's settling. */
+  /** For unexplored.ts: waits of queries, later stops of nodes, and the run's settling. */
   readonly waitObservations: Observation[] = [];
 
   constructor(scenario: ResolvedScenario, registry: Registry, prepared: Prepared, ports: JudgedRunPorts) {
@@ -171,7 +171,10 @@ export class JudgedRun {
     this.#faultIds = new Set(scenario.faults.map(({ id }) => id));
     this.#awaitsNodes = prepared.specifications.some((node) => isAwaited(node, scenario.calls !== undefined));
     this.#triggerFields = new TriggerFields(scenario);
-    this.#unexplored = [...new Set([...vocabulary.roles.values()].flatMap(({ unexplored }) => unexplored ?? []))];
+    const unexplored = [...vocabulary.roles.values()].flatMap(
+      (role) => ((scenario.draws ?? 1) < 5 ? role.unexploredBeforeDraws5 : undefined) ?? role.unexplored ?? [],
+    );
+    this.#unexplored = [...new Set(unexplored)];
     this.watcher = this.#makeWatcher();
   }
 
@@ -235,7 +238,7 @@ export class JudgedRun {
 
   #followWaits(observation: Observation): void {
     const { kind, node } = observation;
-    const isWait = kind === limitedKind && this.#programs.has(node);
+    const isWait = (kind === limitedKind || kind === blockedKind) && this.#programs.has(node);
     const bearsOnWaits =
       this.waitObservations.length > 0 && ['world-killed', 'world-left', 'world-settled'].includes(kind);
     if (isWait || bearsOnWaits) this.waitObservations.push(observation);

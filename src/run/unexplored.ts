@@ -1,6 +1,6 @@
 /** Keeps waits that only the simulation has caused apart from the failures of the system under test. */
 import type { Finding } from '../judge/verdict.ts';
-import { limitedKind, noCrashName } from '../kernel/program-lines.ts';
+import { blockedKind, limitedKind, noCrashName } from '../kernel/program-lines.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FinishedRun } from './judged-run.ts';
@@ -13,21 +13,33 @@ const unexplored = 'a stall or crash while a query waited for the transaction of
 const aftermathUs = 2_000_000;
 
 /** Each wait lasts until the next observation of its node: the end of the wait, or the node's stop. */
-function listWaits(observations: readonly Observation[]): { start: Observation; endUs: Micros }[] {
+function listWaits(all: readonly Observation[], kind: string): { start: Observation; endUs: Micros }[] {
+  const observations = all.filter((one) => one.kind === kind || one.kind.startsWith('world-'));
   return observations.flatMap((start, index) => {
-    if (start.kind !== limitedKind || start.data['isWaiting'] !== true) return [];
+    if (start.kind !== kind || start.data['isWaiting'] !== true) return [];
     const end = observations.slice(index + 1).find(({ node }) => node === start.node);
     return [{ start, endUs: end?.at ?? Infinity }];
   });
 }
 
+/** Adds a query that stayed blocked by its own program to the first finding that it may explain. */
+function explainByBlock<Run extends Judged>(run: Run, { at, data }: Observation): Run {
+  const first = [...run.findings, ...run.summary.findings].find((finding) => finding.at >= at);
+  const explain = (finding: Finding): Finding =>
+    finding !== first ? finding : { ...finding, message: `${finding.message}; ${String(data['reason'])}` };
+  const summary = { ...run.summary, findings: run.summary.findings.map(explain) };
+  return { ...run, findings: run.findings.map(explain), summary };
+}
+
 /**
- * Makes a run vacuous if such a wait may explain its stall, crash or missed call. Wrong results remain failures,
+ * Makes a run vacuous if a simulated wait may explain its stall, crash or missed call. Wrong results remain failures,
  * since a real server may be slow too. `observations` are the `waitObservations` of the `JudgedRun`.
  */
-export function excuseDelays<Run extends Judged>(run: Run, observations: readonly Observation[]): Run {
+export function excuseDelays<Run extends Judged>(judged: Run, observations: readonly Observation[]): Run {
+  const block = listWaits(observations, blockedKind).find(({ endUs }) => endUs === Infinity)?.start;
+  const run = block === undefined ? judged : explainByBlock(judged, block);
   const { summary, evidence } = run;
-  const waits = listWaits(observations);
+  const waits = listWaits(observations, limitedKind);
   const settledUs = observations.find(({ kind }) => kind === 'world-settled')?.at ?? 0;
   const kinds = new Map(evidence.expectations.map(({ name, kind }) => [name, kind]));
 
@@ -35,6 +47,9 @@ export function excuseDelays<Run extends Judged>(run: Run, observations: readonl
     const isLate = verdict === 'stalled' || (verdict === 'fail' && (kinds.get(name) ?? 'always') !== 'always');
     const isCrash = verdict === 'crash' || (verdict === 'fail' && name === noCrashName);
     if (!isLate && !isCrash) return undefined;
+
+    // A block that lasts is real, unless its transaction may be in a simulated wait.
+    if (block !== undefined && block.at <= at && !isCrash) return waits.find(({ endUs }) => endUs >= at)?.start;
 
     // A system has to recover from waits that ended before it settled.
     const sinceUs = isCrash ? at - aftermathUs : name.endsWith('recovers') ? settledUs : 0;

@@ -2,10 +2,10 @@
  * A PostgreSQL of a test's own: made in a temporary folder, on a free port of this machine, without
  * fsync, and gone when the test is over.
  *
- * Programs are looked for on the path and where Debian puts them. PostgreSQL refuses to run as root,
- * so that root runs it as the user postgres or nobody.
+ * Programs are looked for in ORRERY_TEST_POSTGRES, where Debian puts them, and on the path. PostgreSQL refuses to
+ * run as root, so that root runs it as the user postgres or nobody.
  */
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import {
   chownSync,
   existsSync,
@@ -29,6 +29,7 @@ const debianFolder = '/usr/lib/postgresql';
 function programsFolder(): string | undefined {
   const versions = existsSync(debianFolder) ? readdirSync(debianFolder).sort((a, b) => Number(b) - Number(a)) : [];
   const folders = [
+    ...(process.env['ORRERY_TEST_POSTGRES']?.split(delimiter) ?? []),
     ...versions.map((version) => join(debianFolder, version, 'bin')),
     ...(process.env['PATH'] ?? '').split(delimiter),
   ];
@@ -60,6 +61,14 @@ export const postgresMissing: string | undefined =
     : user === 'none'
       ? 'PostgreSQL refuses root, and there is no user postgres or nobody'
       : undefined;
+
+/** Whether tests can start the major version that Orrery simulates. */
+export const hasPostgres18 = (): boolean =>
+  postgresMissing === undefined && runPostgresProgram('postgres', ['--version']).includes(') 18.');
+
+/** The output of one of PostgreSQL's programs, such as pg_dump. */
+export const runPostgresProgram = (name: string, args: readonly string[]): string =>
+  execFileSync(join(programs!, name), args, { encoding: 'utf8' });
 
 /** The password of the one user; tests look for it where it must not be. */
 export const postgresPassword = 'open-sesame-4711';

@@ -1,5 +1,7 @@
 /** The one backend of PGlite: PostgreSQL in single-user mode, which answers one message at a time. */
+import { isUtf8 } from 'node:buffer';
 import { dataFolder, instantiate, type CFunction, type Instance, type Surroundings } from './emscripten.ts';
+import { Internals } from './internals.ts';
 import {
   applyChange,
   mountImage,
@@ -9,7 +11,18 @@ import {
   type FileWatcher,
   type Image,
 } from './memory-files.ts';
-import { encodeMessage, protocolVersion, readRow, reply, request, splitMessages, typeOf } from './wire.ts';
+import { quoteText } from './sql.ts';
+import {
+  encodeMessage,
+  isError,
+  readErrorField,
+  protocolVersion,
+  readRow,
+  reply,
+  request,
+  splitMessages,
+  typeOf,
+} from './wire.ts';
 
 /** Where the changes of a backend's files go. */
 export interface Storage extends FileWatcher {
@@ -26,13 +39,6 @@ export class BackendExit extends Error {
     super(message);
     this.replies = replies;
   }
-}
-
-/** The arguments of a call of a built-in function. */
-export interface Arguments {
-  int32(index: number): number;
-  int64(index: number): bigint;
-  float64(index: number): number;
 }
 
 const settings = [
@@ -58,8 +64,8 @@ const settings = [
 const [readyStatus, errorStatus] = [99, 100];
 /** PGC_BACKEND and PGC_S_OVERRIDE. */
 const [backendContext, overrideSource] = [4, 10];
-/** The sizes of `FmgrInfo` and `NullableDatum`, and the offset of `args` in `FunctionCallInfoBaseData`. */
-const [functionInfoBytes, argumentBytes, argumentsOffset] = [32, 8, 20];
+/** A start has to name the database. So once that is renamed, this file of the data folder has its name. */
+const nameFile = 'database-name';
 
 /** An instance of `postgres` that can run no other program. Its only pipe gives the output of `locale -a`. */
 export function instantiatePostgres(world: Surroundings, calls?: Record<string, CFunction>): Instance {
@@ -81,18 +87,38 @@ export function instantiatePostgres(world: Surroundings, calls?: Record<string, 
 export class Backend {
   /** The ParameterStatus messages that a new connection gets. */
   readonly parameters: readonly Buffer[];
+  readonly internals: Internals;
+  /** Is called when a statement begins to wait in PostgreSQL's own lock manager. It has to end that statement. */
+  onLockWait: (() => void) | undefined;
+  databaseName = 'postgres';
   readonly #instance: Instance;
+  #frozenUs: number | undefined;
   #input: Uint8Array = new Uint8Array(0);
   #output: Uint8Array[] = [];
 
   /** Starts PostgreSQL on an image and its changes. It recovers from its write-ahead log if it has to. */
-  constructor(world: Surroundings, image: Image, changes: readonly FileChange[] = [], storage?: Storage) {
+  constructor(
+    world: Surroundings,
+    image: Image,
+    changes: readonly FileChange[] = [],
+    storage?: Storage,
+    moreSettings: readonly string[] = [],
+  ) {
     const sync = (): number => {
       storage?.requestSync();
       return 0;
     };
-    const instance = instantiatePostgres(world, { fd_sync: sync, __syscall_fdatasync: sync });
+    const instance: Instance = instantiatePostgres(
+      { ...world, wallUs: () => this.#readClock(world) },
+      {
+        fd_sync: sync,
+        __syscall_fdatasync: sync,
+        // The conversion to LATIN1 needs this function, which PGlite does not export.
+        pg_utf8_islegal: (start, count) => Number(isUtf8(instance.HEAPU8.subarray(start, start + count))),
+      },
+    );
     this.#instance = instance;
+    this.internals = new Internals(instance);
     mountImage(instance, image);
     for (const change of changes) applyChange(instance, change);
     if (storage !== undefined) watchFiles(instance, storage);
@@ -101,12 +127,30 @@ export class Backend {
     const write = instance.addFunction((pointer, count) => this.#write(pointer, count), 'ipi');
     this.#call('pgl_set_rw_cbs', read, write);
     const login = encodeMessage('', protocolVersion, 'user', 'postgres', '');
-    this.parameters = this.#exchange(login, () => this.#start()).filter((one) => typeOf(one) === reply.parameter);
+    this.parameters = this.#exchange(login, () => this.#start(moreSettings)).filter(
+      (one) => typeOf(one) === reply.parameter,
+    );
   }
 
-  #start(): void {
+  /** PostgreSQL reads the clock before it waits for a lock, to set the timer for deadlocks. */
+  #readClock(world: Surroundings): number {
+    const { onLockWait } = this;
+    if (onLockWait !== undefined && this.internals.isWaitingForLock) {
+      this.onLockWait = undefined;
+      onLockWait();
+    }
+    return this.#frozenUs ?? world.wallUs();
+  }
+
+  #start(moreSettings: readonly string[]): void {
+    const { FS } = this.#instance;
+    if (FS.readdir(dataFolder).includes(nameFile)) {
+      this.databaseName = Buffer.from(FS.readFile(`${dataFolder}/${nameFile}`)).toString();
+    }
     this.#call('pgl_setPGliteActive', 1);
-    const status = this.#instance.callMain(['--single', ...settings.flatMap((one) => ['-c', one]), 'postgres']);
+    const flags = [...settings, ...moreSettings].flatMap((one) => ['-c', one]);
+    if (this.databaseName.startsWith('-')) flags.push('--');
+    const status = this.#instance.callMain(['--single', ...flags, this.databaseName]);
     if (status !== readyStatus) throw new BackendExit(`its start ended with the code ${status}`);
 
     this.#call('pgl_startPGlite');
@@ -162,12 +206,54 @@ export class Backend {
   #takeMessage(): void {
     const stack = this.#instance.stackSave();
     try {
-      this.#call('PostgresMainLoopOnce');
+      this.#runLoopOnce(stack);
     } catch (error) {
       if ((error as { status?: number }).status !== errorStatus) throw error;
       this.#instance.stackRestore(stack);
       this.#call('PostgresMainLongJmp');
     }
+  }
+
+  /** Some recursions use so little of PostgreSQL's stack that V8's overflows first. */
+  #runLoopOnce(stack: number): void {
+    const { internals } = this;
+    const handler = internals.readGlobal('PG_exception_stack');
+    try {
+      this.#call('PostgresMainLoopOnce');
+    } catch (error) {
+      if (!(error instanceof RangeError && error.message.includes('call stack'))) throw error;
+      this.#instance.stackRestore(stack);
+      internals.writeGlobal('PG_exception_stack', handler);
+      internals.writeGlobal('error_context_stack', 0);
+      internals.raise('54001', 'stack depth limit exceeded');
+    }
+  }
+
+  /** Runs a simple query while the clock shows this time. */
+  runAt(wallUs: number, sql: string): void {
+    // The time passes through milliseconds, and is then rounded down.
+    this.#frozenUs = wallUs + 0.5;
+    this.run(sql);
+    this.#frozenUs = undefined;
+  }
+
+  /** Renames the database, which ALTER DATABASE refuses from within. It replaces an empty one that has the name. */
+  renameDatabase(name: string): void {
+    const error =
+      this.run(`start transaction read write; set local session authorization postgres; set local synchronous_commit = on;
+      delete from pg_catalog.pg_database where datname = ${quoteText(name)};
+      update pg_catalog.pg_database set datname = ${quoteText(name)} where datname = pg_catalog.current_database(); commit`).find(
+        isError,
+      );
+    if (error !== undefined) throw new BackendExit(readErrorField(error, 'M'));
+
+    const { FS } = this.#instance;
+    try {
+      FS.writeFile(`${dataFolder}/${nameFile}`, name);
+    } catch (failure) {
+      throw failure instanceof FS.ErrnoError ? new BackendExit('No space left on device') : failure;
+    }
+    this.databaseName = name;
   }
 
   /** Gives the replies to a simple query. */
@@ -182,34 +268,12 @@ export class Backend {
 
   /** The value of a setting in its base unit, or the empty text. This works in any state of a transaction. */
   readSetting(name: string): string {
-    const pointer = this.#instance.stringToNewUTF8(name);
-    const value = this.#instance.UTF8ToString(this.#call('GetConfigOption', pointer, 1, 0));
-    this.#call('free', pointer);
-    return value;
+    return this.#instance.UTF8ToString(this.internals.call('GetConfigOption', name, 1, 0));
   }
 
-  /** Replaces the built-in function with this OID. It must return void, a boolean or an integer. */
-  replaceFunction(oid: number, replacement: (args: Arguments) => number | boolean): void {
-    const instance = this.#instance;
-    const call = (callInfo: number): number => {
-      const memory = new DataView(instance.HEAPU8.buffer);
-      const int32 = (index: number): number =>
-        memory.getInt32(callInfo + argumentsOffset + index * argumentBytes, true);
-      const int64 = (index: number): bigint => memory.getBigInt64(int32(index), true);
-      const float64 = (index: number): number => memory.getFloat64(int32(index), true);
-      return Number(replacement({ int32, int64, float64 }));
-    };
-
-    const info = this.#call('malloc', functionInfoBytes);
-    this.#call('fmgr_info', oid, info);
-    const table = instance.exports['__indirect_function_table'] as WebAssembly.Table;
-    table.set(instance.getValue(info, 'i32'), table.get(instance.addFunction(call, 'ii')));
-  }
-
-  /** Ends the running statement with the error `query_canceled`. Only a replaced function may call this. */
+  /** Ends the running statement with the error `query_canceled`. Only a replaced function or hook may call this. */
   cancelStatement(): never {
-    const flag = this.#instance.exports['QueryCancelPending'] as WebAssembly.Global;
-    this.#instance.setValue(flag.value as number, 1, 'i32');
+    this.internals.writeGlobal('QueryCancelPending', 1);
     this.#call('ProcessInterrupts');
     throw new BackendExit('a statement could not be cancelled');
   }

@@ -1,4 +1,5 @@
 /** The server's end of one connection: it answers the login, and gathers messages into batches. */
+import type { Micros } from '../../kernel/time.ts';
 import { programLimits } from '../limits.ts';
 import { ByteQueue } from '../machine/byte-queue.ts';
 import type { Connection } from '../machine/connection.ts';
@@ -27,6 +28,12 @@ export class Client {
   readonly session: Session;
   /** The messages up to one after which the client may wait for replies. The oldest batch comes first. */
   readonly batches: Buffer[][] = [];
+  /** Notifications that wait for the end of its transaction. */
+  readonly notifications: Buffer[] = [];
+  /** When its latest batch ended. */
+  idleSinceUs: Micros = 0;
+  /** Since when its transaction has an advisory lock. */
+  lockedSinceUs: Micros = Infinity;
   /** Whether no more batches will come. */
   hasEnded = false;
   /** Whether the connection has ended with an error. */

@@ -1,20 +1,27 @@
-/** Shares one backend among sessions, a transaction at a time, so that none sees the state of another. */
+/** Shares one backend among sessions, so that none sees the state of another. */
 import { assert } from '../../kernel/assert.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { Backend } from './backend.ts';
 import type { ChangeFile } from './change-file.ts';
+import { Copy, effectPattern, readCommitted, tableLockPattern, type Journal } from './copy.ts';
 import type { Surroundings } from './emscripten.ts';
-import { replaceFunctions, type Attempt } from './functions.ts';
 import type { Image } from './memory-files.ts';
-import { Unsupported, type Session } from './session.ts';
-import { quoteName, splitStatements } from './sql.ts';
-import { encodeMessage, isError, isIdleAfter, readErrorField, readTexts, reply, request, typeOf } from './wire.ts';
+import { resumeTransaction } from './parking.ts';
+import { executes, listStatements, rollBack, Runner, type Outcome } from './runner.ts';
+import { refuseSecondOwner, SessionVariables } from './session-variables.ts';
+import type { Session } from './session.ts';
+import { isOwnDatabase, quoteName, splitStatements } from './sql.ts';
+import { listDifferences, refuseCollations, Unsupported } from './unsupported.ts';
+import { readTexts, reply, request, typeOf } from './wire.ts';
 
-/** What came of a batch. After one with a `wait`, nothing has changed, and it has to be run again. */
-export interface Outcome extends Pick<Attempt, 'sleepUs' | 'wait'> {
-  readonly replies: readonly Buffer[];
-  /** The error of a setting, for which the login should have been refused. */
-  readonly refusal?: Buffer;
+/** What a database needs of its node. */
+export interface World extends Surroundings {
+  /**
+   * From `draws: 5` on. Before, stored traces allow no further query, hook or allocation: queries read the clock, and
+   * padding in the write-ahead log holds addresses of the heap.
+   */
+  readonly interleaves: boolean;
+  advise(text: string): void;
 }
 
 /** An image, and the SQL from which it was made. */
@@ -23,56 +30,45 @@ export interface Prepared {
   readonly sql: string;
 }
 
-const sync = encodeMessage(request.sync);
-
 // sql.ts says why patterns for SQL lack the flag `u`.
 /** Statements after which the settings of a session may be others. */
 const settingPattern = /^(?:set(?!\s+(?:local|transaction)\b)|reset|discard|do|call|(?:un)?listen)\b|\bset_config\b/i;
 /** The name of a custom setting, in a statement and in a parameter. */
 const customNamePattern = /(?:\bset\s+(?:session\s+)?"?|set_config\s*\(\s*')(\w+\.[\w.]*\w)/gi;
 const dottedNamePattern = /\b\d*([a-z_]\w*\.[\w.]*\w)/gi;
-/** What a second backend must not run, although a read-only transaction allows it. */
-const effectPattern = /\b(?:pg_(?:try_)?advisory\w*|pg_notify|pg_sleep\w*|pg_backend_pid|set_config)\b/i;
 const sessionObjects = `select 1 from pg_catalog.pg_class where relnamespace = pg_catalog.pg_my_temp_schema()
   union all select 1 from pg_catalog.pg_cursors where is_holdable`;
+const sessionObjectsAndFunctions = `${sessionObjects}
+  union all select 1 from pg_catalog.pg_proc where pronamespace = pg_catalog.pg_my_temp_schema()`;
 const sessionObjectPattern = /\b(?:temp(?:orary)?\s+(?:table|view|sequence)|into\s+temp(?:orary)?|with\s+hold)\b/i;
-/** Unlogged tables, which recovery empties, and the user's functions that may do what a read must not. */
-const obstaclesToCopies = `select 1 from pg_catalog.pg_class where relpersistence = 'u'
-  union all select 1 from pg_catalog.pg_proc where oid >= 16384 and prorettype <> 'trigger'::regtype
-  and prosrc ~* 'advisory|notify|pg_sleep|set_config'`;
-/** Statements whose locks keep reads waiting in real PostgreSQL too. */
-const tableLockPattern = /^(?:lock|truncate|alter|drop)\b/i;
-/** The SQLSTATE of a write in a read-only transaction. */
-const readOnlyCode = '25006';
-
-const executes = (message: Buffer): boolean => typeOf(message) === request.query || typeOf(message) === request.bind;
-
-/** The statements that a batch runs or prepares. */
-function listStatements(session: Session, batch: readonly Buffer[]): string[] {
-  const isParse = (message: Buffer | undefined): boolean => message !== undefined && typeOf(message) === request.parse;
-  // A Bind after a Parse concerns the new statement, which the session does not know yet.
-  const messages = batch.filter((one, index) => typeOf(one) !== request.bind || !isParse(batch[index - 1]));
-  return messages.flatMap((message) => splitStatements(session.sqlOf(message)).map(({ text }) => text));
-}
+const temporarySchemaPattern = /^create\b[^(]*\bpg_temp\./i;
+/** A query with `currval` or `lastval` that cannot have called `nextval` before. */
+const currentValuePattern =
+  /^(?![^]*\b(?:nextval|returning)\b)(?:select|insert|update|delete)\b[^]*\b(?:currval|lastval)\s*\(/i;
+const deferred: Outcome = { replies: [], sleepUs: 0, isDeferred: true };
 
 /** One start of PostgreSQL, with the state of its sessions. */
 export class Database {
   readonly backend: Backend;
-  /** The session whose transaction is open. No other may run a batch. */
+  readonly world: World;
+  /** The session whose transaction is open in the backend. No other may run a batch. */
   holder: Session | undefined;
   /** Whether some SQL has named `synchronous_commit`, so that commits may not have been saved. */
   mayCommitLazily = false;
   readonly #file: ChangeFile;
+  readonly #runner: Runner;
+  readonly #variables: SessionVariables;
   readonly #startCopy: () => Backend;
   readonly #sessions = new Set<Session>();
   /** The names with a dot that SQL may have set, such as `app.tenant`. */
   readonly #customNames = new Set<string>();
-  /** The messages that began the transaction of a session, which was rolled back to wait for a lock. */
+  /** Before `draws: 5`: the messages that began a transaction which was rolled back to wait for a lock. */
   readonly #beginnings = new WeakMap<Session, Buffer[]>();
   /** The session whose state the backend has. */
   #entered: Session | undefined;
-  /** The running attempt, or else the latest. */
-  #attempt: Attempt | undefined;
+  /** Before `draws: 5`: the session that has last called `nextval`. */
+  #drawer: Session | undefined;
+  #journal: Journal | undefined;
   /** What the open transaction has run so far. */
   #transaction: { statements: string[]; messages: Buffer[] } = { statements: [], messages: [] };
   /** The session that has temporary tables or held cursors. */
@@ -80,22 +76,28 @@ export class Database {
   /** Whether the body of a function may change settings, take advisory locks or notify. */
   #hasHiddenEffects = false;
   /** The second backend, and the number of saved changes that it has. */
-  #copy: { backend: Backend; changes: number } | undefined;
+  #copy: { copy: Copy; changes: number } | undefined;
   /** What clients call the database. */
   #name: string | undefined;
 
   /** Starts PostgreSQL. This and all methods throw a `BackendExit` if it ends. */
-  constructor(world: Surroundings, { image, sql }: Prepared, file: ChangeFile) {
+  constructor(world: World, { image, sql }: Prepared, file: ChangeFile) {
     this.#file = file;
-    this.#startCopy = () => new Backend(world, image, file.saved);
+    this.world = world;
+    const copySettings = world.interleaves ? ['max_prepared_transactions=1'] : [];
+    this.#startCopy = () => new Backend(world, image, file.saved, undefined, copySettings);
     this.backend = new Backend(world, image, file.saved, file);
-    replaceFunctions(this.backend, this.#sessions, () => this.#attempt!);
+    this.#runner = new Runner(this.backend, this.#sessions, world.interleaves ? 'main' : 'serial');
+    this.#variables = new SessionVariables(this.backend.internals);
     for (const { text } of splitStatements(sql)) if (/^(?:create|alter)\b/i.test(text)) this.#scanForSideEffects(text);
     file.save();
   }
 
   /** Notes the lazy commits, functions and custom settings in SQL. `parameters` may hold the name for `set_config`. */
   #scanForSideEffects(text: string, parameters: readonly Buffer[] = []): void {
+    if (this.world.interleaves) refuseCollations(text);
+    for (const difference of listDifferences(text, this.world.interleaves)) this.world.advise(difference);
+    this.#variables.mayBeSeeded ||= /\bsetseed\b|^set\s+(?:\w+\s+)?seed\b/i.test(text);
     this.mayCommitLazily ||= /synchronous_commit/i.test(text);
     this.#hasHiddenEffects ||= /^create\b/i.test(text) && effectPattern.test(text);
 
@@ -104,64 +106,94 @@ export class Database {
     for (const [, name] of [...written, ...bound]) this.#customNames.add(name!.toLowerCase());
   }
 
-  /** Refuses what one backend cannot keep apart for several sessions. */
-  #refuseSharedState(session: Session, statements: readonly string[]): void {
-    const isOwnName = !['', 'postgres', 'template1'].includes(session.database);
+  /** Gives the statements of a batch. Refuses what one backend cannot keep apart for several sessions. */
+  #admit(session: Session, batch: readonly Buffer[]): string[] {
+    const statements = listStatements(session, batch);
+    const isOwnName = isOwnDatabase(session.database);
     if (isOwnName) this.#name ??= session.database;
     if (isOwnName && this.#name !== session.database) {
       throw new Unsupported(`two databases (${this.#name}, ${session.database})`, 'give each a role of its own');
     }
     if ((this.#objectOwner ?? session) !== session && statements.some((text) => sessionObjectPattern.test(text))) {
-      throw new Unsupported('temporary tables or held cursors of two connections', 'use ON COMMIT DROP');
+      refuseSecondOwner();
     }
-    if (this.#attempt?.session !== session && /^select\s+(?:currval|lastval)\s*\(/i.test(statements[0] ?? '')) {
-      throw new Unsupported('currval and lastval outside of a transaction', 'use INSERT … RETURNING');
+    if ((this.#drawer ?? session) !== session && currentValuePattern.test(statements[0] ?? '')) {
+      throw new Unsupported("currval or lastval after another connection's nextval", 'write "draws: 5"');
     }
+    for (const text of statements) this.#scanForSideEffects(text, batch);
+    this.#sessions.add(session);
+    return statements;
   }
 
-  /** Runs a batch of the holder, or of any session if there is none. A commit is saved before this returns. */
-  run(session: Session, batch: readonly Buffer[], waitedUs: Micros): Outcome {
+  /**
+   * Runs a batch of the holder, or of any session if there is none. A commit is saved before this returns.
+   * Unless it `mayKeepBackend`, a batch after which its transaction could not be parked is deferred.
+   */
+  run(session: Session, batch: readonly Buffer[], waitedUs: Micros, mayKeepBackend: boolean): Outcome {
     assert((this.holder ?? session) === session, 'a batch runs inside the transaction of another session');
-    const { backend } = this;
-    const statements = listStatements(session, batch);
-    this.#refuseSharedState(session, statements);
-    for (const text of statements) this.#scanForSideEffects(text, batch);
-
-    const attempt: Attempt = { session, waitedUs, sleepUs: 0 };
-    this.#attempt = attempt;
-    session.awaitedLock = undefined;
+    const { interleaves } = this.world;
+    const statements = this.#admit(session, batch);
+    const { isOpen, canPark } = session.transaction;
+    // An undone INSERT would leave a gap in its sequence.
+    if (!mayKeepBackend && isOpen && canPark && statements.some((text) => /\binsert\s+into\b/i.test(text))) {
+      return deferred;
+    }
     const refusal = this.holder === undefined ? this.#beginTransaction(session) : undefined;
     if (refusal !== undefined) return { replies: [], sleepUs: 0, refusal };
 
-    const before = { statements: new Map(session.statements), locks: [...session.locks] };
-    const replies = batch.flatMap((message) => session.send(backend, message));
-    if (attempt.wait !== undefined) {
-      this.#suspend(session, replies);
+    const before = session.saveState();
+    const { latestDraw } = this.backend.internals;
+    const outcome = this.#runner.attempt(session, batch, { waitedUs, canUndo: canPark || !interleaves });
+    if (!interleaves && this.backend.internals.latestDraw !== latestDraw) this.#drawer = session;
+    const { transaction } = session;
+    const keepsBackend = !transaction.canPark || transaction.locks.length > before.transaction.locks.length;
+    if (outcome.wait !== undefined || (keepsBackend && !mayKeepBackend && outcome.canUndo)) {
       Object.assign(session, before);
-      return { replies: [], sleepUs: 0, wait: attempt.wait };
+      if (!interleaves) this.#keepBeginning(session, outcome.replies);
+      this.#suspend(session);
+      return outcome.wait === undefined ? deferred : outcome;
     }
 
-    // A client that has only prepared a statement need not hold the backend until it binds it.
-    const isPreparation = this.holder === undefined && !batch.some(executes) && !replies.some(isError);
+    if (interleaves && canPark) this.#journal = { holder: session, before, batches: [] };
+    this.#journal?.batches.push(batch);
     if (batch.some(executes)) {
-      this.#transaction.statements = this.#transaction.statements.concat(statements);
+      const nested = interleaves ? [...outcome.nestedStatements] : [];
+      this.#transaction.statements = this.#transaction.statements.concat(statements, nested);
       this.#transaction.messages = this.#transaction.messages.concat(batch);
     }
-    this.holder = session;
-    const isIdle = isIdleAfter(isPreparation ? backend.send(sync) : replies);
-    if (isIdle) this.#endTransaction(session, !replies.some(isError));
-
+    this.holder = transaction.isOpen ? session : undefined;
+    if (!transaction.isOpen) this.#saveSession(session);
     this.#file.save();
-    return { replies: replies.map((one) => (isError(one) ? (attempt.error ?? one) : one)), sleepUs: attempt.sleepUs };
+    return outcome;
+  }
+
+  /** Frees the backend if the holder's transaction can be parked. Returns whether it could. */
+  park(): boolean {
+    if (!this.world.interleaves || this.holder?.transaction.canPark !== true) return false;
+    this.#suspend(this.holder);
+    return true;
   }
 
   /** Gives the backend to a session, and repeats what `#suspend` has rolled back. Returns a refused setting's error. */
   #beginTransaction(session: Session): Buffer | undefined {
-    const refusal = this.#entered === session ? undefined : session.enter(this.backend);
-    this.#sessions.add(session);
+    const { backend } = this;
+    const { interleaves } = this.world;
+    if (interleaves && this.#name !== undefined && this.#name !== backend.databaseName) {
+      backend.renameDatabase(this.#name);
+      this.#file.save();
+      this.#entered = undefined;
+    }
+    const enter = (): Buffer | undefined =>
+      session.enter(backend, interleaves ? this.#variables.enter(session, this.#objectOwner) : undefined);
+    const refusal = this.#entered === session ? undefined : enter();
     this.#entered = session;
-    this.mayCommitLazily ||= this.backend.readSetting('synchronous_commit') === 'off';
+    this.mayCommitLazily ||= backend.readSetting('synchronous_commit') === 'off';
 
+    if (session.transaction.isOpen) {
+      resumeTransaction(backend, session.transaction);
+      this.#transaction = { statements: [...session.transaction.setup], messages: [] };
+      return refusal;
+    }
     const messages = this.#beginnings.get(session) ?? [];
     this.#beginnings.delete(session);
     this.#transaction = { statements: listStatements(session, messages), messages };
@@ -172,15 +204,19 @@ export class Database {
     return refusal;
   }
 
-  /** Frees the backend, and stores what the transaction has changed of its session. */
-  #endTransaction(session: Session, isCommitted: boolean): void {
+  /** Stores what the latest statements have changed of their session. The backend must be idle. */
+  #saveSession(session: Session): void {
     const { backend } = this;
     const hasRun = (pattern: RegExp): boolean => this.#transaction.statements.some((text) => pattern.test(text));
-    this.holder = undefined;
-    session.endTransaction(isCommitted);
-
-    if (hasRun(sessionObjectPattern) || this.#objectOwner === session) {
-      this.#objectOwner = backend.select(sessionObjects).length > 0 ? session : undefined;
+    const { interleaves } = this.world;
+    if (
+      hasRun(sessionObjectPattern) ||
+      (interleaves && hasRun(temporarySchemaPattern)) ||
+      this.#objectOwner === session
+    ) {
+      if ((this.#objectOwner ?? session) !== session) refuseSecondOwner();
+      const objects = backend.select(interleaves ? sessionObjectsAndFunctions : sessionObjects);
+      this.#objectOwner = objects.length > 0 ? session : undefined;
       this.#entered = undefined;
     }
     if (hasRun(settingPattern) || (this.#hasHiddenEffects && this.#customNames.size > 0)) {
@@ -193,52 +229,46 @@ export class Database {
   }
 
   #rollBack(): void {
-    // Sync alone would commit a transaction that has no BEGIN. After an error, the backend skips all up to Sync.
-    const rollback = encodeMessage(request.query, 'rollback');
-    this.backend.send(Buffer.concat([rollback, sync, rollback]));
+    rollBack(this.backend);
     this.holder = this.#entered = undefined;
   }
 
-  /** Frees the backend while a session waits for a lock. Its transaction must have done nothing that it could notice. */
-  #suspend(session: Session, replies: readonly Buffer[]): void {
+  #suspend(session: Session): void {
+    this.#rollBack();
+    // One batch may have ended a transaction and begun this one.
+    const hasCommitted = this.#transaction.statements.some((text) => /^(?:commit|end)\b/i.test(text));
+    if (hasCommitted) this.#saveSession(session);
+  }
+
+  /** Before `draws: 5`, a transaction can wait for a lock only at its beginning. */
+  #keepBeginning(session: Session, replies: readonly Buffer[]): void {
     const { statements, messages } = this.#transaction;
     const hasCommitted = replies.some((one) => typeOf(one) === reply.complete && readTexts(one)[0] === 'COMMIT');
     if (hasCommitted || !statements.every((text) => /^(?:begin|start|set)\b/i.test(text))) {
       throw new Unsupported('a wait for an advisory lock in the middle of a transaction', 'take the lock first');
     }
-    this.#rollBack();
+    session.becomeIdle();
     this.#beginnings.set(session, messages);
   }
 
-  /**
-   * Answers a read while another session holds the backend. A second backend does so, which recovers from the saved
-   * changes, and therefore sees all that is committed. Undefined if the batch is not such a read.
-   */
-  readCommitted(session: Session, batch: readonly Buffer[]): Buffer[] | undefined {
-    const isRead = (text: string): boolean => /^(?:select|with|show)\b/i.test(text) && !effectPattern.test(text);
-    if (!listStatements(session, batch).every(isRead) || this.#beginnings.has(session) || this.mayCommitLazily) {
-      return undefined;
-    }
-    // A cursor needs its backend for further batches.
-    if (batch.some(executes) && typeOf(batch.at(-1)!) === request.flush) return undefined;
-    if (this.#transaction.statements.some((text) => tableLockPattern.test(text))) return undefined;
-
+  #openCopy(): Copy {
     const changes = this.#file.saved.length;
-    if (this.#copy?.changes !== changes) this.#copy = { backend: this.#startCopy(), changes };
-    const { backend } = this.#copy;
-    const obstacles = backend.select(obstaclesToCopies);
-    if (obstacles.length > 0 || this.#objectOwner === session || session.enter(backend) !== undefined) return undefined;
+    if (this.#copy?.changes !== changes) this.#copy = { copy: new Copy(this.#startCopy(), this.#sessions), changes };
+    return this.#copy.copy;
+  }
 
-    backend.run('set default_transaction_read_only = on');
-    const statements = new Map(session.statements);
-    const replies = batch.flatMap((message) => session.send(backend, message));
-    backend.send(sync);
+  /** Runs a batch while another session holds the backend. Undefined if it needs that backend. */
+  runOnCopy(session: Session, batch: readonly Buffer[], waitedUs: Micros): Outcome | undefined {
+    const { interleaves } = this.world;
+    const statements = interleaves ? this.#admit(session, batch) : listStatements(session, batch);
+    const usesSeed = interleaves && this.#variables.mayBeSeeded && statements.some((text) => /random|seed/i.test(text));
+    if (this.mayCommitLazily || this.#objectOwner === session || usesSeed) return undefined;
 
-    // After an error before Sync, further messages have to be skipped, which only the first backend can do.
-    const isWrite = (one: Buffer): boolean => isError(one) && readErrorField(one, 'C') === readOnlyCode;
-    if (!replies.some(isIdleAfter(replies) ? isWrite : isError)) return replies;
-    session.statements = statements;
-    return undefined;
+    const locksTables = this.#transaction.statements.some((text) => tableLockPattern.test(text));
+    if (interleaves) return this.#openCopy().run(session, batch, waitedUs, this.#journal!, locksTables);
+    return locksTables || this.#beginnings.has(session)
+      ? undefined
+      : readCommitted(() => this.#openCopy(), session, batch);
   }
 
   /** Saves the commits of `synchronous_commit = off`. The backend must be free. */
@@ -252,11 +282,14 @@ export class Database {
   close(session: Session): boolean {
     if (this.holder === session) this.#rollBack();
     this.#sessions.delete(session);
-    if (this.#objectOwner !== session) return true;
-    if (this.holder !== undefined) return false;
-
-    this.backend.run('close all; discard temp');
-    this.#objectOwner = this.#entered = undefined;
+    session.becomeIdle();
+    if (this.#objectOwner === session) {
+      if (this.holder !== undefined && !this.park()) return false;
+      if (this.world.interleaves) this.#variables.enter(session, session);
+      this.backend.run('close all; discard temp');
+      this.#objectOwner = this.#entered = undefined;
+    }
+    this.#variables.release(session);
     return true;
   }
 }

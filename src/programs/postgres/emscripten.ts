@@ -10,6 +10,7 @@ import { dirname, join } from 'node:path';
 import { compileFunction } from 'node:vm';
 import { assert } from '../../kernel/assert.ts';
 import type { MemoryFiles } from './memory-files.ts';
+import { refuseSymbol } from './unsupported.ts';
 
 /** All that a program learns of the world, and its standard error. */
 export interface Surroundings {
@@ -29,12 +30,12 @@ export interface Instance extends MemoryFiles {
   readonly PROXYFS: object;
   readonly exports: WebAssembly.Exports;
   callMain(args: string[]): number;
-  addFunction(call: CFunction, signature: string): number;
+  addFunction(call: (...args: number[]) => number | void, signature: string): number;
   stackSave(): number;
   stackRestore(pointer: number): void;
   getValue(pointer: number, type: 'i32' | 'double'): number;
   setValue(pointer: number, value: number | bigint, type: 'i32' | 'i64'): void;
-  UTF8ToString(pointer: number): string;
+  UTF8ToString(pointer: number, bytesMax?: number): string;
   stringToNewUTF8(text: string): number;
 }
 
@@ -47,7 +48,8 @@ export const pgliteVersion: string = JSON.parse(readFileSync(join(pgliteFolder, 
 /** PostgreSQL's data directory among the files of an instance. */
 export const dataFolder = '/pglite/data';
 
-const otherVersion = 'the installed PGlite is not the version that Orrery depends on';
+/** The message for a PGlite whose code is not as expected. */
+export const otherVersion = 'the installed PGlite is not the version that Orrery depends on';
 const firstMemoryBytes = 32 * 1024 * 1024;
 
 const environment = {
@@ -99,6 +101,7 @@ export function compileProgram(name: ProgramName): { load: Loader; module: WebAs
     .replaceAll('import.meta.url', '""')
     // A step may not call Math.pow.
     .replace('Math.pow(2,', '(1<<')
+    .replace('resolved||=resolveSymbol(prop)', '$&??globalThis.refuseSymbol(prop)')
     .replace('export default', 'return');
 
   const load = compileFunction(body, ['globalThis', 'Date', 'crypto']) as Loader;
@@ -147,5 +150,5 @@ export function instantiate(name: ProgramName, world: Surroundings, calls: Recor
   };
 
   const crypto = { getRandomValues: (view: Uint8Array) => view.set(world.randomBytes(view.length)) };
-  return load({ TextDecoder }, FileDate, crypto)(options);
+  return load({ TextDecoder, refuseSymbol }, FileDate, crypto)(options);
 }

@@ -15,11 +15,8 @@ import { Backend, BackendExit } from './backend.ts';
 import { dataFolder, pgliteVersion, type Surroundings } from './emscripten.ts';
 import { makeEmptyImage } from './initdb.ts';
 import type { Image } from './memory-files.ts';
-import { isCopyIn, splitStatements } from './sql.ts';
-import { encodeMessage, isError, isIdleAfter, readErrorField, request } from './wire.ts';
-
-/** A mistake in the SQL of an image. Its message is the end of a sentence about the file. */
-export class ScriptError extends Error {}
+import { runScript, ScriptError } from './script.ts';
+import { Unsupported } from './unsupported.ts';
 
 /** One second before a run begins. */
 const madeAtUs = Date.UTC(2029, 11, 31, 23, 59, 59) * 1_000;
@@ -31,29 +28,15 @@ function fixedSurroundings(seed: string): Surroundings {
   return { wallUs: () => madeAtUs + readings++, randomBytes: (count) => random.bytes(count), print: () => {} };
 }
 
-/** Runs one statement after the other, as psql does with ON_ERROR_STOP. */
-function runScript(backend: Backend, sql: string): void {
-  for (const { text, offset, rows = '' } of splitStatements(sql)) {
-    const messages = [encodeMessage(request.query, text)];
-    if (isCopyIn(text)) {
-      messages.push(encodeMessage(request.copyData, Buffer.from(rows)), encodeMessage(request.copyDone));
-    }
-    const error = backend.send(Buffer.concat(messages)).find(isError);
-    if (error === undefined) continue;
-
-    const line = sql.slice(0, offset + Number(readErrorField(error, 'P'))).split('\n').length;
-    const advice = text.startsWith('\\') ? ' (leave out the commands of psql)' : '';
-    throw new ScriptError(`fails in line ${line}: ${readErrorField(error, 'M')}${advice}`);
-  }
-  if (!isIdleAfter(backend.run(''))) throw new ScriptError('ends inside a transaction: add COMMIT');
-}
-
 /** Makes an image from the empty one. Throws a `ScriptError`. */
 function makeImage(empty: Image, sql: string): Image {
-  const backend = new Backend(fixedSurroundings('script'), empty);
+  let backend: Backend;
   try {
-    runScript(backend, sql);
+    backend = runScript(() => new Backend(fixedSurroundings('script'), empty), sql);
   } catch (error) {
+    if (error instanceof Unsupported) {
+      throw new ScriptError(`needs ${error.message}, which Orrery does not simulate: ${error.advice}`);
+    }
     throw error instanceof BackendExit ? new ScriptError(`has ended PostgreSQL: ${error.message}`) : error;
   }
   backend.shutDown();

@@ -1,13 +1,14 @@
 /**
  * The way into this folder: from the SQL of a bundle to a server.
  *
- * A query passes client.ts, scheduler.ts, database.ts, session.ts and backend.ts. What it writes goes through
- * memory-files.ts and change-file.ts to the simulated disk.
+ * A query passes client.ts, scheduler.ts, database.ts, runner.ts, session.ts and backend.ts. What it writes goes
+ * through memory-files.ts and change-file.ts to the simulated disk.
  */
 import type { Machine } from '../machine/machine.ts';
 import type { StockServer } from '../program.ts';
 import { compileProgram } from './emscripten.ts';
-import { findImage, ScriptError } from './image.ts';
+import { findImage } from './image.ts';
+import { ScriptError } from './script.ts';
 import { PostgresServer } from './server.ts';
 
 export type LoadedServer =

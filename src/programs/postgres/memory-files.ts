@@ -43,6 +43,7 @@ export interface MemoryFiles {
     isDir(mode: number): boolean;
     readdir(path: string): string[];
     readFile(path: string): Uint8Array;
+    writeFile(path: string, text: string): void;
     mkdirTree(path: string): void;
     mount(type: object, options: object, path: string): void;
     chmod(path: string, mode: number): void;

@@ -1,15 +1,18 @@
 /**
  * Decides which connection gets the backend, and what becomes of those that wait for it.
  *
- * A *batch* is what a client sends before it waits for replies. The *holder* is the session whose transaction is open.
+ * A *batch* is what a client sends before it waits for replies. The *holder* is the session whose transaction is open
+ * in the backend. Other open transactions are *parked* (parking.ts).
  */
-import { limitedKind } from '../../kernel/program-lines.ts';
+import { blockedKind, limitedKind } from '../../kernel/program-lines.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { KeepAlive } from '../machine/outage.ts';
 import type { Client } from './client.ts';
 import type { Database } from './database.ts';
 import type { LockWait } from './functions.ts';
+import { readIdleTimeoutUs } from './parking.ts';
+import { listStatements, type Outcome } from './runner.ts';
 import { readErrorField, readTexts, reply, typeOf } from './wire.ts';
 
 /** A transaction that has been idle for this time lets reads pass. Starting a second backend is too costly for less. */
@@ -18,6 +21,7 @@ const readsPassAfterUs = 250_000;
 const harmfulWaitUs = 1_000_000;
 /** Three times `wal_writer_delay`: the most that `synchronous_commit = off` may lose. */
 const lazyCommitUs = 600_000;
+const shownSqlLengthMax = 80;
 /** Linux's default, and what a holder gets while others wait, so that one that has lost power is soon dropped. */
 const usualKeepAlive: KeepAlive = { idleUs: 7_200_000_000, intervalUs: 75_000_000, probes: 9 };
 const urgentKeepAlive: KeepAlive = { idleUs: 250_000, intervalUs: 250_000, probes: 2 };
@@ -26,12 +30,43 @@ const urgentKeepAlive: KeepAlive = { idleUs: 250_000, intervalUs: 250_000, probe
 interface Turn {
   /** Since when its next batch waits for the backend. */
   queuedUs?: Micros;
+  /** Since when it was queued before it waited for a row. It keeps that place. */
+  readonly placeUs?: Micros;
+  /** Whether it has to let a transaction with an advisory lock go first. */
+  readonly isDeferred?: boolean;
   /** Whether that batch has been offered to a second backend. */
   wasOffered?: boolean;
-  /** Set while that batch waits for an advisory lock. */
+  /** Set while that batch waits for a lock, as it would in real PostgreSQL. */
   lock?: LockWait & { readonly sinceUs: Micros };
   /** Set while `pg_sleep` delays the replies to that batch. */
   sleep?: { readonly untilUs: Micros; readonly replies: readonly Buffer[] };
+}
+
+/** Makes sure that a client whose transaction holds others up is dropped soon, should it be unreachable. */
+function urge({ connection }: Client): void {
+  if (connection.keepAlive !== urgentKeepAlive) connection.setKeepAlive(urgentKeepAlive);
+}
+
+function describeWait(waiter: Client, holder: Client): string {
+  const [who, whom] = [waiter, holder].map(({ connection }) => connection.route.peer);
+  return (
+    `a query of ${who} waited for an open transaction of ${whom}, which real PostgreSQL does only for the same rows: ` +
+    "send a transaction's writes on its own connection, and end it before waiting for anything else"
+  );
+}
+
+function describeBlock({ session, batches, connection }: Client): string {
+  const sql = listStatements(session, batches[0] ?? []).at(-1) ?? '';
+  // A literal may be a secret.
+  const start = sql
+    .slice(0, shownSqlLengthMax)
+    .split(/'|\$\D/u)[0]!
+    .toWellFormed();
+  return (
+    `\`${start.replaceAll(/\s+/gu, ' ')}${start === sql ? '' : '…'}\` of ${connection.route.peer} waits for a lock of ` +
+    "the program's own idle transaction, as it would in real PostgreSQL. If that transaction awaits the query, send " +
+    'both on one connection'
+  );
 }
 
 /** Serves the clients of one start of the database. */
@@ -49,6 +84,8 @@ export class Scheduler {
   /** The earliest time for which something waits. */
   #dueUs: Micros = Infinity;
   #isWaitReported = false;
+  /** The client whose idle transaction has been reported to block its own program. */
+  #reportedBlocker: Client | undefined;
 
   constructor(machine: Machine, database: Database) {
     this.#machine = machine;
@@ -71,7 +108,9 @@ export class Scheduler {
     while (this.#advanceOne());
 
     const isFree = this.#database.holder === undefined;
-    if (isFree || [...this.#turns.values()].every(({ queuedUs }) => queuedUs === undefined)) this.endWait();
+    const isQueued = ({ queuedUs, isDeferred }: Turn): boolean => isDeferred ?? (!isFree && queuedUs !== undefined);
+    if (![...this.#turns.values()].some(isQueued)) this.#endWait();
+    if (this.#database.world.interleaves) this.#reportBlock();
 
     if (isFree && this.#isDueElseWake(this.#checkpointUs)) {
       this.#checkpointUs = Infinity;
@@ -94,8 +133,8 @@ export class Scheduler {
 
   /** Lets the first client that can do so go on, those that have waited longest first. */
   #advanceOne(): boolean {
-    const last = Number.MAX_SAFE_INTEGER;
-    const turns = [...this.#turns].sort(([, a], [, b]) => (a.queuedUs ?? last) - (b.queuedUs ?? last));
+    const placeOf = ({ placeUs, queuedUs }: Turn): number => placeUs ?? queuedUs ?? Number.MAX_SAFE_INTEGER;
+    const turns = [...this.#turns].sort(([, a], [, b]) => placeOf(a) - placeOf(b));
     return turns.some(([client, turn]) => this.#advance(client, turn));
   }
 
@@ -109,39 +148,92 @@ export class Scheduler {
       return true;
     }
     if (client.batches.length === 0) {
-      return client.hasEnded ? this.#close(client) : holder === client.session && this.#endIfIdle(client);
+      return client.hasEnded ? this.#close(client) : this.#endIfIdle(client);
     }
 
-    if (lock !== undefined && !lock.isFree() && !this.#isDueElseWake(lock.sinceUs + lock.timeoutUs)) return false;
-    if (holder !== undefined && holder !== client.session) return this.#waitForHolder(client, turn);
-    this.#serve(client, turn);
+    const blockers = this.#listBlockers(turn);
+    if (lock !== undefined && blockers.length > 0 && !this.#isDueElseWake(lock.sinceUs + lock.timeoutUs)) {
+      const { interleaves } = this.#database.world;
+      for (const blocker of blockers) if (interleaves && blocker.session.transaction.isOpen) urge(blocker);
+      return false;
+    }
+
+    const owner = this.#findPrecedingOwner(client);
+    if (turn.isDeferred === true && owner !== undefined) {
+      const isHarmful = this.#isDueElseWake(turn.queuedUs! + harmfulWaitUs);
+      if (isHarmful && !this.#isWaitReported) this.#reportWait(describeWait(client, owner));
+      return false;
+    }
+    if (holder !== undefined && holder !== client.session && !this.#database.park()) {
+      return this.#waitForHolder(client, turn);
+    }
+    this.#serve(client, turn, owner === undefined);
     return true;
   }
 
-  #serve(client: Client, { lock }: Turn): void {
+  #listBlockers({ lock }: Turn): Client[] {
+    const sessions = lock?.listBlockers();
+    return sessions === undefined ? [] : this.clients.filter(({ session }) => sessions.includes(session));
+  }
+
+  /**
+   * A transaction that has written cannot wait for a lock. So one that has an advisory lock goes first, unless it is
+   * idle or long: it may be waiting for the others.
+   */
+  #findPrecedingOwner(client: Client): Client | undefined {
+    const owners = this.clients.filter(({ session }) => session.transaction.locks.length > 0);
+    if (!this.#database.world.interleaves || owners.includes(client)) return undefined;
+    for (const owner of owners) urge(owner);
+    return owners.find(({ batches, idleSinceUs, lockedSinceUs }) => {
+      const idleUs = batches.length > 0 ? Infinity : idleSinceUs + readsPassAfterUs;
+      return !this.#isDueElseWake(Math.min(idleUs, lockedSinceUs + harmfulWaitUs));
+    });
+  }
+
+  #serve(client: Client, turn: Turn, mayKeepBackend: boolean): void {
     const { clock } = this.#machine;
-    const sinceUs = lock?.sinceUs ?? clock.monoUs;
+    const sinceUs = turn.lock?.sinceUs ?? clock.monoUs;
     this.running = client;
-    const outcome = this.#database.run(client.session, client.batches[0]!, clock.monoUs - sinceUs);
+    const outcome = this.#database.run(client.session, client.batches[0]!, clock.monoUs - sinceUs, mayKeepBackend);
     this.running = undefined;
 
-    const { replies, sleepUs, wait, refusal } = outcome;
-    this.#idleSinceUs = clock.monoUs + sleepUs;
+    this.#idleSinceUs = clock.monoUs + outcome.sleepUs;
     client.connection.setKeepAlive(usualKeepAlive);
     if (this.#database.mayCommitLazily) this.#checkpointUs = Math.min(this.#checkpointUs, clock.monoUs + lazyCommitUs);
+    if (this.#database.world.interleaves) for (const other of this.#turns.values()) other.wasOffered = false;
 
+    if (outcome.isDeferred === true) {
+      this.#turns.set(client, { queuedUs: turn.queuedUs ?? clock.monoUs, isDeferred: true });
+    } else this.#settle(client, outcome, sinceUs);
+  }
+
+  /** Answers a batch, or lets it wait. `sinceUs` is when it first asked for a lock. */
+  #settle(client: Client, { replies, sleepUs, wait, refusal, limit }: Outcome, sinceUs: Micros, kept: Turn = {}): void {
+    client.idleSinceUs = this.#machine.clock.monoUs + sleepUs;
+    const hasLock = client.session.transaction.locks.length > 0;
+    client.lockedSinceUs = hasLock ? Math.min(client.lockedSinceUs, client.idleSinceUs) : Infinity;
+    if (limit !== undefined) {
+      this.#machine.note(limit);
+      this.#reportWait(limit);
+    }
     if (refusal !== undefined) client.terminate(readErrorField(refusal, 'C'), readErrorField(refusal, 'M'));
-    else if (wait !== undefined) this.#turns.set(client, { lock: { ...wait, sinceUs } });
-    else if (sleepUs > 0) this.#turns.set(client, { sleep: { untilUs: this.#idleSinceUs, replies } });
+    else if (wait !== undefined) this.#turns.set(client, { ...kept, lock: { ...wait, sinceUs } });
+    else if (sleepUs > 0) this.#turns.set(client, { sleep: { untilUs: client.idleSinceUs, replies } });
     else this.#answer(client, replies);
   }
 
   /** Ends the oldest batch of a client. Notifications go to those that listen. */
   #answer(client: Client, replies: readonly Buffer[]): void {
+    if (client.notifications.length > 0 && !client.session.transaction.isOpen) {
+      client.send(client.notifications.splice(0));
+    }
     for (const notification of replies.filter((one) => typeOf(one) === reply.notification)) {
       const [channel] = readTexts(notification, 4);
       notification.writeInt32BE(client.session.processId, 5);
-      for (const other of this.clients) if (other.session.channels.has(channel!)) other.send([notification]);
+      for (const other of this.clients.filter(({ session }) => session.channels.has(channel!))) {
+        if (other.session.transaction.isOpen) other.notifications.push(notification);
+        else other.send([notification]);
+      }
     }
     client.send(replies.filter((one) => typeOf(one) !== reply.notification && typeOf(one) !== reply.copyIn));
 
@@ -159,43 +251,80 @@ export class Scheduler {
     return this.#database.close(client.session) && this.#turns.delete(client);
   }
 
-  #endIfIdle(holder: Client): boolean {
-    const timeoutUs = Number(this.#database.backend.readSetting('idle_in_transaction_session_timeout')) * 1_000;
-    if (timeoutUs === 0 || !this.#isDueElseWake(this.#idleSinceUs + timeoutUs)) return false;
-    holder.terminate('25P03', 'terminating connection due to idle-in-transaction timeout');
+  #endIfIdle(client: Client): boolean {
+    const { holder, backend } = this.#database;
+    const timeoutUs = holder === client.session ? readIdleTimeoutUs(backend) : client.session.transaction.idleTimeoutUs;
+    if (!this.#isDueElseWake(client.idleSinceUs + timeoutUs)) return false;
+    client.terminate('25P03', 'terminating connection due to idle-in-transaction timeout');
     return true;
   }
 
-  /** Returns whether the client was answered in spite of the open transaction. */
+  /** Returns whether a copy could answer the client, or has found the lock for which it waits. */
   #waitForHolder(client: Client, turn: Turn): boolean {
     const holder = this.clients.find(({ session }) => session === this.#database.holder)!;
     turn.queuedUs ??= this.#machine.clock.monoUs;
-    if (holder.connection.keepAlive !== urgentKeepAlive) holder.connection.setKeepAlive(urgentKeepAlive);
+    urge(holder);
 
     if (turn.wasOffered !== true && this.#isDueElseWake(this.#idleSinceUs + readsPassAfterUs)) {
       turn.wasOffered = true;
-      const replies = this.#database.readCommitted(client.session, client.batches[0]!);
-      if (replies !== undefined) {
-        this.#answer(client, replies);
+      const sinceUs = turn.lock?.sinceUs ?? turn.queuedUs;
+      const outcome = this.#database.runOnCopy(
+        client.session,
+        client.batches[0]!,
+        this.#machine.clock.monoUs - sinceUs,
+      );
+      if (outcome !== undefined) {
+        this.#settle(client, outcome, sinceUs, { placeUs: turn.placeUs ?? turn.queuedUs });
         return true;
       }
     }
     const isHarmful = turn.wasOffered === true || this.#isDueElseWake(turn.queuedUs + harmfulWaitUs);
-    if (isHarmful && !this.#isWaitReported) this.#reportWait(client, holder);
+    if (isHarmful && !this.#isWaitReported) this.#reportWait(describeWait(client, holder));
     return false;
   }
 
-  #reportWait(waiter: Client, holder: Client): void {
-    const [who, whom] = [waiter, holder].map(({ connection }) => connection.route.peer);
-    const reason =
-      `a query of ${who} waited for an open transaction of ${whom}, which real PostgreSQL does only for the same rows: ` +
-      "send a transaction's writes on its own connection, and end it before waiting for anything else";
+  #reportWait(reason: string): void {
     this.#isWaitReported = true;
     this.#machine.issue({ type: 'record', kind: limitedKind, data: { isWaiting: true, reason } });
   }
 
-  /** Reports that no client waits for the backend any more. */
-  endWait(): void {
+  /** Reports a query that waits for a lock of an idle transaction of its own program, until that transaction goes on. */
+  #reportBlock(): void {
+    const isStuck = ({ session, batches, idleSinceUs }: Client): boolean =>
+      session.transaction.isOpen && batches.length === 0 && this.#isDueElseWake(idleSinceUs + harmfulWaitUs);
+    if (this.#reportedBlocker !== undefined && isStuck(this.#reportedBlocker)) return;
+    this.#endBlock();
+
+    // Other requests queue up in transactions of their own, so a query outside of one is the likelier cause.
+    const turns = [...this.#turns].sort(
+      ([a], [b]) => Number(a.session.transaction.isOpen) - Number(b.session.transaction.isOpen),
+    );
+    for (const [waiter, turn] of turns) {
+      const { peer } = waiter.connection.route;
+      this.#reportedBlocker = this.#listBlockers(turn).find(
+        (one) => one.connection.route.peer === peer && isStuck(one),
+      );
+      if (this.#reportedBlocker === undefined) continue;
+      const reason = describeBlock(waiter);
+      this.#machine.note(reason);
+      return this.#machine.issue({ type: 'record', kind: blockedKind, data: { isWaiting: true, reason } });
+    }
+  }
+
+  #endBlock(): void {
+    if (this.#reportedBlocker !== undefined) {
+      this.#machine.issue({ type: 'record', kind: blockedKind, data: { isWaiting: false } });
+    }
+    this.#reportedBlocker = undefined;
+  }
+
+  /** Reports that no client waits for anything any more. */
+  endReports(): void {
+    this.#endWait();
+    this.#endBlock();
+  }
+
+  #endWait(): void {
     if (this.#isWaitReported) this.#machine.issue({ type: 'record', kind: limitedKind, data: { isWaiting: false } });
     this.#isWaitReported = false;
   }

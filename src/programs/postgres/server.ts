@@ -8,10 +8,9 @@ import { exitKind } from '../protocol.ts';
 import { BackendExit } from './backend.ts';
 import { ChangeFile } from './change-file.ts';
 import { Client } from './client.ts';
-import { Database, type Prepared } from './database.ts';
-import type { Surroundings } from './emscripten.ts';
+import { Database, type Prepared, type World } from './database.ts';
 import { Scheduler } from './scheduler.ts';
-import { Unsupported } from './session.ts';
+import { Unsupported } from './unsupported.ts';
 
 const port = 5432;
 /** PostgreSQL's default of `max_connections`. */
@@ -62,7 +61,9 @@ export class PostgresServer implements StockServer {
 
   #start(): Scheduler {
     const machine = this.#machine;
-    const world: Surroundings = {
+    const world: World = {
+      interleaves: (machine.identity.draws ?? 1) >= 5,
+      advise: (text) => machine.advise(text),
       wallUs: () => machine.clock.stampWallUs(),
       randomBytes: (count) => machine.random('postgres').bytes(count),
       print: (line) => this.#print(line),
@@ -93,7 +94,7 @@ export class PostgresServer implements StockServer {
   #goDown({ message, replies }: BackendExit): Micros {
     this.#print(`database system is down: ${message}`);
     this.#scheduler?.running?.send(replies.slice(-1));
-    this.#scheduler?.endWait();
+    this.#scheduler?.endReports();
     this.#machine.tcp.closeAll();
     this.#file?.close();
     this.dispose();

@@ -1,17 +1,9 @@
 /** What a real backend would remember of its connection, and how messages change that. */
 import type { Backend } from './backend.ts';
 import { isCopyIn, quoteText, readName, splitStatements } from './sql.ts';
+import { Transaction, type Lock } from './transaction.ts';
+import { Unsupported } from './unsupported.ts';
 import { encodeMessage, headerBytes, isError, readTexts, reply, request, typeOf } from './wire.ts';
-
-/** Thrown for what needs a backend of its own. The message is a noun, and `advice` says what to do. */
-export class Unsupported extends Error {
-  readonly advice: string;
-
-  constructor(what: string, advice: string) {
-    super(what);
-    this.advice = advice;
-  }
-}
 
 /** Settings that are restored last, because they may take away the right to set others. */
 const identitySettings = ['session_authorization', 'role'];
@@ -27,11 +19,15 @@ function statementNamedBy(message: Buffer): string | undefined {
   return (type === request.describe || type === request.close) && isOfStatement ? readTexts(message, 1)[0] : undefined;
 }
 
-/** An advisory lock. Its key is one integer, or two with a space between them. */
-export interface Lock {
-  readonly key: string;
-  readonly isShared: boolean;
+/** The prepared statements that a backend has of a session. */
+export interface Loaded {
+  readonly statements: Map<string, Buffer>;
+  /** Whether the session has been in this backend before. */
+  hasEntered: boolean;
 }
+
+/** What has to be restored to undo a batch. */
+export type SessionState = Pick<Session, 'statements' | 'locks' | 'transaction'>;
 
 /** The state of one connection, which `enter` puts into the shared backend. */
 export class Session {
@@ -43,20 +39,44 @@ export class Session {
   channels = new Set<string>();
   /** Each advisory lock of the session, once for each time that it was taken. */
   locks: Lock[] = [];
-  awaitedLock: Lock | undefined;
+  transaction = new Transaction();
+  /** Whether hooks keep that record. Otherwise it follows the tags of replies. */
+  isWatched = false;
+  /** Set while it waits for a lock. */
+  listBlockers: (() => Session[]) | undefined;
+  /** The names with a dot that it has ever set, such as `app.tenant`. */
+  readonly customNames = new Set<string>();
   #user = '';
   /** The settings of the login, and then also those of ALTER DATABASE and ALTER ROLE. */
   #defaults = new Map<string, string>();
   #settings: Map<string, string> | undefined;
   /** The statements that the backend has at present. */
-  readonly #loaded = new Set<string>();
+  #loaded = new Map<string, Buffer>();
   /** The SQL of each portal. */
   readonly #portals = new Map<string, string>();
-  /** The channels after the open transaction, if that changes them. */
-  #nextChannels: Set<string> | undefined;
 
   constructor(processId: number) {
     this.processId = processId;
+  }
+
+  saveState(): SessionState {
+    return { statements: new Map(this.statements), locks: [...this.locks], transaction: this.transaction.copy() };
+  }
+
+  /** A session that can repeat what this one did after a state, without changing this one. */
+  makeDouble({ statements, transaction }: SessionState): Session {
+    const double = new Session(this.processId);
+    double.#settings = this.#settings;
+    return Object.assign(double, { statements: new Map(statements), transaction: transaction.copy() });
+  }
+
+  knowsSetting(name: string): boolean {
+    return this.customNames.has(name) || this.#settings?.has(name) === true;
+  }
+
+  /** Any simple query drops the unnamed statement from the backend. */
+  forgetUnnamedStatement(): void {
+    this.#loaded.delete('');
   }
 
   takeLoginParameter(name: string, value: string): void {
@@ -84,9 +104,20 @@ export class Session {
   }
 
   /** Makes an idle backend that of this session. Gives the error of a setting that it refuses. */
-  enter(backend: Backend): Buffer | undefined {
-    backend.run('set session authorization postgres; reset role; reset all; deallocate all');
-    this.#loaded.clear();
+  enter(backend: Backend, loaded?: Loaded): Buffer | undefined {
+    const resets = ['set session authorization postgres; reset role; reset all'];
+    if (loaded?.hasEntered !== true) resets.push('deallocate all');
+    if (loaded?.hasEntered === false) resets.push('close all; discard sequences');
+    backend.run(resets.join('; '));
+    if (loaded !== undefined) loaded.hasEntered = true;
+    this.#loaded = loaded?.statements ?? new Map();
+    this.forgetUnnamedStatement();
+    // An undone batch, or one in another backend, leaves statements that the session does not have.
+    for (const [name, message] of this.#loaded) {
+      if (this.statements.get(name) === message) continue;
+      backend.send(encodeMessage(request.close, `S${name}`));
+      this.#loaded.delete(name);
+    }
 
     this.#settings ??= this.#readDefaults(backend);
     const calls = [...this.#settings]
@@ -102,7 +133,10 @@ export class Session {
 
   /** Remembers the settings of an idle backend. pg_settings lacks those with a dot, so `customNames` are tried. */
   saveSettings(backend: Backend, customNames: Iterable<string>): void {
-    const unlisted = [...customNames, ...identitySettings].map((name) => [name, backend.readSetting(name)]);
+    const unlisted = [...customNames, ...this.customNames, ...identitySettings].map((name) => [
+      name,
+      backend.readSetting(name),
+    ]);
     const isSet = ([name, value]: string[]): boolean => value !== (name === identitySettings[0] ? 'postgres' : '');
     this.#settings = new Map(this.#defaults);
     for (const [name, value] of [...backend.select(changedSettings), ...unlisted.filter(isSet)]) {
@@ -125,7 +159,7 @@ export class Session {
     const message = this.statements.get(name);
     if (message === undefined || this.#loaded.has(name)) return [];
     const replies = backend.send(message);
-    if (replies.length > 0 && !replies.some(isError)) this.#loaded.add(name);
+    if (replies.length > 0 && !replies.some(isError)) this.#loaded.set(name, message);
     return replies.filter(isError);
   }
 
@@ -149,7 +183,7 @@ export class Session {
 
   #remember(name: string, message: Buffer): void {
     this.statements.set(name, message);
-    this.#loaded.add(name);
+    this.#loaded.set(name, message);
   }
 
   #execute(backend: Backend, message: Buffer, sql: string): Buffer[] {
@@ -172,17 +206,27 @@ export class Session {
     if (tag === 'DEALLOCATE') this.statements.delete(name);
     if (tag === 'DEALLOCATE ALL' || tag === 'DISCARD ALL') this.statements.clear();
     if (tag === 'DISCARD ALL') this.locks = [];
+    if (this.isWatched) return;
 
-    if (tag === 'LISTEN') (this.#nextChannels ??= new Set(this.channels)).add(name);
-    if (tag === 'UNLISTEN') (this.#nextChannels ??= new Set(this.channels)).delete(name);
-    if (tag === 'DISCARD ALL' || (tag === 'UNLISTEN' && name === '')) this.#nextChannels = new Set();
+    this.transaction.noteListening(text, 1);
     if (tag === 'COMMIT') this.endTransaction(true);
     if (tag === 'ROLLBACK' && !/\bto\b/iu.test(text)) this.endTransaction(false);
   }
 
+  /** Releases the locks of the transaction. After an error, that happens before the client's ROLLBACK. */
   endTransaction(isCommitted: boolean): void {
-    if (isCommitted) this.channels = this.#nextChannels ?? this.channels;
-    this.#nextChannels = undefined;
+    for (const { text } of isCommitted ? this.transaction.listens : []) {
+      const name = /^discard/i.test(text) ? '' : readName(text);
+      if (name === '') this.channels.clear();
+      else if (/^listen/i.test(text)) this.channels.add(name);
+      else this.channels.delete(name);
+    }
+    this.transaction = new Transaction();
+  }
+
+  /** Notes that no transaction is open any more. */
+  becomeIdle(isCommitted = false): void {
+    this.endTransaction(isCommitted);
     this.#portals.clear();
   }
 }

@@ -17,7 +17,7 @@ export interface Statement {
 /** A token, or only the opening of a block comment, or of something in quotes. */
 const tokenPattern = [
   /--.*|\/\*/,
-  /\\(?:un)?restrict .*/,
+  /\\(?:(?:un)?restrict|c|connect|encoding) .*/,
   /[Ee]?'|"/,
   /\$(?:[A-Za-z_\x80-\uffff][\w\x80-\uffff]*)?\$/,
   /\d+\.|[\w$\xa1-\ufefe]+|\S/,
@@ -25,7 +25,7 @@ const tokenPattern = [
   .map(({ source }) => source)
   .join('|');
 /** Line comments, and two commands for psql that pg_dump writes. */
-const ignoredPattern = /^(?:--|\\.)/u;
+const ignoredPattern = /^(?:--|\\(?:un)?restrict)/u;
 
 export const isCopyIn = (statement: string): boolean => /^copy\b[^]*\bfrom\s+stdin\b/i.test(statement);
 
@@ -93,6 +93,11 @@ export function splitStatements(sql: string): Statement[] {
     // A token without an end takes the rest, for PostgreSQL to refuse.
     tokens.lastIndex = end ?? sql.length;
     if ((token === '/*' && end !== undefined) || ignoredPattern.test(token)) continue;
+    if (offset === undefined && /^\\./.test(token)) {
+      // A command for psql ends with its line.
+      statements.push({ text: match[0], offset: match.index });
+      continue;
+    }
 
     depth = depthAfter(depth, token, previous);
     previous = token;
@@ -119,6 +124,9 @@ export function readName(statement: string): string {
     .split('""')
     .join('"');
 }
+
+/** Whether a name is not that of a database which every cluster has. */
+export const isOwnDatabase = (name: string): boolean => !['', 'postgres', 'template0', 'template1'].includes(name);
 
 export const quoteName = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 export const quoteText = (text: string): string => `E'${text.replaceAll(/['\\]/gu, '$&$&')}'`;

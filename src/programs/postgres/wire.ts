@@ -28,6 +28,7 @@ export const reply = {
   parsed: '1',
   ready: 'Z',
   row: 'D',
+  suspended: 's',
 } as const;
 
 export const headerBytes = 5;

@@ -21,7 +21,7 @@ describe('a scenario', () => {
   test.each([
     ['select 1;\nselect\n  nothing;', 'schema.sql fails in line 3: column "nothing" does not exist'],
     ['begin; create table t ()', 'add COMMIT'],
-    ['\\connect shop', 'leave out the commands of psql'],
+    ['\\include other.sql', 'leave out the commands of psql'],
   ])('is refused for the SQL %j', async (sql, message) => {
     await expect(run('', {}, sql)).rejects.toThrow(message);
   });
@@ -172,13 +172,12 @@ describe('an open transaction', () => {
 test.each([
   ['two databases', `await a.query(''); await (await connect({ database: 'other' })).query('')`],
   ['temporary tables', `for (const one of [a, b]) await one.query('create temp table x ()')`],
-  ['currval', `await a.query(''); await b.query('select lastval()')`],
   [
     'a wait for an advisory lock',
     `for (const sql of ['select pg_advisory_lock(1)']) { await a.query(sql); await b.query('begin; table t'); await b.query(sql); }`,
   ],
 ])('%s: what cannot be kept apart is refused by name', async (what, code) => {
-  const { findings } = await run(`const [a, b] = [await connect(), await connect()]; ${code}`);
+  const { findings } = await run(`const [a, b] = [await connect(), await connect()]; ${code}`, { draws: 4 });
   expect(findings[0]!.message).toContain(`Orrery does not simulate ${what}`);
 });
 
