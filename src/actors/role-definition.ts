@@ -117,6 +117,8 @@ export interface RoleDefinition {
   readonly whyNotLive?: string;
   /** @internal Why a scenario is refused whose faults stop such a node, or fail its tasks. */
   readonly whyNotStopped?: string;
+  /** Whether a scenario with these sections lifts that refusal. */
+  readonly mayBeStopped?: (sections: ValueMap) => boolean;
   /** Whether a run is over once every living node of this role has reached a final state. */
   readonly concludes?: boolean;
   /** Whether a node of a role that concludes stays to serve calls instead. A run with calls does not await its end. */

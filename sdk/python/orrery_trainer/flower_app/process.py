@@ -96,6 +96,8 @@ class VirtualProcess(Scheduler):
         self.library_clocks: set[tuple[str, int]] = set()  # The lines at which libraries have read the clock.
         self.modules: dict = {}
         self.result_holders: list = []  # Filled by results.py.
+        self.earlier_rounds = 0  # Those of a script's earlier simulations.
+        self.round_offsets: dict[int, int] = {}  # That number when each holder was made, by its id.
         self.starters: dict[str, Callable] = {}  # Filled by scripts/execution.py.
         self.swaps: list[Callable[[], None]] = []  # Each exchanges a state of the interpreter with this process's.
         self._workspace, self._folder = workspace, workspace.root

@@ -16,7 +16,9 @@ from .scheduler import local
 
 def _note(original: Callable, holder: object, *arguments, **named) -> None:
     original(holder, *arguments, **named)
-    local.thread.scheduler.result_holders.append(holder)
+    process = local.thread.scheduler
+    process.result_holders.append(holder)
+    process.round_offsets[id(holder)] = process.earlier_rounds
 
 
 def watch_results() -> None:
@@ -46,12 +48,12 @@ def _rows_of(holder: object, counts: dict) -> Iterator[tuple]:
             yield from ((source, number, {key: value}) for key, rows in series.items() for number, value in unseen(rows))
 
 
-def take_metrics(holders: list, counts: dict) -> "list[dict]":
+def take_metrics(holders: list, counts: dict, offsets: dict) -> "list[dict]":
     """The metrics that are new since the last call with these `counts`."""
     rounds: dict[tuple, dict] = {}
     for holder in holders:
         for source, number, values in _rows_of(holder, counts):
-            rounds.setdefault((source, int(number)), {}).update(scalars_of(values))
+            rounds.setdefault((source, int(number) + offsets[id(holder)]), {}).update(scalars_of(values))
     return [{"source": source, "round": number, "values": values} for (source, number), values in rounds.items() if values]
 
 

@@ -109,12 +109,12 @@ class ServerRun:
             self._idle_steps, self._idle_since_us = 0, step["nowUs"]
 
         blobs: dict[Blob, int] = {}
-        holders = self.process.result_holders
+        holders, offsets = self.process.result_holders, self.process.round_offsets
         model = model_of(holders)
         head = {
             "pushed": [{**fields, "content": blobs.setdefault(blob, len(blobs))} for fields, blob in self._grid.pushed],
             "pulled": self._grid.pulled,
-            "metrics": take_metrics(holders, self._metric_counts) if holders else average_metrics(self._grid.metrics),
+            "metrics": take_metrics(holders, self._metric_counts, offsets) if holders else average_metrics(self._grid.metrics),
             "finite": model == self._model or is_finite(model),
         }
         self._grid.pushed, self._grid.pulled, self._grid.metrics, self._model = [], [], [], model

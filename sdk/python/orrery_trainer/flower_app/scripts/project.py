@@ -3,6 +3,7 @@ import contextlib
 import functools
 import math
 import os
+import re
 import traceback
 from pathlib import Path
 from typing import Iterator
@@ -182,6 +183,6 @@ class ScriptProject(Project):
             raise Problem("setup", f'"{command}" ended without starting Flower. {HOW_TO_STATE}')
         found = describe(error)
         cause = f'"{command}" raised {found["type"]} at {found["place"]}: {_find_usage_error(error) or found["message"]}'
-        is_outdated = self._pin and isinstance(error, (ImportError, AttributeError, TypeError))
+        is_outdated = self._pin and re.search(r"\bflwr\b|\bfl\.", "\n".join(found["traceback"][-3:]))
         remedy = f"{self._pin}, and adapt that line" if is_outdated else f"Does it lack data or arguments? {HOW_TO_STATE}"
         raise Problem("setup", f"{cause}. {remedy}", found["traceback"])

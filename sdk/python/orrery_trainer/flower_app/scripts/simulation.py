@@ -10,7 +10,7 @@ import pickle
 import sys
 import types
 from pathlib import Path
-from typing import Callable, NamedTuple
+from typing import Callable, Iterable, NamedTuple
 
 from flwr.app import Context, Message, RecordDict
 from flwr.clientapp import ClientApp
@@ -22,6 +22,7 @@ from ..grid import VirtualGrid
 from ..problems import Problem, portable
 from ..project import LINK_NODE_ID, RUN_ID
 from ..records import decode
+from ..scheduler import local
 from ..workspace import Workspace
 from .execution import isolate_globals
 from .stream_server import make_server
@@ -87,10 +88,19 @@ class SimulationGrid(VirtualGrid):
         self._workspace, self._members, self._has_numbered_cids = workspace, members, has_numbered_cids
         self._app: "ClientApp | None" = None
         self._setting = {"serial": 0}
+        self._round = 0
         self._last = Snapshot(b"", {}, {}, "")
 
     def set_nodes(self, nodes: list[int], threads: list) -> None:
         """A simulation does not notice which nodes are up."""
+
+    def push_messages(self, messages: Iterable[Message]) -> list[str]:
+        """The rounds of a later simulation are counted on from those before it."""
+        start, ids = len(self.pushed), super().push_messages(messages)
+        for fields, _ in self.pushed[start:]:
+            if "round" in fields:
+                self._round = fields["round"] = fields["round"] + local.thread.scheduler.earlier_rounds
+        return ids
 
     def start_simulation(self, *, client_fn: Callable, **options: object) -> History:
         if options.get("clients_ids") is not None or "num_clients" not in options:
@@ -111,7 +121,7 @@ class SimulationGrid(VirtualGrid):
         require_nodes(count, len(self._members))
         if self.traffic and self._app:  # The rules judge one training, and another may differ in everything.
             self.traffic.is_cut = True
-        self._app = app
+        self._app, local.thread.scheduler.earlier_rounds = app, self._round
         self._setting = {"serial": self._setting["serial"] + 1, "count": int(count), "has_text_config": has_text_config}
         super().set_nodes(self._members[:count], [])
 
