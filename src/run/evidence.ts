@@ -19,4 +19,6 @@ export interface RunEvidence {
   readonly exits?: readonly ExitCounts[];
   /** What the simulation could not show, if anything. */
   readonly unexplored?: readonly string[];
+  /** What a service kept failing until the end of the run, in words. */
+  readonly outage?: string;
 }

@@ -124,6 +124,7 @@ export class JudgedRun {
   readonly #calls: CallTally | undefined;
   readonly #callOutcomes: CallOutcomeCounter | undefined;
   readonly #exits: ExitJudge | undefined;
+  readonly #seed: number;
   readonly #programs: ReadonlySet<string>;
   readonly #programInvariants: readonly string[];
   /** The property that the key `linearizable` asks for, even without a line under `expect`. */
@@ -163,6 +164,7 @@ export class JudgedRun {
     this.#callOutcomes = scenario.calls && new CallOutcomeCounter(scenario);
     const roles = prepared.specifications.map(({ role }): SupervisedRole => role);
     this.#exits = roles.find((role) => role.makeExitJudge !== undefined)?.makeExitJudge?.(prepared.specifications);
+    this.#seed = scenario.seed;
     this.#programs = programNodesOf(scenario);
     this.#programInvariants = programInvariantsOf(scenario, registry);
     this.#modelled = scenario.linearizable && linearizablePhrase(vocabulary);
@@ -367,6 +369,8 @@ export class JudgedRun {
       })
       .map((judgement) => (judgement.name === this.#modelled ? { ...judgement, isRequired: true } : judgement))
       .filter(({ name, isRequired }) => isRequired || this.#programInvariants.includes(name));
+    const unexplored = [...this.#unexplored, ...this.#evaluation.listExcused()];
+    const outage = this.#calls?.findOutage((node) => this.#programs.has(node));
     const shortfalls = missing.filter((finding) => finding.class === 'vacuous');
     return {
       expectations: [...ofProperties, ...(this.#calls?.listJudgements(complete) ?? [])],
@@ -374,7 +378,8 @@ export class JudgedRun {
       dueAfterFault: this.#dueAfterFault,
       operations: this.#callOutcomes?.count() ?? {},
       ...(this.#exits && { exits: this.#exits.count() }),
-      ...(this.#unexplored.length > 0 && { unexplored: this.#unexplored }),
+      ...(unexplored.length > 0 && { unexplored }),
+      ...(outage && { outage: `with seed ${this.#seed}, ${outage}` }),
     };
   }
 

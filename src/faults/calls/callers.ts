@@ -99,7 +99,7 @@ export class Callers {
     const traits = this.traitsOf(call);
     if (traits === undefined) return input;
     const { deletes, needs } = traits;
-    // The deletion may take effect whatever its outcome.
+    // The deletion may take effect even if it is not answered.
     if (deletes !== undefined) {
       const deleted = Object.fromEntries(needs.map((field) => [field, input[field] ?? '']));
       this.#known = this.#known.filter(({ ids }) => !(deletes in ids && agree(ids, deleted)));

@@ -93,3 +93,26 @@ test('mistakes in a login are named', async () => {
   await expect(withLogin({ keep: { tokn: 'token' } })).rejects.toThrow('no request has {tokn}');
   expect(findingsOf(await withLogin({ keep: { token: 'jwt' } }))).toContain('logIn failed: its answer has no jwt');
 });
+
+test('the verdict counts the items whose loss a dequeue with 503 excuses', async () => {
+  const queue = `
+    const items = [];
+    let taken = 0;
+    require('node:http').createServer(({ url }, response) => {
+      if (url !== '/take') return items.push(url.slice(1)), response.writeHead(204).end();
+      const item = items.shift();
+      response.writeHead(item === undefined ? 204 : ++taken <= 2 ? 503 : 200).end(item);
+    }).listen(3000);`;
+  const runQueue = (keys: object): Promise<ScenarioRun> => {
+    const operations = { enqueue: 'POST /{item}', dequeue: { request: 'POST /take', ...keys } };
+    const roles = { api: { program: './queue.cjs', http: { port: 3000, operations } } };
+    const scenario = blogScenario('', { roles, workload: { calls: 40 }, expect: [{ always: 'queue' }] });
+    return runScenario(scenario, { folder: folderWith({ 'queue.cjs': queue }) });
+  };
+  const { verdict, execution } = await runQueue({});
+  expect([verdict, execution.evidence.unexplored]).toEqual([
+    'pass',
+    [expect.stringContaining('loss of 2 items, excused')],
+  ]);
+  expect(findingsOf(await runQueue({ declined: [503] }))).toContain('is lost');
+});
