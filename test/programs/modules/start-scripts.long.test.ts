@@ -145,6 +145,19 @@ test('all that cannot run is named at once, each with its whole remedy', async (
   expect(printed()).not.toContain('bcrypt');
 });
 
+test('a project that has not been built gets its script build', async () => {
+  const scripts = { start: 'node dist/a', build: 'mkdir dist && cp a.js dist' };
+  expect(await printedBy(makeProject('', {}, { scripts }))).toBe('dist/a.js|-');
+  const own = { scripts: { ...scripts, build: 'node b' } };
+  expect(await printedBy(makeProject('', {}, own))).toContain('run "npm run build" first');
+});
+
+test('settings of a wrong type are refused', async () => {
+  expect(await printedBy(makeProject('nest start', { 'nest-cli.json': '{ "sourceRoot": 1 }' }))).toContain(
+    'wrong type',
+  );
+});
+
 test('each command that is left out gets a warning', async () => {
   const printed = capturePrinted();
   expect(await printedBy(makeProject('tsup && prisma db push && node a'))).toBe('a.js|-');

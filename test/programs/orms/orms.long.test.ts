@@ -40,7 +40,7 @@ function generateClient(cwd: string): void {
 test.each(Object.entries(projects))('%s migrates and runs queries', async (name, project) => {
   const { start, main, files, sql = 'orrery:postgres' } = project;
   const folder = makeProject(start, { ...files, 'main.mjs': main + exercise });
-  if (name === 'Prisma') generateClient(folder);
+  if (name.startsWith('Prisma')) generateClient(folder);
   const log = await simulate(folder, '.', name.endsWith('sqlite3') ? undefined : sql);
   expect(log.slice(-2)).toEqual(['rolled back', 'kept 2030-01-02T03:04:05.678Z']);
 });

@@ -51,6 +51,24 @@ const knex = (options: string): Project => ({
   },
 });
 
+const prisma = (generator: string, client: string): Project => ({
+  start: 'prisma migrate deploy && tsx main.mjs',
+  main: `import { PrismaPg } from '@prisma/adapter-pg';
+    import { PrismaClient } from './generated/${client}';
+    const db = new PrismaClient({ adapter: new PrismaPg({ connectionString: process.env.DATABASE_URL }) });
+    const add = (on, data) => on.notes.create({ data }), list = () => db.notes.findMany();
+    const transact = (work) => db.$transaction(work), close = () => db.$disconnect();`,
+  files: {
+    'prisma/migrations/1_notes/migration.sql': createTable,
+    'prisma/schema.prisma': [
+      `generator client {\n provider = "${generator}"\n output = "../generated"\n}`,
+      'datasource db {\n provider = "postgresql"\n}',
+      'model notes {\n text String @id\n at DateTime\n}',
+    ].join('\n'),
+  },
+  sql: './prisma/migrations/*/migration.sql',
+});
+
 /** By the names of their libraries. */
 export const projects: Readonly<Record<string, Project>> = {
   'Sequelize on pg': sequelize("dialect: 'postgres', host: 'postgres', username: 'app', database: 'shop'"),
@@ -84,21 +102,6 @@ export const projects: Readonly<Record<string, Project>> = {
     },
     sql: './drizzle/*.sql',
   },
-  Prisma: {
-    start: 'prisma migrate deploy && tsx main.mjs',
-    main: `import { PrismaPg } from '@prisma/adapter-pg';
-      import { PrismaClient } from './generated/client.ts';
-      const db = new PrismaClient({ adapter: new PrismaPg({ connectionString: process.env.DATABASE_URL }) });
-      const add = (on, data) => on.notes.create({ data }), list = () => db.notes.findMany();
-      const transact = (work) => db.$transaction(work), close = () => db.$disconnect();`,
-    files: {
-      'prisma/migrations/1_notes/migration.sql': createTable,
-      'prisma/schema.prisma': [
-        'generator client {\n provider = "prisma-client"\n output = "../generated"\n}',
-        'datasource db {\n provider = "postgresql"\n}',
-        'model notes {\n text String @id\n at DateTime\n}',
-      ].join('\n'),
-    },
-    sql: './prisma/migrations/*/migration.sql',
-  },
+  Prisma: prisma('prisma-client', 'client.ts'),
+  'Prisma with its earlier generator': prisma('prisma-client-js', 'index.js'),
 };

@@ -37,7 +37,7 @@ function findMain(root: string, main: string, outputs: ReadonlyMap<string, Outpu
   }
   const name = relative(root, main);
   throw new ProgramRefused(
-    `starts ${name}, which does not exist: build the project, or give the role a \`start\` such as "npm run build && npm start"`,
+    `starts ${name}, which does not exist: build the project, or give the role another \`start\``,
   );
 }
 

@@ -133,7 +133,7 @@ function skipBuild({ plan }: Shell, _: string[], name: string): void {
 /** The `tsc` of a web page in a folder of its own only checks types. */
 function skipPage(shell: Shell, words: string[], name: string): void {
   const { plan, folder } = shell;
-  if (folder !== plan.root) plan.builds = plan.builds.filter((config) => dirname(config) !== folder);
+  if (folder !== plan.root) plan.builds.push(...plan.builds.splice(0).filter((config) => dirname(config) !== folder));
   skipBuild(shell, words, name);
 }
 
@@ -145,8 +145,8 @@ function skipMigration(shell: Shell, words: string[], name: string): void {
     refuse(`"${command}"`, "give the role a `start` with the seed's own command in its place");
   }
   const files = name === 'prisma' ? './prisma/migrations/*/migration.sql' : './drizzle/*.sql';
-  const remedy = `give the role postgres the SQL, such as \`program: ${files}\`, or name a migrated SQLite file under \`files\``;
-  shell.plan.skipped.push(`${command}: ${remedy}`);
+  const forPostgres = `give the role postgres the SQL, such as \`program: ${files}\``;
+  shell.plan.skipped.push(`${command}: ${forPostgres}, or name a migrated SQLite file under \`files\``);
 }
 
 /** By their names, which spaces separate. */

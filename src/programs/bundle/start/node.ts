@@ -16,9 +16,10 @@ export function findCommand(folder: string, name: string): string | undefined {
     .find(Boolean);
 }
 
-/** Options of Node and of the runners that change nothing in what a simulated program does: with a value, and without. */
+/** Options of Node and of the runners that change nothing in a simulated program: with a value, and without. */
 const idleValued = '-P --project --tsconfig --watch-path --ignore-watch --ignore --include --exclude --extensions -x';
-const idleFlags = String.raw`enable-source-maps watch.* inspect.* max.(old|semi).space.size trace-.* (no|disable)-warnings?
+const idleFlags = String.raw`enable-source-maps watch.* inspect.* max.(old|semi).space.size trace-.*
+  (no|disable)-warnings?
   no-deprecation experimental-(\w+-types|sqlite|modules|json-modules|fetch) .*specifier-resolution dns-result-order
   unhandled-rejections=(strict|throw) harmony -T transpile-?[oO]nly files esm swc pretty log-error respawn exit-child
   poll rs cls clear(-screen)? (no-)?notify no-deps no-cache quiet debug`;

@@ -26,7 +26,7 @@ export interface StartPlan {
   /** They run one after the other. The last is the program itself. */
   readonly commands: PlannedCommand[];
   /** The tsconfig.json of each build. */
-  builds: string[];
+  readonly builds: string[];
   /** The source of each file that the script copies, by its target, and the folders that the script makes. */
   readonly copies: Record<string, string>;
   readonly folders: string[];
@@ -64,10 +64,13 @@ export function collectProblem({ problems }: StartPlan, follow: () => void): voi
   try {
     follow();
   } catch (error) {
-    // Node's functions for paths throw this for the mark of a variable.
-    const hasVariable = error instanceof TypeError && error.message.includes('null bytes');
-    if (!hasVariable && !(error instanceof NotFollowed)) throw error;
-    problems.push(hasVariable ? `a variable in a path: ${startAdvice}` : (error as Error).message);
+    if (error instanceof NotFollowed) return void problems.push(error.message);
+    // Node's functions for paths throw this for the mark of a variable, and for a setting that is no text.
+    if (!(error instanceof TypeError)) throw error;
+    const what = error.message.includes('null bytes')
+      ? 'a variable in a path'
+      : 'a tool whose settings have a wrong type';
+    problems.push(`${what}: ${startAdvice}`);
   }
 }
 

@@ -13,6 +13,7 @@ import {
   takeLeading,
   withoutOptions,
   type Follow,
+  type PlannedCommand,
   type Shell,
   type StartPlan,
 } from './plan.ts';
@@ -187,6 +188,19 @@ export function findImageRoot(program: string): string {
   return dirname(findAbove(folder, 'package.json') ?? join(folder, 'package.json'));
 }
 
+/** Follows the script `build` too, if the start needs a file that only it makes. A deployment would have run it. */
+function followMissingBuild(shell: Shell): void {
+  const { plan } = shell;
+  const unbuilt = plan.commands.find(({ main }) => !['', '.js', '.ts'].some((ending) => existsSync(main + ending)));
+  if (unbuilt === undefined || plan.builds.length > 0) return;
+  if (readManifest(findProject(unbuilt.folder)).scripts?.['build'] === undefined) return;
+
+  // A build's own processes cannot add modules to an image.
+  const processes: PlannedCommand[] = [];
+  followNamed({ ...shell, plan: { ...plan, commands: processes }, folder: unbuilt.folder }, 'build');
+  if (processes.length > 0) refuse('a build that runs a program of its own', 'run "npm run build" first');
+}
+
 /** The plan for what a scenario's `program` names, by absolute path, with all its problems. `start` is the role's. */
 export function planStart(program: string, start?: string): StartPlan {
   const root = findImageRoot(program);
@@ -211,6 +225,7 @@ export function planStart(program: string, start?: string): StartPlan {
     else if (isProject) followScript(shell, start!, "the role's `start`");
     else if (namesFile(program)) followNode(shell, [realpathSync(program)]);
     else followInstalled(shell, [], basename(program));
+    followMissingBuild(shell);
     if (plan.commands.length + plan.problems.length > 0) return;
     refuse('a start script that runs no program', "give the role the server's command as `start`");
   });
