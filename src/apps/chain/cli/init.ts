@@ -58,6 +58,15 @@ function balanceOverride(account: string): string {
   return `ledger.balances.${name}="${decimal(amount.length === 0 ? usualBalance : amountOf(amount.join('='), `the balance of ${name}`))}"`;
 }
 
+/** `--set` may remove all requesters. Their section is then refused, and is left out. */
+async function loadUsualMarket(request: Parameters<typeof loadScenario>[0]): Promise<Loaded> {
+  const loaded = await loadScenario({ ...request, text: yamlText(usualMarket) });
+  if (loaded.kind !== 'refused' || loaded.problems.every(({ path }) => path !== 'requesters')) return loaded;
+
+  const { requesters: _, ...others } = usualMarket;
+  return loadScenario({ ...request, text: yamlText(others) });
+}
+
 async function load(
   { flags, terminal, engine }: Call,
   given: string | undefined,
@@ -73,9 +82,9 @@ async function load(
     ...(flags.account ?? []).map(balanceOverride),
     ...(flags.set ?? []),
   ];
-  const text = given === undefined ? { text: yamlText(flags.market === true ? usualMarket : usualChain) } : {};
-  const orExpects = 'a transfer was finalized';
-  const loaded = await loadScenario({ file, ...text, overrides, orExpects, systems: (await engine()).systems });
+  const text = given === undefined ? { text: yamlText(usualChain) } : {};
+  const request = { file, overrides, orExpects: 'a transfer was finalized', systems: (await engine()).systems };
+  const loaded = await (flags.market === true ? loadUsualMarket(request) : loadScenario({ ...request, ...text }));
   if (loaded.kind === 'refused') {
     for (const problem of loaded.problems) terminal.words(problemText(problem));
     throw new CommandRefused(`${file} is invalid, and nothing was written`);

@@ -57,6 +57,13 @@ it('writes every default into the files of a new market, which has the newest ru
   expect((await chain('init', file('chain.yaml'))).json['chain']).toBe(made.json['chain']);
 });
 
+it.each(['requester', 'provider'])('founds a market with no %s of its own', async (role) => {
+  const { chain, file } = network();
+  const made = await chain('init', '--market', '--validators', '1', '--set', `nodes.${role}=0`);
+  expect(made.exitCode, made.words).toBe(0);
+  expect(readFileSync(file('chain.yaml'), 'utf8').includes('tuning: scaled')).toBe(role !== 'requester');
+});
+
 it('keeps the accounts that a scenario gives, and derives those of other nodes', async () => {
   const [{ chain, file }, source] = [network(), join(temporaryFolder(), 'own.yaml')];
   const account = 'ab'.repeat(32);
