@@ -1,4 +1,6 @@
 /** A requester's data leases, against a real owner and against ones that deliver something else. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { defineRole } from '../../../src/actors/define.ts';
 import { owner } from '../../../src/actors/market/owner.ts';
@@ -8,7 +10,8 @@ import type { Artifact } from '../../../src/protocols/learning/private-training/
 import { artifactChunks, jsonIn } from '../../../src/protocols/market/data-leases/stated-artifact.ts';
 import { trainRoundTask, type RoundResult } from '../../../src/protocols/market/home/round.ts';
 import { withHash } from '../../../src/protocols/personal-data/documents.ts';
-import { afterEnd, clinicRun, lease, offering, shortTurns } from './owner-stories.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { afterEnd, clinicRun, lease, offering, rows, shortTurns } from './owner-stories.ts';
 
 type Forgery = (result: RoundResult, context: TaskContext) => Partial<RoundResult>;
 
@@ -121,6 +124,21 @@ test('a requester that cancels once it could have the model pays the whole round
   expect(run.calls.at(-1)!.result).toMatchObject({ leases: [{ done: 0, spent: 100, modelRound: 1 }] });
 });
 
+test.each([
+  ['with subjects', rows],
+  ['with an empty column of subjects', rows.replaceAll(/\n\w+/gu, '\n')],
+])('a leased model is scored on rows %s', async (_, text) => {
+  const folder = temporaryFolder();
+  writeFileSync(join(folder, 'mine.csv'), text);
+  const calls = [...offering(), lease({ model: { layers: ['dense 4', 'tanh', 'dense 2'] } })];
+  const run = await clinicRun(calls, { requesters: { leaseTestData: 'mine.csv' }, ...until('5s') }, { folder });
+  expect(run.execution.outcome.result?.document).toMatchObject({
+    hasMoved: true,
+    evaluation: { samples: 4, trivial: { accuracy: 0.5 } },
+    sites: [{ site: 'vitals', rounds: 2, share: 1 }],
+  });
+});
+
 describe('a repeated lease', () => {
   const answersIn = ({ calls }: Awaited<ReturnType<typeof clinicRun>>) =>
     calls.filter(({ name, outcome }) => name === 'market.lease' && outcome === 'answered').map(({ result }) => result);
@@ -147,6 +165,16 @@ describe('a repeated lease', () => {
     expect(run.findings).toEqual([]);
     expect(run.seen('data-lease-requested')).toHaveLength(1);
     expect(answersIn(run).at(-1)).toMatchObject({ status: 'settled', isNew: false });
+  });
+
+  test('pays once if it had the fixed defaults, and they are scaled now', async () => {
+    const call = (at: string, terms = {}, more = {}) =>
+      lease({}, at, { training: { rounds: 1, epsilon: 4, ...terms }, ...more });
+    const allowing = { name: 'market.offer', input: { product: 'vitals', epsilonMax: 4 } };
+    const calls = [call('2s', { localEpochs: 1 }), call('3s'), call('4s', {}, { name: 'again' })];
+    const sections = { requesters: { tuning: 'scaled' }, ...until('6s') };
+    const run = await clinicRun([...offering({ epsilon: 20 }), allowing, ...calls], sections);
+    expect(answersIn(run)).toMatchObject([true, false, true].map((isNew) => ({ isNew })));
   });
 
   test('is a new one under a new name, on other terms, and after an end without cost', async () => {

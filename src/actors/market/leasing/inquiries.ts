@@ -50,6 +50,8 @@ export function inquire(step: Step, own: Own<Leasing>, call: string, input: Leas
   const { moreProducts = [] } = input;
   const requester = accountOf(step, step.profile.self).key;
   if (input.start !== undefined) step.compute(keepWeightsTask.name, call, { bytes: input.start, requester });
+  const unscaled = { ...trainingDefaults, ...input.training };
+  const scaled: Partial<LeaseTraining> = own.state.scalesEpochs ? scaleEpochs(input.training ?? {}) : {};
   const inquiry: Inquiry = {
     call,
     until: step.now + patienceUs,
@@ -58,11 +60,8 @@ export function inquire(step: Step, own: Own<Leasing>, call: string, input: Leas
     name: input.name ?? null,
     missedIn: null,
     priceMax: input.priceMax ?? null,
-    training: {
-      ...trainingDefaults,
-      ...(own.state.scalesEpochs && scaleEpochs(input.training ?? {})),
-      ...input.training,
-    },
+    training: { ...unscaled, ...scaled },
+    ...(scaled.localEpochs !== undefined && { unscaled }),
     start: input.start === undefined ? null : 'awaited',
     entries: {},
   };
@@ -162,8 +161,14 @@ const trainingOf = ({ training }: Inquiry, start: BlobRef | null): LeaseTraining
 
 type Repeated = { readonly report: LeaseReport; readonly isStored: boolean };
 
-/** The lease that an inquiry repeats. Its product need not be offered any more. */
+/** The lease that an inquiry repeats. A change of the defaults must not make the same call pay again. */
 function repeatedBy(inquiry: Inquiry, state: Leasing): Repeated | undefined {
+  const { unscaled } = inquiry;
+  return findSameLease(inquiry, state) ?? (unscaled && findSameLease({ ...inquiry, training: unscaled }, state));
+}
+
+/** The lease with the name, products and terms of an inquiry. Its product need not be offered any more. */
+function findSameLease(inquiry: Inquiry, state: Leasing): Repeated | undefined {
   const { product, start } = inquiry;
   if (start === 'awaited' || inquiry.training.joint !== undefined) return undefined;
   if (inquiry.moreProducts !== undefined) {

@@ -78,6 +78,8 @@ export type Inquiry = {
   readonly missedIn: number | null;
   readonly priceMax: Unsigned | null;
   readonly training: LeaseTraining;
+  /** Under `requesters.tuning: scaled`: the terms that the same call had without it, as before an upgrade. */
+  readonly unscaled?: LeaseTraining;
   readonly start: BlobRef | 'awaited' | null;
   readonly possession?: Digest;
   readonly entries: { readonly [key: string]: Value };

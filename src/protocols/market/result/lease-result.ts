@@ -65,7 +65,9 @@ function readLeased(file: Uint8Array): Leased | undefined {
 
 function readTestRows(table: Exclude<TestTable, string>, { encoding, vocabulary }: Leased): Dataset {
   const form = makeRowForm(encoding, { label: encoding.label ?? 'label', missing: 'skip', vocabulary });
-  const { persons } = readPersonalRows(table, form, 'subject', table.gunzip);
+  // Scoring needs no subjects. Their column must be known only where all others are read as features.
+  const subjectColumn = form.features === undefined ? 'subject' : '(no column)';
+  const { persons } = readPersonalRows(table, form, subjectColumn, table.gunzip);
   return joinPersons([...persons.values()].map((rows) => encodeDataset(rows))).data;
 }
 
