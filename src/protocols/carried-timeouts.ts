@@ -50,7 +50,7 @@ export interface CarriedTimeout {
   readonly transfer?: (input: TransferInput) => TimedTransfer;
   /** How many times the default allows that transfer; 3 if left out. */
   readonly transfers?: number;
-  /** Set where the awaited messages pass that transfer, unless a carrier has queued it. */
+  /** Set where the awaited messages are sent ahead of `transfer`. They wait for it only in a carrier's long queues. */
   readonly overtakes?: boolean;
   /** Set where the default allows for the latency of `slowestLine` if the line is unknown. */
   readonly allowsFarLine?: boolean;

@@ -31,8 +31,8 @@ export function noteLease(step: Step, own: Own<State>, id: Digest): void {
 }
 
 /**
- * The leases of a job that has ended with `done` steps. Going back from its end, a lease counts if the job went on from
- * its last step and from its provider, and is void if its steps were taken again. Others are left out as unknown.
+ * The leases of a job that has ended with `done` steps, the last one first. A lease counts if the job went on from the
+ * state that it made. It has 0 steps if these were trained again, and is left out if the requester missed what followed.
  */
 export function listShares({ items, job }: Folder, done: number): LeaseShare[] {
   const seen = Object.entries(items)

@@ -101,6 +101,7 @@ export type WorkState = {
 
   /** The least time that a request waits, where the scenario or its carrier sets one. */
   readonly requestSeconds?: number;
+  /** Set where time-outs grow with the bytes that a request sends (`peerWork.waitsBySize`). */
   readonly waitsBySize?: true;
   /** Set under `peerWork.result: full`. */
   readonly keepsTally?: true;

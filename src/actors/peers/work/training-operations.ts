@@ -148,13 +148,14 @@ const trainingStart = operation({
     const { inputs, classes, seed, test, description } = dataset;
     const before = !fresh && training?.dataset === dataset.id ? training : null;
     const usual = { inputs, classes, seed, hidden: 0, epochs: 1, batch: 16, rate: 0.02 };
-    const isOpen = dataset.name === 'csv' && (chosen.epochs ?? chosen.rate ?? chosen.batch) === undefined;
-    const fitted = isOpen && fitToTable(Math.max(...dataset.shards.map(({ samples }) => samples)), usual);
+    const isUntunedTable = dataset.name === 'csv' && (chosen.epochs ?? chosen.rate ?? chosen.batch) === undefined;
+    const fitted = isUntunedTable && fitToTable(Math.max(...dataset.shards.map(({ samples }) => samples)), usual);
     const settings = { ...usual, ...fitted, ...before?.settings, ...chosen };
     const obstacle =
       occupationOf(node) ?? excessOf(settings, Math.max(...dataset.shards.map(({ data }) => data.bytes)));
     if (obstacle !== undefined) return node.decline(id, obstacle);
-    const timeoutSeconds = asked ?? secondsToWait(node, 4 * parametersOf(settings) * dataset.shards.length, 60);
+    const roundBytes = Float32Array.BYTES_PER_ELEMENT * parametersOf(settings) * dataset.shards.length;
+    const timeoutSeconds = asked ?? secondsToWait(node, roundBytes, 60);
     const plan = { settings, timeoutSeconds, phase: 'running' } as const;
     change(node, { absent: {}, problem: null });
     if (before?.settings.hidden === settings.hidden) {

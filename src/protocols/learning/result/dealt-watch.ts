@@ -35,7 +35,7 @@ export class DealtWatch implements ResultWatch {
     this.#draws = draws;
   }
 
-  /** The quadratic model has no data, and no result. */
+  /** Whether the result lists the workers: not if they are too many, or for the quadratic model, which has no data. */
   get #listsWorkers(): boolean {
     return this.#section.test !== null && this.#rounds.siteCount <= listedSitesMax;
   }

@@ -1,4 +1,4 @@
-/** The result of a training whose orderer holds both the model's file and the held-out rows, and scores it there. */
+/** The result of a job, a data lease or peers' work. One node has both the model and the held-out rows, and scores it. */
 import { compareText } from '../../../kernel/ids.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
 import { fittedTo, LayersModel, type NetworkModel } from '../../../ml/models/models.ts';
@@ -48,7 +48,7 @@ export function scoreWeights(
   return { samples, loss, accuracy: sums.targets ? computeRSquared(sums.targets) : accuracy, ...readSums(sums, names) };
 }
 
-/** What the orderer of a training knows of it. */
+/** What a requester or a coordinating peer knows of its training. */
 export interface FileFacts {
   readonly round: number;
   readonly contributions: Contributions;

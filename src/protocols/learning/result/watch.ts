@@ -30,7 +30,7 @@ function replaceFigures(latest: Measures, { accuracy, loss, metrics = {} }: Part
   return { ...Object.fromEntries([...others, ...named]), ...defined({ accuracy, loss }) };
 }
 
-/** The quarter is that of the sum of all rates, of which a cosine schedule spends most early. */
+/** Whether about a quarter of the sum of all rounds' rates is yet to come. A cosine schedule gets there early. */
 const isBeforeLastQuarter = (round: number, { rounds, rateSchedule }: ValueMap): boolean =>
   round <= (rateSchedule === 'cosine' ? 0.4 : 0.75) * Number(rounds);
 

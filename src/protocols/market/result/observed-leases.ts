@@ -20,7 +20,7 @@ type Lease = { readonly product: string; readonly models: string[]; paid: number
 type Joint = { merged?: Round; readonly parts: Map<string, Round>; readonly reasons: Map<string, string> };
 
 /** Why a run has no figures of a leased model. */
-export const noLeaseRows = 'Owners measure nothing. For figures, name rows of your own in requesters.leaseTestData.';
+const noLeaseRows = 'Owners measure nothing. For figures, name rows of your own in requesters.leaseTestData.';
 
 /** Follows the data leases of all requesters. */
 export class ObservedLeases {
@@ -115,6 +115,7 @@ export class ObservedLeases {
     };
 
     const bytes = read(options.leaseTest?.blob ?? '');
+    // The section has refused a compressed file.
     const table = bytes && { name: 'requesters.leaseTestData', bytes, gunzip: (unpacked: Uint8Array) => unpacked };
     try {
       return { file, result: makeLeaseResult(facts, table ?? noLeaseRows) };

@@ -7,7 +7,7 @@ const localEpochsMax = 20;
 
 const isLinear = (layers: readonly string[]): boolean => layers.filter((layer) => layer !== 'flatten').length === 1;
 
-/** The mean of n shards moves 1/n as far as one provider would, so the rate grows with n. */
+/** A job's default rate. The mean of n shards moves 1/n as far as one provider would, so it grows with n. */
 export function scaleRate(layers: readonly string[], providers: number): number {
   const { usual, most } = isLinear(layers) ? rates.linear : rates.deep;
   return Math.min(most, Math.round(10 * usual * providers) / 10);
@@ -18,7 +18,10 @@ export const adviseRate = (layers: readonly string[], providers: number): string
   `Each shard takes 1/${providers} of the steps, so the fixed default rate learns less than with one provider. ` +
   `At the same price, give the rate ${scaleRate(layers, providers)}, or write requesters.tuning: scaled.`;
 
-/** Less noise allows more steps. This applies to a linear model whose steps the requester has left open. */
+/**
+ * The default epochs of a lease: a higher ε means less noise, which allows more steps. Empty unless the model is linear,
+ * and the requester has given none of `localEpochs`, `rate` and `samplingRate`.
+ */
 export function scaleEpochs(
   changes: Partial<Omit<LeaseTraining, 'start'>>,
 ): Partial<Pick<LeaseTraining, 'localEpochs' | 'rate'>> {
@@ -27,7 +30,7 @@ export function scaleEpochs(
   const epochs = Math.min(localEpochsMax, Math.floor(epsilon / 2));
   if (!isConvex || epochs <= 1 || (localEpochs ?? rate ?? samplingRate) !== undefined) return {};
 
-  // A regression converges in few steps, and then only jitters. So its steps get smaller as they get more.
+  // A regression converges in few steps, and further ones add only noise. So its rate falls as the epochs rise.
   const isRegression =
     typeof model !== 'string' &&
     (model.layers.includes('dense 1') || (model.loss ?? 'cross-entropy') !== 'cross-entropy');
@@ -38,6 +41,7 @@ export function scaleEpochs(
 export function adviseEpochs(changes: Parameters<typeof scaleEpochs>[0]): string | undefined {
   const { localEpochs, rate = trainingDefaults.rate } = scaleEpochs(changes);
   if (localEpochs === undefined) return undefined;
-  const remedy = `At the same price, give ${localEpochs} local epochs and the rate ${Number(rate.toPrecision(2))}, or write requesters.tuning: scaled.`;
+  const settings = `${localEpochs} local epochs and the rate ${Number(rate.toPrecision(2))}`;
+  const remedy = `At the same price, give ${settings}, or write requesters.tuning: scaled.`;
   return `One epoch a round learns less than this ε allows. ${remedy}`;
 }

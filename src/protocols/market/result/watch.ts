@@ -22,7 +22,8 @@ class MarketWatch implements OrderedWorkWatch {
   readonly #leaseInputs = new Map<unknown, LeaseInput>();
   #isOrdered = false;
   #isCancelled: boolean;
-  #firstEnd = '';
+  /** Why the first job or lease ended, in brackets. */
+  #firstEndReason = '';
   model: string | null = null;
 
   constructor(options: RequesterOptions) {
@@ -40,7 +41,7 @@ class MarketWatch implements OrderedWorkWatch {
     if (!honest && role !== 'owner') return;
     this.#followCalls(observation);
     this.#isOrdered ||= orderKinds.has(kind);
-    if (kind === 'job-closed' || kind === 'data-lease-ended') this.#firstEnd ||= ` (${String(data['reason'])})`;
+    if (kind === 'job-closed' || kind === 'data-lease-ended') this.#firstEndReason ||= ` (${String(data['reason'])})`;
 
     const [ofJob, ofLease] = [this.#jobs.model, this.#leases.model];
     this.#jobs.observe(observation, this.#listPosts);
@@ -82,7 +83,9 @@ class MarketWatch implements OrderedWorkWatch {
       ...(!isFull && { legacyMeasures: { ...latest, ...defined({ leaseAccuracy }) } }),
       ...(leaseAccuracy === undefined && { whyOmitted: { leaseAccuracy: whyNoAccuracy } }),
       ...(last && { stated: stateResult(last.result), modelFile: last.file }),
-      ...(isFruitless && { whyFruitless: `no provider or owner contributed to what was ordered${this.#firstEnd}` }),
+      ...(isFruitless && {
+        whyFruitless: `no provider or owner contributed to what was ordered${this.#firstEndReason}`,
+      }),
     };
   }
 }

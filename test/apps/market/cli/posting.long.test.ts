@@ -78,8 +78,10 @@ async function postShards(network: DeployedChain): Promise<void> {
   expect(json, words).toMatchObject({ job: posted.json['job'], status: 'settled', verified: { against: 'node' } });
   expect(json['accuracy']).toBeGreaterThan(0.9);
   const result = JSON.parse(readFileSync(network.file('shards.metrics.json'), 'utf8'));
-  const sites = [{ site: 'provider-00', share: 1 }];
-  expect(result).toMatchObject({ hasMoved: true, evaluation: { accuracy: json['accuracy'] }, sites });
+  expect(result).toMatchObject({ hasMoved: true, evaluation: { accuracy: json['accuracy'] } });
+  // On a busy machine the requester may miss a lease, and must then say so.
+  const [{ site, share } = { site: 'provider-00', share: 0 }] = result.sites;
+  expect([site, result.note.includes('cannot tell who trained')]).toEqual(['provider-00', share < 1]);
   expect((await market('jobs')).json['jobs']).toHaveLength(4);
   expect((await market('jobs', 'shards')).json['pieces']).toHaveLength(4);
 

@@ -14,9 +14,15 @@ const leaseFlags = (): Option[] => [
   new Option('--require-private', 'lease nothing if the model would not be private (default: warn)'),
   new Option('--seed <n>', 'the seed of the first weights (default: 1)'),
   new Option('--rounds <n>', 'the rounds, each of which is paid by itself (default: 10)'),
-  new Option('--local-epochs <n>', 'the epochs of a round (default: 1; for a linear model ε/2, up to 20)'),
+  new Option(
+    '--local-epochs <n>',
+    'the epochs of a round (default: 1; ε/2, up to 20, for a linear model at the default rates)',
+  ),
   new Option('--optimizer <name>', 'the optimiser (default: sgd)'),
-  new Option('--rate <rate>', 'the learning rate (default: 0.5)'),
+  new Option(
+    '--rate <rate>',
+    'the learning rate (default: 0.5; for a linear regression, divided by the default epochs)',
+  ),
   new Option('--momentum <share>', 'the momentum of sgd (default: 0)'),
   new Option('--epsilon <epsilon>', "what all rounds together take of each person's budget (default: 2)"),
   new Option('--delta <delta>', 'δ of the guarantee (default: 0.00001)'),
