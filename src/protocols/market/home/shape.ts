@@ -46,9 +46,9 @@ type RowWords = Pick<RowForm, 'decimal' | 'missing'> & {
 };
 
 /** How the rows of a CSV file are read into a product's encoding. */
-export function makeRowForm(encoding: Encoding, { label, decimal, missing, vocabulary }: RowWords): RowForm {
+export function makeRowForm(encoding: Encoding, { label, decimal, missing, ...rest }: RowWords): RowForm {
   return {
-    empty: selectSamples(probeOf(encoding, vocabulary), []),
+    empty: selectSamples(probeOf(encoding, rest.vocabulary), []),
     scales: scalesOf(encoding),
     decimal,
     missing,
