@@ -6,7 +6,7 @@ import { json } from 'node:stream/consumers';
 import { livingOwner } from '../../live/node/storage/lock.ts';
 import { readControl, type Control } from './folder.ts';
 import { OperationRefused, type RefusalKind } from './refused.ts';
-import { bodyBytesMax, pathOf, type Call, type Json } from './routes.ts';
+import { bodyBytesMax, pathOf, timeLimitMsOf, type Call, type Json } from './routes.ts';
 
 export interface PeerClient {
   readonly call: Call;
@@ -14,8 +14,8 @@ export interface PeerClient {
   readonly page: string;
 }
 
-/** Longer than the node's own time limit for an operation. */
-const answerMs = 150_000;
+/** A client waits this much longer than the node's own time limit for an operation. */
+const marginMs = 30_000;
 
 /** The global agent may follow HTTP_PROXY, which must not see the token. */
 const agent = new Agent();
@@ -35,7 +35,7 @@ export function clientOf(folder: string): PeerClient | undefined {
     if (body.length > bodyBytesMax) {
       throw new OperationRefused('tooLarge', `the input is larger than ${bodyBytesMax} bytes`);
     }
-    const [status, answer] = await post(control, pathOf(operation), body, signal).catch(() => {
+    const [status, answer] = await post(control, operation, body, signal).catch(() => {
       const words = signal?.aborted
         ? 'interrupted; the operation may still take effect'
         : `the peer in ${folder} does not answer`;
@@ -49,16 +49,15 @@ export function clientOf(folder: string): PeerClient | undefined {
 
 async function post(
   { port, token }: Control,
-  path: string,
+  operation: string,
   body: Buffer,
   signal?: AbortSignal,
 ): Promise<[number | undefined, Json]> {
+  const path = pathOf(operation);
+  const timeout = timeLimitMsOf(operation) + marginMs;
   const response = await new Promise<IncomingMessage>((done, failed) => {
     const headers = { Authorization: `Bearer ${token}`, 'Content-Type': 'application/json' };
-    const sent = request(
-      { host: '127.0.0.1', port, path, method: 'POST', headers, agent, signal, timeout: answerMs },
-      done,
-    );
+    const sent = request({ host: '127.0.0.1', port, path, method: 'POST', headers, agent, signal, timeout }, done);
     sent
       .on('timeout', () => sent.destroy())
       .on('error', failed)

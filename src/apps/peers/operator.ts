@@ -15,7 +15,7 @@ import type { SeedLinks } from './discovery/seed-links.ts';
 import { invitationText, parseInvitation } from './invitation.ts';
 import { operations } from './operations.ts';
 import { OperationRefused } from './refused.ts';
-import type { Call, Json } from './routes.ts';
+import { timeLimitMsOf, type Call, type Json } from './routes.ts';
 import { Transcript } from './transcript.ts';
 import { shortName, type Chat, type Line, type NodeStatus, type PeerList } from './views.ts';
 
@@ -41,8 +41,6 @@ type Received<Text> = Readonly<{
   chats: readonly Chat[];
   messages: readonly (Omit<Line, 'line' | 'text'> & { text: Text })[];
 }>;
-
-const operationMs = 120_000;
 
 /** Peers that keep writing must not hold up one `chat.history` for ever. */
 const receivesMax = 4;
@@ -108,7 +106,7 @@ export class Operator {
 
   async #ask<Result = ValueMap>(name: string, input: ValueMap, signal?: AbortSignal): Promise<Result> {
     const late = new AbortController();
-    const timer = setTimeout(() => late.abort(), operationMs).unref();
+    const timer = setTimeout(() => late.abort(), timeLimitMsOf(name)).unref();
     const ended = signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]);
     try {
       return (await this.#parts.peer.calls.operate(
