@@ -239,12 +239,12 @@ export class Backend {
 
   /** Renames the database, which ALTER DATABASE refuses from within. It replaces an empty one that has the name. */
   renameDatabase(name: string): void {
-    const error =
-      this.run(`start transaction read write; set local session authorization postgres; set local synchronous_commit = on;
+    const sql = `start transaction read write;
+      set local session authorization postgres; set local synchronous_commit = on;
       delete from pg_catalog.pg_database where datname = ${quoteText(name)};
-      update pg_catalog.pg_database set datname = ${quoteText(name)} where datname = pg_catalog.current_database(); commit`).find(
-        isError,
-      );
+      update pg_catalog.pg_database set datname = ${quoteText(name)} where datname = pg_catalog.current_database();
+      commit`;
+    const error = this.run(sql).find(isError);
     if (error !== undefined) throw new BackendExit(readErrorField(error, 'M'));
 
     const { FS } = this.#instance;

@@ -180,7 +180,6 @@ export class Database {
     const { interleaves } = this.world;
     if (interleaves && this.#name !== undefined && this.#name !== backend.databaseName) {
       backend.renameDatabase(this.#name);
-      this.#file.save();
       this.#entered = undefined;
     }
     const enter = (): Buffer | undefined =>
@@ -209,11 +208,8 @@ export class Database {
     const { backend } = this;
     const hasRun = (pattern: RegExp): boolean => this.#transaction.statements.some((text) => pattern.test(text));
     const { interleaves } = this.world;
-    if (
-      hasRun(sessionObjectPattern) ||
-      (interleaves && hasRun(temporarySchemaPattern)) ||
-      this.#objectOwner === session
-    ) {
+    const mayHaveObjects = hasRun(sessionObjectPattern) || (interleaves && hasRun(temporarySchemaPattern));
+    if (mayHaveObjects || this.#objectOwner === session) {
       if ((this.#objectOwner ?? session) !== session) refuseSecondOwner();
       const objects = backend.select(interleaves ? sessionObjectsAndFunctions : sessionObjects);
       this.#objectOwner = objects.length > 0 ? session : undefined;
@@ -265,6 +261,8 @@ export class Database {
     if (this.mayCommitLazily || this.#objectOwner === session || usesSeed) return undefined;
 
     const locksTables = this.#transaction.statements.some((text) => tableLockPattern.test(text));
+    // Entering repeats each PREPARE, which must not meet a lock.
+    if (locksTables && [...session.statements.values()].some((one) => typeOf(one) === request.query)) return undefined;
     if (interleaves) return this.#openCopy().run(session, batch, waitedUs, this.#journal!, locksTables);
     return locksTables || this.#beginnings.has(session)
       ? undefined

@@ -112,7 +112,8 @@ describe('commits', () => {
     const code = `for (const sql of ['insert into t select generate_series(1, 5000)', 'create table u as table t',
         'vacuum full', 'drop table t', 'checkpoint', 'delete from u where n > 10', 'vacuum u']) await pool.query(sql);
       await sleep(20000); await show("select count(*), to_regclass('t') from u")`;
-    expect(logOf(await run(code, { faults: [stop('powerOff', '15s')] }), 'app-00')).toEqual(['10,']);
+    const result = await run(code, { faults: [stop('powerOff', '15s')] });
+    expect([...result.findings, ...logOf(result, 'app-00')]).toEqual(['10,']);
   });
 });
 
