@@ -127,7 +127,7 @@ test.each(['--seeds 1..3', '--search guided --runs 3'])(
 
     const output = await run(`hunt dying.yaml sound.yaml ${flags} --jobs 1 --set nodes.supernode=2`, 20);
     expect(existsSync(mark)).toBe(true);
-    expect(output).toMatch(/Faults end after 3m.*chaos\.until=/su);
+    expect(output).toMatch(/3 rounds took .* so faults end after \dm/u);
   },
 );
 

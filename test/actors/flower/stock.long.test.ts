@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { afterAll, beforeEach, expect, test } from 'vitest';
 import { stopIdlePrograms } from '../../../src/platform/subprocesses/program-pool.ts';
 import { needs, python } from '../../support/python.ts';
+import { huntProject } from './default-hunt.ts';
 import { isOfBug, stockBugs } from './stock-bugs.ts';
 import { huntStock, modules, project, subjects } from './stock.ts';
 
@@ -41,5 +42,5 @@ test.for(stockBugs)('the default hunt finds the $error of $subject, and nothing 
 const sound = subjects.filter((subject) => !stockBugs.some((bug) => bug.subject === subject && !bug.config));
 
 test.for(sound)('the default hunt finds nothing in %s', async (subject) => {
-  expect([...(await huntStock({ subject }, { seeds }))]).toEqual([]);
+  expect([...(await huntProject(project, { subject }, { seeds })).failures]).toEqual([]);
 });

@@ -5,19 +5,24 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { shellWord } from '../../../src/kernel/plain-words.ts';
 import { blocksOf } from '../../docs/pages.ts';
-import { mendFlowerProject, writeFlowerProject } from '../../support/learning/flower-project.ts';
+import { insertBefore, mendFlowerProject, writeFlowerProject } from '../../support/learning/flower-project.ts';
 import { needs, python } from '../../support/python.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { installForFile } from './user.ts';
 
 const newUser = installForFile();
 
-test('flower: a hunt finds the bug of a project, why explains it, and the mended project is clean', async (context) => {
-  needs(context, 'flwr');
+function newFlowerUser(): ReturnType<typeof newUser> {
   const user = newUser();
   writeFlowerProject(user.folder);
   mkdirSync(join(user.folder, '.venv/bin'), { recursive: true });
   writeFileSync(join(user.folder, '.venv/bin/python'), `#!/bin/sh\nexec ${shellWord(python)} "$@"\n`, { mode: 0o755 });
+  return user;
+}
+
+test('flower: a hunt finds the bug of a project, why explains it, and the mended project is clean', async (context) => {
+  needs(context, 'flwr');
+  const user = newFlowerUser();
   const commands = blocksOf(readFileSync(join(repositoryRoot, 'README.md'), 'utf8'), 'sh')[1]!;
   const [hunt, why] = commands.match(/(?<=^npx orrery ).*?(?= *#|$)/gmu)!;
 
@@ -33,6 +38,24 @@ test('flower: a hunt finds the bug of a project, why explains it, and the mended
   await user.run('run .');
   expect(user.read('runs/latest/report.html')).toContain('train.loss');
   expect(user.read('runs/latest/project-output/means.npz')).toContain('arr_0.npy');
+});
+
+test('flower: a hunt finds a wrong mean that raises nothing, and the find is explained and shrunk', async (context) => {
+  needs(context, 'flwr');
+  const user = newFlowerUser();
+  mendFlowerProject(user.folder);
+  const reuseReplies = 'self.last = kept = [*kept, *getattr(self, "last", [])][:3]\n        ';
+  insertBefore(user.folder, 'wards/server_app.py', 'return super()', reuseReplies);
+
+  expect(await user.run('hunt . --first --jobs 1', 20)).toContain('the next model is the same function');
+  const explanation = await user.run('why');
+  expect(explanation).toMatch(/weight \d of array '0' is [\d.]+, expected [\d.]+/u);
+  expect(explanation).toContain('aggregated by WithoutOutliers.aggregate_train at wards/server_app.py:10');
+
+  await user.run('shrink');
+  expect(await user.run('run runs/ward-means/2.shrunk.yaml --no-report', 20)).toContain(
+    'the next model is the same function',
+  );
 });
 
 test('pytest fails with the explanation, and passes for the mended project', (context) => {
