@@ -14,10 +14,23 @@ import type { ChaosPlan } from './read.ts';
 /** The id of such a kill. */
 export const midCallId = 'chaos-kill-mid-call';
 
-/** Its multiples cover the unit interval evenly, however few of them are taken. */
-const goldenShare = 0.618_033_988_749_895;
+/** Multiples of these cover the unit square evenly, however few of them are taken. */
+const strides = { operation: 0.707_106_781, offset: 0.381_966_011 };
 
-/** The only fault of an odd seed; undefined for an even one. An operation is struck in proportion to its duration. */
+/**
+ * The operation at a share from 0 to 1. A long one has more statements that must agree, so its weight is the square of
+ * its duration. The longest comes first, and a sign-up, whose duration includes a call, last.
+ */
+function chooseOperation(durationsUs: Readonly<Record<string, Micros>>, share: number): string | undefined {
+  const weightOf = (name: string): number => durationsUs[name]! * durationsUs[name]!;
+  const names = Object.keys(durationsUs)
+    .sort()
+    .sort((a, b) => Number(a === 'signUp') - Number(b === 'signUp') || weightOf(b) - weightOf(a));
+  let left = share * names.reduce((sum, name) => sum + weightOf(name), 0);
+  return names.find((name) => (left -= weightOf(name)) < 0);
+}
+
+/** The only fault of an odd seed; undefined for an even one. */
 export function drawMidCall(
   durationsUs: Readonly<Record<string, Micros>>,
   plan: ChaosPlan,
@@ -33,27 +46,23 @@ export function drawMidCall(
   }
   if (seed % 2 === 0 || !plan.kinds.some(({ name }) => name === 'kill')) return undefined;
 
-  const totalUs = names.reduce((sum, name) => sum + durationsUs[name]!, 0);
-  let offsetUs = Math.floor(((((seed + 1) / 2) * goldenShare) % 1) * totalUs);
-  for (const name of names) {
-    if (offsetUs >= durationsUs[name]!) {
-      offsetUs -= durationsUs[name]!;
-      continue;
-    }
-    const restartAfterUs = plan.lastingUs.min;
-    const beforeUs = plan.untilUs - offsetUs - restartAfterUs;
-    if (beforeUs <= fromUs) return undefined;
-    const sinceUs = new ChaosDraws(context.key).between(
-      'mid-call since',
-      fromUs + 1,
-      Math.floor((fromUs + beforeUs) / 2),
-    );
-    // A caller signs up within its first call.
-    const match: { where: ValueMap; sinceUs?: Micros } = known.has(name)
-      ? { where: { name }, sinceUs }
-      : { where: { call: 'c1-1' } };
-    const trigger = { kind: 'record', record: calledKind, ...match, offsetUs, beforeUs } as const;
-    return [{ id: midCallId, drawn: true, trigger, effect: { kind: 'kill', who: observerSelection, restartAfterUs } }];
-  }
-  return undefined;
+  const turn = (seed - 1) / 2;
+  const name = chooseOperation(durationsUs, (turn * strides.operation) % 1);
+  if (name === undefined) return undefined;
+  const offsetUs = Math.floor((((turn + 1) * strides.offset) % 1) * durationsUs[name]!);
+  const restartAfterUs = plan.lastingUs.min;
+  const beforeUs = plan.untilUs - offsetUs - restartAfterUs;
+  if (beforeUs <= fromUs) return undefined;
+
+  const sinceUs = new ChaosDraws(context.key).between(
+    'mid-call since',
+    fromUs + 1,
+    Math.floor((fromUs + beforeUs) / 2),
+  );
+  // A caller signs up within its first call.
+  const match: { where: ValueMap; sinceUs?: Micros } = known.has(name)
+    ? { where: { name }, sinceUs }
+    : { where: { call: 'c1-1' } };
+  const trigger = { kind: 'record', record: calledKind, ...match, offsetUs, beforeUs } as const;
+  return [{ id: midCallId, drawn: true, trigger, effect: { kind: 'kill', who: observerSelection, restartAfterUs } }];
 }
