@@ -160,7 +160,7 @@ function tellScript(step: NodeStep, nowUs: Micros, event: ToldReply): ScriptLife
 function takeClose(step: NodeStep, { message: { life, restarts = 0 } }: EventOf<'FlowerClosed'>): void {
   const { options, site, isBusy, clockOffsetUs } = step.state;
   if (restarts > (step.state.restarts ?? 0)) {
-    // The new run has a new `Context`. Whoever restarts a server script, restarts its clients too.
+    // The new run has a new `Context`. Client scripts are restarted together with their server.
     step.cancel(sleepTimer);
     step.set({
       restarts,
