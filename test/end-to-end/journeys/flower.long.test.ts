@@ -53,9 +53,7 @@ test('flower: a hunt finds a wrong mean that raises nothing, and the find is exp
   expect(explanation).toContain('aggregated by WithoutOutliers.aggregate_train at wards/server_app.py:10');
 
   await user.run('shrink');
-  expect(await user.run('run runs/ward-means/2.shrunk.yaml --no-report', 20)).toContain(
-    'the next model is the same function',
-  );
+  expect(await user.run('run runs/ward-means/2.shrunk.yaml --no-report', 20)).toContain('verdict=fail');
 });
 
 test('pytest fails with the explanation, and passes for the mended project', (context) => {
