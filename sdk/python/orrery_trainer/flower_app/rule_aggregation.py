@@ -12,8 +12,8 @@ from .traffic import Reply, Step
 
 # In units of the arrays' precision. A law must fit closely to be learned, and clearly fail to be broken.
 LEARNING_ERROR, JUDGING_ERROR = 16, 256
-SUBSET_REPLIES_MAX = 10
-RETRIES_MAX = 8
+SUBSET_REPLIES_MAX = 10  # Of more replies, only selections of a single one are tried.
+RETRIES_MAX = 8  # How many of the last batches of one model are tried as the first whose replies count.
 WEIGHTED, SUBSET, TRIMMED, COMBINATION = "mean weighted by ", "mean of a selection", "trimmed mean", "linear combination"
 
 
@@ -34,7 +34,7 @@ def measure_rounding(step: Step) -> np.ndarray:
     return step.model.epsilon * (sizes + sizes.mean())
 
 
-def find_fit(step: Step, models: "Iterator[np.ndarray] | list", error: int = JUDGING_ERROR) -> bool:
+def is_next_model(step: Step, models: "Iterator[np.ndarray] | list", error: int = JUDGING_ERROR) -> bool:
     """Whether one of the models is the step's next one, but for rounding."""
     tolerance = error * measure_rounding(step)
     return any((np.abs(model - step.following.values) <= tolerance).all() for model in models)
@@ -80,11 +80,14 @@ def _predict(law: dict, name: str, step: Step, replies: "list[Reply]") -> Iterat
 
 
 def _holds(law: dict, name: str, steps: "list[Step]") -> bool:
-    return all(find_fit(step, _predict(law, name, step, step.replies), LEARNING_ERROR) for step in steps)
+    return all(is_next_model(step, _predict(law, name, step, step.replies), LEARNING_ERROR) for step in steps)
 
 
 def _list_coefficients(steps: "list[Step]", means: "list[str]") -> Iterator[dict]:
-    """The simplest come first. Rounding makes sure that a fitted number is a setting of the app, and no accident."""
+    """Candidates for `keep`, `rate` and `momentum`, the simplest first.
+
+    Rounding makes sure that a fitted number is a setting of the app, and no accident.
+    """
     yield from ({}, {"keep": 1}, {"keep": 1, "rate": -1})
     models = np.concatenate([step.model.values for step in steps])
     moves = np.concatenate([step.following.values for step in steps]) - models
@@ -107,7 +110,10 @@ def _may_be_sum(law: dict, count: int) -> bool:
 
 
 def _is_combination(law: dict, steps: "list[Step]") -> bool:
-    """In few dimensions everything is a combination of the replies, so the step before must be none."""
+    """Whether each move is a linear combination of its replies.
+
+    In few dimensions every vector is one, so the fit counts only if the replies of some step miss the move before it.
+    """
     def excludes_last_move(step: Step) -> bool:
         move, rows = _last_move(step), stack(step.replies) - (1 - law["keep"]) * step.model.values
         return bool((np.abs(move - project(move, rows)[0]) > JUDGING_ERROR * measure_rounding(step)).any())
@@ -163,12 +169,12 @@ def check_law(law: dict, step: Step, first: Step) -> "str | None":
             return None  # The app has rejected the result, and returned to a better model.
         earlier = earlier.before
 
-    # How many replies a robust rule leaves out depends on their number.
+    # How many replies a robust rule leaves out depends on their number. The median of two was learned as their mean.
     is_robust = law["of"][0] in (TRIMMED, SUBSET) and step.replies
     names = [*law["of"], *(_list_means(step.replies) if is_robust else []), TRIMMED]
 
     def fits(sets: "list[list[Reply]]") -> bool:
-        return find_fit(step, (model for replies in sets for name in names for model in _predict(law, name, step, replies)))
+        return is_next_model(step, (model for replies in sets for name in names for model in _predict(law, name, step, replies)))
 
     sets, mixed = list(_list_reply_sets(step)), [*step.late_replies, *step.replies]
     # An app that gives late replies less weight knows of them. Only taking them for fresh ones is a mistake.

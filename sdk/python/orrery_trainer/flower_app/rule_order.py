@@ -3,12 +3,16 @@ import re
 
 import numpy as np
 
-from .rule_aggregation import JUDGING_ERROR, SUBSET, find_fit, list_aggregates, measure_rounding, show_difference, stack
+from .rule_aggregation import (
+    JUDGING_ERROR, SUBSET, is_next_model, list_aggregates, measure_rounding, project, show_difference, stack
+)
 from .traffic import Step, Traffic
 
 # An adaptive optimizer magnifies the rounding of single weights, so this share of them must differ.
 DIFFERING_SHARE_MIN = 0.25
+# A weight differs by more than rounding, this share of its range in the replies, and so many deviations of the noise.
 SPREAD_SHARE_MIN = 1e-3
+NOISE_DEVIATIONS = 8
 
 
 class Reordered(Traffic):
@@ -20,19 +24,36 @@ class Reordered(Traffic):
 
 def _differs(step: Step, other: Step, noise: float) -> bool:
     spread, rounding = np.ptp(stack(step.replies), axis=0), JUDGING_ERROR * measure_rounding(step)
-    differs = np.abs(step.following.values - other.following.values) > rounding + SPREAD_SHARE_MIN * spread + 8 * noise
+    tolerance = rounding + SPREAD_SHARE_MIN * spread + NOISE_DEVIATIONS * noise
+    differs = np.abs(step.following.values - other.following.values) > tolerance
     return differs[spread > rounding].sum() > DIFFERING_SHARE_MIN * (spread > rounding).sum()
 
 
-def _is_sequential(step: Step) -> bool:
+def _mix(model: np.ndarray, replies_and_shares: list) -> np.ndarray:
+    for reply, share in replies_and_shares:
+        model = (1 - share) * model + share * reply.values
+    return model
+
+
+def _has_shares_by_node(step: Step, other: Step) -> bool:
+    """Whether each reply is mixed into the model with a share that it keeps in the other order."""
+    model = step.model.values
+    parts = project(step.following.values - model, stack(step.replies) - model)[1]
+    # A reply's part of the next model is its share of what the later replies leave.
+    later_parts = parts.sum() - np.cumsum(parts)
+    mixing = list(zip(step.replies, parts / (1 - later_parts)))
+    reordered = _mix(other.model.values, Reordered().arrange(mixing))
+    return is_next_model(step, [_mix(model, mixing)]) and is_next_model(other, [reordered])
+
+
+def _is_sequential(step: Step, other: Step) -> bool:
     """Whether the strategy selects replies, where the order breaks ties, or mixes one after another into the model."""
-    if re.search("krum|bulyan", step.method, re.IGNORECASE) or find_fit(step, list_aggregates(SUBSET, step.replies)):
+    if re.search("krum|bulyan", step.method, re.IGNORECASE) or is_next_model(step, list_aggregates(SUBSET, step.replies)):
         return True
+    # A model of few weights does not determine the shares, so round ones are tried too: a row for each.
     shares = np.arange(1, 200)[:, None] / 200
-    mixed = step.model.values
-    for reply in step.replies:
-        mixed = (1 - shares) * mixed + shares * reply.values
-    return find_fit(step, mixed)
+    mixed = _mix(step.model.values, [(reply, shares) for reply in step.replies])
+    return is_next_model(step, mixed) or _has_shares_by_node(step, other)
 
 
 def check_order(pairs: "list[tuple[Step, Step]]", noise: float) -> "tuple[Step, str | None] | None":
@@ -41,5 +62,5 @@ def check_order(pairs: "list[tuple[Step, Step]]", noise: float) -> "tuple[Step, 
         if len(step.replies) > 1 and _differs(step, other, noise):
             words = show_difference(step, other.following.values)[1]
             words += f", which the same {len(step.replies)} replies give if the first comes last"
-            return step, None if _is_sequential(step) else words
+            return step, None if _is_sequential(step, other) else words
     return None

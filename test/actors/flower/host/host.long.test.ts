@@ -21,6 +21,11 @@ test('a call is computed again only if the client has read what differs', async 
   expect(await reportOn('Reuse', 'reuse_test.py')).toMatch(/\nOK\n/u);
 });
 
+test('a sequential strategy may depend on the order of replies, and a mean may not', async (context) => {
+  needs(context, 'flwr');
+  expect(await reportOn('Order', 'order_test.py')).toMatch(/\nOK\n/u);
+});
+
 test.for([
   ['Files', "a hunt changes none of the user's files, or names the one that has changed"],
   ['Trouble', 'trouble of the real machine aborts a call, and an endless loop does not'],
