@@ -38,6 +38,11 @@ class Guesses(unittest.TestCase):
             "p.add_argument('--client_id', default=1); p.add_argument('--lr')": "python c.py --client_id {number}",
             "p.add_argument('id'); p.add_argument('--n-clients', required=True)": "python c.py {index} --n-clients {count}",
             "address = 'localhost:' + sys.argv[1]; cid = int(sys.argv[2])": "python c.py 8080 {index}",
+            "p.add_argument('--rank', default=8); p.add_argument('--client_num', default=10)": "python c.py",
+            "p.add_argument('--rank', default=0)": "python c.py --rank {index}",
+            "p.add_argument('--cid', choices=[FIRST, SECOND])": "python c.py --cid {index}",
+            "p.add_argument('--server-rounds', required=True)": "python c.py --server-rounds 3",
+            "p.add_argument('--server-ip', required=True)": "python c.py --server-ip 127.0.0.1",
             "os.getenv('CLIENT_ID', 'site1')": "CLIENT_ID=site{number} python c.py",
             "os.environ['NODE_ID']; os.environ['HOME']": "NODE_ID={index} python c.py",
         }.items():

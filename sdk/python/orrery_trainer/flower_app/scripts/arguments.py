@@ -10,7 +10,8 @@ from .sources import Source
 _MEMBER = "(?:client|partition|node|site|worker|user|hospital|party|shard|agent|bank|silo)"
 _IDENTITY = re.compile(rf"(?:fl)?(?:{_MEMBER}(?:id|idx|index|num|number|no)?|[cp]?id|deviceid|idx|index|rank)")
 _COUNT = re.compile(rf"(?:n|num|total|numberof){_MEMBER}s|worldsize")
-_USUAL_VALUES = {"port": "8080", "addr|server": "127.0.0.1:8080", "host|^ip$": "127.0.0.1", "round": "3", "epoch": "1"}
+# For required parameters, by a pattern in their name. The first match counts.
+_USUAL_VALUES = {"round": "3", "epoch": "1", "port": "8080", "host|^(server)?ip$": "127.0.0.1", "addr|server": "127.0.0.1:8080"}
 
 
 class Parameter(NamedTuple):
@@ -27,7 +28,15 @@ def _plain(name: str) -> str:
     return re.sub("[^a-z]", "", name.lower())
 
 
+def _names_client(parameter: Parameter) -> bool:
+    """Whether a parameter is the client's id. With a default above 1, `--rank` and `--client-num` are sizes."""
+    name, default = parameter.name, str(parameter.default)
+    is_size = name.endswith(("rank", "num", "number")) and default.isdecimal() and int(default) > 1
+    return bool(_IDENTITY.fullmatch(name)) and not is_size
+
+
 def _value_of(node: "ast.AST | None") -> object:
+    """The value of a literal, or None. A range stands for its first number."""
     if isinstance(node, ast.Call) and ast.unparse(node.func) == "range":
         return [_value_of(node.args[0]) if len(node.args) > 1 else 0]
     if isinstance(node, (ast.List, ast.Tuple)):
@@ -44,7 +53,8 @@ def _read_call(call: ast.Call) -> Iterator[Parameter]:
         name = max(map(str, values), key=len)
         flag = name if name.startswith("-") else ""
         is_required = bool(named.get("required")) or not (flag or "nargs" in named)
-        yield Parameter(_plain(name), flag, is_required, named.get("default"), tuple(named.get("choices") or ()))
+        choices = tuple(choice for choice in named.get("choices") or () if choice is not None)
+        yield Parameter(_plain(name), flag, is_required, named.get("default"), choices)
     elif function.endswith(("getenv", "environ.get")):
         yield Parameter(_plain(values[0]), f"{values[0]}=", False, values[-1] if values[1:] else None)
 
@@ -78,7 +88,7 @@ def _choose_value(parameter: Parameter, role: str) -> "str | None":
     name, _, is_required, default, choices = parameter
     if role in choices or (name in ("mode", "role") and is_required and not choices):
         return role
-    if role == "client" and _IDENTITY.fullmatch(name):
+    if role == "client" and _names_client(parameter):
         example = str(choices[0] if choices else default)
         found = re.fullmatch(r"(\D*?)([01])", example)
         if choices and not found:
@@ -113,7 +123,7 @@ def complete_command(command: Command, script: Source, role: str) -> Command:
 
         if at is None:
             words += [flag + value] if words is variables or not flag else [flag, value]
-        elif role == "client" and _IDENTITY.fullmatch(parameter.name):
+        elif role == "client" and _names_client(parameter):
             first = "{number}" if words[at].endswith("1") and parameter.default not in (0, "0") else "{index}"
             words[at] = re.sub(r"\d+$|\b[A-Z_]+$", first, words[at])
     return command._replace(arguments=tuple(arguments), variables=tuple(variables))
@@ -130,9 +140,9 @@ def accepts(script: Source, command: Command) -> bool:
 
 def vary_by_choice(command: Command, script: Source) -> list[Command]:
     """A command for each choice of a required argument that names the client, such as `--store A`."""
-    for name, _, is_required, _, choices in list_parameters(script):
-        texts = [str(choice) for choice in choices]
-        is_label = _IDENTITY.fullmatch(name) or (is_required and len({text[:-1] for text in texts}) == 1)
+    for parameter in list_parameters(script):
+        texts = [str(choice) for choice in parameter.choices]
+        is_label = _names_client(parameter) or (parameter.is_required and len({text[:-1] for text in texts}) == 1)
         if is_label and len(texts) > 1 and texts[0] in command.arguments:
             at, words = command.arguments.index(texts[0]), command.arguments
             return [command._replace(arguments=(*words[:at], text, *words[at + 1 :])) for text in texts]

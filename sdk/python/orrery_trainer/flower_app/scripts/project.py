@@ -53,20 +53,20 @@ class ScriptProject(Project):
         self.count, self.members = 2, []
         texts = read_texts(folder)
         self._pin = find_old_pin(texts)
-        self._settings = [str(path) for path in texts if path.suffix == ".yaml" and "conf" in str(path.parent)]
+        self._config_files = [str(path) for path in texts if path.suffix in (".yaml", ".yml") and "conf" in str(path)]
         self.warnings = [str(self._pin)] if self._pin else []
         self.workspace = Workspace(folder)
         self.workspace.protect_neighbours(repr(scripts))
         import_from(self.workspace.root)
         redirect_flower()
 
-        self._starts_all = scripts.get("clients") == [scripts.get("server")]
+        self._starts_all = scripts.get("clients") == [scripts.get("server")]  # One command starts server and clients.
         self._launched = 0  # How many clients the one command of all clients starts.
         if "clients" in scripts:
             run_processes_as_threads()
 
     def sources(self) -> list[str]:
-        return [*super().sources(), *self._settings]
+        return [*super().sources(), *self._config_files]
 
     def make_grid(self) -> "VirtualGrid | None":
         if "simulation" not in self.scripts:
@@ -140,6 +140,7 @@ class ScriptProject(Project):
             return counts[0]
 
         if len(self.scripts["clients"]) == 1 and self._client_command(0) == self._client_command(1):
+            # No call of `start_client` has the rank -1, so all of them wait, and can be counted.
             launcher = ClientScript(self.workspace, self._client_command(0), -1, "", 0)
             with self._trying(launcher.process, self._client_command(0)) as reached:
                 launcher.process.run(LAUNCH_US, limit_s)
