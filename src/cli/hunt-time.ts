@@ -16,17 +16,19 @@ function describeSeconds(seconds: number): string {
 
 /** The wall time after which no run is begun, and a sentence on the expected time if that is known. */
 export function budgetTime(
-  { scenarios, seeds }: HuntPlan,
+  { scenarios: planned, seeds }: HuntPlan,
   { minutes }: Pick<HuntKind, 'minutes'>,
   flags: Pick<HuntFlags, 'search' | 'defaulted'>,
   jobs: number,
 ): { readonly timeMsBudget: number; readonly estimate?: string } {
+  // A scenario whose baseline run failed makes no further run.
+  const scenarios = planned.filter(({ failedBaseline }) => failedBaseline === undefined);
   const isMeasured = flags.search !== 'guided' && scenarios.every(({ baseline }) => baseline !== undefined);
-  if (!isMeasured) return { timeMsBudget: minutes * 60_000 };
+  if (!isMeasured || scenarios.length === 0) return { timeMsBudget: minutes * 60_000 };
 
   const seedSeconds = scenarios.reduce((sum, { baseline }) => sum + baseline!.wallSeconds, 0);
-  const isOpen = minutes === Infinity && flags.defaulted?.includes('seeds') === true;
-  const isLimited = isOpen && scenarios.every(({ isProject }) => isProject);
+  const hasNoStatedEnd = minutes === Infinity && flags.defaulted?.includes('seeds') === true;
+  const isLimited = hasNoStatedEnd && scenarios.every(({ isProject }) => isProject);
   const seconds = isLimited ? Math.max(projectSecondsMin, projectSeconds - seedSeconds) : minutes * 60;
   const timeMsBudget = seconds * 1_000;
   if (jobs === 0) return { timeMsBudget };

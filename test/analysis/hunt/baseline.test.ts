@@ -26,6 +26,14 @@ test('a project gets five minutes with its baseline run, unless seeds or minutes
   expect(budgetTime(plan, { minutes: 20 }, { defaulted: ['seeds'] }, 2).timeMsBudget).toBe(1_200_000);
 });
 
+test('a failed baseline run does not lift the time limit of the other projects', () => {
+  const failed = { isProject: true, failedBaseline: {} };
+  const budget = (...scenarios: object[]) =>
+    budgetTime({ scenarios, seeds: [1] } as unknown as HuntPlan, { minutes: Infinity }, { defaulted: ['seeds'] }, 2);
+  expect(budget(failed, { isProject: true, baseline: { wallSeconds: 30 } }).timeMsBudget).toBe(270_000);
+  expect(budget(failed).estimate).toBeUndefined();
+});
+
 test('with chaos.singles, the first seeds strike one node with each kind, and then as many as are allowed', async () => {
   const draw = async (seed: number, singles = true) => {
     const chaos = { singles, atOnce: { supernode: 3 } };
