@@ -10,6 +10,8 @@ import type { Adjustment, BaselineLearner, Lesson, ObservedBaseline, ObservedRun
 
 /** Devices differ in speed, so an app's wait must be so many times the usual time of a client. */
 const waitFactor = 4;
+/** A run is made again only for a client time of at most this share of the last one. */
+const fittedShareMax = 0.7;
 const minuteUs = 60 * microsPerSecond;
 
 const writeDuration = (us: Micros): string => writeQuantity(us, dimensions.duration);
@@ -30,7 +32,7 @@ function fitClientTime(run: ObservedRun): Adjustment | undefined {
   if (baseline !== true && (missed === 0 || (hasFaults && waitUs >= clientTime))) return undefined;
 
   const fittedUs = Math.max(1, Math.floor(waitUs / waitFactor / microsPerMs)) * microsPerMs;
-  if (fittedUs > 0.7 * clientTime) return undefined;
+  if (fittedUs > fittedShareMax * clientTime) return undefined;
 
   const [fitted, assumed] = [writeDuration(fittedUs), writeDuration(clientTime)];
   const note = `The app does not wait for clients of ${assumed}, so it runs again with flower.clientTime=${fitted}.`;
@@ -44,7 +46,7 @@ function fitChaos({ virtualUs, virtualTimeMaxUs, isWritten }: ObservedBaseline, 
 
   const minutes = Math.ceil((1.25 * virtualUs) / minuteUs) + (virtualUs < minuteUs / 2 ? 0 : 1);
   const until = writeDuration(Math.min(minutes * minuteUs, virtualTimeMaxUs));
-  // The user's own bounds may need the default window, and say what the first seeds draw.
+  // The user's own `chaos` keeps the default window of 3m, which its durations may need, and gets no `singles`.
   if (isWritten('chaos') && minutes <= 3) return { settings: {}, notes: [`${length}, and faults end after 3m.`] };
 
   const settings = { 'chaos.until': until, ...(!isWritten('chaos') && { 'chaos.singles': true }) };
@@ -52,7 +54,7 @@ function fitChaos({ virtualUs, virtualTimeMaxUs, isWritten }: ObservedBaseline, 
 }
 
 /** With `serverRestarts`, a hunt kills the server and the clients, often while the server saves. */
-function aimAtServer(run: ObservedBaseline): Adjustment {
+function planServerKills(run: ObservedBaseline): Adjustment {
   if (flowerOptionsOf(run.sections).serverRestarts !== true || run.isWritten('chaos.atOnce')) {
     return { settings: {}, notes: [] };
   }
@@ -86,15 +88,17 @@ function describeLaw({
 
 function describeRules(baseline: Baseline, method: string, { rules = {} }: FlowerOptions): string[] {
   const { replies, aggregation, order, rejoin, recovery } = baseline;
-  const unread = replies === undefined ? 'no shared model is seen to follow from replies' : undefined;
+  const whyNoModel = replies === undefined ? 'no shared model is seen to follow from replies' : undefined;
+  const whyNoOrder =
+    replies === 1 ? 'a round has only one reply' : 'the strategy is sequential, selects replies, or cannot be replayed';
   const lines = [
-    ['aggregation', aggregation && describeLaw(aggregation), unread ?? 'rounds take replies to earlier models'],
-    ['order', order && 'the order of replies does not matter', unread ?? 'the strategy is sequential, or selects'],
+    ['aggregation', aggregation && describeLaw(aggregation), whyNoModel ?? 'rounds take replies to earlier models'],
+    ['order', order && 'the order of replies does not matter', whyNoModel ?? whyNoOrder],
     ['rejoin', rejoin && `a node that returns is asked within ${rejoin.within} rounds`, 'too few rounds ask each node'],
     [
       'recovery',
       recovery && `once all nodes reply, the model ${recovery.rest ? 'nears its place of rest' : 'moves'} again`,
-      unread ?? 'too few rounds, or not all, move the model',
+      whyNoModel ?? 'it needs two rounds or more, which all move the model',
     ],
   ] as const;
   return [
@@ -113,7 +117,7 @@ function learnRules(run: ObservedBaseline): Adjustment {
   if (run.isWritten('wrap')) return tell('Learning is not judged, since a strategy may rightly resist adversaries.');
   if (learned === undefined) return tell('Learning is not judged, since the ServerApp did not return.');
 
-  // Without a state that a restart loses, fading updates mean a falling learning rate, which forgets no fault.
+  // If clients keep no state, fading updates mean a falling learning rate. A sound model then stops where faults left it.
   const mayRestAnywhere = learned.hasFadingUpdates && listData(run, 'flower-state-kept').length === 0;
   const baseline = { ...learned.baseline, ...(mayRestAnywhere && learned.baseline.recovery && { recovery: {} }) };
   const notes = describeRules(baseline, learned.method, flowerOptionsOf(run.sections));
@@ -127,7 +131,7 @@ function learn(run: ObservedBaseline): Lesson | 'failed' {
 
   const rounds = listData(run, 'flower-round-opened').map(({ round }) => round);
   const [chaos, rules] = [fitChaos(run, rounds.length), learnRules(run)];
-  const kills = aimAtServer(run);
+  const kills = planServerKills(run);
   return {
     settings: { ...chaos.settings, ...kills.settings },
     criteria: rules.settings,

@@ -39,7 +39,7 @@ export function beginSave(step: LinkStep): void {
   step.save(filesKey, { files, torn } satisfies Stored);
 }
 
-/** From here on, a kill leaves that state. */
+/** Lets the first pending save take its time. It is on the disk, so a kill now leaves its files, torn or whole. */
 export function takeSaved(step: LinkStep): void {
   const { torn } = step.state.saving!.saves![0]!;
   if (torn !== undefined) step.observe('flower-saving', { path: torn });

@@ -35,7 +35,7 @@ export interface BaselineSubject {
 const adjustmentsMax = 2;
 
 /** The overrides that make a printed command repeat the baseline run. */
-const calmOverrides = { faults: 'faults=[]', wrap: 'wrap={}' };
+const faultlessOverrides = { faults: 'faults=[]', wrap: 'wrap={}' };
 
 /** Makes the baseline run, and plans the scenario with what it has shown. */
 export async function planFromBaseline(subject: BaselineSubject, options: BaselineOptions): Promise<Planned> {
@@ -46,13 +46,13 @@ export async function planFromBaseline(subject: BaselineSubject, options: Baseli
     // Each run of the hunt reports a refused section.
     if (error instanceof SectionRefused) return await subject.plan([], 0);
     if (!(error instanceof RunAborted)) throw error;
-    const calm = await planCalmRun(subject, []);
-    return { ...calm, scenario: { ...calm.scenario, failedBaseline: abortedFigures(error.abort, 0) } };
+    const faultless = await planWithoutFaults(subject, []);
+    return { ...faultless, scenario: { ...faultless.scenario, failedBaseline: abortedFigures(error.abort, 0) } };
   }
 }
 
-function planCalmRun({ plan, isWritten }: BaselineSubject, overrides: readonly string[]): Promise<Planned> {
-  const removals = Object.entries(calmOverrides).flatMap(([key, override]) => (isWritten(key) ? [override] : []));
+function planWithoutFaults({ plan, isWritten }: BaselineSubject, overrides: readonly string[]): Promise<Planned> {
+  const removals = Object.entries(faultlessOverrides).flatMap(([key, override]) => (isWritten(key) ? [override] : []));
   return plan([...overrides, 'chaos=false', ...removals]);
 }
 
@@ -77,10 +77,10 @@ async function runAndLearn(
 
   const lesson = learner.learn(run);
   if (lesson === 'failed') {
-    const calm = await planCalmRun(subject, own);
-    const failedBaseline = { ...figuresOf(calm.subject.scenario, execution, [], []), intent: {} };
+    const faultless = await planWithoutFaults(subject, own);
+    const failedBaseline = { ...figuresOf(faultless.subject.scenario, execution, [], []), intent: {} };
     const baselineFinding = trialEnd(execution).findings[0]!;
-    return { ...calm, scenario: { ...calm.scenario, failedBaseline }, baselineFinding };
+    return { ...faultless, scenario: { ...faultless.scenario, failedBaseline }, baselineFinding };
   }
 
   const { wallSeconds } = execution;

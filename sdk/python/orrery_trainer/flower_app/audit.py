@@ -1,6 +1,7 @@
 """Judges how a ServerApp learns. A baseline run learns the rules, and later runs are held to them.
 
-`baseline` is the scenario's `flower.baseline`: true in the baseline run, and otherwise what that run has learned.
+`baseline` is the scenario's `flower.baseline`: true in the baseline run, and otherwise what that run has learned:
+a *law* for each rule that applies. A *probe* runs the ServerApp again on the recorded replies, reordered or shifted.
 """
 import contextlib
 import os
@@ -58,18 +59,20 @@ def _judge(rule: str, step: Step, breach: "str | None") -> dict:
 
 
 def _check_movement(steps: "list[Step]") -> "str | None":
+    """Why the model of a training has never changed, if that is so."""
     if not all(step.is_training and step.is_shared for step in steps):
         return None
     first = steps[0]
     # The mean of equal replies differs from them by rounding, so the models alone do not show this.
     if all(step.replies and all(reply.is_unchanged for reply in step.replies) for step in steps):
         return "the clients return the weights that they get"
+    # Without a final model, only a second round of replies to the first model shows that it has stayed.
     has_stayed = first.model.equals(first.following) if first.following else len(first.replies) > len(first.batches[0].online)
     return "the model is still the first one, whatever the clients replied" if has_stayed else None
 
 
 class Audit:
-    """`replay` runs the ServerApp again on its recorded inputs, through a probe."""
+    """Applies the rules to one life of a ServerApp. `replay` runs the ServerApp again, through a probe."""
 
     def __init__(self, settings: dict, replay: Callable[[Traffic], None]):
         self.traffic = Traffic()
@@ -82,7 +85,7 @@ class Audit:
 
     @property
     def needs_replay(self) -> bool:
-        """A known aggregate does not depend on the order, so most runs need no probe."""
+        """Whether this run may need a probe. Most do not, since a known aggregate does not depend on the order."""
         law = self._laws.get("aggregation", {"of": []})
         return self._is_baseline or "noise" in law or ("order" in self._laws and law["of"] in ([], [COMBINATION]))
 

@@ -21,16 +21,19 @@ TTL_TOLERANCE_S = 0.001
 def handle_message(
     project: Project, request: dict, body: bytes, limit_s: float, snapshot: "Snapshot | None" = None
 ) -> "tuple[tuple[dict, list], VirtualProcess]":
-    """Gives the answer, and the ended process, which tells what that may depend on.
+    """Gives the answer, and the ended process, which tells whether the answer may depend on ids or the time.
 
     The body of the request and of the answer is the content of a message, then the node's state.
     """
     fields, node = request["message"], request["node"]
     message = Message(content=decode(body[: fields["size"]])[0], metadata=make_metadata(fields, LINK_NODE_ID, node))
     state, files = decode(body[fields["size"] :])
-    if snapshot is not None:  # A simulation has the state and the files at its server.
+    if snapshot is not None:
+        # A simulation's files are the server's. In their place, a node keeps the number of the simulation of its state.
         serial = {"simulation": str(snapshot.setting["serial"]).encode()}
-        state, files = state if files == serial else RecordDict(), snapshot.files
+        if files != serial:
+            state = RecordDict()
+        files = snapshot.files
     elif request.get("hasRestarted"):  # A SuperNode has the state in memory, and the files on disk.
         state.clear()
     own = {"partition-id": request["partition"], "num-partitions": request["partitions"], **request.get("nodeConfig", {})}

@@ -139,6 +139,7 @@ class Host:
             request["snapshot"] = snapshot.digest
 
         message = request["message"]
+        # An answer is kept under the most general of three keys that covers all that the client has read.
         general = digest({**request, "nowUs": 0, "node": 0, "message": {**message, "createdUs": 0, "id": ""}}, body)
         with_ids = f"{general} {request['node']} {message['id']}"
         with_times = f"{with_ids} {request['nowUs']} {message['createdUs']}"

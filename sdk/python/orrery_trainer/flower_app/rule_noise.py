@@ -4,6 +4,7 @@ The noise of a step is what the model and the replies do not explain. The Server
 leaves true noise as it is, and shows how far the replies can move the model (the *gain*), with any clipping.
 """
 import math
+from typing import NamedTuple
 
 import numpy as np
 from flwr.app import Array, Message
@@ -12,10 +13,10 @@ from .rule_aggregation import JUDGING_ERROR, measure_rounding, project, stack
 from .traffic import Step, Traffic, read_floats
 
 SHIFT = 100.0
-FREEDOM_MIN = 3
+FREEDOM_MIN = 3  # The degrees of freedom that an estimate of the noise needs.
 # Sound noise looks too small with a chance below e^-14, about one in a million.
 SURPRISE_MIN = 14
-MARGIN = 0.95
+MARGIN = 0.95  # This share of the expected noise is enough.
 
 
 class Shifted(Traffic):
@@ -31,8 +32,11 @@ class Shifted(Traffic):
         super().note_pull(replies, now_us)
 
 
-def _count(step: Step) -> int:
-    return len(step.batches[-1].replies)
+class _Measurement(NamedTuple):
+    share: float  # Of the expected noise.
+    freedom: int
+    expected: float
+    step: Step
 
 
 def _measure_noise(step: Step) -> "tuple[float, int]":
@@ -61,7 +65,7 @@ def _measure_surprise(ratio: float, freedom: int, other_freedom: int) -> float:
 
 def learn_noise(pairs: "list[tuple[Step, Step]]") -> "dict | None":
     """The noise, if all steps have the same."""
-    if len({_count(step) for step, _ in pairs}) != 1:
+    if len({len(step.batches[-1].replies) for step, _ in pairs}) != 1:
         return None
     noises, gains = [_measure_noise(step) for step, _ in pairs], [_measure_gain(*pair) for pair in pairs]
     if not all(gains) or min(freedom for _, freedom in noises) < FREEDOM_MIN:
@@ -76,7 +80,7 @@ def learn_noise(pairs: "list[tuple[Step, Step]]") -> "dict | None":
 
 
 def check_noise(law: dict, usual: int, pairs: "list[tuple[Step, Step]]") -> "tuple[Step, str] | None":
-    """Judges together the steps that have fewer than the `usual` replies, and names the worst."""
+    """Judges the steps that have fewer than the `usual` replies, singly and then together, and names the worst."""
     measured = []
     for step, shifted in pairs:
         noise, freedom = _measure_noise(step)
@@ -84,13 +88,13 @@ def check_noise(law: dict, usual: int, pairs: "list[tuple[Step, Step]]") -> "tup
         count = len({reply.node for reply in step.replies})
         if gain and freedom > 0 and count < usual:
             expected = law["scale"] * min(1, gain / law["gain"]) * usual / count
-            measured.append((noise / expected, freedom, expected, step))
+            measured.append(_Measurement(noise / expected, freedom, expected, step))
 
     for group in [*([one] for one in measured), measured] if measured else []:
-        freedom = sum(one[1] for one in group)
-        ratio = sum((share / MARGIN) ** 2 * part for share, part, *_ in group) / freedom
+        freedom = sum(one.freedom for one in group)
+        ratio = sum((one.share / MARGIN) ** 2 * one.freedom for one in group) / freedom
         if ratio < 1 and _measure_surprise(ratio, freedom, law["samples"]) > SURPRISE_MIN:
-            share, _, expected, step = min(group, key=lambda one: one[0])
+            share, _, expected, step = min(group, key=lambda one: one.share)
             return step, (
                 f"the noise has the scale {share * expected:.3g}, expected {expected:.3g}\nit was {law['scale']:g} for "
                 f"{usual} replies; with {len(step.replies)}, each counts more, and is protected less"

@@ -7,10 +7,11 @@ import numpy as np
 from .traffic import Batch, Step
 
 CHANCE_MAX = 1e-7  # That random sampling passes over a node for so long.
-DIRECTIONS = 8
-# As shares of the way from the first model to the last.
+DIRECTIONS = 8  # Of the random projection.
+# The distance within which a model counts as converged, as shares of the way from the first model to the last.
 RADIUS_MIN, RADIUS_MAX = 0.01, 0.15
-SHRINKING = 0.8
+# A model is still if it moves by less than this share of its distance from where it converged without faults.
+STILL_SHARE = 0.2
 
 
 def _list_rounds(batches: "list[Batch]") -> "list[tuple[Batch, set]]":
@@ -74,7 +75,7 @@ def learn_rest(steps: "list[Step]") -> "dict | None":
     if not 0 < radius <= RADIUS_MAX * gaps[0]:
         return None
     within = max(3, 1 + int(np.flatnonzero(gaps > gaps[0] / 4)[-1]))
-    at = np.round(path[-1], 2 - math.floor(math.log10(radius))) + 0.0
+    at = np.round(path[-1], 2 - math.floor(math.log10(radius))) + 0.0  # The sum turns -0.0 into 0.0.
     return {"at": at.tolist(), "radius": float(f"{radius:.2g}"), "within": within} if 2 * within <= len(steps) else None
 
 
@@ -83,14 +84,14 @@ def has_fading_updates(steps: "list[Step]") -> bool:
     return _measure_spread(steps[-1]) <= _measure_spread(steps[0]) / 2
 
 
-def _is_whole(batch: Batch, usual: int) -> bool:
+def _has_all_replies(batch: Batch, usual: int) -> bool:
     return len(batch.replies) == len(batch.asked) >= usual
 
 
 def check_frozen(step: Step, usual: int) -> "str | None":
     """Whether the last model of a run has stayed the same through rounds in which all nodes replied."""
     ended = step.batches if step.following else step.batches[:-1]
-    whole = list(itertools.takewhile(lambda batch: _is_whole(batch, usual), reversed(ended)))
+    whole = list(itertools.takewhile(lambda batch: _has_all_replies(batch, usual), reversed(ended)))
     if len(whole) < 2 or not step.is_shared or not step.model.equals(step.following or step.model):
         return None
     mean = np.mean([reply.values for reply in whole[0].replies], axis=0)
@@ -111,7 +112,7 @@ def _is_at_rest(step: Step) -> bool:
 def check_rest(law: dict, steps: "list[Step]", usual: int) -> "str | None":
     """Whether the model stays away from its place of rest, and comes no closer, while all nodes reply."""
     batches = [batch for step in steps if step.is_shared for batch in step.batches][-law["within"] - 2 :]
-    if len(batches) < law["within"] + 2 or not all(_is_whole(batch, usual) for batch in batches):
+    if len(batches) < law["within"] + 2 or not all(_has_all_replies(batch, usual) for batch in batches):
         return None
     places = [_locate(batch.step.model.values) for batch in batches]
     if any(place.size != len(law["at"]) for place in places):
@@ -119,7 +120,7 @@ def check_rest(law: dict, steps: "list[Step]", usual: int) -> "str | None":
     gaps = np.linalg.norm(np.array(places) - law["at"], axis=1)
     # With momentum a sound model swings, so it must be nearly still, or leave without slowing.
     moves = np.linalg.norm(np.diff(places, axis=0), axis=1)
-    is_still = np.linalg.norm(places[-1] - places[0]) < (1 - SHRINKING) * gaps[-1] > moves.max()
+    is_still = max(np.linalg.norm(places[-1] - places[0]), moves.max()) < STILL_SHARE * gaps[-1]
     is_leaving = (np.diff(gaps) > 0).all() and moves[-1] >= 0.99 * moves.max()
     if not (gaps.min() > law["radius"] and (is_still or is_leaving)):
         return None
