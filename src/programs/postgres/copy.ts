@@ -1,8 +1,8 @@
 /**
- * A second backend, for those who wait for an idle transaction that cannot be parked.
+ * A second backend, for queries that wait for an idle transaction that cannot be parked.
  *
  * It recovers from the saved changes, so it sees all that is committed. It *rehearses* the holder's transaction and
- * prepares it for a two-phase commit, which keeps its locks. So PostgreSQL itself says who would really have to wait.
+ * prepares it for a two-phase commit, which keeps its locks. So PostgreSQL itself says which would really have to wait.
  */
 import type { Micros } from '../../kernel/time.ts';
 import type { Backend } from './backend.ts';
@@ -10,7 +10,7 @@ import { waitForSessions } from './functions.ts';
 import { resumeTransaction } from './parking.ts';
 import { listStatements, type Outcome, Runner, rollBack, sync, executes } from './runner.ts';
 import type { Session, SessionState } from './session.ts';
-import { isError, isIdleAfter, readErrorField, request, typeOf } from './wire.ts';
+import { encodeMessage, isError, isIdleAfter, readErrorField, request, typeOf } from './wire.ts';
 
 /** The batches of the holder since it could last be parked, and its state before them. */
 export interface Journal {
@@ -37,7 +37,10 @@ export class Copy {
     this.#sessions = sessions;
   }
 
-  /** Values of sequences differ here, so a statement may fail. Then only its locks are missing. */
+  /**
+   * Repeats the holder's transaction, and returns whether it has all its locks. Values of sequences differ here, so a
+   * statement may fail.
+   */
   #rehearse(runner: Runner, { holder, before, batches }: Journal): boolean {
     const { backend } = this;
     backend.onLockWait = undefined;
@@ -56,7 +59,8 @@ export class Copy {
       backend.run(replies.some(isError) ? 'rollback to orrery' : 'savepoint orrery');
       double.forgetUnnamedStatement();
     }
-    backend.run(`prepare transaction 'holder'`);
+    // Deferred triggers run now, and Orrery's functions in them need an attempt.
+    runner.attempt(double, [encodeMessage(request.query, `prepare transaction 'holder'`)], { isRehearsal: true });
     rollBack(backend);
     return isWhole && backend.select('table pg_catalog.pg_prepared_xacts').length > 0;
   }

@@ -17,8 +17,8 @@ import { readTexts, reply, request, typeOf } from './wire.ts';
 /** What a database needs of its node. */
 export interface World extends Surroundings {
   /**
-   * From `draws: 5` on. Before, stored traces allow no further query, hook or allocation: queries read the clock, and
-   * padding in the write-ahead log holds addresses of the heap.
+   * Whether transactions interleave, as they do from `draws: 5` on. If not, add no query, hook or allocation, which
+   * would change stored traces: queries read the clock, and padding in the write-ahead log holds addresses of the heap.
    */
   readonly interleaves: boolean;
   advise(text: string): void;
@@ -67,7 +67,7 @@ export class Database {
   /** The session whose state the backend has. */
   #entered: Session | undefined;
   /** Before `draws: 5`: the session that has last called `nextval`. */
-  #drawer: Session | undefined;
+  #nextvalCaller: Session | undefined;
   #journal: Journal | undefined;
   /** What the open transaction has run so far. */
   #transaction: { statements: string[]; messages: Buffer[] } = { statements: [], messages: [] };
@@ -117,7 +117,7 @@ export class Database {
     if ((this.#objectOwner ?? session) !== session && statements.some((text) => sessionObjectPattern.test(text))) {
       refuseSecondOwner();
     }
-    if ((this.#drawer ?? session) !== session && currentValuePattern.test(statements[0] ?? '')) {
+    if ((this.#nextvalCaller ?? session) !== session && currentValuePattern.test(statements[0] ?? '')) {
       throw new Unsupported("currval or lastval after another connection's nextval", 'write "draws: 5"');
     }
     for (const text of statements) this.#scanForSideEffects(text, batch);
@@ -142,9 +142,9 @@ export class Database {
     if (refusal !== undefined) return { replies: [], sleepUs: 0, refusal };
 
     const before = session.saveState();
-    const { latestDraw } = this.backend.internals;
+    const { latestNextval } = this.backend.internals;
     const outcome = this.#runner.attempt(session, batch, { waitedUs, canUndo: canPark || !interleaves });
-    if (!interleaves && this.backend.internals.latestDraw !== latestDraw) this.#drawer = session;
+    if (!interleaves && this.backend.internals.latestNextval !== latestNextval) this.#nextvalCaller = session;
     const { transaction } = session;
     const keepsBackend = !transaction.canPark || transaction.locks.length > before.transaction.locks.length;
     if (outcome.wait !== undefined || (keepsBackend && !mayKeepBackend && outcome.canUndo)) {

@@ -122,7 +122,7 @@ export class Internals {
   }
 
   /** A text that changes with each `nextval`. */
-  get latestDraw(): string {
+  get latestNextval(): string {
     const entry = this.#read(variables.sequences.address);
     return `${entry} ${this.#read(entry + offsets.sequence.last)}`;
   }

@@ -179,10 +179,11 @@ export function inspectTransaction(backend: Backend, attempt: Attempt, isBetween
 
 /** Begins a parked transaction again, in an idle backend that its session has entered. */
 export function resumeTransaction(backend: Backend, { setup, hasRead, hasFailed, startUs }: Transaction): void {
-  // After a query, the isolation level is fixed.
   const statements = [
     ...(setup.length > 0 ? setup : ['begin']),
+    // After a query, the isolation level is fixed.
     hasRead ? 'select' : '',
+    // Any error puts the transaction back into its failed state.
     hasFailed ? 'select 1/0' : '',
   ];
   backend.runAt(startUs, statements.join('\n;'));

@@ -6,12 +6,12 @@ import type { Session } from './session.ts';
 import { splitStatements } from './sql.ts';
 import { encodeMessage, isError, isIdleAfter, reply, request, typeOf } from './wire.ts';
 
-/** What came of a batch. After one with a `wait`, or that `isDeferred`, nothing has changed, and it has to run again. */
+/** The result of a batch. With `wait` or `isDeferred`, the batch has changed nothing, and has to run again. */
 export interface Outcome extends Pick<Attempt, 'sleepUs' | 'wait' | 'limit'> {
   readonly replies: readonly Buffer[];
   /** The error of a setting, for which the login should have been refused. */
   readonly refusal?: Buffer;
-  /** Set if it would have kept the backend, and was not allowed to. */
+  /** Set if the batch would have kept the backend, and was not allowed to. */
   readonly isDeferred?: boolean;
 }
 
@@ -30,9 +30,9 @@ export function listStatements(session: Session, batch: readonly Buffer[]): stri
   return messages.flatMap((message) => splitStatements(session.sqlOf(message)).map(({ text }) => text));
 }
 
-/** Makes a backend idle, whatever its state. */
+/** Makes a backend idle from any state. */
 export function rollBack(backend: Backend): void {
-  // Sync alone would commit a transaction that has no BEGIN. After an error, the backend skips all up to Sync.
+  // Sync alone would commit a transaction that has no BEGIN. After an error, the backend skips every message up to Sync.
   const rollback = encodeMessage(request.query, 'rollback');
   backend.send(Buffer.concat([rollback, sync, rollback]));
 }

@@ -43,7 +43,7 @@ interface Turn {
 }
 
 /** Makes sure that a client whose transaction holds others up is dropped soon, should it be unreachable. */
-function urge({ connection }: Client): void {
+function shortenKeepAlive({ connection }: Client): void {
   if (connection.keepAlive !== urgentKeepAlive) connection.setKeepAlive(urgentKeepAlive);
 }
 
@@ -154,7 +154,7 @@ export class Scheduler {
     const blockers = this.#listBlockers(turn);
     if (lock !== undefined && blockers.length > 0 && !this.#isDueElseWake(lock.sinceUs + lock.timeoutUs)) {
       const { interleaves } = this.#database.world;
-      for (const blocker of blockers) if (interleaves && blocker.session.transaction.isOpen) urge(blocker);
+      for (const blocker of blockers) if (interleaves && blocker.session.transaction.isOpen) shortenKeepAlive(blocker);
       return false;
     }
 
@@ -177,13 +177,13 @@ export class Scheduler {
   }
 
   /**
-   * A transaction that has written cannot wait for a lock. So one that has an advisory lock goes first, unless it is
-   * idle or long: it may be waiting for the others.
+   * The client with an advisory lock whose transaction must end before `client` writes, since a transaction that has
+   * written cannot wait for a lock. An idle or long transaction has no such priority: it may be waiting for `client`.
    */
   #findPrecedingOwner(client: Client): Client | undefined {
     const owners = this.clients.filter(({ session }) => session.transaction.locks.length > 0);
     if (!this.#database.world.interleaves || owners.includes(client)) return undefined;
-    for (const owner of owners) urge(owner);
+    for (const owner of owners) shortenKeepAlive(owner);
     return owners.find(({ batches, idleSinceUs, lockedSinceUs }) => {
       const idleUs = batches.length > 0 ? Infinity : idleSinceUs + readsPassAfterUs;
       return !this.#isDueElseWake(Math.min(idleUs, lockedSinceUs + harmfulWaitUs));
@@ -263,7 +263,7 @@ export class Scheduler {
   #waitForHolder(client: Client, turn: Turn): boolean {
     const holder = this.clients.find(({ session }) => session === this.#database.holder)!;
     turn.queuedUs ??= this.#machine.clock.monoUs;
-    urge(holder);
+    shortenKeepAlive(holder);
 
     if (turn.wasOffered !== true && this.#isDueElseWake(this.#idleSinceUs + readsPassAfterUs)) {
       turn.wasOffered = true;

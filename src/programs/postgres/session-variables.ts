@@ -7,12 +7,13 @@ type Values = Map<Variable, Uint8Array>;
 
 /** Exchanges static variables of PostgreSQL whenever another session enters. The backend must be idle then. */
 export class SessionVariables {
-  /** Whether some SQL has named a seed. Until then nobody can tell that `random()` is shared. */
+  /** Whether some SQL has named a seed. Until then no client can tell that `random()` is shared. */
   mayBeSeeded = false;
   readonly #internals: Internals;
   readonly #slots = new Map<Session, { values: Values; loaded: Loaded }>();
-  /** Those of closed sessions. They point to memory, which the next session empties and uses. */
+  /** The values of closed sessions. They point to memory, which the next session empties and uses. */
   readonly #spare: Values[] = [];
+  /** The values of the session that is in the backend. */
   #present: Values = new Map();
   /** The schema of temporary objects, while it is hidden from a session that does not own them. */
   #hiddenSchema: Uint8Array | undefined;
@@ -57,7 +58,7 @@ export class SessionVariables {
   }
 }
 
-/** One backend has only one schema for temporary objects. */
+/** Refuses the temporary objects of a second session, since a backend has only one schema for them. */
 export function refuseSecondOwner(): never {
   throw new Unsupported('temporary tables or held cursors of two connections', 'use ON COMMIT DROP');
 }

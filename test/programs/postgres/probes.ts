@@ -193,6 +193,14 @@ export const transactionProbes: Record<string, string> = {
     a: select count(*) from t => 2
     a: commit
     b: select count(*) from t => 0`,
+  'a read beside a writer with a deferred trigger': `
+    a: create function effects() returns text return concat(nextval('s'), pg_notify('news', 'x'), pg_backend_pid())
+    a: create function audit() returns trigger language plpgsql as $$begin perform effects(); return null; end$$
+    a: create constraint trigger k after update on t initially deferred for each row execute function audit()
+    a: begin; update t set n = 1 where id = 1
+    b: select sum(n) from t => 0
+    b: select from t for update nowait => 55P03
+    a: commit; select currval('s') => 1`,
   'the locks of a writer': `
     a: begin; insert into log default values returning id => 1
     a: insert into log (parent) values (1)
