@@ -98,12 +98,49 @@ test('variables come from the example and the code, and never from .env', () => 
   expect(api.http).toEqual({ port: 8080, operations: { getHealth: 'GET /health' } });
 });
 
+test('a switch gets no secret, and the port of the database is not that of the service', () => {
+  const { api } = draft({
+    'package.json': manifest({ start: 'pg_isready -p 5432 && node .' }),
+    'index.js': 'const { DB_HOST, DISABLE_AUTH, MAX_TOKENS, SECURE_COOKIE } = process.env;',
+  });
+  expect(api.env).toEqual({ PORT: '3000', DB_HOST: 'postgres' });
+});
+
+/** The drafted `http` for POSTs with these fields. */
+function draftPosts(fieldsByPath: Record<string, object>) {
+  const paths = Object.entries(fieldsByPath).map(([path, fields]) => [
+    path,
+    { post: { parameters: [{ in: 'body', schema: object(fields) }] } },
+  ]);
+  return draft({ 'swagger.json': JSON.stringify({ swagger: '2.0', paths: Object.fromEntries(paths) }) }).api.http;
+}
+
+test('what only resembles a login stays an operation', () => {
+  const password = { password: text };
+  expect(Object.keys(draftPosts({ '/links': password }).operations)).toEqual(['postLinks']);
+  const http = draftPosts({ '/links': password, '/users': password, '/login': password, '/catalog/index': {} });
+  expect(Object.keys(http.operations)).toEqual(['postLinks', 'postCatalogIndex']);
+});
+
+test.for([
+  ['/addresses', 'addressId'],
+  ['/boxes', 'boxId'],
+  ['/categories', 'categoryId'],
+  ['/courses', 'courseId'],
+] as const)('%s gives %s', ([path, field]) => {
+  const { operations } = draftPosts({ [path]: {}, '/orders': { [field]: text } });
+  expect(operations.postOrders.body).toEqual({ [field]: `{${field}}` });
+});
+
 test('tables come from a schema, from migrations, from a script or from the service itself', () => {
   expect(draft({ 'db/schema.sql': '' }).postgres).toEqual({ program: '../db/schema.sql' });
   const migrations = {
     'migrations/10.sql': 'B\n-- migrate:down\nX',
     'migrations/9.sql': 'A',
     'migrations/9.down.sql': 'X',
+    'migrations/9.undo.users.sql': 'X',
+    'migrations/U9__users.sql': 'X',
+    'migrations/down/9.sql': 'X',
   };
   expect(draft(migrations).texts[1].replaceAll('\n', '')).toBe('A;B;');
   expect(draft({ 'package.json': manifest({ 'db:migrate': 'knex' }) }).api.start).toBe(

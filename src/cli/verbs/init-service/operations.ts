@@ -7,10 +7,11 @@ type Request = { request: string; headers?: Part; body?: unknown; integers?: str
 
 const depthMax = 5;
 const searchedFieldsMax = 2_000;
+const paddingLengthMax = 1_000;
 const parameterPattern = /\{([^{}]+)\}/gu;
 const logInPattern = /log.?[io]n|sign.?in|authenticate|\/(?:sessions?|tokens?|auth)\/?$/iu;
 const signUpPattern = /sign.?up|regist/iu;
-const sessionPattern = /log.?[io]n|sign.?(?:in|up)|(?:log|sign).?out|password|refresh|revoke|\/o?auth\//iu;
+const sessionPattern = /log[-_]?(?:in|on|out)|sign[-_]?(?:in|up|out)|password|refresh|revoke|\/o?auth\//iu;
 const accountPattern = /\/(?:me|users?|account|profile|sessions?)(?:\/\{[^/]*)?\/?$/iu;
 const passwordName = /passw|^pass$|^pwd$/iu;
 const userName = /^(?:user_?name|user|login|handle|identifier)$/iu;
@@ -30,6 +31,12 @@ export function toCamelCase(text: string): string {
 
 /** The usual places of a value in an answer that is not described. */
 const guessPlaces = (names: readonly string[]): string => [...names, ...names.map((name) => `*.${name}`)].join(' or ');
+
+/** The singular of the last part of a path: `address` for `/users/{}/addresses`. */
+function readNoun(path: string): string {
+  const plural = path.split('/').at(-1)!;
+  return plural.replace(/ies$/u, 'y').replace(/(?<=ss|x|ch|sh|status)es$|(?<!s)s$/u, '');
+}
 
 /** A path without the names of its parameters. */
 const shapeOf = (path: string): string => path.replaceAll(parameterPattern, '{}').replace(/\/$/u, '');
@@ -55,10 +62,12 @@ export class OperationDrafter {
     this.#logIn = findNamed(logInPattern, withPassword) ?? findNamed(/(?:log|sign).?in\/?$/iu, posts);
     this.#signUp =
       findNamed(signUpPattern, withPassword) ??
-      withPassword.find((one) => one !== this.#logIn) ??
+      // Without a login, a password may protect something else, such as a link.
+      withPassword.find((one) => one !== this.#logIn && /\/(?:users?|accounts?)\/?$/iu.test(one.path)) ??
+      (this.#logIn && withPassword.find((one) => one !== this.#logIn)) ??
       findNamed(/sign.?up\/?$/iu, posts);
 
-    const others = all.filter((one) => one !== this.#logIn && one !== this.#signUp);
+    const others = all.filter((one) => !this.#isLogin(one));
     const byReason = Map.groupBy(others, (one) => this.#findObstacle(one));
     this.#endpoints = byReason.get(undefined) ?? [];
     for (const [reason, endpoints] of byReason) {
@@ -73,6 +82,11 @@ export class OperationDrafter {
     }
   }
 
+  #isLogin(endpoint: Endpoint): boolean {
+    return endpoint === this.#logIn || endpoint === this.#signUp;
+  }
+
+  /** Why an endpoint is left out; undefined if it is drafted. */
   #findObstacle({ method, path, body, response }: Endpoint): string | undefined {
     if (response.type.includes('event-stream') || !/json|urlencoded|text\/plain|\*/u.test(body?.type ?? 'json')) {
       return 'as uploads or streams';
@@ -104,9 +118,10 @@ export class OperationDrafter {
   #findId(collection: string, parameter: string): void {
     const find = (method: string) =>
       this.#endpoints.find((one) => one.method === method && shapeOf(one.path) === collection);
-    const isPut = this.#endpoints.some((one) => one.method === 'PUT' && shapeOf(one.path) === `${collection}/{}`);
+    // With a PUT and no POST, callers choose the ids themselves.
+    const hasPut = this.#endpoints.some((one) => one.method === 'PUT' && shapeOf(one.path) === `${collection}/{}`);
     const signUp = this.#signUp?.path === collection ? this.#signUp : undefined;
-    const endpoint = find('POST') ?? signUp ?? (isPut ? undefined : find('GET'));
+    const endpoint = find('POST') ?? signUp ?? (hasPut ? undefined : find('GET'));
     if (endpoint === undefined || this.#ids.has(collection)) return;
 
     const { schema, hasLocation } = endpoint.response;
@@ -116,7 +131,7 @@ export class OperationDrafter {
     const place = this.#findField(schema, patterns) ?? (hasLocation ? 'header location' : guess);
     if (place === undefined) return;
 
-    const noun = collection.split('/').at(-1)!.replace(/ies$/u, 'y').replace(/s$/u, '');
+    const noun = readNoun(collection);
     const wanted = /.Id$|^slug$/u.test(own) ? own : toCamelCase(`${noun} ${own}`);
     const name = this.#isId(wanted) ? `${wanted}${this.#ids.size}` : wanted;
     this.#ids.set(collection, { name, endpoint, place });
@@ -228,7 +243,7 @@ export class OperationDrafter {
     const schema = this.#api.resolve(written);
     const type = [schema['type']].flat().find((one) => one !== 'null');
     const example = schema['example'] ?? asList(schema['examples'])[0] ?? schema['default'] ?? undefined;
-    const isLogin = endpoint === this.#logIn || endpoint === this.#signUp;
+    const isLogin = this.#isLogin(endpoint);
     const id = isLogin ? undefined : this.#findReference(field, endpoint);
     const choice = schema['const'] ?? asList(schema['enum']).find((one) => one !== null);
     if (id !== undefined || choice !== undefined) return id ?? choice;
@@ -245,18 +260,16 @@ export class OperationDrafter {
       return depth >= depthMax ? {} : this.#draftObject(schema, endpoint, depth + 1);
     }
 
-    const isOwn = isLogin || this.#changesAccount(endpoint);
     const isCredential = /e?mail/iu.test(field) || userName.test(field);
-    const unique = isLogin || (isOwn && isCredential) ? '{caller}' : `{${toCamelCase(`new ${field}`)}}`;
+    const namesCaller = isLogin || (isCredential && this.#changesAccount(endpoint));
+    const unique = namesCaller ? '{caller}' : `{${toCamelCase(`new ${field}`)}}`;
     if (passwordName.test(field)) return 'A-test-passw0rd!';
     if (schema['format'] === 'email' || /e?mail$/iu.test(field)) return `${unique}@example.com`;
     const isConstrained = ['pattern', 'format'].some((key) => key in schema) || Number(schema['maxLength']) < 8;
     const fixed = isConstrained && !isCredential ? (example ?? formatValues[String(schema['format'])]) : undefined;
-    // Sign-up and login must agree on a name, whatever their schemas say.
-    return (
-      fixed ??
-      (unique === '{caller}' ? unique : 'text'.padEnd(Math.min(1_000, Number(schema['minLength'] ?? 0)), 'x') + unique)
-    );
+    // The caller's name is not padded, since sign-up and login must agree on it even if their schemas differ.
+    const padding = namesCaller ? '' : 'text'.padEnd(Math.min(paddingLengthMax, Number(schema['minLength'] ?? 0)), 'x');
+    return fixed ?? padding + unique;
   }
 
   #changesAccount({ method, path }: Endpoint): boolean {
@@ -268,7 +281,7 @@ export class OperationDrafter {
     const name = toCamelCase(field);
     if (!name.endsWith('Id')) return undefined;
     for (const { path } of this.#endpoints) {
-      const noun = toCamelCase(shapeOf(path).split('/').at(-1)!).replace(/ies$/u, 'y').replace(/s$/u, '');
+      const noun = toCamelCase(readNoun(shapeOf(path)));
       if (!name.toLowerCase().endsWith(`${noun.toLowerCase()}id`)) continue;
       this.#findId(shapeOf(path), 'id');
       const id = this.#ids.get(shapeOf(path));
@@ -286,9 +299,8 @@ export class OperationDrafter {
       if (asList(required).includes(field) || all.length === 1) return true;
       if (/(?:^id|Ids?)$/u.test(toCamelCase(field))) return this.#findReference(field, endpoint) !== undefined;
       const isNested = Object.keys(asPart(this.#api.resolve(items)['properties'])).length > 0;
-      const isSpared =
-        endpoint === this.#logIn || endpoint === this.#signUp ? required !== undefined : passwordName.test(field);
-      return !isNested && !isSpared && pattern === undefined && !/url$|image|photo|avatar|token/iu.test(field);
+      const isUnneeded = this.#isLogin(endpoint) ? required !== undefined : passwordName.test(field);
+      return !isNested && !isUnneeded && pattern === undefined && !/url$|image|photo|avatar|token/iu.test(field);
     });
     return Object.fromEntries(
       fields.map(([field, schema]) => [field, this.#draftValue(schema, field, endpoint, depth)]),

@@ -103,6 +103,11 @@ function readExample(project: Project): Partial<Record<string, string>> {
   return parseEnv(texts.find((text) => text.includes('postgres')) ?? texts[0] ?? '');
 }
 
+/** Switches and counts that only end like a secret. Any text in `DISABLE_AUTH` would turn the login off. */
+const settingName = /(?:^|_)(?:ENABLE|DISABLE|SKIP|BYPASS|USE|ALLOW|REQUIRE|NO|MAX|CORS)_|(?:^|_)(?:AUTH|COOKIES?)$/u;
+
+const needsSecret = (name: string): boolean => name === 'JWT_KEY' || (isSecretName(name) && !settingName.test(name));
+
 /** The role's variables and port. `statedPort` is that of an OpenAPI file. */
 export function draftEnvironment(project: Project, statedPort?: string): { env: Record<string, string>; port: number } {
   const { code, scripts } = project;
@@ -114,7 +119,7 @@ export function draftEnvironment(project: Project, statedPort?: string): { env: 
 
   const portVariable = names.find((name) => portName.test(name));
   const ports = [
-    /(?:--port|-p)[ =](\d+)/u.exec(String(scripts['start']))?.[1],
+    /(?:--port|-p)[ =](?!5432\b)(\d+)/u.exec(String(scripts['start']))?.[1],
     example[portVariable ?? ''],
     /\.listen\(\s*(?:\{[^}]{0,200}port:\s*)?(\d+)/u.exec(code)?.[1],
     /\b(?:port|PORT)\)?\s*(?:=|\|\||\?\?)\s*['"]?(?!5432)(\d{4,5})/u.exec(code)?.[1],
@@ -126,7 +131,7 @@ export function draftEnvironment(project: Project, statedPort?: string): { env: 
   const env: Record<string, string> = { [portVariable ?? 'PORT']: String(port) };
   for (const name of names) {
     const given = example[name] ?? '';
-    const secret = isSecretName(name) || /^JWT_KEY$/u.test(name) ? 'a-test-secret-with-32-characters' : '';
+    const secret = needsSecret(name) ? 'a-test-secret-with-32-characters' : '';
     const value = (hasDatabase ? findDatabaseValue(name, given) : undefined) ?? (given || secret);
     if (value !== '') env[name] ??= value;
   }
@@ -135,6 +140,9 @@ export function draftEnvironment(project: Project, statedPort?: string): { env: 
   }
   return { env, port };
 }
+
+/** Migrations that undo others: `1.down.sql`, `down/1.sql`, Postgrator's `1.undo.users.sql`, Flyway's `U1__users.sql`. */
+const undoingPattern = /(?:\b|_)(?:down|undo|rollback)\.|(?:^|\/)(?:down\/|U[\d._]+__)/u;
 
 /** How a service gets its tables. */
 export interface Tables {
@@ -149,7 +157,7 @@ export interface Tables {
 /** Prefers SQL to a script, which would run again at each start. */
 export function findTables(project: Project): Tables {
   const { files, scripts, code } = project;
-  const sql = files.filter((path) => /(?<!\bdown|_down|\bundo)\.sql$/u.test(path));
+  const sql = files.filter((path) => path.endsWith('.sql') && !undoingPattern.test(path));
   const schema = sql.find((path) => /^(?:schema|structure|init|database|db|tables)\.sql$/u.test(basename(path)));
   const folder = sql.map((path) => /^(?:.*\/)?(?:migrations?|drizzle)(?=\/)/u.exec(path)?.[0]).find(Boolean);
   const read = [schema ?? [], folder ?? []].flat();
@@ -157,9 +165,11 @@ export function findTables(project: Project): Tables {
     /^(?:\w+[:-])?migrat(?:e|ions?)(?:[:-](?:run|up|latest|deploy))?$/u.test(name),
   );
 
-  const isNamed = read.some((path) => [`${basename(path)}'`, `${basename(path)}"`].some((end) => code.includes(end)));
+  const isNamedInCode = read.some((path) =>
+    [`${basename(path)}'`, `${basename(path)}"`].some((end) => code.includes(end)),
+  );
   const hasTool = script !== undefined || (folder === 'drizzle' && !code.includes('migrationsFolder'));
-  if (`${scripts['prestart']} ${scripts['start']}`.includes('migrat') || (isNamed && !hasTool)) {
+  if (`${scripts['prestart']} ${scripts['start']}`.includes('migrat') || (isNamedInCode && !hasTool)) {
     return { loaded: [], read };
   }
   if (read.length === 0 || !usesPostgres(project)) return { loaded: [], read, script };
