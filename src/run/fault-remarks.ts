@@ -24,9 +24,10 @@ export function withCorruptionRemark(
 }
 
 /** Before `draws: 5`, callers keep no cookies unless they are told to. */
-export function withCookieRemark(finding: Finding, { draws = 1 }: ResolvedScenario): Finding {
-  const isRefused = draws < 5 && /\(status 40[13]\)/u.test(JSON.stringify([finding.message, finding.facts.at(-1)]));
-  const remark = '\n(warning: callers keep cookies only with "draws: 5", or with "cookies: true" under `http`)';
+export function withCookieRemark(finding: Finding, { draws }: ResolvedScenario): Finding {
+  const isRefused =
+    (draws ?? 1) < 5 && /\(status 40[13]\)/u.test(JSON.stringify([finding.message, finding.facts.at(-1)]));
+  const remark = '\n(warning: callers keep cookies only with "draws: 5", or if `http.cookies` is true)';
   return isRefused ? withRemark(finding, remark) : finding;
 }
 
