@@ -120,7 +120,12 @@ function learnRules(run: ObservedBaseline): Adjustment {
   // If clients keep no state, fading updates mean a falling learning rate. A sound model then stops where faults left it.
   const mayRestAnywhere = learned.hasFadingUpdates && listData(run, 'flower-state-kept').length === 0;
   const baseline = { ...learned.baseline, ...(mayRestAnywhere && learned.baseline.recovery && { recovery: {} }) };
-  const notes = describeRules(baseline, learned.method, flowerOptionsOf(run.sections));
+  const options = flowerOptionsOf(run.sections);
+  const notes = describeRules(baseline, learned.method, options);
+  // An app may only evaluate or query, so this is no failure.
+  if (options.rules?.movement !== false && !listData(run, 'flower-judged').some(({ rule }) => rule === 'movement')) {
+    notes.push('Warning: no floating-point weights were sent for training. If some should be, every round has halted.');
+  }
   return { settings: { 'flower.baseline': baseline }, notes };
 }
 
@@ -146,6 +151,7 @@ export const flowerLearner: BaselineLearner = {
   watches: [
     'flower-patience',
     'flower-learned',
+    'flower-judged',
     'flower-state-kept',
     'flower-saving',
     'flower-round-opened',

@@ -73,6 +73,16 @@ test.for(['messages', 'legacy'])(
   },
 );
 
+test('secure aggregation with a short time-out trains, and with too few nodes gets a warning', async () => {
+  const masked = join(import.meta.dirname, 'projects/secure-aggregation');
+  const fitted = await huntProject(masked, { timeout: 5.5 }, { seeds: 0 });
+  expect(fitted.notes).toContain('flower.clientTime=');
+  expect(fitted.notes).not.toContain('every round has halted');
+
+  const halted = await huntProject(masked, { 'fit-clients': 1, 'fit-fraction': 0.1 }, { seeds: 0 });
+  expect(halted.notes).toContain('every round has halted');
+});
+
 test("Flower's fixed clipping adds too little noise while nodes are offline", async () => {
   const { failures } = await huntProject(project, { api: 'private', weights: 2_000 }, untilFound);
   expect(failures.get(ruleNames.aggregation)?.message).toMatch(/noise has the scale 0\.2.*dp_fixed_clipping/su);

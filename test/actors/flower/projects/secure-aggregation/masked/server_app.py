@@ -20,7 +20,8 @@ def evaluate(_round, model, _config):
 def main(grid: Grid, context: Context) -> None:
     config = context.run_config
     strategy = FedAvg(
-        min_fit_clients=3,
+        fraction_fit=config["fit-fraction"],
+        min_fit_clients=config["fit-clients"],
         min_available_clients=3,
         initial_parameters=ndarrays_to_parameters(first_model()),
         on_fit_config_fn=lambda _round: {"rate": config["learning-rate"]},
