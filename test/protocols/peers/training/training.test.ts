@@ -1,11 +1,13 @@
 /** The six operations of learning, with failing and lying peers. */
 import { beforeAll, expect, test } from 'vitest';
 import type { CurvePoint } from '../../../../src/actors/peers/work/state.ts';
+import { predictorOf } from '../../../../src/apps/learning/cli/data/table-model.ts';
 import type { BlobRef } from '../../../../src/kernel/blobs.ts';
 import { decode, encode, type ValueMap } from '../../../../src/kernel/codec.ts';
 import { startBackend } from '../../../../src/ml/backend.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
+import { encodingIn } from '../../../../src/protocols/learning/training/provenance.ts';
 import {
   bundlesAreAuthentic,
   onlyAuthorized,
@@ -71,6 +73,19 @@ test('the model of a table names its classes and features', () => {
     classes: ['cat', 'dog'],
     features: [{ column: 'weight' }, { column: 'age' }],
   });
+});
+
+test.each([0, 4])('a file that does not name its model of %i hidden units predicts', (hidden) => {
+  const network = new WorkNetwork('ann', ['bob']);
+  network.ask('ann', 'dataset.distribute', { csv: network.blobs.write(table), label: 'pet' });
+  network.ask('ann', 'training.start', { rounds: 5, rate: 0.5, hidden });
+  network.run(1);
+  const file = modelOf(network);
+  expect(file.metadata['orrery.model']).toBeUndefined();
+
+  const predict = predictorOf({ ...file, path: 'pets', bytes: new Uint8Array(), encoding: encodingIn(file.metadata)! });
+  const dogChances = [-1, 13].map((weight) => predict(Float64Array.of(weight, 0))[1]!);
+  expect(dogChances.map(Math.round)).toEqual([0, 1]);
 });
 
 test.each(['Cat', 'cat.', 'ｃａｔ'])('the owner is told that the label %s makes a class of its own', (label) => {

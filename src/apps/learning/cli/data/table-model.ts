@@ -62,11 +62,19 @@ function denseLayerNames(kind: string): string[] {
   return alternates && layers.length % 2 === 1 ? [...layers.keys()].filter((at) => at % 2 === 0).map(String) : [];
 }
 
+/** The names of a file's dense layers. A peer's file, which has the mark `data`, may not name its built-in model. */
+function listDenseLayers({ tensors, metadata }: TableModel): string[] {
+  const kind = metadata[provenanceMarks.model];
+  if (kind !== undefined || metadata['data'] === undefined) return denseLayerNames(kind ?? '');
+  return tensors.length === 2 ? ['layer1'] : ['layer1', 'layer2'];
+}
+
 /** Throws `CommandRefused` for another kind of model. */
-function layersOf({ path, tensors, metadata, encoding }: TableModel): Layer[] {
+function layersOf(model: TableModel): Layer[] {
+  const { path, tensors, encoding } = model;
   const valuesOf = (name: string): Float32Array =>
     tensors.find((one) => one.name === name)?.values ?? new Float32Array();
-  const layers = denseLayerNames(metadata[provenanceMarks.model] ?? '').map((name) => ({
+  const layers = listDenseLayers(model).map((name) => ({
     weights: valuesOf(`${name}.weight`),
     biases: valuesOf(`${name}.bias`),
   }));
