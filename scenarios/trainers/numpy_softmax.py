@@ -17,4 +17,4 @@ def train(w, job):
         error = (np.exp(log_probabilities(w, x)) - np.eye(job.classes)[y]) / len(y)
         job.step(w, {"weight": error.T @ x.reshape(len(x), -1), "bias": error.sum(0)})
     return w, evaluate(w, job)
-serve(initialize, train, evaluate)
+serve(initialize, train, evaluate, predict=lambda w, job: log_probabilities(w, job.x))

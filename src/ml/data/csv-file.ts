@@ -243,7 +243,7 @@ function classesOf(cells: TableCells, { label }: Layout, rows: Uint32Array): Cla
       ? `at most ${classesMax} are possible`
       : `${rows.length} rows are too few for them`;
     const hint = texts.every((text) => !Number.isNaN(Number(text)))
-      ? ': a measured quantity needs training.predict: numbers'
+      ? ': a measured quantity needs training.predict: numbers (in orrery data show, --predict numbers)'
       : '';
     throw new DatasetRefused(cells.name, `there are ${many} different labels in column ${column}; ${limit}${hint}`);
   }

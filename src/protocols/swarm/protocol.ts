@@ -43,5 +43,5 @@ export const swarmProtocol = defineProtocol({
   invariants: swarmInvariants,
   phrases: [...swarmPhrases, everySiteServed],
   measures: learnerMeasures,
-  outcome: localLearnerOutcome('swarm'),
+  outcome: localLearnerOutcome('swarm', { warnsOfStop: true }),
 });

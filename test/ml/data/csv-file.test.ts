@@ -473,6 +473,7 @@ describe('what is wrong is said with file and line', () => {
     expect(() => parse(`x,label\n${rows}`)).toThrow(
       'own.csv: there are 300 different labels in column "label"; 300 rows are too few for them',
     );
+    expect(() => parse(`x,label\n${rows.replaceAll('n', '')}`)).toThrow('--predict numbers');
   });
 
   test('quotes and spaces without end take no longer than others', () => {

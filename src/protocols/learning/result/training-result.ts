@@ -85,6 +85,8 @@ export interface ResultWay {
   readonly key: string;
   /** Whether its sites end with different models. */
   readonly hasOwnModels?: (section: ValueMap) => boolean;
+  /** Whether only its result can tell of a stop, because a node that has stopped may go on again. */
+  readonly warnsOfStop?: boolean;
   /** How it weighs the updates from a dealt data set, if not by their rows. */
   readonly weighUpdates?: (section: ValueMap) => WeighUpdates;
 }
@@ -101,6 +103,7 @@ export function makeResult(received: Received, section: ValueMap, way: ResultWay
 
   const warnings = listWarnings(result, {
     key: way.key,
+    warnsOfStop: way.warnsOfStop === true,
     selectsSites: selectsSites(section),
     isDealt: section['sites'] === undefined,
     isMasked: section['secureAggregation'] !== undefined,
@@ -220,7 +223,8 @@ function noteOnFigures(section: ValueMap, way: ResultWay, figures: ResultFigures
     return figures.accuracy === undefined ? undefined : `${mean}: let evaluate return score_regression(y, predicted).`;
   }
 
-  const needs = "a trainer that gives its outputs (predict), and each site's policy to allow";
+  const ofTrainer = section['trainer'] === undefined ? '' : 'a trainer that gives its outputs (predict), and ';
+  const needs = `${ofTrainer}each site's policy to allow`;
   if (figures.isRegression === true) {
     return siteMeanNames.accuracy in (figures.metrics ?? {}) && figures.accuracy === undefined
       ? `${ofMean} That needs ${needs} trivial.`

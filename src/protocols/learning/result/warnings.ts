@@ -18,6 +18,7 @@ type Training = {
   readonly key: string;
   readonly selectsSites: boolean;
   readonly isMasked?: boolean;
+  readonly warnsOfStop?: boolean;
   /** Whether its workers were dealt their rows. One sentence then names all that hardly counted. */
   readonly isDealt?: boolean;
 };
@@ -32,7 +33,13 @@ export function listWarnings(result: TrainingResult, training: Training): string
     ...warnOfSites(result, training),
     ...(unevaluated.length > 0 ? [`The figures lack the held-out rows of ${fewOf(unevaluated)}.`] : []),
     ...(evaluation === undefined ? [] : warnOfFigures(evaluation, training)),
+    ...warnOfStop(result, training),
   ];
+}
+
+function warnOfStop({ round, stopped }: TrainingResult, { warnsOfStop }: Training): string[] {
+  if (warnsOfStop !== true || stopped === undefined) return [];
+  return [`The training stopped early, after ${counted(round, 'round')}: ${stopped}.`];
 }
 
 /** Warns of a model that has become much better since the `earlier` figures of the same rows. */
@@ -95,7 +102,8 @@ function warnOfFigures(
   if (accuracy === undefined) return warnings;
 
   // A pooled mean carries errors of rounding.
-  if (trivial?.samples === samples && accuracy <= trivial.accuracy + 1e-9) {
+  // Rows whose classes are withheld count as misses of the trivial predictor.
+  if (trivial !== undefined && accuracy <= (trivial.accuracy * trivial.samples) / samples + 1e-9) {
     warnings.push('The model is no better than the trivial predictor.');
   }
   const atHome = metrics?.[siteMeanNames.accuracy] ?? accuracy;

@@ -28,8 +28,15 @@ function describeFigures(figures: ResultFigures | undefined): string[] {
 function describeTrivial({ trivial, samples }: ResultFigures): string {
   if (trivial === undefined) return '';
   const prediction = trivial.class === undefined ? 'the mean' : `"${trivial.class}"`;
-  const part = trivial.samples === samples ? '' : ` on ${trivial.samples} of them`;
-  return ` (always ${prediction}: ${trivial.accuracy.toFixed(3)}${part})`;
+  if (trivial.samples === samples || trivial.class === undefined) {
+    return ` (always ${prediction}: ${trivial.accuracy.toFixed(3)})`;
+  }
+
+  // Under label skew, the score on some sites' rows says little of the others.
+  const withheld = samples - trivial.samples;
+  const least = (trivial.accuracy * trivial.samples) / samples;
+  const range = `${least.toFixed(3)} to ${(least + withheld / samples).toFixed(3)}`;
+  return ` (always ${prediction}: ${range}, as the classes of ${counted(withheld, 'row')} are withheld)`;
 }
 
 const rounded = (figure: number): number => Number(figure.toFixed(3));

@@ -94,10 +94,17 @@ export function takeScore(step: SiteStep, from: NodeId, { round, weights, report
 export function poolScores(learner: Learner): PooledEvaluation | undefined {
   const { self, round } = learner;
   const { scoring, reports } = siteOf(learner);
-  const ofOwnModels = poolReports(reports, { round });
-  if (scoring === undefined) return ofOwnModels;
+  if (scoring === undefined) return poolReports(reports, { round });
 
-  const pooled = poolReports({ ...scoring.scores, [self]: reports[self] ?? [] }, { round });
+  const scores = { ...scoring.scores, [self]: reports[self] ?? [] };
+  const pooled = poolReports(scores, { round });
+  // The two pools are compared, so they need the same rows. A site without a last model counts with this one.
+  const atHome = Object.entries(scores).map(([site, ofThisModel]) => {
+    const isScore = (one: ModelReport): boolean => one.round === round && one.report.test !== undefined;
+    const ofOwnModel = reports[site] ?? [];
+    return [site, ofThisModel.some(isScore) && ofOwnModel.some(isScore) ? ofOwnModel : ofThisModel] as const;
+  });
+  const ofOwnModels = poolReports(Object.fromEntries(atHome), { round });
   if (pooled === undefined || ofOwnModels === undefined) return pooled;
   return { ...pooled, means: [...pooled.means, ...asOwnFigures(ofOwnModels).means] };
 }

@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { studyMeasures } from '../../../../src/analysis/study/measures/registry.ts';
 import type { TrainingResult } from '../../../../src/protocols/learning/result/training-result.ts';
+import { listWarnings } from '../../../../src/protocols/learning/result/warnings.ts';
+import { describeResult } from '../../../../src/protocols/learning/result/words.ts';
 import { runScenario } from '../../../../src/testing/run-scenario.ts';
 import { readingSites, SiteProject } from '../../../support/learning/site-project.ts';
 import {
@@ -41,7 +43,7 @@ for (;;) {
   const site = Number(worker.slice(-1));
   const weights = Float32Array.from([0, 1, 2, 3], (at) => call === 'train' ? body.readFloatLE(4 * at) + (at === site) : 0);
   const isDue = () => !config.from || (round >= config.from && [16, 20].some((at) => body.readFloatLE(at) % 1));
-  if (call === 'evaluate') say({ id, loss: 1, accuracy: 0.5 });
+  if (call === 'evaluate') say({ id, loss: 1, accuracy: site === 2 ? 0.25 : 0.5 });
   else if (call === 'train' && config.failing.includes(site) && isDue()) say({ id, error: 'planted' });
   else {
     say({ id, bytes: 16, loss: 1, steps, tensors: [{ name: 'w', shape: [4] }] });
@@ -136,6 +138,7 @@ describe.each(ways)('$key', (way) => {
     const shares = weights.map((weight) => expect.closeTo(weight / sum(weights), 4));
     expect(result.sites!.map(({ share }) => share)).toEqual(shares);
     expect(result.evaluation).toMatchObject({ sites: 4, samples: heldOut().length });
+    expect(String(result.warnings)).not.toContain('disagree');
     const named = (result.warnings ?? []).filter((warning) => warning.includes('in no round'));
     expect(named).toEqual(Array.from(failing, (site) => expect.stringMatching(`-0${site} .*its training failed`)));
   });
@@ -169,7 +172,26 @@ describe.each(ways)('$key', (way) => {
     const { classes: ofClasses, trivial } = rescore(file, heldOut([2, 3]));
     expect(result.evaluation).toMatchObject({ ...rescore(file), classes: ofClasses, trivial });
     expect(result.note).toContain('Recall covers 220 of 360 rows');
+    expect(result.note).not.toContain('trainer');
+
+    const known = Math.max(...result.evaluation!.classes!.map(({ samples }) => samples));
+    const range = [known, known + 140].map((rows) => (rows / 360).toFixed(3)).join(' to ');
+    expect(describeResult(result).sentences[0]).toContain(`: ${range}, as the classes of 140 rows are withheld`);
   });
+});
+
+test.each([
+  [0.4, ['The model is no better than the trivial predictor.']],
+  [0.41, []],
+])('an accuracy of %d is compared with the least trivial score that withheld classes allow', (accuracy, warnings) => {
+  const evaluation = { round: 1, sites: 2, samples: 100, accuracy, trivial: { accuracy: 0.8, samples: 50 } };
+  expect(listWarnings({ format: 1, round: 1, evaluation }, { key: 'swarm', selectsSites: false })).toEqual(warnings);
+});
+
+test('a swarm whose sites all fail later says that it stopped early', async () => {
+  const { result } = await train(swarm, marking('0123', 3));
+  expect(result.warnings!.at(-1)).toMatch(/stopped early, after 2 rounds: .*its training failed/u);
+  expect(result.note).toContain('a trainer that gives its outputs');
 });
 
 describe('behind masks', () => {
