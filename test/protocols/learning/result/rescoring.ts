@@ -16,7 +16,7 @@ type Scaling = { readonly means: number[]; readonly deviations: number[] };
 /** The outputs in the order of `classes`, by the scaling and the order that the file states. */
 export function predict(file: Buffer, row: Row): number[] {
   const { __metadata__: marks, ...tensors } = JSON.parse(file.toString('utf8', 8, 8 + file.readUInt32LE(0)));
-  const stated = JSON.parse(marks['orrery.encoding'] ?? marks.data);
+  const stated = JSON.parse(marks['orrery.encoding'] ?? marks.data ?? '{}');
   const scaling = ('data' in marks ? stated : stated.features) as Scaling | null;
   const [u, v] = [row.u, row.v].map(
     (value, at) => (value - (scaling?.means[at] ?? 0)) / (scaling?.deviations[at] ?? 1),
