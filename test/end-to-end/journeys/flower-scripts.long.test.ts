@@ -40,7 +40,13 @@ test('flower scripts: the commands are guessed, and a hunt finds what a restarte
   user.write('src/server.py', server);
   user.write('src/client.py', client);
 
-  const calm = await user.run('run . --twice');
+  async function readOutput(line: string): Promise<string> {
+    const { exitCode, stdout, stderr } = await user.start(line).ended;
+    expect(exitCode, stderr).toBe(0);
+    return stderr + stdout;
+  }
+
+  const calm = await readOutput('run . --twice');
   expect(calm).toContain('flower.clients: "python src/client.py --site {number}"');
   expect(calm).toMatch(/metrics.evaluate.loss 1(?:\.0+)?\s/u);
 
@@ -48,7 +54,7 @@ test('flower scripts: the commands are guessed, and a hunt finds what a restarte
   expect(await user.run('why')).toContain('File "src/client.py", line 13, in evaluate');
 
   user.write('src/client.py', client.replace('self.weights.mean', 'parameters[0].mean'));
-  const clean = await user.run('hunt . --seeds 1..20 --jobs 1');
+  const clean = await readOutput('hunt . --seeds 1..20 --jobs 1');
   expect(clean).toContain('next model =');
   expect(clean).toContain('hunt=clean');
 });
