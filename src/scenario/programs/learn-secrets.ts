@@ -6,6 +6,7 @@ import type { Value } from '../../kernel/codec.ts';
 import { addMaskedOverride, addMasker } from '../../platform/masking.ts';
 import { programEnvironment } from '../../platform/subprocesses/program-environment.ts';
 import type { FoundBundle } from '../../programs/bundle/cache.ts';
+import { fillVariables } from '../../programs/placeholders.ts';
 import { isImage } from '../../programs/program.ts';
 import { findCredentials } from '../../programs/wire/credentials.ts';
 import { isDistinct, mask } from '../../programs/wire/masker.ts';
@@ -98,7 +99,11 @@ export function listSecretsOfBundle({ bundle, texts }: Omit<FoundBundle, 'digest
 
   const ofFiles = new Set([...files, ...modules.filter(isSmall)].flatMap(listSecretsOfFile));
   const ofStart = isImage(bundle) ? [bundle.start, ...(bundle.steps ?? [])].flatMap((one) => listSecrets(one)) : [];
-  return [...ofStart, ...[...ofFiles].slice(0, fileSecretsMax)];
+  // Of `${NAME:-default}`, the default is the secret.
+  return [
+    ...ofStart.map((secret) => fillVariables(secret, {})).filter(Boolean),
+    ...[...ofFiles].slice(0, fileSecretsMax),
+  ];
 }
 
 /** Learns these credentials of a program. */

@@ -1,10 +1,13 @@
 /** What counts as a credential in texts, in SQL and in the settings of a program, and what does not. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { maskText, startMasking } from '../../../src/platform/masking.ts';
+import { markVariable } from '../../../src/programs/placeholders.ts';
 import { Masker } from '../../../src/programs/wire/masker.ts';
 import { describeRows, describeStatement, isChange, type SqlParameters } from '../../../src/programs/wire/sql.ts';
-import { learnFromEnvironment } from '../../../src/scenario/programs/learn-secrets.ts';
+import { learnFromEnvironment, listSecretsOfBundle } from '../../../src/scenario/programs/learn-secrets.ts';
 import { listSecrets, maskerOfText } from '../../../src/scenario/programs/program-secrets.ts';
+import { listStoredSecrets } from '../../../src/scenario/programs/stored-secrets.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 
 const masker = new Masker();
 
@@ -126,3 +129,17 @@ test.each([
 ])('whether %j changes rows: %s', (sql, expected) => {
   expect(isChange(sql)).toBe(expected);
 });
+
+test('the default of a variable in a start script is a secret', () => {
+  const start = { env: { JWT_SECRET: markVariable('JWT_SECRET', 'fallback-1234') } };
+  const bundle = { main: '', code: '', map: '', packages: {}, start };
+  expect(listSecretsOfBundle({ bundle, texts: {} })).toContain('fallback-1234');
+});
+
+test.each(['.env', '.env.production', 'config/dev.env', 'apps/api/.env'])(
+  'a stored run knows the secrets of %s, which a start script may have copied',
+  (name) => {
+    const folder = folderWith({ 'package.json': '{}', [name]: 'JWT_SECRET=copied-1234' });
+    expect(listStoredSecrets(folder, 'roles: { api: { program: . } }')).toContain('copied-1234');
+  },
+);
