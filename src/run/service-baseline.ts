@@ -29,7 +29,7 @@ interface Service {
   readonly operations: ReadonlyMap<string, HostedOperation>;
   /** Whether `recovers` is expected, by the scenario or by the hunt. */
   readonly hasProbes: boolean;
-  /** Those that make the hunt expect it. */
+  /** The settings that add `recovers`; empty if the hunt does not add it. */
   readonly settings: Settings;
 }
 
@@ -118,7 +118,8 @@ function learn(service: Service, run: ObservedBaseline): Lesson | 'failed' {
     const { reason } = own.at(-1)!;
     if (fails.includes(name)) return false;
     if (unserved.includes(name) || isRateLimited(reason)) return isClientError(reason);
-    // A drawn key has to take some change. Any other refusal may rest on data that no probe can put right.
+    // A probe can draw another input, so refusals of drawn inputs are judged. Other refusals may depend on data that no
+    // probe can change, such as a sold-out stock.
     const isDrawn = hasInput(name) && service.operations.get(name)!.http?.needs.length === 0;
     return !isDrawn && own.some(isRefusal);
   });

@@ -19,6 +19,7 @@ const awaitedMax = 4_096;
 /** The owner of the ids under `share`. */
 const everyone = '';
 
+/** Ids from one answer, and the caller that may use them. */
 type Known = { readonly owner: string; readonly ids: Ids };
 /** An operation at a node, and who calls it. */
 type Use = Pick<NextCall, 'node' | 'name'> & { readonly caller: string };
@@ -32,11 +33,11 @@ export type SavedCallers = {
 
 const kindOf = ({ owner, ids }: Known): string => `${owner} ${Object.keys(ids).sort().join()}`;
 
-/** Whether the ids have no other value than `input` in any field. */
+/** Whether `ids` and `input` are equal in each field that both have. */
 const agree = (ids: Ids, input: ValueMap): boolean =>
   Object.entries(ids).every(([field, id]) => (input[field] ?? id) === id);
 
-/** Remembers for all callers of a run. */
+/** The sessions and ids of all callers of a run. */
 export class Callers {
   readonly #world: CallWorld;
   /** By `ROLE CALLER`. */
@@ -72,6 +73,7 @@ export class Callers {
     const input = { ...given };
     const own = this.#known.filter(({ owner }) => owner === use.caller || owner === everyone).map(({ ids }) => ids);
     const listNew = (ids: Ids): string[] => needs.filter((field) => field in ids && !(field in input));
+    // Each turn takes the record that fills the most fields, so that a comment's id comes with that of its article.
     for (;;) {
       const chosen = Object.fromEntries(Object.entries(input).filter(([field]) => needs.includes(field)));
       const fitting = own.filter((ids) => agree(ids, chosen));
@@ -123,12 +125,9 @@ export class Callers {
     const owner = traits.isShared ? everyone : callerOf(call);
     const parents = Object.fromEntries(traits.needs.map((field) => [field, call.input[field] as KeptValue]));
     const records = ids.map((given) => ({ ...parents, ...given }));
-    // An answer with another value for an id that the call named has replaced that id.
-    if (
-      records.length === 1 &&
-      !agree(records[0]!, parents) &&
-      (traits.method === 'PUT' || traits.method === 'PATCH')
-    ) {
+    // An update whose answer has another value for one of its ids, such as a new slug, has replaced that id.
+    const isUpdate = traits.method === 'PUT' || traits.method === 'PATCH';
+    if (isUpdate && records.length === 1 && !agree(records[0]!, parents)) {
       this.#known = this.#known.filter((old) => !traits.needs.every((field) => old.ids[field] === parents[field]));
     }
     for (const record of records) this.#remember({ owner, ids: record });

@@ -32,9 +32,9 @@ const serviceTimeoutUs = 60 * microsPerSecond;
 /** Rate limits are waited out until this time of a run, which leaves room for the longest pause within an hour. */
 const limitsAwaitedUntilUs = 1_800 * microsPerSecond;
 
-/** How the final calls and probes of services fare. */
+/** The state of the final calls and probes of services. */
 type ServiceCalls = {
-  /** The open one. */
+  /** The final call or probe that is open. */
   readonly call: NextCall | null;
   /** How many in a row have met a rate limit. */
   readonly limited: number;

@@ -16,7 +16,7 @@ const conflictPattern = /exists|duplicate|unique|registered|(?:name|mail|id)\W*(
 export const isConflict = (reason: string): boolean =>
   conflictStatuses.has(readStatus(reason)) || conflictPattern.test(reason);
 
-const isVariable = (value: Value): value is string | number =>
+const canVary = (value: Value): value is string | number =>
   typeof value === 'string' ? value.length <= textLengthMax : Number.isSafeInteger(value);
 
 /** Another value of the same form: an address stays an address, and a UUID a UUID. */
@@ -25,6 +25,7 @@ function vary(value: string | number, serial: number): Value {
   if (typeof value === 'number') return unused;
   if (/^[\da-f]{8}/iu.test(value)) return `${unused}${value.slice(String(unused).length)}`;
   if (/^\d+$/u.test(value)) return String(unused);
+  // A name may allow only letters.
   return `p${String(serial).replaceAll(/\d/gu, (digit) => 'abcdefghij'[Number(digit)]!)}${value}`;
 }
 
@@ -39,9 +40,9 @@ export type SavedFreshInputs = {
 export class FreshInputs {
   /** By id, the inputs of the changes that have not ended. */
   #open = new Map<string, ValueMap>();
-  /** `OPERATION FIELD VALUE` */
+  /** The values of answered changes, as `OPERATION FIELD VALUE`. */
   #accepted = new Set<string>();
-  /** `OPERATION FIELD` */
+  /** The fields that have accepted one value twice, as `OPERATION FIELD`. */
   #reusable = new Set<string>();
 
   noteChange({ id, input }: NextCall): void {
@@ -54,7 +55,7 @@ export class FreshInputs {
     if (input === undefined || outcome !== 'answered') return;
     for (const field of Object.keys(input).sort()) {
       const value = input[field]!;
-      if (!isVariable(value)) continue;
+      if (!canVary(value)) continue;
       const entry = `${name} ${field} ${value}`;
       if (this.#accepted.has(entry)) this.#reusable.add(`${name} ${field}`);
       else if (this.#accepted.size < acceptedMax) this.#accepted.add(entry);
@@ -66,11 +67,14 @@ export class FreshInputs {
     return Object.keys(input).some((field) => this.#reusable.has(`${name} ${field}`));
   }
 
-  /** Successive tries vary all such fields, and then each alone. `serial` is unique among probes. */
+  /**
+   * The input with new values in the fields that are not reusable: in all of them on the first try, and then in each
+   * alone. `serial` is unique among probes.
+   */
   renew(name: string, input: ValueMap, tries: number, serial: number): ValueMap {
     const fields = Object.keys(input)
       .sort()
-      .filter((field) => isVariable(input[field]!) && !this.#reusable.has(`${name} ${field}`));
+      .filter((field) => canVary(input[field]!) && !this.#reusable.has(`${name} ${field}`));
     const turn = tries % (fields.length + 1);
     const varied = turn === 0 ? fields : [fields[turn - 1]!];
     const values = varied.map((field) => [field, vary(input[field] as string | number, serial)]);

@@ -103,7 +103,7 @@ export class Probes {
   readonly #fresh = new FreshInputs();
   /** By `WORKLOAD OPERATION`, the last input that a generator made. */
   #generated = new Map<string, ValueMap>();
-  /** The caller of each of those. */
+  /** By the same key, the caller of that input. */
   #generatedBy = new Map<string, string>();
   /** By id, the ordinary and final reads that have not ended. */
   #openReads = new Map<string, NextCall>();
@@ -289,7 +289,7 @@ export class Probes {
     const { node, name, tries, reason = '', purpose } = probe;
     if (tries === 0 || probe.keyIndex === repeatedRead) return given;
     const { needs = [], method } = this.#callers.traitsOf(probe) ?? {};
-    // The other fields of such a drawn input are new already.
+    // A workload draws new values for all but its keys, and a key that is stuck must stay a find.
     if (method === undefined && probe.workload !== null && this.#fresh.hasReusableField(name, given)) return given;
     const plain = Object.fromEntries(Object.entries(given).filter(([field]) => !needs.includes(field)));
 
@@ -372,6 +372,7 @@ export class Probes {
       this.#queue.splice(place < 0 ? this.#queue.length : place, 0, ...this.#listPreparations(again, reason), again);
       return;
     }
+    // The remaining probes are dropped, so those that have used half of their tries are named too.
     const failing = [
       probe,
       ...this.#queue.filter((other) => other.tries >= triesMax / 2 && other.purpose === undefined),

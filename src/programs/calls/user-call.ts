@@ -95,8 +95,8 @@ export class UserCall {
     if (this.#session.stage === 'loggedIn') {
       const reply = yield* this.#request(operation, input);
       const status = readStatus(reasonOf(reply));
-      const isTurnedAway = (status === 401 || status === 403) && reasonOf(reply) === `status ${status}`;
-      if (!isTurnedAway || (status === 403 && isStated(operation, status))) return reply;
+      const isUnauthorized = (status === 401 || status === 403) && reasonOf(reply) === `status ${status}`;
+      if (!isUnauthorized || (status === 403 && isStated(operation, status))) return reply;
     }
     return (yield* this.#authenticate()) ?? (yield* this.#request(operation, input));
   }

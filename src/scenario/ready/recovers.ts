@@ -234,6 +234,7 @@ function noteAbsence(
   state.absences[key] = staysAbsent ? { name, fact: factOf(observation, `${name} got the status 404`) } : null;
 }
 
+/** Fails if every final call and probe of one of the baseline's `lists` got the status 404 at some node. */
 function judgeLists({ absences }: State, lists: readonly string[]): Outcome | undefined {
   const lost = Object.keys(absences)
     .sort()

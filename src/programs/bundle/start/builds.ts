@@ -5,18 +5,18 @@ import { isLeftOut, listDataFiles } from '../data-files.ts';
 import { isFile, readJson } from '../image/project-files.ts';
 import { findOutputFolder } from '../tsconfig.ts';
 import { followNode } from './node.ts';
-import { refuse, takeValues, withoutOptions, type Follow, type Shell } from './plan.ts';
+import { refuse, takeTrailing, takeValues, withoutOptions, type Follow, type Shell } from './plan.ts';
 
-const idleTscPattern =
+const ignoredTscFlagPattern =
   /^-(?:[bw]|-(?:build|watch|pretty|force|verbose|incremental|skipLibCheck|sourceMap|preserveW\w+))$/u;
 
 /** Follows `tsc`. */
 export function followTsc({ plan, folder }: Shell, words: string[]): void {
   if (words.includes('--noEmit') || words.includes('--clean')) return;
   const named = takeValues(words, '-p --project');
-  const odd = words.find((word) => /^-|\.tsx?$/u.test(word) && !idleTscPattern.test(word));
-  if (odd !== undefined) {
-    refuse(`${odd} after tsc`, "build the project, and give the role the server's command as `start`");
+  const unknown = words.find((word) => /^-|\.tsx?$/u.test(word) && !ignoredTscFlagPattern.test(word));
+  if (unknown !== undefined) {
+    refuse(`${unknown} after tsc`, "build the project, and give the role the server's command as `start`");
   }
 
   const [first = '.', ...others] = [...named, ...withoutOptions(words)];
@@ -98,7 +98,7 @@ function copyNestAsset(shell: Shell, sources: string, config: string, { include,
 
 function followNest(shell: Shell, words: string[]): void {
   const { plan, folder } = shell;
-  const args = words.includes('--') ? words.splice(words.indexOf('--')).slice(1) : [];
+  const args = takeTrailing(words);
   const settings = resolve(folder, takeValues(words, '-c --config')[0] ?? 'nest-cli.json');
   const [[path], [entry]] = [takeValues(words, '-p --path'), takeValues(words, '--entryFile')];
   const envFiles = [...shell.envFiles, ...takeValues(words, '--env-file')];
@@ -131,7 +131,7 @@ function skipBuild({ plan }: Shell, _: string[], name: string): void {
 }
 
 /** The `tsc` of a web page in a folder of its own only checks types. */
-function skipPage(shell: Shell, words: string[], name: string): void {
+function skipFrontEnd(shell: Shell, words: string[], name: string): void {
   const { plan, folder } = shell;
   if (folder !== plan.root) plan.builds.push(...plan.builds.splice(0).filter((config) => dirname(config) !== folder));
   skipBuild(shell, words, name);
@@ -149,14 +149,14 @@ function skipMigration(shell: Shell, words: string[], name: string): void {
   shell.plan.skipped.push(`${command}: ${forPostgres}, or name a migrated SQLite file under \`files\``);
 }
 
-/** By their names, which spaces separate. */
+/** The commands that prepare a start. Each key lists names, separated by spaces. */
 export const buildCommands: Readonly<Record<string, Follow>> = {
   tsc: followTsc,
   nest: followNest,
   'cp ncp cpx copyfiles': followCopy,
   'mkdir mkdirp': ({ plan, folder }, words) =>
     plan.folders.push(...withoutOptions(words).map((one) => resolve(folder, one))),
-  'vite react-scripts ng vue-cli-service vue-tsc': skipPage,
+  'vite react-scripts ng vue-cli-service vue-tsc': skipFrontEnd,
   'webpack rollup parcel esbuild tsup tsdown swc babel ncc gulp tsoa tailwindcss postcss sass': skipBuild,
   'prisma drizzle-kit': skipMigration,
   'sleep wait-on wait-port wait-for wait-for-it wait-for-it.sh pg_isready docker docker-compose': ({ plan }, _, name) =>

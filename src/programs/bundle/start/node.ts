@@ -17,18 +17,19 @@ export function findCommand(folder: string, name: string): string | undefined {
 }
 
 /** Options of Node and of the runners that change nothing in a simulated program: with a value, and without. */
-const idleValued = '-P --project --tsconfig --watch-path --ignore-watch --ignore --include --exclude --extensions -x';
-const idleFlags = String.raw`enable-source-maps watch.* inspect.* max.(old|semi).space.size trace-.*
+const ignoredOptions =
+  '-P --project --tsconfig --watch-path --ignore-watch --ignore --include --exclude --extensions -x';
+const ignoredFlags = String.raw`enable-source-maps watch.* inspect.* max.(old|semi).space.size trace-.*
   (no|disable)-warnings?
   no-deprecation experimental-(\w+-types|sqlite|modules|json-modules|fetch) .*specifier-resolution dns-result-order
   unhandled-rejections=(strict|throw) harmony -T transpile-?[oO]nly files esm swc pretty log-error respawn exit-child
   poll rs cls clear(-screen)? (no-)?notify no-deps no-cache quiet debug`;
-const idlePattern = new RegExp(`^(--)?(${idleFlags.replaceAll(/\s+/gu, '|')})(=|$)`, 'u');
+const ignoredFlagPattern = new RegExp(`^(--)?(${ignoredFlags.replaceAll(/\s+/gu, '|')})(=|$)`, 'u');
 const loaderOptions = '--loader --experimental-loader';
 const envFileOptions = '--env-file --env-file-if-exists';
 
 /** The options of Node and of the runners that have a value. */
-export const valuedOptions = `-r --require --import ${envFileOptions} ${loaderOptions} ${idleValued}`;
+export const valuedOptions = `-r --require --import ${envFileOptions} ${loaderOptions} ${ignoredOptions}`;
 
 /** Preloaded compilers, whose work is done when the image is made. */
 const compilerPattern =
@@ -45,8 +46,8 @@ function applyOptions({ plan }: Shell, command: PlannedCommand, options: string[
   command.envFiles.push(...takeValues(options, envFileOptions));
   if (takeModules(loaderOptions).length > 0) options.push('--loader');
 
-  takeValues(options, idleValued);
-  for (const option of options.filter((one) => /^-.*\w/u.test(one) && !idlePattern.test(one))) {
+  takeValues(options, ignoredOptions);
+  for (const option of options.filter((one) => /^-.*\w/u.test(one) && !ignoredFlagPattern.test(one))) {
     plan.problems.push(`the option ${option.split('=')[0]} of Node: give the role a \`start\` without it`);
   }
 }

@@ -109,5 +109,9 @@ export function takeLeading(words: string[], valued = ''): string[] {
   return options;
 }
 
+/** Removes a `--` and the words after it, and gives those words. */
+export const takeTrailing = (words: string[]): string[] =>
+  words.includes('--') ? words.splice(words.indexOf('--')).slice(1) : [];
+
 /** The words that are no options. */
 export const withoutOptions = (words: readonly string[]): string[] => words.filter((word) => !word.startsWith('-'));

@@ -147,23 +147,23 @@ function followScript(outer: Shell, script: string, place: string): void {
   if (keyword !== undefined) refuse(`"${keyword.words[0]}" in ${place}`);
 
   const stopsAtErrors = /\bset -\w*e/u.test(script);
-  let before = 0;
+  let firstOfPipeline = 0;
   for (const [index, { words, operator }] of written.entries()) {
-    const joint = written[index - 1]?.operator ?? '';
-    const follower = followers.get(joint);
-    if (follower === undefined) before = plan.commands.length;
+    const operatorBefore = written[index - 1]?.operator ?? '';
+    const follower = followers.get(operatorBefore);
+    if (follower === undefined) firstOfPipeline = plan.commands.length;
     collectProblem(plan, () => {
       if (follower === undefined) {
         followCommand(
           shell,
           words.map((word) => expandWord(word, shell.env, place)),
         );
-      } else if (!follower.test(words.join(' '))) refuse(`${joint} in ${place}`);
+      } else if (!follower.test(words.join(' '))) refuse(`${operatorBefore} in ${place}`);
     });
 
-    const isExcused = joint === '||' && (words[0] !== 'exit' || words[1] === '0');
-    const goesOn = operator === ';' && !stopsAtErrors && joint !== '||' && index < written.length - 1;
-    for (const command of plan.commands.slice(before)) {
+    const isExcused = operatorBefore === '||' && (words[0] !== 'exit' || words[1] === '0');
+    const goesOn = operator === ';' && !stopsAtErrors && operatorBefore !== '||' && index < written.length - 1;
+    for (const command of plan.commands.slice(firstOfPipeline)) {
       if (isExcused || goesOn) command.mayFail = true;
       if (operator === '&') command.isInBackground = true;
     }

@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { isFile, needsCompiler, readJson, readManifest } from '../image/project-files.ts';
 import { followTsc } from './builds.ts';
 import { valuedOptions } from './node.ts';
-import { refuse, takeLeading, takeValues, withoutOptions, type Shell } from './plan.ts';
+import { refuse, takeLeading, takeTrailing, takeValues, withoutOptions, type Shell } from './plan.ts';
 import { quoteWords } from './shell.ts';
 
 /** A script that a wrapper runs, with what it changes for that script. */
@@ -67,7 +67,7 @@ function readPm2Apps(file: string): Pm2App[] {
 }
 
 const unwrapPm2: Unwrap = ({ plan, folder }, words, name) => {
-  const args = words.includes('--') ? words.splice(words.indexOf('--')).slice(1) : [];
+  const args = takeTrailing(words);
   const [[mode], [only]] = [takeValues(words, '--env'), takeValues(words, '--only')];
   const nodeOptions = takeValues(words, '--node-args').join(' ');
   takeValues(words, '-n --name -i --instances --interpreter --max-memory-restart -l --log -o --output -e --error');
@@ -135,7 +135,7 @@ const unwrapConcurrently: Unwrap = (shell, words) => {
   return scripts.map((script) => ({ script }));
 };
 
-/** By their names, which spaces separate. */
+/** The commands that start another one. Each key lists names, separated by spaces. */
 export const wrapperCommands: Readonly<Record<string, Unwrap>> = {
   'cross-env env exec shx dumb-init': (_, words) => [{ script: quoteWords(words) }],
   'cross-env-shell': (_, words) => [{ script: words.join(' ') }],
