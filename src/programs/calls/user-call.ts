@@ -110,6 +110,7 @@ export class UserCall {
       const status = readStatus(failure && reasonOf(failure));
       // A service that keeps its users in memory has rightly forgotten this one.
       if (signUp === undefined || status === 0 || status === 429) return failure;
+      if (status >= 500 && !this.#canRepeatSignUp()) return yield* this.#signUpAgain(failure!);
     }
 
     const keepsName = this.#canRepeatSignUp();
@@ -124,6 +125,16 @@ export class UserCall {
     if (failure === undefined) return undefined;
     this.#session = { ...this.#session, stage: 'new' };
     return { ...refusal, outcome: { reason: `${reasonOf(refusal)}, and ${reasonOf(failure)}` } };
+  }
+
+  /** Signs up under the same name after a login's server error, since a new name would hide a broken account. */
+  *#signUpAgain(loginFailure: Reply): Exchanges<Reply | undefined> {
+    const before = this.#session;
+    this.#session = { caller: before.caller, stage: 'new', tokens: {}, cookies: [] };
+    const refusal = yield* this.#takeSteps('signUp');
+    if (refusal === undefined) return yield* this.#logIn();
+    if (refusal.answer !== undefined) this.#session = before;
+    return loginFailure;
   }
 
   /** Whether logging in makes up for the lost answer of a sign-up. Otherwise each sign-up takes a new name. */

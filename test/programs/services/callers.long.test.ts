@@ -82,6 +82,15 @@ test.for([
   expect([result.verdict, findingsOf(result)]).toEqual([verdict, expect.stringContaining(words!)]);
 });
 
+test.for([
+  ['broken-accounts', 'fail'],
+  ['forgetful rude', 'pass'],
+] as const)('a new name hides no login that gets 500: %s gives %s', async ([mode, verdict]) => {
+  const headers = { ...blogHttp.headers, 'x-user': '{user}' };
+  const signUp = { ...blogHttp.signUp, keep: { user: 'user.token' } };
+  expect((await run(mode, killed, { ...blogHttp, headers, signUp })).verdict).toBe(verdict);
+});
+
 test('nothing but 404 shows no recovery', async () => {
   const result = await run('token', killed, { ...blogHttp, operations: { get: 'GET /misspelt/{key}' } });
   expect([result.verdict, findingsOf(result)]).toEqual(['vacuous', expect.stringContaining('status 404')]);

@@ -12,6 +12,7 @@ export const blog = `
   const data = isRestarted && !is('forgetful') ? JSON.parse(fs.readFileSync('data')) : { users: {}, posts: {}, tags: [], last: 0 };
   const save = () => (fs.writeFileSync('next', JSON.stringify(data)), fs.renameSync('next', 'data'));
   const sessions = new Map();
+  const earlierUsers = Object.keys(data.users);
   let hits = [];
   save();
 
@@ -37,6 +38,8 @@ export const blog = `
     }
     if (url === '/login') {
       if (method === 'GET') return [200, 'a form'];
+      if (is('broken-accounts') && earlierUsers.includes(body.name)) return [500];
+      if (is('rude') && !(body.name in data.users)) return [500];
       console.log('logs in ' + body.name);
       return data.users[body.name] === body.password ? open(body.name, response) : [401, 'wrong login'];
     }
