@@ -72,8 +72,11 @@ export function findOption(
 }
 
 /** The folder into which `tsc` builds; undefined if it writes beside the sources. */
-export function findOutputFolder(config: string): string | undefined {
-  const option = findOption(config, 'outDir');
+export const findOutputFolder = (config: string): string | undefined => findPathOption(config, 'outDir');
+
+/** The absolute path that an option of a tsconfig.json names. */
+export function findPathOption(config: string, name: string): string | undefined {
+  const option = findOption(config, name);
   if (option === undefined) return undefined;
   const path = withSlashes(option.value).replace(/^\$\{configDir\}/u, () => dirname(config));
   return resolve(dirname(option.file), path);

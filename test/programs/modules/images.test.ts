@@ -164,6 +164,19 @@ test('a file whose image could not await an import runs as a script, with a warn
   expect(printed()).toMatch(/runs as one script.*a top-level `await`/u);
 });
 
+test('a source outside of rootDir is not compiled into the project', async () => {
+  const folder = folderWith({
+    'package.json': '{ "scripts": { "start": "tsc && node dist/main" } }',
+    'tsconfig.json': '{ "compilerOptions": { "rootDir": "src", "outDir": "dist" } }',
+    'src/main.ts': 'console.log(__filename);',
+    'tool.config.ts': 'export default 1;',
+  });
+  link(folder, 'node_modules/typescript', join(repositoryRoot, 'node_modules/typescript'));
+  const before = readdirSync(folder);
+  expect(await printedBy(folder)).toBe('/app/dist/main.js');
+  expect(readdirSync(folder)).toEqual(before);
+});
+
 test('a build is refused if it lacks the options that tsconfig.json extends', async () => {
   const folder = folderWith({ ...decoratedProject, 'package.json': '{ "scripts": { "start": "nest start" } }' });
   link(folder, 'node_modules/typescript', join(repositoryRoot, 'node_modules/typescript'));

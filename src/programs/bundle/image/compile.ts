@@ -3,11 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, readdirSync, realpathSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, parse, relative, resolve, sep } from 'node:path';
 import { build, transform, type BuildFailure, type Plugin } from 'esbuild';
 import { programLimits } from '../../limits.ts';
 import { isOfPackage } from '../stamps.ts';
-import { findOption, findOutputFolder, readConfig, withExtended, withReferenced } from '../tsconfig.ts';
+import { findOption, findOutputFolder, findPathOption, readConfig, withExtended, withReferenced } from '../tsconfig.ts';
 import {
   findAbove,
   findCommandIn,
@@ -142,7 +142,9 @@ export function buildProject(
 
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'orrery-tsc-')));
   try {
-    const printed = runCompiler(compiler, config, folder, ...further);
+    // `tsc` writes the output of a file outside of `rootDir` into the project, so it gets a root that holds all files.
+    const [ownRoot, top] = [findPathOption(config, 'rootDir'), parse(config).root];
+    const printed = runCompiler(compiler, config, folder, ...further, ...(ownRoot ? ['--rootDir', top] : []));
     const [, rootDir] = missingRootPattern.exec(printed) ?? [];
     if (rootDir !== undefined) {
       notes.push(`tsc fails until ${basename(config)} has "rootDir": "${rootDir}", which this run assumes`);
@@ -159,7 +161,8 @@ export function buildProject(
     const outputs = new Map<string, Output>();
     for (const name of names) {
       const output = readOutput(join(folder, name));
-      if (outputFolder !== undefined) outputs.set(join(outputFolder, name), output);
+      const place = ownRoot ? relative(ownRoot, join(top, name)) : name;
+      if (outputFolder !== undefined && !place.startsWith(`..${sep}`)) outputs.set(join(outputFolder, place), output);
       else if (output.source !== '') outputs.set(output.source.replace(/tsx?$/u, 'js'), output);
     }
     return outputs;
