@@ -94,6 +94,11 @@ function showNodes(step: LinkStep): Pick<Resumption, 'nodes' | 'later'> {
   // Scripts do not poll for nodes.
   if (step.state.options.roster !== undefined || before.every((nodeId) => nodes.includes(nodeId))) return { nodes };
 
+  // Flower's own FedAvg hangs if it has then counted a restarted node twice (docs/guides/package-bugs.md). That race
+  // is far rarer than here, and would end the default hunt of nearly every app.
+  const names = new Set(before.map((nodeId) => findNode(step.state, nodeId)?.node));
+  if (step.state.options.baseline !== undefined && names.size < before.length) return { nodes };
+
   const afterCalls = choose(step.dice, 'calls before nodes leave', callsBeforeLeavingMax + 1);
   return afterCalls === 0 ? { nodes } : { nodes: before, later: { afterCalls, nodes } };
 }

@@ -68,7 +68,7 @@ def _check_movement(steps: "list[Step]") -> "str | None":
         return "the clients return the weights that they get"
     # Without a final model, only a second round of replies to the first model shows that it has stayed.
     has_stayed = first.model.equals(first.following) if first.following else len(first.replies) > len(first.batches[0].online)
-    return "the model is still the first one, whatever the clients replied" if has_stayed else None
+    return "the model is still the first one: the server takes nothing from the replies" if has_stayed else None
 
 
 class Audit:
