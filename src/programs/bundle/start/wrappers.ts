@@ -80,8 +80,8 @@ const unwrapPm2: Unwrap = ({ plan, folder }, words, name) => {
   const apps: Pm2App[] = isSettings
     ? readPm2Apps(resolve(folder, file))
     : [{ script: file, args, node_args: nodeOptions }];
-  const asScript = (given: string | string[] = ''): string =>
-    Array.isArray(given) ? quoteWords(given.map(String)) : ` ${given}`;
+  const asScript = (given?: string | string[] | null): string =>
+    Array.isArray(given) ? quoteWords(given.map(String)) : ` ${given ?? ''}`;
   return apps
     .filter((app) => only === undefined || app.name === only)
     .map((app) => {
