@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input c29c08bb6fca6ed2b1b92ac7b6536775d982e613440ab9255ff8f7176a2db21b.
+// Written by `npm run freeze` from the input 3e5b875e68ed37699c6e69f043866a1a3b087fb25018266bed637ca93bac6aff.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -1985,6 +1985,21 @@ func (e MarketLeaseJSONBodyTrainingModel1Loss) Valid() bool {
 	}
 }
 
+// Defines values for MarketModel200JSONResponseBodyResultResultFormat.
+const (
+	MarketModel200JSONResponseBodyResultResultFormatN1 MarketModel200JSONResponseBodyResultResultFormat = 1
+)
+
+// Valid indicates whether the value is a known member of the MarketModel200JSONResponseBodyResultResultFormat enum.
+func (e MarketModel200JSONResponseBodyResultResultFormat) Valid() bool {
+	switch e {
+	case MarketModel200JSONResponseBodyResultResultFormatN1:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for RosterList200JSONResponseBodyResultNodesStanding.
 const (
 	RosterList200JSONResponseBodyResultNodesStandingExpired RosterList200JSONResponseBodyResultNodesStanding = "expired"
@@ -3822,6 +3837,9 @@ type MarketModelJSONBody struct {
 	Job   string  `json:"job"`
 	Piece *string `json:"piece,omitempty"`
 }
+
+// MarketModel200JSONResponseBodyResultResultFormat defines model for MarketModel200JSONResponseBody.Result.Result.Format.
+type MarketModel200JSONResponseBodyResultResultFormat float64
 
 // MarketModel200JSONResponseBodyResultReward0 defines model for MarketModel200JSONResponseBody.Result.Reward.0.
 type MarketModel200JSONResponseBodyResultReward0 = int64
@@ -15073,15 +15091,51 @@ type MarketModelResponse struct {
 				Outputs  int64    `json:"outputs"`
 				Shape    *[]int64 `json:"shape,omitempty"`
 			} `json:"form"`
-			IsCancelling bool                                          `json:"isCancelling"`
-			IsOpen       bool                                          `json:"isOpen"`
-			Job          string                                        `json:"job"`
-			Model        *string                                       `json:"model"`
-			Name         *string                                       `json:"name"`
-			Number       int64                                         `json:"number"`
-			Reason       *string                                       `json:"reason"`
-			Reward       *MarketModel200JSONResponseBody_Result_Reward `json:"reward"`
-			Sharding     *struct {
+			IsCancelling bool    `json:"isCancelling"`
+			IsOpen       bool    `json:"isOpen"`
+			Job          string  `json:"job"`
+			Model        *string `json:"model"`
+			Name         *string `json:"name"`
+			Number       int64   `json:"number"`
+			Reason       *string `json:"reason"`
+			Result       *struct {
+				BestRound  *int64 `json:"bestRound,omitempty"`
+				Evaluation *struct {
+					Accuracy *float64 `json:"accuracy,omitempty"`
+					Classes  *[]struct {
+						Class   string  `json:"class"`
+						Recall  float64 `json:"recall"`
+						Samples float64 `json:"samples"`
+					} `json:"classes,omitempty"`
+					IsRegression *bool               `json:"isRegression,omitempty"`
+					Loss         *float64            `json:"loss,omitempty"`
+					Metrics      *map[string]float64 `json:"metrics,omitempty"`
+					Round        int64               `json:"round"`
+					Samples      float64             `json:"samples"`
+					Sites        int64               `json:"sites"`
+					Trivial      *struct {
+						Accuracy float64 `json:"accuracy"`
+						Class    *string `json:"class,omitempty"`
+						Samples  float64 `json:"samples"`
+					} `json:"trivial,omitempty"`
+				} `json:"evaluation,omitempty"`
+				Format        MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
+				HasMoved      *bool                                            `json:"hasMoved,omitempty"`
+				Note          *string                                          `json:"note,omitempty"`
+				ResumedRounds *int64                                           `json:"resumedRounds,omitempty"`
+				Round         int64                                            `json:"round"`
+				Sites         *[]struct {
+					IsEvaluated *bool    `json:"isEvaluated,omitempty"`
+					Reason      *string  `json:"reason,omitempty"`
+					Rounds      int64    `json:"rounds"`
+					Share       *float64 `json:"share,omitempty"`
+					Site        string   `json:"site"`
+				} `json:"sites,omitempty"`
+				Stopped  *string   `json:"stopped,omitempty"`
+				Warnings *[]string `json:"warnings,omitempty"`
+			} `json:"result,omitempty"`
+			Reward   *MarketModel200JSONResponseBody_Result_Reward `json:"reward"`
+			Sharding *struct {
 				Averaged []string `json:"averaged"`
 				Pieces   []struct {
 					Job   string `json:"job"`
@@ -15112,15 +15166,51 @@ func (r MarketModelResponse) GetJSON200() *struct {
 			Outputs  int64    `json:"outputs"`
 			Shape    *[]int64 `json:"shape,omitempty"`
 		} `json:"form"`
-		IsCancelling bool                                          `json:"isCancelling"`
-		IsOpen       bool                                          `json:"isOpen"`
-		Job          string                                        `json:"job"`
-		Model        *string                                       `json:"model"`
-		Name         *string                                       `json:"name"`
-		Number       int64                                         `json:"number"`
-		Reason       *string                                       `json:"reason"`
-		Reward       *MarketModel200JSONResponseBody_Result_Reward `json:"reward"`
-		Sharding     *struct {
+		IsCancelling bool    `json:"isCancelling"`
+		IsOpen       bool    `json:"isOpen"`
+		Job          string  `json:"job"`
+		Model        *string `json:"model"`
+		Name         *string `json:"name"`
+		Number       int64   `json:"number"`
+		Reason       *string `json:"reason"`
+		Result       *struct {
+			BestRound  *int64 `json:"bestRound,omitempty"`
+			Evaluation *struct {
+				Accuracy *float64 `json:"accuracy,omitempty"`
+				Classes  *[]struct {
+					Class   string  `json:"class"`
+					Recall  float64 `json:"recall"`
+					Samples float64 `json:"samples"`
+				} `json:"classes,omitempty"`
+				IsRegression *bool               `json:"isRegression,omitempty"`
+				Loss         *float64            `json:"loss,omitempty"`
+				Metrics      *map[string]float64 `json:"metrics,omitempty"`
+				Round        int64               `json:"round"`
+				Samples      float64             `json:"samples"`
+				Sites        int64               `json:"sites"`
+				Trivial      *struct {
+					Accuracy float64 `json:"accuracy"`
+					Class    *string `json:"class,omitempty"`
+					Samples  float64 `json:"samples"`
+				} `json:"trivial,omitempty"`
+			} `json:"evaluation,omitempty"`
+			Format        MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
+			HasMoved      *bool                                            `json:"hasMoved,omitempty"`
+			Note          *string                                          `json:"note,omitempty"`
+			ResumedRounds *int64                                           `json:"resumedRounds,omitempty"`
+			Round         int64                                            `json:"round"`
+			Sites         *[]struct {
+				IsEvaluated *bool    `json:"isEvaluated,omitempty"`
+				Reason      *string  `json:"reason,omitempty"`
+				Rounds      int64    `json:"rounds"`
+				Share       *float64 `json:"share,omitempty"`
+				Site        string   `json:"site"`
+			} `json:"sites,omitempty"`
+			Stopped  *string   `json:"stopped,omitempty"`
+			Warnings *[]string `json:"warnings,omitempty"`
+		} `json:"result,omitempty"`
+		Reward   *MarketModel200JSONResponseBody_Result_Reward `json:"reward"`
+		Sharding *struct {
 			Averaged []string `json:"averaged"`
 			Pieces   []struct {
 				Job   string `json:"job"`
@@ -18882,15 +18972,51 @@ func ParseMarketModelResponse(rsp *http.Response) (*MarketModelResponse, error) 
 					Outputs  int64    `json:"outputs"`
 					Shape    *[]int64 `json:"shape,omitempty"`
 				} `json:"form"`
-				IsCancelling bool                                          `json:"isCancelling"`
-				IsOpen       bool                                          `json:"isOpen"`
-				Job          string                                        `json:"job"`
-				Model        *string                                       `json:"model"`
-				Name         *string                                       `json:"name"`
-				Number       int64                                         `json:"number"`
-				Reason       *string                                       `json:"reason"`
-				Reward       *MarketModel200JSONResponseBody_Result_Reward `json:"reward"`
-				Sharding     *struct {
+				IsCancelling bool    `json:"isCancelling"`
+				IsOpen       bool    `json:"isOpen"`
+				Job          string  `json:"job"`
+				Model        *string `json:"model"`
+				Name         *string `json:"name"`
+				Number       int64   `json:"number"`
+				Reason       *string `json:"reason"`
+				Result       *struct {
+					BestRound  *int64 `json:"bestRound,omitempty"`
+					Evaluation *struct {
+						Accuracy *float64 `json:"accuracy,omitempty"`
+						Classes  *[]struct {
+							Class   string  `json:"class"`
+							Recall  float64 `json:"recall"`
+							Samples float64 `json:"samples"`
+						} `json:"classes,omitempty"`
+						IsRegression *bool               `json:"isRegression,omitempty"`
+						Loss         *float64            `json:"loss,omitempty"`
+						Metrics      *map[string]float64 `json:"metrics,omitempty"`
+						Round        int64               `json:"round"`
+						Samples      float64             `json:"samples"`
+						Sites        int64               `json:"sites"`
+						Trivial      *struct {
+							Accuracy float64 `json:"accuracy"`
+							Class    *string `json:"class,omitempty"`
+							Samples  float64 `json:"samples"`
+						} `json:"trivial,omitempty"`
+					} `json:"evaluation,omitempty"`
+					Format        MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
+					HasMoved      *bool                                            `json:"hasMoved,omitempty"`
+					Note          *string                                          `json:"note,omitempty"`
+					ResumedRounds *int64                                           `json:"resumedRounds,omitempty"`
+					Round         int64                                            `json:"round"`
+					Sites         *[]struct {
+						IsEvaluated *bool    `json:"isEvaluated,omitempty"`
+						Reason      *string  `json:"reason,omitempty"`
+						Rounds      int64    `json:"rounds"`
+						Share       *float64 `json:"share,omitempty"`
+						Site        string   `json:"site"`
+					} `json:"sites,omitempty"`
+					Stopped  *string   `json:"stopped,omitempty"`
+					Warnings *[]string `json:"warnings,omitempty"`
+				} `json:"result,omitempty"`
+				Reward   *MarketModel200JSONResponseBody_Result_Reward `json:"reward"`
+				Sharding *struct {
 					Averaged []string `json:"averaged"`
 					Pieces   []struct {
 						Job   string `json:"job"`
