@@ -60,8 +60,10 @@ describe('with Flower', () => {
     const hunt = async (seeds: string): Promise<object> =>
       JSON.parse((await project.orrery(`hunt means --seeds ${seeds} --jobs 1 --json`)).stdout);
     expect(await hunt('1..2')).toMatchObject({ hunt: 'found', failed: 2, distinct: 1 });
-    expect(await hunt('1..4')).toMatchObject({ hunt: 'found', known: 2, failed: 4, distinct: 1 });
+    // The first seeds now have one fault each, and a pause alone causes no error.
+    expect(await hunt('1..4')).toMatchObject({ hunt: 'found', known: 2, failed: 3, distinct: 1 });
     // A row counts only for the code that made it, so the four earlier ones stay beside the new ones.
     expect(await project.countLedgerRuns('hunts')).toBe(8);
+    expect(await hunt('1..4 --set draws=4')).toMatchObject({ hunt: 'found', failed: 4, distinct: 1 });
   });
 });
