@@ -172,6 +172,8 @@ function reportGaps(
   return { isRefused, warnings: [`${lost.length} of ${rows} rows are left out for ${where}.${remedy}`] };
 }
 
+const ofHeldOutRows = 'Such held-out rows are replaced too, so its figures can differ from those of its raw file.';
+
 function reportSmallGroups(
   merged: readonly string[],
   ofRareClasses: readonly number[],
@@ -183,6 +185,7 @@ function reportSmallGroups(
   return [
     ...(merged.length === 0 ? [] : [`In ${fewOf(merged)}, the usual value takes the place of those with ${few}.`]),
     ...(classes.length === 0 ? [] : [`Nothing is learned from classes with ${few}: ${fewOf(classes)}.`]),
+    ...(merged.length + classes.length === 0 ? [] : [ofHeldOutRows]),
   ];
 }
 

@@ -105,7 +105,7 @@ export class DealtWatch implements ResultWatch {
   #countWorkers(holder: NodeId, read: ReadBlob): Contributions | null {
     if (!this.#listsWorkers) return null;
     const [section, { hasOwnModels, weighUpdates }] = [this.#section, this.#way];
-    // Consents decide anew in each round which rows count.
+    // Consents decide in each round which rows count.
     if (section['consent'] !== undefined) return this.#rounds.count(holder, this.#round);
 
     const rows = new Map([...countRows(section, listExpectedSites(section), read), ...this.#storedRows]);

@@ -20,7 +20,7 @@ const { optionalKey: optional, Finite, Int } = Schema;
 export type ResultFigures = typeof ResultFigures.Type;
 const ResultFigures = Schema.Struct({
   round: Int,
-  /** 0 if the rows are those of whoever ordered the training. */
+  /** 0 if the rows are those of the node that ordered the training. */
   sites: Int,
   samples: Finite,
   loss: optional(Finite),

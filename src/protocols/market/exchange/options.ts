@@ -42,7 +42,7 @@ const Words = Schema.Struct({
   }),
   result: described(
     Schema.optionalKey(Schema.Literals(['full', 'brief'])),
-    "With full, `market.model` gives a job's result, and a run fails if nobody served its orders. The default from draws 5 on.",
+    "With full, `market.model` gives a job's result, and a run fails if no node served its orders. The default from draws 5 on.",
   ),
   tuning: described(
     Schema.optionalKey(Schema.Literals(['scaled', 'fixed'])),

@@ -163,6 +163,6 @@ export const showModel = defineAct('market/show-model', (input: KeptModel & { re
   return {
     state: shown('state', state.slice()),
     form: shown('form', form === 'builtIn' ? builtInForm(state) : form && formIn(vault.blobs.read(form))),
-    ...(input.result && { result: shown('result', decode(vault.blobs.read(input.result))) }),
+    ...(input.result && { result: shown('result', decode(vault.blobs.read(input.result)) ?? null) }),
   };
 });

@@ -74,7 +74,7 @@ class MarketWatch implements OrderedWorkWatch {
     const leaseAccuracy = lease?.result.evaluation?.accuracy;
     const whyNoAccuracy = lease?.result.note?.replace(/\.$/u, '') ?? 'no data lease has ended with a model';
 
-    // An earlier scenario may rehearse an order that nobody serves.
+    // An earlier scenario may rehearse an order that no node serves.
     const isFull = this.#options.result === 'full';
     const isJudged = isFull && this.#isOrdered && !this.#isCancelled;
     const isFruitless = isJudged && !this.#jobs.hasContribution && !this.#leases.hasContribution;
