@@ -68,7 +68,7 @@ export class FreshInputs {
   }
 
   /**
-   * The input with new values in the fields that are not reusable: in all of them on the first try, and then in each
+   * New values for the fields of an input that are not reusable: for all of them on the first try, and then for each
    * alone. `serial` is unique among probes.
    */
   renew(name: string, input: ValueMap, tries: number, serial: number): ValueMap {
@@ -78,7 +78,7 @@ export class FreshInputs {
     const turn = tries % (fields.length + 1);
     const varied = turn === 0 ? fields : [fields[turn - 1]!];
     const values = varied.map((field) => [field, vary(input[field] as string | number, serial)]);
-    return { ...input, ...Object.fromEntries(values) };
+    return Object.fromEntries(values);
   }
 
   save(): SavedFreshInputs {

@@ -69,6 +69,10 @@ type Probe = Target & {
   readonly limited?: number;
   /** A `preparation` is made once, for the sake of the next probe. Of a `newcomer`, only the login must succeed. */
   readonly purpose?: 'preparation' | 'newcomer';
+  /** The values that its last try had in place of those of `input`. */
+  readonly renewed?: ValueMap;
+  /** It is `repeating` new values that were accepted. If they are accepted again, it is `insisting` on the old ones. */
+  readonly stage?: 'repeating' | 'insisting';
 };
 
 type ProbeResult = WorldData['world-probed'];
@@ -278,27 +282,43 @@ export class Probes {
       workload === null
         ? probe.input
         : this.#clients.drawProbe(workload, { id, node, name }, this.#made, probe.keyIndex);
-    this.#queue[0] = { ...probe, input };
-    const call = { id, node, name, input: this.#renew(probe, input), timeoutUs, ...(caller && { caller }) };
+    const renewed = this.#renew(probe, input);
+    this.#queue[0] = { ...probe, input, renewed };
+    const sent = this.#withNewestIds(probe, { ...input, ...renewed });
+    const call = { id, node, name, input: sent, timeoutUs, ...(caller && { caller }) };
     this.#fresh.noteChange(call);
     return call;
   }
 
-  /** The input of a later try: with the caller's newest ids, and with new values in place of those that are taken. */
+  #withoutIds(probe: Probe, input: ValueMap): ValueMap {
+    const { needs = [] } = this.#callers.traitsOf(probe) ?? {};
+    return Object.fromEntries(Object.entries(input).filter(([field]) => !needs.includes(field)));
+  }
+
+  #withNewestIds(probe: Probe, input: ValueMap): ValueMap {
+    const { node, name, caller = '', tries, keyIndex } = probe;
+    if (tries === 0 || keyIndex === repeatedRead) return input;
+    return { ...input, ...this.#callers.fillIds({ node, name, caller }, this.#withoutIds(probe, input)) };
+  }
+
+  /** New values for the fields of `given` that may be taken. */
   #renew(probe: Probe, given: ValueMap): ValueMap {
-    const { node, name, tries, reason = '', purpose } = probe;
-    if (tries === 0 || probe.keyIndex === repeatedRead) return given;
-    const { needs = [], method } = this.#callers.traitsOf(probe) ?? {};
+    const { node, name, tries, reason = '', purpose, stage, renewed = {} } = probe;
+    if (stage === 'repeating') {
+      // What a workload draws anew must differ here too: a key may rightly take only one value.
+      return Object.fromEntries(Object.entries(renewed).filter(([field]) => given[field] === probe.input[field]));
+    }
+    if (tries < unchangedTriesMax || !this.#changes(node, name)) return {};
+    if (stage === 'insisting' && purpose !== 'preparation') return {};
+    const { method } = this.#callers.traitsOf(probe) ?? {};
     // A workload draws new values for all but its keys, and a key that is stuck must stay a find.
-    if (method === undefined && probe.workload !== null && this.#fresh.hasReusableField(name, given)) return given;
-    const plain = Object.fromEntries(Object.entries(given).filter(([field]) => !needs.includes(field)));
+    if (method === undefined && probe.workload !== null && this.#fresh.hasReusableField(name, given)) return {};
 
     // Many services answer 500 when a unique index refuses a row.
     const mayBeTaken =
       isConflict(reason) || (method === 'POST' && (readStatus(reason) === 500 || purpose === 'preparation'));
-    const isRenewed = mayBeTaken && tries >= unchangedTriesMax && this.#changes(node, name);
-    const input = isRenewed ? this.#fresh.renew(name, plain, tries - unchangedTriesMax, this.#made) : plain;
-    return { ...given, ...this.#callers.fillIds({ node, name, caller: probe.caller ?? '' }, input) };
+    if (!mayBeTaken) return {};
+    return this.#fresh.renew(name, this.#withoutIds(probe, given), tries - unchangedTriesMax, this.#made);
   }
 
   #changes(node: NodeId, name: string): boolean {
@@ -354,11 +374,19 @@ export class Probes {
     const { outcome, reason = '' } = withErrorAsDecline(end);
     const { answered } = this.#result;
     if (outcome === 'answered') {
-      for (const proof of this.#listProofs(probe)) this.#served.add(proof);
       if (workload !== null) this.#clients.noteProbe(workload, node, { ...end, input });
       if (!answered.includes(name)) this.#result = { answered: [...answered, name] };
     }
-    if (outcome === 'answered' || (outcome === 'declined' && this.#isExcused(probe, reason))) {
+    if (outcome === 'answered' && !end.isAbsent && Object.keys(probe.renewed ?? {}).length > 0) {
+      const stage = probe.stage === undefined ? 'repeating' : 'insisting';
+      this.#queue.unshift({ ...probe, stage });
+      return;
+    }
+
+    // An operation that refuses a repeat was right to refuse the old values.
+    const isServed = outcome === 'answered' || probe.stage === 'repeating';
+    if (isServed) for (const proof of this.#listProofs(probe)) this.#served.add(proof);
+    if (isServed || (outcome === 'declined' && this.#isExcused(probe, reason))) {
       this.#served.add(`${name} @${probe.keyIndex}`);
       return;
     }

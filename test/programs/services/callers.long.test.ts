@@ -125,3 +125,35 @@ test('the verdict counts the items whose loss a dequeue with 503 excuses', async
   ]);
   expect(findingsOf(await runQueue({ declined: [503] }))).toContain('is lost');
 });
+
+const keyed = `
+  const fs = require('node:fs');
+  const { MODE } = process.env;
+  require('node:http').createServer(({ url }, response) => {
+    const [, key, value] = url.split('/');
+    const mayRepeat = () => MODE === 'no lock' || (MODE === 'one value' && fs.readFileSync(key, 'utf8') === value);
+    if (fs.existsSync(key) && !mayRepeat()) return response.writeHead(409).end();
+    fs.writeFileSync(key, value);
+    setTimeout(() => (MODE === 'lock' && fs.rmSync(key), response.end()), 500);
+  }).listen(3000);`;
+const keyedCalls = {
+  written: { workload: [], operate: [{ at: '1800ms', name: 'work', input: { key: 'a', value: 'b' } }] },
+  drawn: { workload: { until: '2s', every: '100ms' } },
+};
+
+test.for([
+  ['lock', 'written', 4, 'fail'],
+  ['lock', 'written', 5, 'fail'],
+  ['lock', 'drawn', 5, 'fail'],
+  ['no lock', 'written', 5, 'pass'],
+  ['one call', 'written', 5, 'pass'],
+  ['one call', 'drawn', 5, 'pass'],
+  ['one value', 'drawn', 5, 'pass'],
+] as const)('a key with %s after a kill: %s calls under draws %i give %s', async ([MODE, calls, draws, verdict]) => {
+  const http = { port: 3000, operations: { work: 'POST /{key}/{value}' } };
+  const roles = { api: { program: './keyed.cjs', env: { MODE }, http } };
+  const scenario = blogScenario('', { draws, roles, ...killed, ...keyedCalls[calls] });
+  const result = await runScenario(scenario, { folder: folderWith({ 'keyed.cjs': keyed }) });
+  expect(result.verdict, findingsOf(result)).toBe(verdict);
+  expect(findingsOf(result).includes('does not serve work')).toBe(verdict === 'fail');
+});
