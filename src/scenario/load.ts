@@ -136,9 +136,8 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
 
 /** The text of a scenario file, or of the scenario that the file of a project stands for. */
 export async function readScenarioText(file: string): ReturnType<typeof readText> {
-  const text = /\.(?:toml|project)$/u.test(file)
-    ? (await import('./subprocesses/projects.ts')).scenarioTextOf(file)
-    : undefined;
+  if (!/\.(?:toml|project)$/u.test(file)) return readText(file);
+  const text = (await import('./subprocesses/projects.ts')).scenarioTextOf(file);
   return text === undefined ? readText(file) : { kind: 'read', text };
 }
 

@@ -55,10 +55,11 @@ test.each([[[]], [['draws=1', 'limits={ virtualTime: 1h, stalledAfter: 5m }', 'n
 );
 
 test.each([
-  ['a run folder', 'verdict.json', '{}'],
-  ['another Python project', 'pyproject.toml', '[project]\nname = "other"'],
-])('%s is no project', async (_, name, text) => {
-  const folder = newProject();
+  ['a run folder', 'verdict.json', '{}', newProject],
+  ['another Python project', 'pyproject.toml', '[project]\nname = "other"', temporaryFolder],
+])('%s is no project', async (_, name, text, makeFolder) => {
+  const folder = makeFolder();
+  writeFileSync(join(folder, 'main.py'), 'import numpy');
   writeFileSync(join(folder, name), text);
   expect(await scenarioFile(folder)).toBe(folder);
 });

@@ -15,7 +15,7 @@ const tripwireTests = ['host/tripwires', 'platform/tripwires'];
 
 /** Programs under test, whose timers, ports and chance are simulated. Runs of them over real sockets are repeated. */
 const programUnderTest =
-  /^test\/programs\/(?:(?:packages|conformance|process|sqlite)\/.*\.mjs|own-transport\/peer\.ts)$/u;
+  /^test\/programs\/(?:(?:packages|conformance|orms|process|sqlite)\/.*\.mjs|own-transport\/peer\.ts)$/u;
 
 const testTimeoutMs = 600_000;
 const signalTimeoutMsMin = 60_000;
@@ -59,7 +59,9 @@ const rules: readonly Rule[] = [
     except: [
       ...tripwireTests,
       // These set the pace of traffic, and wait for no result.
+      'apps/tunnels/cli/tunnel/slow-line',
       'programs/packages/for-real',
+      'programs/postgres/run-probes',
       'support/traffic/',
       'support/live/flooding-program',
       'support/live/hostile-peer',

@@ -1,5 +1,6 @@
 /** What a hunt of a Flower project learns from its run without faults. */
 import { counted } from '../../kernel/plain-words.ts';
+import { observing } from '../../kernel/properties.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import { flowerInvariants } from '../../protocols/flower/invariants.ts';
@@ -7,6 +8,8 @@ import type { FlowerData } from '../../protocols/flower/observations.ts';
 import { flowerOptionsOf, type FlowerOptions } from '../../protocols/flower/options.ts';
 import type { Baseline } from '../../protocols/flower/rules.ts';
 import type { Adjustment, BaselineLearner, Lesson, ObservedBaseline, ObservedRun } from '../baseline-learner.ts';
+
+const { isKind } = observing<FlowerData>();
 
 /** Devices differ in speed, so an app's wait must be so many times the usual time of a client. */
 const waitFactor = 4;
@@ -17,7 +20,7 @@ const minuteUs = 60 * microsPerSecond;
 const writeDuration = (us: Micros): string => writeQuantity(us, dimensions.duration);
 
 function listData<Kind extends keyof FlowerData>({ observations }: ObservedRun, kind: Kind): FlowerData[Kind][] {
-  return observations.filter((one) => one.kind === kind).map(({ data }) => data as FlowerData[Kind]);
+  return observations.flatMap((one) => (isKind(one, kind) ? [one.data] : []));
 }
 
 /** Shortens the clients' virtual time, which is only an assumption, for an app that does not wait that long. */

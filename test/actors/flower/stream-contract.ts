@@ -1,4 +1,5 @@
 /** What the scripts in projects/streams must see, on Flower's bidirectional gRPC streams and on the simulated ones. */
+import { skipWithout } from '../../support/platform.ts';
 import type { RealScripts } from './real-scripts.ts';
 
 interface Clause {
@@ -41,6 +42,7 @@ export const streamContract: readonly Clause[] = [
       { id: 'pause', at: '1m', pause: { id: 'supernode-01' }, for: '15s' },
     ],
     async disturb(scripts) {
+      skipWithout('signals');
       await scripts.printed('probe: a client sleeps');
       scripts.clients[1]!.kill('SIGSTOP');
       scripts.clients[0]!.kill('SIGKILL');

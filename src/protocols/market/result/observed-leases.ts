@@ -42,9 +42,9 @@ export class ObservedLeases {
       if (!this.#joints.has(joint)) this.#joints.set(joint, { parts: new Map(), reasons: new Map() });
     }
 
-    const lease = this.#leases.get(observation.data['lease'] as string);
+    const lease = this.#leases.get(String(observation.data['lease']));
     if (lease !== undefined) this.#followLease(lease, observation);
-    const joint = this.#joints.get(observation.data['joint'] as string);
+    const joint = this.#joints.get(String(observation.data['joint']));
     if (joint !== undefined) this.#followJoint(joint, observation);
   }
 

@@ -32,9 +32,9 @@ class MarketWatch implements OrderedWorkWatch {
   }
 
   readonly #listPosts = (requester: NodeId): PostInput[] =>
-    [...this.#calls.values()]
-      .filter(({ node, data }) => node === requester && data['name'] === 'market.post')
-      .map(({ data }) => data['input'] as PostInput);
+    [...this.#calls.values()].flatMap(({ node, data: { name, input } }) =>
+      node === requester && name === 'market.post' ? [input as PostInput] : [],
+    );
 
   observe(observation: Observation): void {
     const { kind, data, honest, role } = observation;

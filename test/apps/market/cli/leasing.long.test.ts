@@ -53,6 +53,16 @@ function commandsIn(folder: string) {
   return { run, passes, json, fails };
 }
 
+async function expectResult(folder: string, lease: string) {
+  const { passes, fails } = commandsIn(folder);
+  await fails(`market model ${lease} --out scored --test-data shape.yaml`, 2, 'shape.yaml');
+  expect(await passes(`market model ${lease} --out scored --test-data rows.csv`)).toMatch(
+    /rows: accuracy .* \(always/u,
+  );
+  const result = JSON.parse(readFileSync(join(folder, 'scored/metrics.json'), 'utf8'));
+  expect(result).toMatchObject({ hasMoved: true, sites: [{ site: 'vitals', rounds: 2, share: 1 }] });
+}
+
 test('a leased model verifies offline, after a change of validators, and bad input costs nothing', async () => {
   const folder = temporaryFolder();
   const { run, passes, json, fails } = commandsIn(folder);
@@ -87,12 +97,7 @@ test('a leased model verifies offline, after a change of validators, and bad inp
   const { lease: first } = await json('market lease vitals --rounds 2', ...layers);
   const fetched = await json(`market model ${first!.slice(0, 8)} --out first --checkpoint chain/genesis.json`);
   expect(fetched).toMatchObject({ status: 'settled', spent: '200000', refund: '0' });
-  await fails(`market model ${first} --out scored --test-data shape.yaml`, 2, 'shape.yaml');
-  expect(await passes(`market model ${first} --out scored --test-data rows.csv`)).toMatch(
-    /rows: accuracy .* \(always/u,
-  );
-  const result = JSON.parse(readFileSync(join(folder, 'scored/metrics.json'), 'utf8'));
-  expect(result).toMatchObject({ hasMoved: true, sites: [{ site: 'vitals', rounds: 2, share: 1 }] });
+  await expectResult(folder, first!);
   await expect(fetchAsAuditor(folder, 'first/model.safetensors')).rejects.toThrow('it no longer has');
   await fails(`market model ${first} --out first`, 2, 'exists already');
   expect(await json('market lease vitals --rounds 2', ...layers)).toMatchObject({ lease: first, isNew: false });

@@ -1,9 +1,9 @@
 /** The files of `orrery tunnel init`, live, over a line of 100 kbit/s and 600 ms each way. */
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
+import { randomBytes } from '../../../../support/random.ts';
 import { temporaryFolder } from '../../../../support/temporary-folder.ts';
 import { LiveTunnel, withPort } from '../../../../support/tunnels/live-tunnel.ts';
 
@@ -37,7 +37,7 @@ function makeDirection() {
   };
 }
 
-test('a model of 320 kB crosses the tunnel', { timeout: 150_000 }, async () => {
+test('a model of 320 kB crosses the tunnel', async () => {
   const model = randomBytes(320_000);
   const targetPort = await listen((socket) => socket.on('error', () => {}).end(model));
   const tunnel = new LiveTunnel(temporaryFolder());
