@@ -89,24 +89,32 @@ function describeLaw({
   return `next model = ${terms.join(' + ').replace('+ -', '− ')}`;
 }
 
-function describeRules(baseline: Baseline, method: string, { rules = {} }: FlowerOptions): string[] {
-  const { replies, aggregation, order, rejoin, recovery } = baseline;
+function describeRules(baseline: Baseline, method: string, { rules = {}, serverRestarts }: FlowerOptions): string[] {
+  const { replies, aggregation, order, rejoin, recovery, resume } = baseline;
   const whyNoModel = replies === undefined ? 'no shared model is seen to follow from replies' : undefined;
+  const hasLaw = aggregation !== undefined || rules.aggregation === false;
+  const whyNoLaw = whyNoModel ?? (hasLaw ? undefined : 'rounds take replies to earlier models, or send only changes');
   const whyNoOrder =
     replies === 1 ? 'a round has only one reply' : 'the strategy is sequential, selects replies, or cannot be replayed';
   const lines = [
-    ['aggregation', aggregation && describeLaw(aggregation), whyNoModel ?? 'rounds take replies to earlier models'],
+    ['aggregation', aggregation && describeLaw(aggregation), whyNoLaw],
     ['order', order && 'the order of replies does not matter', whyNoModel ?? whyNoOrder],
     ['rejoin', rejoin && `a node that returns is asked within ${rejoin.within} rounds`, 'too few rounds ask each node'],
     [
       'recovery',
       recovery && `once all nodes reply, the model ${recovery.rest ? 'nears its place of rest' : 'moves'} again`,
-      whyNoModel ?? 'it needs two rounds or more, which all move the model',
+      whyNoLaw ?? 'it needs two rounds or more, which all move the model',
+    ],
+    [
+      'resume',
+      resume && `after restarts, the last model still has ${resume.rounds} rounds of training`,
+      whyNoLaw ?? 'it needs two rounds or more, which all move the model without noise',
     ],
   ] as const;
+  const shown = lines.filter(([rule]) => rule !== 'resume' || serverRestarts === true);
   return [
     `Rules${method === '' ? '' : ` for ${method}`}; --set flower.rules.NAME=false turns one off:`,
-    ...lines.map(([rule, law, reason]) => {
+    ...shown.map(([rule, law, reason]) => {
       const words = rules[rule] === false ? 'turned off' : (law ?? `does not apply: ${reason}`);
       return `  ${rule.padEnd(12)} ${words}`;
     }),

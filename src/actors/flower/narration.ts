@@ -64,6 +64,7 @@ export function narrate(observation: SeenObservation, online = new Map<number, s
     case 'flower-client-exited':
       return unusual('the client script ends, and does not connect again');
     case 'flower-server-restarted': {
+      online.clear();
       const torn = data.torn === null ? '' : `; it was killed while it wrote ${data.torn}`;
       return unusual(`the server starts again with ${counted(data.files, 'file')}${torn}`);
     }

@@ -46,12 +46,13 @@ export function observeResult(step: LinkStep, { metrics, contents, finite }: Ser
 }
 
 /** Observes what Python has judged or learned of the training. */
-export function observeRules(step: LinkStep, { judged = [], learned }: ServerResult): void {
+export function observeRules(step: LinkStep, { judged = [], sent = [], learned }: ServerResult): void {
   for (const { nodes, ...judgement } of judged) {
     const name = nodes?.map((nodeId) => nameLiveNode(step.state, nodeId)).find((one) => one !== undefined);
     const ofNode = name === undefined ? null : `${name} ${judgement.breach}`;
     step.observe('flower-judged', nodes === undefined ? judgement : { ...judgement, breach: ofNode });
   }
+  for (const model of sent) step.observe('flower-model-sent', model);
   if (learned !== undefined) step.observe('flower-learned', learned);
 }
 

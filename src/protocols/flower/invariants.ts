@@ -12,6 +12,7 @@ import {
   type Property,
 } from '../../kernel/properties.ts';
 import type { FlowerData } from './observations.ts';
+import { resumesFromItsModel } from './resume.ts';
 import { ruleNames, type Rule } from './rules.ts';
 
 const { property } = observing<FlowerData>();
@@ -168,7 +169,7 @@ export const flowerInvariants: readonly Property[] = [
   serverEnds,
   exchangesMessages,
   getsReplies,
-  ...(Object.keys(ruleNames) as Rule[]).map(requireRule),
+  ...(Object.keys(ruleNames) as Rule[]).map((rule) => (rule === 'resume' ? resumesFromItsModel : requireRule(rule))),
   requireOfPython('Python repeats itself', 'flower-unrepeatable', 'nondeterministic'),
   requireOfPython('Python answers', 'flower-python-failed', 'crash'),
 ];

@@ -2,6 +2,7 @@
  * The rules by which a hunt judges how an app learns, and what a baseline run has to say for each.
  *
  * The weights stay in Python, so the rules are computed there (sdk/python/orrery_trainer/flower_app/audit.py).
+ * Only `resume` spans the lives of a server, and is in resume.ts.
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema } from '../define.ts';
@@ -14,6 +15,7 @@ export const ruleNames = {
   order: 'the order of replies does not matter',
   rejoin: 'a node that returns is asked again',
   recovery: 'the model recovers once faults have healed',
+  resume: 'a restarted server resumes from the model of its round',
 } as const;
 
 /** A key of `flower.rules`. */
@@ -42,6 +44,10 @@ export const RuleSwitches = Schema.Struct({
     Schema.Boolean,
     'The model moves again once all nodes reply. One with a single weight matrix that comes to rest without faults ' +
       'must not come to rest elsewhere, unless its clients keep no state and their updates fade.',
+  ),
+  resume: optional(
+    Schema.Boolean,
+    'With `serverRestarts`, a server that starts again from older or other weights repeats the rounds that they lack.',
   ),
 });
 
@@ -81,6 +87,13 @@ export const Baseline = Schema.Struct({
     'How nodes are chosen.',
   ),
   recovery: optional(Schema.Struct({ rest: optional(Rest, 'Where the model comes to rest.') }), 'Each round moved it.'),
+  resume: optional(
+    Schema.Struct({
+      rounds: described(Rounds, 'Its rounds.'),
+      arrays: described(CountSchema, 'The arrays of its model.'),
+    }),
+    'The training that a restarted server must complete.',
+  ),
 });
 export type Baseline = typeof Baseline.Type;
 

@@ -70,6 +70,7 @@ export type ServerResult = {
   readonly finite: boolean;
   /** With `nodes`, the breach is that of each of these ids. */
   readonly judged?: readonly (FlowerData['flower-judged'] & { readonly nodes?: readonly number[] })[];
+  readonly sent?: readonly FlowerData['flower-model-sent'][];
   readonly learned?: FlowerData['flower-learned'];
   readonly patience?: FlowerData['flower-patience'];
   readonly wait?: Wait;

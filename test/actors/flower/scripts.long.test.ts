@@ -31,6 +31,15 @@ test('a dead client of a simulation fails its calls, and is not waited for', asy
   expect(result).toEqual({ seen: seenWith([2, 2, 2, 2]), lines: 9 });
 });
 
+test.for([
+  ['main.py', 2],
+  ['main.py client=fast rounds=3 hydra.job.chdir=true', 30],
+] as const)('Hydra configures %s', async ([simulation, weight], context) => {
+  needs(context, 'cloudpickle');
+  needs(context, 'hydra');
+  expect(await simulateProject('configured', { nodes: 2, options: { simulation } })).toBe(weight);
+});
+
 test('a script may start the server and the clients as processes', async () => {
   const options = { server: 'launcher.py', clients: 'launcher.py' };
   expect(await simulateProject('simulated', { nodes: 3, options })).toBe(4);

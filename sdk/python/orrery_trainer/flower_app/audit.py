@@ -15,9 +15,9 @@ from .patches import replace
 from .rule_aggregation import COMBINATION, check_law, learn_law
 from .rule_noise import Shifted, check_noise, learn_noise
 from .rule_order import Reordered, check_order
-from .rule_recovery import check_frozen, check_rejoin, check_rest, has_fading_updates, learn_rejoin, learn_rest
+from .rule_recovery import check_frozen, check_rejoin, check_rest, has_fading_updates, learn_rejoin, learn_rest, locate
 from .scheduler import local
-from .traffic import Step, Traffic
+from .traffic import Model, Step, Traffic
 
 
 def _fit_clients(original: Callable, *arguments, **named) -> tuple:
@@ -74,14 +74,15 @@ def _check_movement(steps: "list[Step]") -> "str | None":
 class Audit:
     """Applies the rules to one life of a ServerApp. `replay` runs the ServerApp again, through a probe."""
 
-    def __init__(self, settings: dict, replay: Callable[[Traffic], None]):
+    def __init__(self, settings: dict, replay: Callable[[Traffic], None], may_restart: bool):
         self.traffic = Traffic()
         self._is_baseline = settings["baseline"] is True
         self._off = {rule for rule, is_on in settings["rules"].items() if not is_on}
         learned = {} if self._is_baseline else settings["baseline"]
         self._laws = {rule: law for rule, law in learned.items() if rule not in self._off}
         self._replay = replay
-        self._judged_steps = 0
+        self._may_restart = may_restart
+        self._judged_steps = self._reported_rounds = 0
 
     @property
     def needs_replay(self) -> bool:
@@ -95,7 +96,20 @@ class Audit:
             if self._is_baseline:
                 return self._learn() if has_returned else {}
             judged = [*self._judge_steps(has_returned), *(self._judge_end() if has_returned else [])]
-        return {"judged": judged} if judged else {}
+            sent = self._take_sent() if "resume" in self._laws else []
+        return {key: news for key, news in (("judged", judged), ("sent", sent)) if news}
+
+    def _list_round_models(self) -> "list[Model]":
+        return list({batch.round: batch.step.model for batch in self.traffic.batches if batch.step}.values())
+
+    def _take_sent(self) -> "list[dict]":
+        """The models of the new rounds. The rule `resume` spans lives, so the simulator judges it."""
+        models = self._list_round_models()[self._reported_rounds :]
+        self._reported_rounds += len(models)
+        law = self._laws["resume"]
+        samples = ((model.whole or model) if len(model.layout) < law["arrays"] else model for model in models)
+        places = (np.nan_to_num(locate(sample.values), posinf=0, neginf=0) for sample in samples)
+        return [{"at": [float(f"{value:.7g}") or 0 for value in place], "rounds": law["rounds"]} for place in places]
 
     def _probe(self, probe: Traffic) -> "list[tuple[Step, Step]]":
         """The steps of this run beside those of a probe, for as long as the same nodes replied."""
@@ -129,8 +143,11 @@ class Audit:
                 judged.append(_judge("order", *(dependence or (steps[-1], None))))
             if law and len(steps) > 1 and all(len(step.batches) == 1 for step in steps):
                 laws["recovery"] = {"rest": rest} if (rest := learn_rest(steps)) else {}
+                if self._may_restart and not noise:  # Noise may be added after the save.
+                    laws["resume"] = {"rounds": len(self._list_round_models()), "arrays": len(steps[0].model.layout)}
         if traffic.steps and "movement" not in self._off:
-            judged.append(_judge("movement", traffic.steps[-1], _check_movement(traffic.steps)))
+            breach = None if traffic.has_unsampled_move else _check_movement(traffic.steps)
+            judged.append(_judge("movement", traffic.steps[-1], breach))
 
         kept = {rule: law for rule, law in laws.items() if law is not None and rule not in self._off}
         method, is_fading = (steps[0].method, has_fading_updates(steps)) if is_readable else ("", False)

@@ -121,10 +121,19 @@ def _is_combination(law: dict, steps: "list[Step]") -> bool:
     return _holds(law, COMBINATION, steps) and any(map(excludes_last_move, steps))
 
 
+def _sends_changes(name: str, steps: "list[Step]") -> bool:
+    """Whether the server sends the change of its model, which is rightly zero after a round without replies."""
+    steps = steps[: max(2, len(steps) - 1)]  # The last may end with the whole model, which the app returns.
+    if len(steps) < 2 or len({step.model.layout for step in steps}) > 1:
+        return False
+    changes = np.diff([next(list_aggregates(name, step.replies)) for step in steps], axis=0)
+    return all(is_next_model(step, [change]) for step, change in zip(steps[1:], changes))
+
+
 def learn_law(steps: "list[Step]") -> "dict | None":
     """The law of steps that have moved and have replies. Its `of` is empty if no known function fits."""
     count, means = len(steps[0].replies), _list_means(steps[0].replies)
-    if any(step.late_replies for step in steps):
+    if any(step.late_replies for step in steps) or any(_sends_changes(name, steps) for name in means):
         return None
     for law in _list_coefficients(steps, means):
         names = [name for name in (*means, TRIMMED, SUBSET) if _holds(law, name, steps)]

@@ -6,13 +6,15 @@ import numpy as np
 from .rule_aggregation import (
     JUDGING_ERROR, SUBSET, is_next_model, list_aggregates, measure_rounding, project, show_difference, stack
 )
-from .traffic import Step, Traffic
+from .traffic import Reply, Step, Traffic
 
 # An adaptive optimizer magnifies the rounding of single weights, so this share of them must differ.
 DIFFERING_SHARE_MIN = 0.25
 # A weight differs by more than rounding, this share of its range in the replies, and so many deviations of the noise.
 SPREAD_SHARE_MIN = 1e-3
 NOISE_DEVIATIONS = 8
+# A fitted number is a setting of the app if it is this close, relatively, to one of two digits.
+SETTING_ERROR = 1e-4
 
 
 class Reordered(Traffic):
@@ -35,13 +37,41 @@ def _mix(model: np.ndarray, replies_and_shares: list) -> np.ndarray:
     return model
 
 
-def _has_shares_by_node(step: Step, other: Step) -> bool:
-    """Whether each reply is mixed into the model with a share that it keeps in the other order."""
+def _fit_shares(step: Step, replies: "list[Reply]") -> np.ndarray:
+    """The shares with which mixing the replies in this order comes closest to the next model."""
     model = step.model.values
-    parts = project(step.following.values - model, stack(step.replies) - model)[1]
+    parts = project(step.following.values - model, stack(replies) - model)[1]
     # A reply's part of the next model is its share of what the later replies leave.
     later_parts = parts.sum() - np.cumsum(parts)
-    mixing = list(zip(step.replies, parts / (1 - later_parts)))
+    return parts / (1 - later_parts)
+
+
+def _is_setting(value: float) -> bool:
+    return abs(value - float(f"{value:.2g}")) <= SETTING_ERROR * abs(value)
+
+
+def _has_shares_by_position(step: Step, replies: "list[Reply]") -> bool:
+    """Whether the replies are mixed into the model with any shares that leave a part of it.
+
+    A mean with misplaced weights and a server rate below 1 is such a mix too. Its setting is the rate, not a share.
+    """
+    model, shares = step.model.values, _fit_shares(step, replies)
+    if model.size < len(replies) or not ((0 < shares) & (shares < 1 - SETTING_ERROR)).all():
+        return False
+    is_mean = _is_setting(1 - np.prod(1 - shares)) and not _is_setting(shares[0])
+    return not is_mean and is_next_model(step, [_mix(model, list(zip(replies, shares)))])
+
+
+def _has_usual_shares(step: Step, replies: "list[Reply]", exponent: float) -> bool:
+    """Whether the shares are a round number over a power of the position, as in FedAsync."""
+    firsts = np.arange(1, 200)[:, None] / 200  # A row for each.
+    mixing = [(reply, firsts / position**exponent) for position, reply in enumerate(replies, 1)]
+    return is_next_model(step, _mix(step.model.values, mixing))
+
+
+def _has_shares_by_node(step: Step, other: Step) -> bool:
+    """Whether each reply is mixed into the model with a share that it keeps in the other order."""
+    model, mixing = step.model.values, list(zip(step.replies, _fit_shares(step, step.replies)))
     reordered = _mix(other.model.values, Reordered().arrange(mixing))
     return is_next_model(step, [_mix(model, mixing)]) and is_next_model(other, [reordered])
 
@@ -50,10 +80,13 @@ def _is_sequential(step: Step, other: Step) -> bool:
     """Whether the strategy selects replies, where the order breaks ties, or mixes one after another into the model."""
     if re.search("krum|bulyan", step.method, re.IGNORECASE) or is_next_model(step, list_aggregates(SUBSET, step.replies)):
         return True
-    # A model of few weights does not determine the shares, so round ones are tried too: a row for each.
-    shares = np.arange(1, 200)[:, None] / 200
-    mixed = _mix(step.model.values, [(reply, shares) for reply in step.replies])
-    return is_next_model(step, mixed) or _has_shares_by_node(step, other)
+    orders = (step, step.replies), (other, Reordered().arrange(step.replies))
+    if _has_shares_by_node(step, other) or all(_has_shares_by_position(*order) for order in orders):
+        return True
+    # A model of few weights does not determine the shares, so usual ones are tried too.
+    if _has_usual_shares(step, step.replies, 0):
+        return True
+    return any(all(_has_usual_shares(*order, exponent) for order in orders) for exponent in (0.5, 1))
 
 
 def check_order(pairs: "list[tuple[Step, Step]]", noise: float) -> "tuple[Step, str | None] | None":

@@ -52,7 +52,7 @@ def check_rejoin(law: dict, batches: "list[Batch]") -> "list[int]":
     return [node for node in _find_unasked(rounds) if node not in served]
 
 
-def _locate(values: np.ndarray) -> np.ndarray:
+def locate(values: np.ndarray) -> np.ndarray:
     """A few numbers that keep the distances between models roughly (a random projection)."""
     if values.size <= DIRECTIONS:
         return values
@@ -69,7 +69,7 @@ def learn_rest(steps: "list[Step]") -> "dict | None":
     has_layers = sum(len(shape) > 1 for _, shape in steps[0].model.layout) > 1  # Such a model has many optima.
     if len(steps) < 6 or has_layers or len({step.model.layout for step in steps}) > 1:
         return None
-    path = np.array([_locate(model.values) for model in (steps[0].model, *(step.following for step in steps))])
+    path = np.array([locate(model.values) for model in (steps[0].model, *(step.following for step in steps))])
     gaps = np.linalg.norm(path - path[-1], axis=1)
     radius = max(RADIUS_MIN * gaps[0], 4 * gaps[-3:].max())
     if not 0 < radius <= RADIUS_MAX * gaps[0]:
@@ -114,7 +114,7 @@ def check_rest(law: dict, steps: "list[Step]", usual: int) -> "str | None":
     batches = [batch for step in steps if step.is_shared for batch in step.batches][-law["within"] - 2 :]
     if len(batches) < law["within"] + 2 or not all(_has_all_replies(batch, usual) for batch in batches):
         return None
-    places = [_locate(batch.step.model.values) for batch in batches]
+    places = [locate(batch.step.model.values) for batch in batches]
     if any(place.size != len(law["at"]) for place in places):
         return None
     gaps = np.linalg.norm(np.array(places) - law["at"], axis=1)

@@ -68,7 +68,7 @@ class ServerRun:
         self._start_again = lambda: ServerRun(project, config, seed, now_us, disk=disk)
         self._inputs: list[tuple[dict, float]] = []
         self._input_bytes = 0
-        self._audit = audit and Audit(audit, self._replay)
+        self._audit = audit and Audit(audit, self._replay, may_restart=bool(disk))
         self._grid.traffic = self.process.traffic = audit and self._audit.traffic
 
     def resume(self, step: dict, limit_s: float) -> "tuple[dict, list[bytes]]":

@@ -16,6 +16,7 @@ from .scheduler import local
 
 SAMPLED_WEIGHTS = 1024
 MESSAGES_MAX = 50_000
+ROUNDING_ERROR = 4  # In units of the arrays' precision.
 # The client manager of `flwr.server` learns of a new node only when its thread next polls.
 JOIN_DELAY_US = 6_000_000
 
@@ -29,6 +30,7 @@ class Model(NamedTuple):
     values: np.ndarray
     epsilon: float
     checksum: int  # Of all weights, since the sample may miss a sparse update.
+    whole: "Model | None" = None  # All arrays, if only their first half is taken for the model.
 
     def equals(self, other: "Model | None") -> bool:
         return other is not None and self.checksum == other.checksum and np.array_equal(self.values, other.values)
@@ -102,10 +104,20 @@ def sample_model(arrays: "Mapping[str, bytes]", like: "Model | None") -> "Model 
     """Samples serialized arrays; with `like`, only if they have the shapes of that model."""
     floats = read_floats(arrays)
     layout = like.layout if like else tuple((key, view.shape) for key, view in floats.items())
-    shapes, half = [shape for _, shape in layout], len(layout) // 2
-    if like is None and shapes[:half] == shapes[half:]:  # Control variates often follow the weights.
-        layout, shapes = layout[:half], shapes[:half]
+    model = _sample_layout(floats, layout)
+    if model is None:
+        return None
+    if like is not None:
+        return model._replace(whole=like.whole and _sample_layout(floats, like.whole.layout))
 
+    shapes, half = [shape for _, shape in layout], len(layout) // 2
+    if shapes[:half] == shapes[half:]:  # Control variates often follow the weights.
+        return _sample_layout(floats, layout[:half])._replace(whole=model)
+    return model
+
+
+def _sample_layout(floats: "dict[str, np.ndarray]", layout: Layout) -> "Model | None":
+    shapes = [shape for _, shape in layout]
     has_keys = all(key in floats for key, _ in layout)
     views = [floats[key] for key, _ in layout] if has_keys else list(floats.values())[: len(layout)]
     if not views or [view.shape for view in views] != shapes:
@@ -120,6 +132,16 @@ def _find_model(content: RecordDict, like: "Model | None" = None) -> "Model | No
     records = sorted(content.array_records.items(), key=lambda item: item[0] not in ("arrays", "model", "weights"))
     models = (sample_model({key: array.data for key, array in record.items()}, like) for _, record in records)
     return next(filter(None, models), None)
+
+
+def _changes_only_second_half(model: Model, other: Model) -> bool:
+    """Whether the first half is frozen in `other`, which holds weights or updates. A mean of equal values is rounded."""
+    def is_kept(old: Model, new: Model) -> bool:
+        return not new.values.any() or np.allclose(new.values, old.values, rtol=ROUNDING_ERROR * old.epsilon, atol=0)
+
+    if model.whole is None or other.whole is None or model.layout != other.layout:
+        return False
+    return is_kept(model, other) and not is_kept(model.whole, other.whole)
 
 
 def _name_method() -> str:
@@ -144,6 +166,8 @@ class Traffic:
         self.batches: list[Batch] = []
         self.steps: list[Step] = []
         self.is_cut = False
+        self.has_unsampled_move = False  # Whether the server has changed only arrays that the steps leave out.
+        self._samples_whole = False
         self._batch_of: dict[str, Batch] = {}
         self._online: frozenset = frozenset()
         self._joined_us = self._pulled_us = 0
@@ -160,6 +184,9 @@ class Traffic:
             return
 
         model = _find_model(content)
+        if model is not None and self._samples_whole:
+            model = model.whole or model
+        self._note_unsampled_move(model)
         if self._has_pulled:
             self._open_batch(fields, model, JOIN_DELAY_US if len(local.thread.scheduler.threads) > 1 else 0)
         batch = self._batch_of[fields["id"]] = self.batches[-1]
@@ -168,6 +195,18 @@ class Traffic:
             batch.step.is_shared = False
             if batch.step.before is not None:
                 batch.step.before.following = None
+
+    def _note_unsampled_move(self, model: "Model | None") -> None:
+        if model is not None and self.steps:
+            self.has_unsampled_move |= _changes_only_second_half(self.steps[0].model, model)
+
+    def _choose_sample(self, reply: Model) -> Model:
+        """The first reply shows whether the second half of the arrays is what clients train."""
+        first = self.steps[0]
+        if len(self.steps) > 1 or first.replies or not _changes_only_second_half(first.model, reply):
+            return reply
+        self._samples_whole, first.model = True, first.model.whole
+        return reply.whole
 
     def _open_batch(self, fields: dict, model: "Model | None", join_delay_us: int) -> None:
         last = self.steps[-1] if self.steps else None
@@ -193,6 +232,7 @@ class Traffic:
             model = batch.step and _find_model(reply.content, batch.step.model)
             if model is None:
                 continue
+            model = self._choose_sample(model)
             step, sent = self.steps[-1], batch.step.model
             if model.layout == step.model.layout:
                 replies_of_step = batch.replies if batch.step is step else step.late_replies
@@ -203,6 +243,7 @@ class Traffic:
     def note_result(self, arrays: "Mapping[str, bytes]") -> None:
         """Ends the last step, unless the app has returned the best of its earlier models."""
         model = sample_model(arrays, self.steps[-1].model) if self.steps and not self.is_cut else None
+        self._note_unsampled_move(model)
         if model is not None and not any(step.model.equals(model) for step in self.steps[:-1]):
             self.steps[-1].following = model
 

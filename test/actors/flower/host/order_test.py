@@ -26,7 +26,7 @@ def find_breach(aggregate: Callable) -> "str | None":
     return check_order([pair], 0)[1]
 
 
-def mix(replies: "list[Reply]", shares: "list[float]") -> np.ndarray:
+def mix(replies: "list[Reply]", shares: "list[float] | dict[int, float]") -> np.ndarray:
     model = FIRST
     for reply in replies:
         model = model + shares[reply.node] * (reply.values - model)
@@ -38,6 +38,21 @@ class Order(unittest.TestCase):
         for shares in ([0.3] * 4, [1 / 3] * 4, [size / sum(SIZES) for size in SIZES]):
             with self.subTest(shares):
                 self.assertIsNone(find_breach(lambda replies: mix(replies, shares)))
+
+    def test_mixing_is_sequential_with_any_share_of_a_position(self) -> None:
+        schedules = [
+            lambda place, _: 0.6 / place,
+            lambda place, _: 0.5 / place**0.5,
+            lambda place, _: 0.7**place,
+            lambda place, _: 0.1 * place,
+            lambda place, size: size / sum(SIZES) / place,
+        ]
+        for index, share in enumerate(schedules):
+            def aggregate(replies: "list[Reply]") -> np.ndarray:
+                return mix(replies, {one.node: share(place, SIZES[one.node]) for place, one in enumerate(replies, 1)})
+
+            with self.subTest(index):
+                self.assertIsNone(find_breach(aggregate))
 
     def test_weights_by_arrival_are_a_bug_at_any_server_rate(self) -> None:
         for weights, rate in [(SIZES, 1), (SIZES, 0.5), (SIZES, 2), ([1, 1, 2, 4], 1)]:

@@ -1,0 +1,4 @@
+defaults:
+  - client: slow
+  - _self_
+rounds: 2

@@ -1,0 +1,2 @@
+_target_: client.Stepping
+step: 1
