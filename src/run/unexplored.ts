@@ -5,12 +5,15 @@ import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FinishedRun } from './judged-run.ts';
 
-type Judged = Pick<FinishedRun, 'findings' | 'summary' | 'evidence'>;
+type Judged = Pick<FinishedRun, 'findings' | 'summary' | 'evidence' | 'complete' | 'virtualUs' | 'activeFaults'>;
 
 const property = 'the run stays within what is simulated';
+const blockProperty = 'no request waits for its own transaction';
 const unexplored = 'a stall or crash while a query waited for the transaction of another connection';
 /** A crash this long after a wait may still be due to it. */
 const aftermathUs = 2_000_000;
+/** A block that is this old at the end of a run is taken to last. A younger one may be a slow transaction. */
+const lastingBlockUs = 10_000_000;
 
 /** Each wait lasts until the next observation of its node: the end of the wait, or the node's stop. */
 function listWaits(all: readonly Observation[], kind: string): { start: Observation; endUs: Micros }[] {
@@ -31,15 +34,32 @@ function explainByBlock<Run extends Judged>(run: Run, { at, data }: Observation)
   return { ...run, findings: run.findings.map(explain), summary };
 }
 
+/** Fails a run that has a lasting block and unanswered calls, unless it has failed already or a fault still acts. */
+function judgeBlock<Run extends Judged>(run: Run, block: Observation, hasSimulatedWait: boolean): Run {
+  const { summary, evidence } = run;
+  const { at, node, sequence: event, data } = block;
+  const isLasting = run.complete && run.activeFaults.length === 0 && run.virtualUs - at >= lastingBlockUs;
+  const hasOpenCalls = Object.values(evidence.operations).some(
+    ({ before, during, after }) => before.open + during.open + after.open > 0,
+  );
+  const hasFailed = [...run.findings, ...summary.findings].some((finding) => finding.class !== 'vacuous');
+  if (hasSimulatedWait || hasFailed || !isLasting || !hasOpenCalls) return explainByBlock(run, block);
+
+  const message = String(data['reason']);
+  const failure: Finding = { class: 'fail', property: blockProperty, at, node, event, message, facts: [] };
+  return { ...run, summary: { ...summary, findings: [failure, ...summary.findings] } };
+}
+
 /**
  * Makes a run vacuous if a simulated wait may explain its stall, crash or missed call. Wrong results remain failures,
  * since a real server may be slow too. `observations` are the `waitObservations` of the `JudgedRun`.
  */
 export function excuseDelays<Run extends Judged>(judged: Run, observations: readonly Observation[]): Run {
   const block = listWaits(observations, blockedKind).find(({ endUs }) => endUs === Infinity)?.start;
-  const run = block === undefined ? judged : explainByBlock(judged, block);
-  const { summary, evidence } = run;
   const waits = listWaits(observations, limitedKind);
+  const hasSimulatedWait = waits.some(({ endUs }) => endUs === Infinity);
+  const run = block === undefined ? judged : judgeBlock(judged, block, hasSimulatedWait);
+  const { summary, evidence } = run;
   const settledUs = observations.find(({ kind }) => kind === 'world-settled')?.at ?? 0;
   const kinds = new Map(evidence.expectations.map(({ name, kind }) => [name, kind]));
 

@@ -42,6 +42,20 @@ test.each([
   expect(describeRun(await race(way))).toMatch(pattern);
 });
 
+test.each([
+  ['own-row', [{ always: 'counter' }]],
+  ['own-advisory-lock', []],
+])('%s is found without `recovers`', async (way, lines) => {
+  expect(describeRun(await race(way, { expect: lines }))).toMatch(/^fail: `[^`]+` of api-0. waits for a lock/u);
+});
+
+test('a block that a time-out ends is no find without `recovers`', async () => {
+  const words = { expect: [], workload: { calls: 2, mix: { add: 1 } }, finally: { settle: '20s' } };
+  const { verdict, observations } = await race('own-row', words, { query_timeout: 3_000 });
+  expect(observations.map(({ kind }) => kind)).toContain('program-blocked');
+  expect(verdict).not.toBe('fail');
+});
+
 test('a pool that transactions exhaust is found', async () => {
   expect(describeRun(await race('read-through-pool', {}, { max: 2 }))).toMatch(/^(?:fail|stalled)/u);
 });
