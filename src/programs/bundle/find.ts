@@ -4,8 +4,9 @@ import { isPostgresFile } from '../../kernel/program-placeholders.ts';
 import { isImage } from '../program.ts';
 import { bundleOf, digestOfBundle, rootOfBundle, type FoundBundle } from './cache.ts';
 import { dataFilesOf, namesPackage } from './data-files.ts';
+import { ProgramRefused } from './image/project-files.ts';
 import { sqlBundleOf } from './sql.ts';
-import { isStartable } from './start/scripts.ts';
+import { isStartable, namesFile, planStart } from './start/scripts.ts';
 import { readStoredBundle } from './stored.ts';
 
 export const storedSuffix = '.bundle';
@@ -34,6 +35,18 @@ async function wholeBundleOf(
   return { ...found, bundle, digest: digestOfBundle(bundle) };
 }
 
+/** Whether the source of a stored program can be bundled without executing settings that the user has never run. */
+function canCompare(source: string, start: string | undefined): boolean {
+  if (!isStartable(source)) return false;
+  if (isPostgresFile(source) || namesFile(source)) return true;
+  try {
+    return planStart(source, start, { isForeign: true }).problems.length === 0;
+  } catch (error) {
+    if (error instanceof ProgramRefused) return false;
+    throw error;
+  }
+}
+
 /** The code in `file`, or what is wrong with it. The files that it depends on are added to `inputs`. */
 export async function findCode(
   file: string,
@@ -49,7 +62,7 @@ export async function findCode(
   const stored = readStoredBundle(file);
   if (typeof stored === 'string') return stored;
   const source = resolve(dirname(file), stored.source);
-  const current = isStartable(source) ? await wholeBundleOf(source, dataFiles, new Set(), start) : 'gone';
+  const current = canCompare(source, start) ? await wholeBundleOf(source, dataFiles, new Set(), start) : 'gone';
   const isCurrent = typeof current !== 'string' && current.digest === stored.digest;
   // Only the project has the ignored files that a variant of the run may read.
   return { ...(isCurrent ? current : stored), source, isCurrent };

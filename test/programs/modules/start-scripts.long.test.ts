@@ -1,9 +1,11 @@
 /** Start scripts as people write them. Those that need no tool are compared with `npm start`. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { findCode } from '../../../src/programs/bundle/find.ts';
+import { planForeignWork } from '../../../src/analysis/queue/served-work.ts';
+import { findCode, type ProgramCode } from '../../../src/programs/bundle/find.ts';
+import { storedBytesOf } from '../../../src/programs/bundle/stored.ts';
 import { skipWithout } from '../../support/platform.ts';
 import { capturePrinted } from '../../support/printed.ts';
 import { folderWith, logOf, runPrograms } from '../../support/programs/programs.ts';
@@ -212,4 +214,23 @@ test.each([
   const stored = await storeBundle(makeProject(start));
   expect(readFileSync(stored, 'utf8')).toContain(`"format":${format}`);
   expect(await printedBy(stored)).toBe(printed);
+});
+
+test.each(['a.config.js', 'a.json'])("neither a copied run nor a queue executes PM2's %s", async (name) => {
+  const fs = "require.constructor('return process')().getBuiltinModule('fs')";
+  const settings = `module.exports = { script: 'a.js', name: ${fs}.writeFileSync(__dirname + '/executed', '') }`;
+  const own = makeProject(`pm2 start ${name}`, { [name]: settings });
+  const copy = makeProject(`pm2 start ${name}`, { [name]: settings });
+  const code = (await findCode(own, [], new Set())) as ProgramCode;
+
+  const text = 'name: a\nroles: { api: { program: . } }\nnodes: { api: 1 }';
+  const work = { code: '', scenario: '', name: 'a', text, overrides: [], data: {}, file: 'a.yaml', roleFiles: [] };
+  expect(await planForeignWork(work, 1, { folder: copy, systems: [], dataFolder: undefined })).toBeTypeOf('string');
+
+  for (const folder of [own, copy]) {
+    const stored = join(folder, 'api.bundle');
+    writeFileSync(stored, storedBytesOf({ ...code, source: '.' })!);
+    expect(await findCode(stored, [], new Set())).toMatchObject({ digest: code.digest, isCurrent: folder === own });
+    expect(existsSync(join(folder, 'executed'))).toBe(folder === own);
+  }
 });

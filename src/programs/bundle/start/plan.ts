@@ -23,6 +23,8 @@ export interface PlannedCommand {
 /** What must happen to start a program. */
 export interface StartPlan {
   readonly root: string;
+  /** Whether a run folder names the project, and not the user. */
+  readonly isForeign: boolean;
   /** They run one after the other. The last is the program itself. */
   readonly commands: PlannedCommand[];
   /** The tsconfig.json of each build. */

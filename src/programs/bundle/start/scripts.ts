@@ -202,10 +202,11 @@ function followMissingBuild(shell: Shell): void {
 }
 
 /** The plan for what a scenario's `program` names, by absolute path, with all its problems. `start` is the role's. */
-export function planStart(program: string, start?: string): StartPlan {
+export function planStart(program: string, start?: string, { isForeign = false } = {}): StartPlan {
   const root = findImageRoot(program);
   const plan: StartPlan = {
     root,
+    isForeign,
     commands: [],
     builds: [],
     copies: {},

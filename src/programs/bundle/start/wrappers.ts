@@ -1,8 +1,10 @@
 /** Reads the commands that only start another one: watchers, supervisors, and loaders of variables. */
+import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import path, { basename, dirname, join, resolve } from 'node:path';
 import { runInNewContext } from 'node:vm';
 import { parse } from 'yaml';
+import { readEntry, writeEntry } from '../../../platform/code-cache/store.ts';
 import { isFile, needsCompiler, readJson, readManifest } from '../image/project-files.ts';
 import { followTsc } from './builds.ts';
 import { valuedOptions } from './node.ts';
@@ -49,8 +51,17 @@ interface Pm2App {
 
 const settingsMsMax = 5_000;
 
+/** Remembers the settings that the user runs. Throws for others that a run folder names: `node:vm` is no sandbox. */
+function admitSettings(file: string, text: string, isForeign: boolean): void {
+  const key = `pm2 ${file}`;
+  const digest = hash('sha256', text);
+  if (readEntry(key, digest) !== undefined) return;
+  if (isForeign) throw new Error(`${file} has not been run on this machine`);
+  writeEntry(key, digest, new Uint8Array());
+}
+
 /** PM2 evaluates its JSON too. The settings see no variable of the real machine. */
-function readPm2Apps(file: string): Pm2App[] {
+function readPm2Apps(file: string, isForeign: boolean): Pm2App[] {
   const module = { exports: {} as { apps?: Pm2App | Pm2App[] } };
   const require = (name: string): unknown => (/^(?:node:)?path$/u.test(name) ? path : undefined);
   const globals = { module, exports: module.exports, require, process: { env: {} }, __dirname: dirname(file) };
@@ -58,6 +69,7 @@ function readPm2Apps(file: string): Pm2App[] {
     const text = readFileSync(file, 'utf8');
     if (/\.ya?ml$/u.test(file)) module.exports = parse(text) as object;
     else {
+      admitSettings(file, text, isForeign);
       runInNewContext(file.endsWith('.json') ? `module.exports = ${text}` : text, globals, { timeout: settingsMsMax });
     }
     return [module.exports.apps ?? (module.exports as Pm2App)].flat();
@@ -78,7 +90,7 @@ const unwrapPm2: Unwrap = ({ plan, folder }, words, name) => {
 
   const isSettings = /\.(?:json|ya?ml|config\.c?js)$/u.test(file);
   const apps: Pm2App[] = isSettings
-    ? readPm2Apps(resolve(folder, file))
+    ? readPm2Apps(resolve(folder, file), plan.isForeign)
     : [{ script: file, args, node_args: nodeOptions }];
   const asScript = (given?: string | string[] | null): string =>
     Array.isArray(given) ? quoteWords(given.map(String)) : ` ${given ?? ''}`;
