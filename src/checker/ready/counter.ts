@@ -134,7 +134,11 @@ function judgeBounds(
   const because =
     `the counter is too ${isLow ? 'low' : 'high'}: ${isFinal(read, history) ? 'the final ' : ''}` +
     `${describeCall(read)} returned ${value}, but the calls add up to ${lowest === highest ? '' : qualifier}${bound}`;
-  return { because, wrong: read, related: rankWrites(data, read, history, value - bound) };
+  const related = rankWrites(data, read, history, value - bound);
+  // The checker cannot see an amount that is fixed in a request's body.
+  const mayLackAmounts = !isLow && related.length > 0 && related.every((write) => write.value === '');
+  const remark = mayLackAmounts ? ' (a call without an amount in its input counts 1)' : '';
+  return { because: because + remark, wrong: read, related };
 }
 
 /** An open call counts whole or not at all, so not every value within the bounds is possible. */
@@ -167,11 +171,25 @@ function judgeFinalTotal(
   return { because, wrong: read, related: open };
 }
 
-/** The writes before a wrong read: first those whose amount is the size of the error, and then the latest. */
+/** The acknowledged writes that overlap another one, as those of a lost update do. `writes` are in order of their start. */
+function findOverlapping(writes: readonly Call[]): Set<Call> {
+  const overlapping = new Set<Call>();
+  let lastToEnd: Call | undefined;
+  for (const write of writes.filter(({ status }) => status === 'acknowledged')) {
+    if (lastToEnd !== undefined && write.beginTick < lastToEnd.endTick) overlapping.add(lastToEnd).add(write);
+    if (write.endTick > (lastToEnd?.endTick ?? 0)) lastToEnd = write;
+  }
+  return overlapping;
+}
+
+/**
+ * The writes before a wrong read: first those whose amount is the size of the error, then those that a race may have
+ * lost, and then the latest.
+ */
 function rankWrites({ amounts }: CounterData, read: Call, { calls }: History, error: number): Call[] {
+  const writes = [...amounts.keys()].map((index) => calls[index]!).filter(({ beginTick }) => beginTick < read.endTick);
+  const overlapping = findOverlapping(writes);
   const fit = ({ index }: Call): number => Number(Math.abs(amounts.get(index)!) === Math.abs(error));
-  return [...amounts.keys()]
-    .map((index) => calls[index]!)
-    .filter(({ beginTick }) => beginTick < read.endTick)
-    .sort((a, b) => fit(b) - fit(a) || b.index - a.index);
+  const race = (write: Call): number => Number(overlapping.has(write) && amounts.get(write.index)! * error < 0);
+  return writes.sort((a, b) => fit(b) - fit(a) || race(b) - race(a) || b.index - a.index);
 }

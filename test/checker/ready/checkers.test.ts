@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { mapOperations, type DataType, type Mapping } from '../../../src/checker/ready/mapping.ts';
 import { mapRoles } from '../../../src/checker/ready/role-mapping.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
-import { inTurn, judge, spell, type TestCall } from './histories.ts';
+import { findFirst, inTurn, judge, spell, type TestCall } from './histories.ts';
 
 const write = (name: string, value: Value, rest: Partial<TestCall> = {}): TestCall => ({ name, value, ...rest });
 const read = (result: unknown, node = 'n-00'): TestCall => ({ name: 'read', result: toPlain(result), node });
@@ -52,6 +52,18 @@ test('a counter starts at `initial`, and a write that answers no need not count'
   const calls = inTurn([write('add', 1), write('subtract', 50, { result: { ok: false } })], [read(11)]);
   expect(judge('counter', calls, { initial: 10 })).toBe('pass');
   expect(judge('counter', calls)).toMatch(/too high/u);
+});
+
+test('a lost update shows the writes that overlap, however early they are', () => {
+  const calls = inTurn(Array<TestCall>(20).fill(write('add', 1)), [read(20)]);
+  const racing = { ...write('add', 1, { client: 'c2', ...elsewhere }), from: 1.25, to: 1.75 };
+  expect(findFirst('counter', [racing, ...calls])!.facts.map(({ node }) => node)).toContain(elsewhere.node);
+});
+
+test('a counter that is too high says what calls without an amount count', () => {
+  const calls = inTurn([write('add', 2)], [read(4)]);
+  expect(judge('counter', calls, { value: null })).toContain('counts 1');
+  expect(judge('counter', calls)).not.toContain('counts 1');
 });
 
 test('a queue may give batches, and say in its own way that it is empty', () => {

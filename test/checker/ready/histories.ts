@@ -7,6 +7,7 @@ import { setSessionChecker, storeSessionChecker } from '../../../src/checker/rea
 import { ResultReader } from '../../../src/checker/ready/results.ts';
 import { setChecker } from '../../../src/checker/ready/set.ts';
 import { Evaluation } from '../../../src/judge/evaluate.ts';
+import type { Finding } from '../../../src/judge/verdict.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
 import type { Observation, Property } from '../../../src/kernel/properties.ts';
 import { observed } from '../../support/simulations/observations.ts';
@@ -69,8 +70,13 @@ function observationsOf(calls: readonly TimedCall[]): Observation[] {
   return [...ofCalls, ...phases].sort((a, b) => a.sequence - b.sequence);
 }
 
-/** `pass`, or the class and message of the finding. The state goes through a checkpoint after `restoredAfter` steps. */
-export function judge(kind: Kind, calls: readonly TimedCall[], options: object = {}, restoredAfter = 3): string {
+/** The first finding. The state goes through a checkpoint after `restoredAfter` steps. */
+export function findFirst(
+  kind: Kind,
+  calls: readonly TimedCall[],
+  options: object = {},
+  restoredAfter = 3,
+): Finding | undefined {
   const expectations = [{ property: propertyOf(kind, options), breaks: false }];
   const evaluation = new Evaluation({ invariants: [], faults: [], expectations });
   for (const [index, observation] of observationsOf(calls).entries()) {
@@ -78,6 +84,11 @@ export function judge(kind: Kind, calls: readonly TimedCall[], options: object =
     evaluation.observe(observation);
   }
 
-  const [finding] = evaluation.finish({ sequence: 0, at: 0, complete: true, because: '' }).findings;
+  return evaluation.finish({ sequence: 0, at: 0, complete: true, because: '' }).findings[0];
+}
+
+/** `pass`, or the class and message of the first finding. */
+export function judge(...words: Parameters<typeof findFirst>): string {
+  const finding = findFirst(...words);
   return finding === undefined ? 'pass' : `${finding.class}: ${finding.message}`;
 }

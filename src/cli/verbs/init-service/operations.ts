@@ -249,7 +249,9 @@ export class OperationDrafter {
     if (id !== undefined || choice !== undefined) return id ?? choice;
     if (type === 'boolean') return example ?? true;
     if (type === 'integer' || type === 'number') {
-      return example ?? Math.min(Number(schema['minimum'] ?? 0) + 1, Number(schema['maximum'] ?? Infinity));
+      // 1 is what `always: counter` counts for a fixed amount.
+      const least = Number(schema['minimum'] ?? 0) + (schema['exclusiveMinimum'] === true ? 1 : 0);
+      return example ?? Math.min(Math.max(least, 1), Number(schema['maximum'] ?? Infinity));
     }
     if (type === 'array') {
       return depth >= depthMax
