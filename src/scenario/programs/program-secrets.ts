@@ -55,7 +55,10 @@ export function listSecrets(value: unknown, name = ''): string[] {
     return value.flatMap((item, index) => listSecrets(item, nameAt(index)));
   }
   if (typeof value === 'object' && value !== null) {
-    return Object.entries(value).flatMap(([key, part]) => (skippedKeys.has(key) ? [] : listSecrets(part, key)));
+    // Beside a `request`, `keep: { token: token }` says where an answer has a credential.
+    const isSkipped = (key: string): boolean =>
+      skippedKeys.has(key) || ('request' in value && (key === 'keep' || key === 'share'));
+    return Object.entries(value).flatMap(([key, part]) => (isSkipped(key) ? [] : listSecrets(part, key)));
   }
 
   const text = String(value);

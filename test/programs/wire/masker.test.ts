@@ -143,3 +143,8 @@ test.each(['.env', '.env.production', 'config/dev.env', 'apps/api/.env'])(
     expect(listStoredSecrets(folder, 'roles: { api: { program: . } }')).toContain('copied-1234');
   },
 );
+
+test('the place of a token in an answer is no secret', () => {
+  const logIn = { request: 'POST /login', body: { password: 'sesame-42' }, keep: { token: 'token' } };
+  expect(new Set(listSecrets({ logIn }))).toEqual(new Set(['sesame-42']));
+});
