@@ -13,7 +13,7 @@ test('a hunt finds a double charge, and the same faults do no harm with an idemp
   expect(found).toMatch(/is duplicated: .* was retried/u);
 
   mendPayments(user.folder);
-  const { stdout, stderr } = await user.start(/(?<=orrery )run .*/u.exec(found)![0]).ended;
+  const { stdout, stderr } = await user.start(/(?<=orrery )run .*/u.exec(found)![0].replaceAll("'", '')).ended;
   expect(stdout).toContain('verdict=pass');
   expect(stdout + stderr).toMatch(/\(\d+ retried\)/u);
 });
