@@ -132,7 +132,7 @@ test.skipIf(!hasModule('numpy'))('a posted table becomes a proved model that pre
     const { json, words } = await market('model', job, '--out', file);
     expect(json, words).toMatchObject({ model: first.json['model'], verified: { against: 'node' } });
     expect(await market('model', 'own', '--out', file)).toMatchObject({ exitCode: 2 });
-    expect(json['result']).toMatchObject(first.json['result'] as object);
+    expect(json['result']).toMatchObject(Object(first.json['result']));
     module = String(json['module']);
   } finally {
     await network.kill(...nodes);
