@@ -1,6 +1,6 @@
 /** Files that repeat the version of package.json, and the marks of generated files. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { version } from '../src/platform/version.ts';
@@ -44,4 +44,15 @@ test('.gitattributes marks the generated files, and no others', ({ skip }) => {
   const generated = [...listFiles(...withoutNotice), ...listFiles('src', 'sdk', 'page', 'docs').filter(hasNotice)];
   expect(generated).toContain('src/cli/system-verbs.ts');
   expect(listFiles(':(attr:linguist-generated)').toSorted()).toEqual([...new Set(generated)].toSorted());
+});
+
+test('npm and pip both install every module of the trainer SDK', () => {
+  const read = (name: string) => readFileSync(join(repositoryRoot, name), 'utf8');
+  const find = (patterns: string[]) => globSync(patterns, { cwd: repositoryRoot });
+  const modules = find(['sdk/python/orrery_trainer/**/*.py']);
+  const { files } = JSON.parse(read('package.json')) as { files: string[] };
+  expect(find(files.filter((pattern) => pattern.startsWith('sdk/')))).toEqual(expect.arrayContaining(modules));
+  for (const name of new Set(modules.map((file) => file.split(/[\\/]/u).slice(2, -1).join('.')))) {
+    expect(read('sdk/python/pyproject.toml')).toContain(`"${name}"`);
+  }
 });

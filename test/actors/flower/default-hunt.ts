@@ -56,7 +56,7 @@ export async function huntProject(project: string, config: Config, hunt: Hunt): 
   }
 
   const [resolve, trials] = [resolverOfSeeds(subject.root, subject.registry), new TrialRunner()];
-  for (let seed = 1; seed <= seeds && !failures.keys().some(isSought); seed++) {
+  for (let seed = 1; seed <= seeds && ![...failures.keys()].some(isSought); seed++) {
     const resolved = resolve(seed);
     assert(resolved.kind === 'resolved');
     const { findings } = trialEnd(await trials.execute(resolved.scenario, { ...subject, quick: true }));
