@@ -1,6 +1,6 @@
 /**
  * The rule `resume`. A server may start again from any weights, if it repeats the rounds that they lack.
- * Round numbers often begin anew after a restart, so the rule counts the rounds that have led to each model.
+ * Round numbers often begin at 1 after a restart, so the rule counts the rounds that have led to each model.
  */
 import { counted } from '../../kernel/plain-words.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../kernel/properties.ts';
