@@ -47,7 +47,6 @@ test('.gitattributes marks the generated files, and no others', ({ skip }) => {
 });
 
 test('npm and pip both install every module of the trainer SDK', () => {
-  const read = (name: string) => readFileSync(join(repositoryRoot, name), 'utf8');
   const find = (patterns: string[]) => globSync(patterns, { cwd: repositoryRoot });
   const modules = find(['sdk/python/orrery_trainer/**/*.py']);
   const { files } = JSON.parse(read('package.json')) as { files: string[] };
