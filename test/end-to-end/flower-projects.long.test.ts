@@ -22,7 +22,8 @@ beforeEach((context) => {
 });
 
 async function run(line: string, expectedExitCode: number, environment = {}): Promise<string> {
-  const { exitCode, stdout, stderr } = await orrery(line.split(' '), { folder, environment });
+  const words = Array.from(line.matchAll(/'([^']*)'|\S+/gu), ([word, quoted]) => quoted ?? word);
+  const { exitCode, stdout, stderr } = await orrery(words, { folder, environment });
   expect(exitCode, stderr + stdout).toBe(expectedExitCode);
   return stderr + stdout;
 }

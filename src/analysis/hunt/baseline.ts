@@ -6,6 +6,7 @@
 import type { BaselineLearner, ObservedBaseline } from '../../actors/baseline-learner.ts';
 import { startBackends } from '../../compute/backends.ts';
 import { createAbort, RunAborted } from '../../kernel/aborts.ts';
+import { maskText } from '../../platform/masking.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { baselineOf, LearnerWatch, listOverrides } from '../../run/baseline.ts';
 import type { Execution } from '../../run/execute.ts';
@@ -46,8 +47,9 @@ export async function planFromBaseline(subject: BaselineSubject, options: Baseli
     // Each run of the hunt reports a refused section.
     if (error instanceof SectionRefused) return await subject.plan([], 0);
     if (!(error instanceof RunAborted)) throw error;
+    const abort = { ...error.abort, message: maskText(error.abort.message) };
     const faultless = await planWithoutFaults(subject, []);
-    return { ...faultless, scenario: { ...faultless.scenario, failedBaseline: abortedFigures(error.abort, 0) } };
+    return { ...faultless, scenario: { ...faultless.scenario, failedBaseline: abortedFigures(abort, 0) } };
   }
 }
 
