@@ -47,7 +47,7 @@ describe.for([
   function run(flaw: string[]) {
     const faults = [{ id: 'early', at: '300ms', restart: { [victims]: 1 } }];
     return runScenario(copyWithFlaw(template, name, flaw), {
-      set: { faults, 'limits.virtualTime': template === 'program' ? '2m' : '20s' },
+      set: { faults, ...(template !== 'program' && { 'limits.virtualTime': '20s' }) },
     });
   }
 

@@ -305,7 +305,7 @@ export class Probes {
   #renew(probe: Probe, given: ValueMap): ValueMap {
     const { node, name, tries, reason = '', purpose, stage, renewed = {} } = probe;
     if (stage === 'repeating') {
-      // What a workload draws anew must differ here too: a key may rightly take only one value.
+      // What a workload draws again must differ here too: a key may rightly take only one value.
       return Object.fromEntries(Object.entries(renewed).filter(([field]) => given[field] === probe.input[field]));
     }
     if (tries < unchangedTriesMax || !this.#changes(node, name)) return {};
