@@ -28,7 +28,7 @@ import type { RadioUse } from './radio-use.ts';
 import type { OrderedWork, ResultDefinition } from './result.ts';
 import type { DefaultsInput } from './section-defaults.ts';
 import type { NetworkOpening, ProgramDefinition, SummaryUse } from './section-supplies.ts';
-import type { SiteDefinition, SiteRules } from './sites.ts';
+import type { SiteDefinition, SiteRead, SiteRules } from './sites.ts';
 import type { StatisticsDefinition } from './statistics.ts';
 import type { Thief } from './thief.ts';
 
@@ -263,6 +263,8 @@ export interface SectionDefinition {
   ) => SummaryUse | undefined;
   /** Set for a deployed node that has data of its own. */
   readonly siteOf?: (section: ValueMap, node: NodeId) => SiteDefinition | undefined;
+  /** For a role's own section: applies the policy of a deployed node that has personal rows, but no site. */
+  readonly followPolicy?: (policy: ValueMap) => SiteRead;
   /** Whether the scenario's `siteRules` concern this section. */
   readonly takesSiteRules?: (section: ValueMap) => boolean;
   /** The blobs, of those attached to the files (kernel/attached-blobs), that a live node has at every start. */

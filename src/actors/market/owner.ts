@@ -3,6 +3,7 @@ import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { RecoveryRule } from '../../kernel/recovery.ts';
 import { genesisPlanOf } from '../../protocols/chain/ledger/genesis.ts';
+import { siteRecords } from '../../protocols/learning/training/site-delivery.ts';
 import { isDataCall } from '../../protocols/market/data-leases/calls.ts';
 import { checkDeliveryTask } from '../../protocols/market/data-leases/delivery.ts';
 import {
@@ -191,7 +192,7 @@ export const owner = defineRole({
     parts: [owning, { ...payments, initial: (start) => owning.initial(start) && payments.initial(start) }],
   }),
   section: ownerSection,
-  records: ownerRecords,
+  records: { ...ownerRecords, 'site-released': siteRecords['site-released'] },
   invariants: ownerInvariants,
   recovery,
   takesLarge: true,

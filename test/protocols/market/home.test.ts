@@ -284,7 +284,6 @@ describe('a round', () => {
     expect(JSON.stringify(trainBy(sound))).not.toContain('0.731');
     expect(JSON.stringify(trainBy(sound).artifact)).toContain('a crafted model');
     expect(JSON.stringify(new Clinic().enrol().train({}).artifact)).not.toContain('a crafted model');
-    expect(() => trainBy(sound, numbers)).toThrow('severalRows');
     expect(() => trainBy(() => ({ head: {}, body: new Uint8Array(0) }))).toThrow('modelNotPrivate');
     const telling: ProgramCall = (request) =>
       request().head['call'] === 'train' ? { fault: 'saw 60' } : sound(request);

@@ -5,6 +5,7 @@ import type { DataLease } from '../../../protocols/market/data-leases/entries.ts
 import type { CommonModelGiven, ShapeWanted } from '../../../protocols/market/home/messages.ts';
 import { hasModel, trainerModel } from '../../../protocols/market/home/options.ts';
 import { checkCommonModelTask, type CommonStart } from '../../../protocols/market/home/planning.ts';
+import { whyLeaseIsDeclined } from '../../../protocols/market/home/policy.ts';
 import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
 import type { RoundInput } from '../../../protocols/market/home/round.ts';
 import type { Own } from '../../chain/client/part.ts';
@@ -17,6 +18,7 @@ function refusalOf(state: State, { product, training }: ShapeWanted): OwnerReaso
   const stock = offer && stockOf(state, offer.name);
   if (!stock || offer.isWithdrawn || state.bond?.isLeaving === true) return 'notOffered';
   if (!hasModel(state.options, training.model)) return 'unknownModel';
+  if (whyLeaseIsDeclined(state.options, training) !== undefined) return 'againstPolicy';
   if (training.model === trainerModel && state.options.foreignWeights !== true) return 'weightsForTrainer';
   return training.delta > stock.delta ? 'deltaTooHigh' : null;
 }

@@ -11,6 +11,7 @@ import {
   type ProductView,
 } from '../../../protocols/market/home/operations.ts';
 import { installedModels } from '../../../protocols/market/home/options.ts';
+import { limitOfPolicy } from '../../../protocols/market/home/policy.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { without } from '../party/state.ts';
@@ -20,12 +21,16 @@ import { answerWhenSaved, idsOf, offersKey, stockOf, surveyed, type Due, type St
 /** Owners that displace each other from a full list of products would otherwise pay a fee in every block. */
 const displacedTicks = 600;
 
+/** The most ε of one lease of an offered product. */
+export const epsilonMaxOf = ({ offers, options }: State, id: Digest): number =>
+  Math.min(offers[id]!.epsilonMax, limitOfPolicy(options.policy)?.epsilon ?? Infinity);
+
 /** Undefined if the product is not to be offered. */
 export function listingOf(step: Step, state: State, id: Digest): Listing | undefined {
   const offer = state.offers[id];
   const stock = offer && stockOf(state, offer.name);
   if (!stock || offer.isWithdrawn || state.bond?.isLeaving === true) return undefined;
-  const { name, price, epsilonMax, roundsMin, turnBlocks } = offer;
+  const { name, price, roundsMin, turnBlocks } = offer;
   const installed = installedModels(state.options);
   const models = installed.length === 0 ? '' : ` Installed models: ${installed.join(', ')}.`;
   return {
@@ -33,7 +38,7 @@ export function listingOf(step: Step, state: State, id: Digest): Listing | undef
     node: step.profile.self,
     purpose: stock.cohort.purpose,
     price,
-    epsilonMaxMilli: Math.round(1_000 * epsilonMax),
+    epsilonMaxMilli: Math.round(1_000 * epsilonMaxOf(state, id)),
     roundsMin,
     about: `${stock.about} δ ≤ ${stock.delta}.${models}`,
     turnBlocks,
@@ -97,6 +102,7 @@ function viewOf(step: Step, state: State, id: Digest): ProductView {
   const shown = proved?.entry?.isOffered === true ? 'offered' : 'withdrawn';
   return {
     ...offer,
+    epsilonMax: epsilonMaxOf(state, id),
     product: id,
     status: isCurrent && !awaitsStake && dueOfProduct(step, state, id) === undefined ? shown : 'pending',
     refusal: isUnbonding ? 'stillBonded' : (state.refused[id]?.reason ?? null),
@@ -109,5 +115,6 @@ export function showOffers(step: Step, { state }: Own<State>, call: string): voi
   if (state.survey === null) return step.decline(call, 'starting');
   const { account, offers, bond } = state;
   const products = idsOf(offers).map((id) => viewOf(step, state, id));
-  step.answer(call, { account, products, ...(bond && { stake: bond.member?.stake ?? 0 }) });
+  const person = state.options.policy?.person;
+  step.answer(call, { account, products, ...(person && { person }), ...(bond && { stake: bond.member?.stake ?? 0 }) });
 }

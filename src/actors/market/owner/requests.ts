@@ -6,11 +6,12 @@ import type { DataLease } from '../../../protocols/market/data-leases/entries.ts
 import type { TrainingGiven } from '../../../protocols/market/home/messages.ts';
 import { trainerModel } from '../../../protocols/market/home/options.ts';
 import { planLeaseTask, type Planning } from '../../../protocols/market/home/planning.ts';
+import { whyLeaseIsDeclined } from '../../../protocols/market/home/policy.ts';
 import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
 import { trainingDigest, type LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { listingOf } from './products.ts';
+import { epsilonMaxOf, listingOf } from './products.ts';
 import { askingForTerms, giveUp, installedCodeOf, storeRun } from './runs.ts';
 import { mayTrade } from './stake.ts';
 import { isSaved, mayBegin, postpone, runPrefix, stockOf, type State } from './state.ts';
@@ -40,8 +41,9 @@ function refusesWeights(state: State, { model, start, joint }: LeaseTraining): b
 /** Compares the terms with the limits of the offer. The lease has passed `checkLease`. */
 function checkTerms(state: State, lease: DataLease, training: LeaseTraining): OwnerReason | undefined {
   if (training.rounds !== lease.rounds) return 'badTerms';
+  if (whyLeaseIsDeclined(state.options, training) !== undefined) return 'againstPolicy';
   if (refusesWeights(state, training)) return 'weightsForTrainer';
-  if (training.epsilon > state.offers[lease.product]!.epsilonMax) return 'epsilonTooHigh';
+  if (training.epsilon > epsilonMaxOf(state, lease.product)) return 'epsilonTooHigh';
   return training.delta > stockOf(state, lease.name)!.delta ? 'deltaTooHigh' : undefined;
 }
 

@@ -1,6 +1,7 @@
 /** The files of a round at an owner: who gets them, and how the owner makes sure that they would win a dispute. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { logRelease } from '../../../protocols/learning/learner/releases.ts';
 import { checkDeliveryTask, type Checked } from '../../../protocols/market/data-leases/delivery.ts';
 import { isDisputed, type DataLease } from '../../../protocols/market/data-leases/entries.ts';
 import { modelFileBytesMax, type ResultWanted } from '../../../protocols/market/home/messages.ts';
@@ -30,8 +31,14 @@ export function giveResult(step: Step, own: Own<State>, from: NodeId, { lease: i
   if (result === undefined || lease.status === 'running' || !mayBegin(step, own, work)) return;
   postpone(step, own, work);
 
+  const { round, model, scores } = result;
+  const entry = { what: 'model', lease: id, round, sha256: model.blob, bytes: model.bytes, noise: 'dp-sgd' };
+  for (const { kind, data } of logRelease(own.state.options, from, { ...entry, ...(scores && { scores }) })) {
+    step.observe(kind, data);
+  }
+
   // Auditors get the terms from the owner, so that its defence needs nothing from the requester.
-  const files = { model: result.model, artifact: result.artifact, manifests: run.cohort.manifests };
+  const files = { model, artifact: result.artifact, manifests: run.cohort.manifests };
   step.send(from, { kind: 'ResultGiven', lease: id, ...files, ...(isAuditor && { training: run.training }) });
 }
 

@@ -1,11 +1,13 @@
 /** A round at an owner: the vault charges the budgets and decrypts the rows, a task trains, and the result is saved. */
 import { assert } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
+import { defaultPolicy } from '../../../ml/data/sites/site-policy.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
 import type { DataLease } from '../../../protocols/market/data-leases/entries.ts';
 import { openRound, undoRound, type OpenedRound } from '../../../protocols/market/home/acts.ts';
 import type { Plan } from '../../../protocols/market/home/planning.ts';
+import { sharesScores, whyLeaseIsDeclined } from '../../../protocols/market/home/policy.ts';
 import { isOwnerReason } from '../../../protocols/market/home/reasons.ts';
 import { trainRoundTask, type RoundInput, type RoundResult } from '../../../protocols/market/home/round.ts';
 import { trainingDigest } from '../../../protocols/market/home/terms.ts';
@@ -29,6 +31,10 @@ export function runRound(step: Step, own: Own<State>, lease: DataLease): DataCal
   if (!run?.plan) return giveUp(step, own, id, 'dataLost');
   if (done > 0 && findResult(run, confirmed?.artifact) === undefined) return giveUp(step, own, id, 'dataLost');
 
+  // The owner may have changed its policy since it accepted the lease.
+  const declined = whyLeaseIsDeclined(own.state.options, run.training);
+  if (declined !== undefined) return giveUp(step, own, id, 'againstPolicy', declined);
+
   const newest = run.results.at(-1);
   if (newest !== undefined && newest.round > done) {
     if (lease.recourse !== undefined && run.checked !== newest.hash) return beginCheck(step, own, lease, run, newest);
@@ -43,7 +49,8 @@ export function runRound(step: Step, own: Own<State>, lease: DataLease): DataCal
   if (!mayBegin(step, own, id)) return;
 
   const opening = { lease: id, round: done + 1, cohort: run.cohort, charge: chargeOf(run.plan) };
-  askVault(step, `open ${id}`, openRound.call({ ...homeOf(step, own.state), ...opening }));
+  const split = run.plan.heldOut !== undefined && { heldOut: run.plan.heldOut };
+  askVault(step, `open ${id}`, openRound.call({ ...homeOf(step, own.state), ...opening, ...split }));
 }
 
 /** Takes the vault's answer to `openRound`, and trains. After a refusal by the disk, the round is opened again. */
@@ -65,7 +72,10 @@ export function beginTraining(step: Step, own: Own<State>, lease: Digest, result
   const { first, ...plan } = run.plan;
   const files = { secrets, before: results.at(-1)?.model ?? first, encoding: cohort.encoding };
   const input: RoundInput = { lease, round, training, plan, ...files, isSimulated, atUs: step.at };
-  step.compute(trainRoundTask.name, lease, { ...input, ...beginJointRound(step, run, entry, first) });
+  const { options } = own.state;
+  const scoring = round === training.rounds &&
+    sharesScores(options) && { scoredUnder: options.policy ?? defaultPolicy };
+  step.compute(trainRoundTask.name, lease, { ...input, ...scoring, ...beginJointRound(step, run, entry, first) });
 }
 
 /** Saves a trained round beside the one before it. */

@@ -99,10 +99,11 @@ export const firstState = (options: OwnerOptions): State => ({
 
 export const idsOf = (items: ById<Value>): Digest[] => Object.keys(items).sort();
 
-export const homeOf = (step: Step, { held }: State): Home => ({
+export const homeOf = (step: Step, { held, options: { policy } }: State): Home => ({
   node: step.profile.self,
   held,
   at: timeOfUse(step.at),
+  ...(policy && { policy }),
 });
 
 export const surveyed = ({ survey }: State, name: string): Survey['products'][number] | undefined =>

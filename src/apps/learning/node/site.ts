@@ -8,12 +8,14 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import type { BlobStore } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/plain-words.ts';
 import type { NodeConfiguration } from '../../../live/service/node-configuration.ts';
 import type { LoadedScenario } from '../../../live/service/node-needs.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { linesOf } from '../../../platform/subprocesses/program-output.ts';
+import type { SectionDefinition } from '../../../protocols/define.ts';
 import type { SiteDefinition, SiteOwner, SiteRead } from '../../../protocols/sites.ts';
 import { readNamedFiles } from '../../../scenario/data/data-files.ts';
 import type { Problem } from '../../../scenario/problems.ts';
@@ -97,13 +99,28 @@ export async function withSite(
   }
 
   // A trainer could read the site's data in such a scenario too, past the policy.
-  const mayReadData = (site ?? settings.policy ?? program) !== undefined;
+  const own = registry.roles.get(parseNodeId(id)!.role)?.section;
+  const mayReadData = (site ?? settings.policy ?? program ?? own?.followPolicy) !== undefined;
   const owners = mayReadData ? await loadOwnersPolicy(settings) : undefined;
-  if (owners !== undefined) {
-    return 'message' in owners ? owners : wrongKey('policy', `${id} has a policy, which needs dataset: sites`);
-  }
+  if (owners !== undefined) return 'message' in owners ? owners : applyPolicy(owners, id, own, sections);
   const idle = `warning: site has no effect, because the scenario has ${id} read no data of its own.`;
   return { sections, notes: site === undefined ? [] : [idle] };
+}
+
+/** For a node without a site. `own` is the section of its role. */
+function applyPolicy(
+  { file, policy }: PolicyFile,
+  id: NodeId,
+  own: SectionDefinition | undefined,
+  sections: Sections,
+): WithSite | Problem {
+  if (own?.followPolicy === undefined) return wrongKey('policy', `${id} has a policy, which needs dataset: sites`);
+  const read = own.followPolicy(policy);
+  if ('refused' in read) return wrongKey('policy', `${id} is refused: ${read.refused}`);
+  return {
+    sections: { ...sections, [own.key]: { ...sections[own.key], ofNodes: { [id]: read.options } } },
+    notes: [printable(`This node follows ${file}.`), ...read.notes],
+  };
 }
 
 interface SiteInput {

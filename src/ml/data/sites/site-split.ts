@@ -54,22 +54,26 @@ export function splitSite(
   const ranked =
     persons.ids === undefined
       ? permutation(rows.length, streamOf(numberedKey(splitKey, 0)))
-      : orderedBy(ranksById(persons.ids, rules));
+      : orderPersons(persons.ids, rules);
   const heldOut = new Set(ranked.slice(0, count));
   const isHeldOut = (row: number): boolean => heldOut.has(persons.of(row));
   return { train: rows.filter((row) => !isHeldOut(row)), test: rows.filter(isHeldOut) };
 }
 
 /** Both parts have enough persons for a release. A site holds out nothing if that takes more than a third of them. */
-function heldOutCount(persons: number, { heldOut = usualShare, personsMin }: SitePolicy): number {
+export function heldOutCount(persons: number, { heldOut = usualShare, personsMin }: SitePolicy): number {
   if (heldOut === 0 || persons < 3 * personsMin) return 0;
   return Math.min(persons - personsMin, Math.max(personsMin, Math.round(heldOut * persons)));
 }
 
 const orderedBy = (ranks: Float64Array): number[] => [...ranks.keys()].sort((a, b) => ranks[a]! - ranks[b]!);
 
+/** The places of these persons, in the order in which they are held out. */
+export const orderPersons = (ids: readonly string[], rules: Pick<SplitRules, 'sha256'>): number[] =>
+  orderedBy(ranksById(ids, rules));
+
 /** The first six bytes of each id's SHA-256, so that an owner can compute the split in any language. */
-function ranksById(ids: readonly string[], { sha256 }: SplitRules): Float64Array {
+function ranksById(ids: readonly string[], { sha256 }: Pick<SplitRules, 'sha256'>): Float64Array {
   const encoder = new TextEncoder();
   return Float64Array.from(ids, (id) =>
     sha256(encoder.encode(id))

@@ -85,7 +85,7 @@ function releasableSums(options: LocalOptions, { isRegression, classRows, recall
 
 /** Observes an entry of the log, if there is one. A simulated site without a policy.yaml has no owner to tell. */
 export function logRelease(
-  { policy }: LocalOptions,
+  { policy }: Pick<LocalOptions, 'policy'>,
   to: NodeId | readonly NodeId[],
   entry: ValueMap | undefined,
 ): RecordCommand[] {

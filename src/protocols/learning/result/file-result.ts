@@ -29,8 +29,8 @@ export function parseModelWords(words: string, data: Dataset): BuiltInModel | un
   return loss && { name: 'layers', layers: layers.split(', '), loss, ...fitted };
 }
 
-/** The figures of a model on rows that no site holds. */
-export type Scores = Omit<ResultFigures, 'round' | 'sites'>;
+/** The figures of a model; by default of the last round, and on rows that no site holds. */
+export type Scores = Omit<ResultFigures, 'round' | 'sites'> & Partial<ResultFigures>;
 
 /** Scores weights on `test`, whose classes have these `names`. Undefined without rows, or if the loss is not finite. */
 export function scoreWeights(

@@ -1,10 +1,12 @@
 /** What an owner's vault decides: which persons a product has, and whether a round may use those of a lease. */
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
+import { sha256Pure } from '../../../crypto/digest.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { encode } from '../../../kernel/codec.ts';
 import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { parseEncoding } from '../../../ml/data/encoding.ts';
+import { orderPersons } from '../../../ml/data/sites/site-split.ts';
 import { fittedTo } from '../../../ml/models/models.ts';
 import { mostSpent, openPerson, storeCharges, type Cost, type OpenedPerson } from '../../learning/learner/persons.ts';
 import { budgetOf, isWithin, withCharge, type Budget, type Charge, type Limit } from '../../personal-data/budget.ts';
@@ -23,6 +25,7 @@ import {
 } from '../../personal-data/store.ts';
 import type { Listing } from '../data-leases/fields.ts';
 import type { Home } from './enrolment.ts';
+import { limitOfPolicy, whyProductIsWithheld } from './policy.ts';
 import type { OwnerReason } from './reasons.ts';
 import { shapeWords } from './shape.ts';
 import { hashesIn, manifestsFile } from './terms.ts';
@@ -97,9 +100,10 @@ const otherCharge: Charge = { samplingRate: 1, noiseMultiplier: 10_000, steps: 1
 const usableShare = 0.9;
 
 /** A person with so little budget would end most leases in their first round, and so leaves the product. */
-function isNearlySpent({ charges, limit }: Budget): boolean {
-  const usable = { ...limit, epsilon: usableShare * limit.epsilon };
-  return charges.length > 0 && !isWithin(withCharge(charges, otherCharge), usable);
+function isNearlySpent({ charges, limit }: Budget, { policy }: Home): boolean {
+  const isUsable = ({ epsilon, delta }: Limit): boolean =>
+    isWithin(withCharge(charges, otherCharge), { epsilon: usableShare * epsilon, delta });
+  return charges.length > 0 && ![limit, limitOfPolicy(policy) ?? []].flat().every(isUsable);
 }
 
 function stockOf(members: readonly Member[], encodingText: string | undefined, { blobs }: ActContext): Stock | null {
@@ -127,16 +131,23 @@ type Surveying = Home & {
   readonly cohorts: Readonly<Record<string, Cohort>>;
 };
 
+function whyWithheld({ policy }: Home, persons: number, encodingText: string | undefined): string | undefined {
+  const encoding = policy && parseEncoding(encodingText);
+  return policy && encoding && persons > 0 ? whyProductIsWithheld(policy, persons, encoding) : undefined;
+}
+
 function surveyProduct(input: Surveying, stored: Stored, name: string, vault: ActContext): Survey['products'][number] {
   const members: Member[] = [];
   const excluded: Record<string, number> = {};
   const offeredFor = new Map(input.purposes).get(name);
   for (const person of stored.sealed.filter(({ dataProduct }) => dataProduct === name)) {
     const member = memberOf(input, person, offeredFor ?? members[0]?.consent.purpose ?? null, vault);
-    const judged = typeof member === 'object' && isNearlySpent(member.budget) ? 'spentBudget' : member;
+    const judged = typeof member === 'object' && isNearlySpent(member.budget, input) ? 'spentBudget' : member;
     if (typeof judged === 'string') excluded[judged] = (excluded[judged] ?? 0) + 1;
     else members.push(judged);
   }
+  const withheld = whyWithheld(input, members.length, stored.encodings.get(name));
+  if (withheld !== undefined) return { name, stock: null, excluded: { ...excluded, [withheld]: members.length } };
   return { name, stock: stockOf(members, stored.encodings.get(name), vault), excluded };
 }
 
@@ -151,6 +162,7 @@ function membersOf(home: Access, stored: Stored, cohort: Cohort, vault: ActConte
   const encoding = new TextDecoder().decode(vault.blobs.read(cohort.encoding));
   if (stored.encodings.get(cohort.product) !== encoding) return 'dataLost';
   const hashes = new Set(hashesIn(vault.blobs.read(cohort.manifests)));
+  if (whyWithheld(home, hashes.size, encoding) !== undefined) return 'againstPolicy';
   const members = new Map<number, Member>();
   for (const [place, person] of stored.sealed.entries()) {
     if (!hashes.has(consentOf(person, vault)?.hash ?? '')) continue;
@@ -186,10 +198,26 @@ export type RoundOpening = Home & {
   readonly round: number;
   readonly cohort: Cohort;
   readonly charge: Charge;
+  /** How many persons are not trained on. */
+  readonly heldOut?: number;
 };
 
 /** The content of `secrets`. The seed of the noise also salts the blob's name, which journals keep. */
-export type RoundSecrets = { readonly seed: Uint8Array; readonly rows: readonly Uint8Array[] };
+export type RoundSecrets = SeededRows & { readonly heldOut?: SeededRows };
+type SeededRows = { readonly seed: Uint8Array; readonly rows: readonly Uint8Array[] };
+
+/** An owner holds out the same persons as a site would. */
+function splitMembers(members: readonly Member[], { heldOut = 0 }: RoundOpening, vault: ActContext): RoundSecrets {
+  const withSeed = (some: readonly Member[]): SeededRows => ({
+    seed: vault.random(keyBytes),
+    rows: some.map(({ rows }) => rows),
+  });
+  if (heldOut === 0) return withSeed(members);
+
+  const subjects = members.map(({ person }) => person.subject);
+  const ordered = orderPersons(subjects, { sha256: sha256Pure }).map((place) => members[place]!);
+  return { ...withSeed(ordered.slice(heldOut)), heldOut: withSeed(ordered.slice(0, heldOut)) };
+}
 
 export type OpenedRound = {
   /** Plaintext. No record or message may name it. */
@@ -209,14 +237,13 @@ export type OpenedRound = {
 export const openRound = defineAct('home/open-round', (input: RoundOpening, vault): OpenedRound => {
   const { lease, round, cohort, charge } = input;
   const isPaid = vault.get(paidRoundPrefix + lease) === round;
-  const members = membersOf({ ...input, cost: isPaid ? null : { charge } }, storedOf(input, vault), cohort, vault);
+  const ofPolicy = limitOfPolicy(input.policy);
+  const cost = isPaid ? null : { charge, ...(ofPolicy && { limit: ofPolicy }) };
+  const members = membersOf({ ...input, cost }, storedOf(input, vault), cohort, vault);
   if (typeof members === 'string') throw new ActRefused(members);
   if (!isPaid) storeCharges(vault, [...members.values()]);
   vault.put(paidRoundPrefix + lease, round, 'disk');
-  const secrets: RoundSecrets = {
-    seed: vault.random(keyBytes),
-    rows: Array.from(members.values(), ({ rows }) => rows),
-  };
+  const secrets = splitMembers([...members.values()], input, vault);
   const budgets = Array.from(members.values(), ({ budget }) => budget);
   const most = (figureOf: (budget: Budget) => number): number => Math.max(...budgets.map(figureOf));
   return {

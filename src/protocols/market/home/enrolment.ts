@@ -7,6 +7,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { DatasetRefused, decodeDataset, encodeDataset, joinDatasets } from '../../../ml/data/dataset.ts';
 import { parseJson } from '../../../ml/data/encoding.ts';
+import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import { SectionRefused } from '../../define.ts';
 import { readPersonalRows, type RowForm } from '../../learning/private-training/personal-rows.ts';
@@ -29,7 +30,12 @@ import { budgetDefaults, type InputOf, type ownerAdvice } from './operations.ts'
 import { ProductShape, readingOf } from './shape.ts';
 
 /** An owner, its sealed rows, and its wall clock as a timestamp. */
-export type Home = { readonly node: NodeId; readonly held: BlobRef | null; readonly at: string };
+export type Home = {
+  readonly node: NodeId;
+  readonly held: BlobRef | null;
+  readonly at: string;
+  readonly policy?: SitePolicy;
+};
 
 type Enrolment = Home & InputOf<'market.enrol'>;
 type RowsBySubject = ReadonlyMap<string, Uint8Array>;
@@ -48,11 +54,11 @@ function refuse(reason: keyof typeof ownerAdvice): never {
   throw new ActRefused(reason);
 }
 
-function rowsOf({ rows, encodedRows }: Enrolment, form: RowForm, vault: ActContext): RowsBySubject {
+function rowsOf({ rows, encodedRows, policy }: Enrolment, form: RowForm, vault: ActContext): RowsBySubject {
   if (rows !== undefined) {
     if (encodedRows !== undefined) refuse('badRows');
     const file = { name: 'rows', bytes: privateBytesOf(vault, rows) };
-    const { persons } = readPersonalRows(file, form, 'subject', () => refuse('badRows'));
+    const { persons } = readPersonalRows(file, form, policy?.person ?? 'subject', () => refuse('badRows'));
     return new Map(Array.from(persons, ([subject, data]) => [subject, encodeDataset(data)]));
   }
   const pairs = decode(privateBytesOf(vault, encodedRows ?? null));

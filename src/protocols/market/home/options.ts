@@ -1,8 +1,10 @@
-/** What a scenario may set under `owner`: the code that an owner has installed, and how much it computes. */
+/** What a scenario may set under `owner`: the code that an owner has installed, its policy, and how much it computes. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { isModulePath } from '../../../kernel/modules.ts';
+import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
+import { PolicyWords } from '../../learning/training/site-policy-words.ts';
 import { trainerWords } from '../../learning/training/trainer.ts';
 import { described, withDefault } from '../../quantities.ts';
 
@@ -25,6 +27,14 @@ const Words = Schema.Struct({
     Schema.optionalKey(Schema.Boolean),
     'Lets the trainer start from weights that a requester chose, as a joint lease needs. It must then fail on no row.',
   ),
+  policy: described(
+    Schema.optionalKey(PolicyWords),
+    "The keys of a site's policy.yaml. A deployed owner's node key policy replaces it.",
+  ),
+  result: described(
+    Schema.optionalKey(Schema.Literals(['full', 'brief'])),
+    "With full, an owner holds persons out, and gives the model's noised score on them. The default with a policy, and from draws 5 on.",
+  ),
   roundGflopMax: described(
     withDefault(between(1, 1_000_000_000), 100),
     'Billions of floating-point operations of one round. A larger lease is refused.',
@@ -42,7 +52,22 @@ export function faultOfModelName(name: string): string | undefined {
   return `expected a word of up to 32 letters other than ${taken.join(', ')}`;
 }
 
+/** A protection that leases lack is refused, and never dropped. */
+function findUnmetDemand({ masks, approval }: Partial<SitePolicy> = {}): string | undefined {
+  if (masks === 'required') {
+    return 'its policy requires masks, which no lease has: give the owner a policy without them';
+  }
+  if (approval !== 'required') return undefined;
+  return 'its policy requires approval, but an offer approves all leases on its terms: give the owner a policy without it';
+}
+
+const warnOfIdleKeys = ({ files }: Partial<SitePolicy> = {}): string[] =>
+  files === undefined ? [] : ["An owner reads only the rows that it enrols, so its policy's files have no effect."];
+
 function prepare(section: ValueMap, input: PrepareInput): OwnerOptions {
+  const unmet = findUnmetDemand(wordsOf(section).policy);
+  if (unmet !== undefined) throw new SectionRefused(unmet, ['policy']);
+
   const models = Object.entries(wordsOf(section).models).map(([name, path]) => {
     const fault = faultOfModelName(name);
     if (fault !== undefined) throw new SectionRefused(fault, ['models', name]);
@@ -64,6 +89,13 @@ export const ownerSection: SectionDefinition = {
     return { key: 'trainer', command, processes: 1, timeoutMs: trainerTimeoutMs, opening: () => undefined };
   },
   prepare,
+  withDefaults: (section, { draws = 1 }) => (draws >= 5 ? { result: 'full', ...section } : section),
+  advise: (section) => warnOfIdleKeys(wordsOf(section).policy),
+  followPolicy(policy) {
+    const refused = findUnmetDemand(policy);
+    const notes = warnOfIdleKeys(policy).map((warning) => `warning: ${warning}`);
+    return refused === undefined ? { options: { policy }, notes } : { refused, notes };
+  },
 };
 
 export const ownerOptionsOf = (config: ValueMap): OwnerOptions => config[ownerSection.key] as OwnerOptions;

@@ -30,6 +30,7 @@ import { defineTask } from '../exchange/tasks.ts';
 import { isConvertible, readEncoding } from '../joint-leases/encodings.ts';
 import type { Stock } from './acts.ts';
 import { builtInModels, hasModel, trainerModel, type OwnerOptions } from './options.ts';
+import { countHeldOut } from './policy.ts';
 import type { OwnerReason } from './reasons.ts';
 import { possessionOf, stepsOfRound, type LeaseTraining } from './terms.ts';
 
@@ -50,6 +51,8 @@ export type Plan = {
   readonly first: BlobRef;
   readonly terms: PrivateTerms;
   readonly work: number;
+  /** How many persons are not trained on. */
+  readonly heldOut?: number;
   /** In a joint lease: the common encoding, and the number of the owner's rows. */
   readonly joint?: { readonly encoding: BlobRef; readonly rows: number };
 };
@@ -70,8 +73,7 @@ function refuse(reason: OwnerReason, details: string = ''): never {
   throw new TaskRefused(`${reason}: ${details}`);
 }
 
-function modelOfTrainer({ training, stock }: Planning, probe: Dataset): ReturnType<typeof initializedModel> {
-  if (stock.shape.rows > stock.shape.persons) refuse('severalRows');
+function modelOfTrainer({ training }: Planning, probe: Dataset): ReturnType<typeof initializedModel> {
   const privacy = { mechanism: 'dp-sgd' } as const;
   const answer = askProgram(() => askingForNoise(initializeRequest(probe, training.seed), { privacy }));
   if ('fault' in answer) refuse('unfitModel', `the trainer ${answer.fault}`);
@@ -153,7 +155,9 @@ function planOf(planning: Planning, context: TaskContext): Plan {
   } as const;
   const terms = { privacy: noiseOf(training), isEnrolled: true, sharesPersons: true, hasDataset: false, origin };
   const joint = planning.encoding && { joint: { encoding: planning.encoding, rows: stock.shape.rows } };
-  return { model, first, work, ...joint, terms: { ...terms, trustsTrainer: model.name === 'process' } };
+  const heldOut = countHeldOut(options, stock.shape.persons);
+  const split = heldOut > 0 && { heldOut };
+  return { model, first, work, ...joint, ...split, terms: { ...terms, trustsTrainer: model.name === 'process' } };
 }
 
 export const planLeaseTask: TaskDefinition = {

@@ -10,7 +10,8 @@ export const ownerReasons = {
   unknownModel: "the owner has installed no model of this name: the product's description lists them",
   unfitModel: "the model does not fit the product's inputs and outputs, or the owner's trainer does not start",
   modelNotPrivate: 'DP-SGD cannot train the model: it has running statistics, or its trainer adds no noise',
-  severalRows: "a trainer's DP-SGD protects single rows, and a person has several: take another model",
+  severalRows: "the owner's Orrery is too old to give a trainer several rows of a person: take another model",
+  againstPolicy: "the owner's policy does not allow this model, or no longer allows the product",
   unfitWeights: 'the first weights are not those of this model and product',
   weightsNotHeld: 'the requester named first weights that it does not have',
   weightsForTrainer:

@@ -1,16 +1,22 @@
 /** One round of a lease: DP-SGD on the opened rows, and the two files that leave the owner. */
+import { primitivesPure } from '../../../crypto/primitives-pure.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { decode } from '../../../kernel/codec.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { decodeDataset, encodeDataset } from '../../../ml/data/dataset.ts';
+import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
+import type { DataModel } from '../../../ml/models/models.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { asTaskRefusal } from '../../../ml/tasks/task-definition.ts';
+import { outputsOf } from '../../../ml/training/local-training.ts';
+import { scorePrivately, type NoisedScores } from '../../learning/learner/noised-scores.ts';
 import { joinPersons } from '../../learning/learner/persons.ts';
 import { isStepsAssumption } from '../../learning/private-training/artifact-steps.ts';
 import { artifactUnder, noRefusalAssumption, type Artifact } from '../../learning/private-training/artifact.ts';
+import { entropyOf } from '../../learning/private-training/entropy.ts';
 import { trainByDpSgd } from '../../learning/private-training/tasks.ts';
 import { termsText } from '../../learning/private-training/terms.ts';
 import { provenanceMarks, trainedModelFile } from '../../learning/training/provenance.ts';
@@ -33,6 +39,8 @@ export type RoundInput = Pick<OpenedRound, 'secrets' | 'isSimulated'> & {
   readonly previous?: string | null;
   readonly encoding: BlobRef;
   readonly atUs: Micros;
+  /** Set in the last round, if the model is to be scored. */
+  readonly scoredUnder?: SitePolicy;
 };
 
 /** `hash` is that of the artifact, and `chunks` are the artifact as the ledger takes it. */
@@ -42,6 +50,8 @@ export type RoundResult = {
   readonly artifact: BlobRef;
   readonly hash: string;
   readonly chunks: readonly Uint8Array[];
+  /** Those in the model's file. */
+  readonly scores?: NoisedScores;
 };
 
 const leaseAssumptions = [
@@ -75,13 +85,38 @@ function trainedWeights(input: RoundInput, context: TaskContext): Float32Array {
   return trainByDpSgd({ model: plan.model, privacy }, begun, secret).weights;
 }
 
+const isOfModel = (error: unknown): boolean =>
+  asTaskRefusal(error) instanceof TaskRefused || error instanceof SafetensorsRefused;
+
+/**
+ * Spends what the held-out persons have paid in all rounds. No owner sees the last model of a joint lease, so there it
+ * scores the one before. Undefined for a trainer that gives no outputs.
+ */
+function scoreLastRound(input: RoundInput, trained: Float32Array, context: TaskContext): NoisedScores | undefined {
+  const { plan, round, scoredUnder: policy } = input;
+  if (policy === undefined || (plan.joint !== undefined && round === 1)) return undefined;
+  const { heldOut } = decode(context.read(input.secrets)) as RoundSecrets;
+  if (heldOut === undefined || heldOut.rows.length < policy.personsMin) return undefined;
+
+  const persons = joinPersons(inCommonEncoding(heldOut.rows, input, context));
+  const weights = plan.joint === undefined ? trained : parametersOfFile(plan.model, context.read(input.before));
+  const charge = { ...plan.terms.privacy, steps: round * plan.terms.privacy.steps };
+  try {
+    const outputs = outputsOf(plan.model as DataModel, weights, persons.data, input.training.seed);
+    return scorePrivately(persons, outputs, { charge, policy, entropy: entropyOf(primitivesPure, heldOut.seed) });
+  } catch (error) {
+    if (isOfModel(error)) return undefined;
+    throw error;
+  }
+}
+
 /** The reason of a failure enters the journal, and that of a model or trainer may quote a row. */
 function checkedWeights(input: RoundInput, context: TaskContext): Float32Array {
   let weights: Float32Array;
   try {
     weights = trainedWeights(input, context);
   } catch (error) {
-    if (!(asTaskRefusal(error) instanceof TaskRefused || error instanceof SafetensorsRefused)) throw error;
+    if (!isOfModel(error)) throw error;
     throw new TaskRefused('trainingFailed: try the model on public rows with `orrery run` to see why');
   }
   if (weights.every(Number.isFinite)) return weights;
@@ -113,15 +148,18 @@ export const trainRoundTask: TaskDefinition = {
   run(input: RoundInput, context: TaskContext): RoundResult {
     const { plan, round, before, previous = null } = input;
     const lineage: Lineage | undefined = plan.joint && { rows: plan.joint.rows, from: before.blob, previous };
+    const weights = checkedWeights(input, context);
+    const scores = scoreLastRound(input, weights, context);
     const marks = {
       [provenanceMarks.encoding]: new TextDecoder().decode(context.read(plan.joint?.encoding ?? input.encoding)),
       [provenanceMarks.personal]: 'true',
       [provenanceMarks.privacy]: termsText([plan.terms]),
-      ...(lineage && { [lineageMark]: JSON.stringify(lineage) }),
+      // A requester of an earlier release merges no parts that differ in another mark.
+      ...((lineage ?? scores) && { [lineageMark]: JSON.stringify({ ...lineage, scores }) }),
     };
-    const model = context.write(trainedModelFile(plan, bytesOfFloats(checkedWeights(input, context)), marks));
+    const model = context.write(trainedModelFile(plan, bytesOfFloats(weights), marks));
     const document = artifactOf(input, model);
     const artifact = context.write(new TextEncoder().encode(`${JSON.stringify(document, null, 2)}\n`));
-    return { round, model, artifact, hash: document.hash, chunks: artifactChunks(document) };
+    return { round, model, artifact, hash: document.hash, chunks: artifactChunks(document), ...(scores && { scores }) };
   },
 };

@@ -1,22 +1,31 @@
-/** The result of a data lease. Owners measure nothing, so its figures come from rows of the requester. */
+/** The result of a data lease. Its figures come from rows of the requester, or else with noise from the owners. */
+import * as Schema from 'effect/Schema';
+import { counted } from '../../../kernel/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset, type NamedFile } from '../../../ml/data/dataset.ts';
 import type { Gunzip } from '../../../ml/data/datasets.ts';
-import type { Encoding } from '../../../ml/data/encoding.ts';
+import { parseJson, type Encoding } from '../../../ml/data/encoding.ts';
 import { firstWeights } from '../../../ml/models/first-weights.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { ModelRefused } from '../../../ml/models/model-refused.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
+import { estimateScores, NoisedScores } from '../../learning/learner/noised-scores.ts';
 import { joinPersons } from '../../learning/learner/persons.ts';
 import { readPersonalRows } from '../../learning/private-training/personal-rows.ts';
-import { makeFileResult, parseModelWords, scoreWeights, type BuiltInModel } from '../../learning/result/file-result.ts';
+import {
+  makeFileResult,
+  parseModelWords,
+  scoreWeights,
+  type BuiltInModel,
+  type FileFacts,
+} from '../../learning/result/file-result.ts';
 import type { TrainingResult } from '../../learning/result/training-result.ts';
 import type { Contributions } from '../../learning/training/contributions.ts';
-import { encodingIn, provenanceMarks } from '../../learning/training/provenance.ts';
+import { encodingIn, marksIn, provenanceMarks } from '../../learning/training/provenance.ts';
 import { probeOf } from '../../learning/training/site-shape.ts';
 import { makeRowForm } from '../home/shape.ts';
 import type { LeaseTraining } from '../home/terms.ts';
-import { readLineage } from '../joint-leases/merge.ts';
+import { lineageMark, readLineage } from '../joint-leases/merge.ts';
 
 /** A product that took part in the first `rounds`. In a joint lease, `part` is its last model, which states its rows. */
 export interface LeaseMember {
@@ -86,6 +95,26 @@ function weighMembers(members: readonly LeaseMember[]): Contributions {
   });
 }
 
+function readScores(file: Uint8Array | undefined): NoisedScores[] {
+  const { scores }: Record<string, unknown> = Object(parseJson(file && marksIn(file)?.[lineageMark]));
+  return Schema.is(NoisedScores)(scores) ? [scores] : [];
+}
+
+/** The figures that owners have stated. `remedy` says how to get others. */
+function poolScores({ file, members }: LeaseFacts, round: number, remedy: string): Pick<FileFacts, 'scores' | 'note'> {
+  const ofParts = members.flatMap(({ part }) => readScores(part));
+  const all = [...readScores(file), ...ofParts];
+  if (all.length === 0) return { note: `No owner has scored the model. ${remedy}` };
+  const estimated = estimateScores(all, encodingIn(marksIn(file) ?? {})?.outputs ?? []);
+  if (estimated === undefined) return { note: `Noise hides the score on so few held-out persons. ${remedy}` };
+
+  const { scores, persons, margin } = estimated;
+  const scored = ofParts.length === 0 ? round : round - 1;
+  const model = scored === round ? '' : ` It is of round ${scored}, as no owner sees the last model.`;
+  const note = `That is the mean over ${counted(persons, 'person')}, with noise of ±${margin.toFixed(3)}.${model} ${remedy}`;
+  return { scores: { ...scores, round: scored, sites: all.length }, note };
+}
+
 /** Makes the result of an ended lease. Throws `DatasetRefused` for a table that does not fit the model. */
 export function makeLeaseResult(facts: LeaseFacts, table: TestTable): TrainingResult {
   const { file, members, stopped, advice } = facts;
@@ -97,10 +126,9 @@ export function makeLeaseResult(facts: LeaseFacts, table: TestTable): TrainingRe
     stopped,
     advice,
   };
-  if (leased === undefined) {
-    return makeFileResult({ ...known, note: 'The model is not a built-in one: score it with its own code.' });
-  }
-  if (typeof table === 'string') return makeFileResult({ ...known, note: table });
+  const byOwners = (remedy: string) => makeFileResult({ ...known, ...poolScores(facts, known.round, remedy) });
+  if (leased === undefined) return byOwners('The model is not a built-in one: score your rows with its own code.');
+  if (typeof table === 'string') return byOwners(table);
 
   const scores = scoreWeights(leased.model, leased.weights, readTestRows(table, leased), leased.encoding.outputs);
   const subject = scores === undefined ? 'The loss is not finite on' : 'The figures are those of';

@@ -19,8 +19,8 @@ type Lease = { readonly product: string; readonly models: string[]; paid: number
 /** `parts` has the last merged round of each member, and `reasons` why it left. */
 type Joint = { merged?: Round; readonly parts: Map<string, Round>; readonly reasons: Map<string, string> };
 
-/** Why a run has no figures of a leased model. */
-const noLeaseRows = 'Owners measure nothing. For figures, name rows of your own in requesters.leaseTestData.';
+/** How a run gets exact figures of a leased model. */
+const noLeaseRows = 'For exact figures, name rows of your own in requesters.leaseTestData.';
 
 /** Follows the data leases of all requesters. */
 export class ObservedLeases {
@@ -121,7 +121,9 @@ export class ObservedLeases {
       return { file, result: makeLeaseResult(facts, table ?? noLeaseRows) };
     } catch (error) {
       if (!(error instanceof DatasetRefused)) throw error;
-      return { file, result: makeLeaseResult(facts, `There are no figures: ${error.message}.`) };
+      // The owners' noised figures must not meet a bound that was written for these rows.
+      const { evaluation: _, ...result } = makeLeaseResult(facts, '');
+      return { file, result: { ...result, note: `There are no figures: ${error.message}.` } };
     }
   }
 }

@@ -1,6 +1,6 @@
 /** A stranger joins a live market as an owner of data. */
 import { once } from 'node:events';
-import { copyFileSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
@@ -163,15 +163,21 @@ test('an owner stakes, earns reputation, wins a false dispute, and takes all its
   expect((await offer()).json).toMatchObject({ status: 'offered', stake: '400' });
 });
 
-test("an owner's PyTorch trainer trains a lease (needs Opacus)", async (context) => {
+test("an owner's PyTorch trainer trains and scores a lease under its policy (needs Opacus)", async (context) => {
   needs(context, 'opacus');
   const script =
     'from orrery_trainer import serve_torch\nfrom torch import nn\nserve_torch(lambda job: nn.Linear(1, 2))\n';
-  const files = clinicFiles(800, { 'train.py': script });
-  const { fund, offer, lease, model } = await marketWith(files, '--trainer', `${python} train.py`);
+  const files = clinicFiles(800, { 'train.py': script, 'policy.yaml': 'person: patient\nmodels: []\n' });
+  writeFileSync(files.file('rows'), readFileSync(files.file('rows'), 'utf8').replace('subject', 'patient'));
+  const installed = ['--trainer', `${python} train.py`, '--policy', 'policy.yaml'];
+  const { fund, offer, lease, model } = await marketWith(files, ...installed);
   await fund();
   expect(await offer(...files.flags, ...terms)).toMatchObject({ exitCode: 0 });
   const id = await lease('--model', 'trainer', '--rounds', '2');
   expect(await model(id)).toMatchObject({ exitCode: 0 });
   expectLearned(files.file(id));
+  const evaluation = { samples: 160, accuracy: expect.toSatisfy((accuracy: number) => accuracy > 0.7) };
+  expect(readJson(join(files.file(id), 'metrics.json'))).toMatchObject({ evaluation });
+  expect(readFileSync(files.file('clinic/data/releases.jsonl'), 'utf8')).toContain('"scores"');
+  await expect(lease('--rounds', '2')).rejects.toThrow('againstPolicy');
 });

@@ -38,6 +38,7 @@ function scenarioText({ network }: OpenGenesis, file: string, strangerRole: stri
     ledger: network.ledger,
     market: { jobs: 0 },
     ...(strangerRole === 'requester' && { requesters: { result: 'full', tuning: 'scaled' } }),
+    ...(strangerRole === 'owner' && { owner: { result: 'full' } }),
     expect: [{ sometimes: 'member-joined' }],
   };
   return heading + yamlText(words);

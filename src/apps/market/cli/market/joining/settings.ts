@@ -1,4 +1,5 @@
 /** The settings of a stranger's node: those of its node.yaml, with the changes that the flags ask for. */
+import { resolve } from 'node:path';
 import type { ValueMap } from '../../../../../kernel/codec.ts';
 import { isTcpAddress, tcpAddressForm } from '../../../../../live/node/address-form.ts';
 import { hasRules4, type MarketParameters } from '../../../../../protocols/market/parameters.ts';
@@ -72,6 +73,10 @@ export function settingsOf(call: JoinCall, given: Given): Settings {
   if (price !== undefined) values.set('market.cost', `${price}`);
   if (flags.trust !== undefined) values.set('chain.checkpointFrom', flags.trust);
   for (const [path, value] of installedBy(call, role)) values.set(path, value);
-  const words = { ...before, ...addressWords(call, given), set: [...values].map((pair) => pair.join('=')) };
+  if (flags.policy !== undefined && role !== 'owner') {
+    throw new CommandRefused('only an owner has a policy: leave out --policy');
+  }
+  const policy = flags.policy !== undefined && { policy: resolve(flags.policy) };
+  const words = { ...before, ...policy, ...addressWords(call, given), set: [...values].map((pair) => pair.join('=')) };
   return { words, addresses: textsAt(words, 'bootstrap'), stake, price, trusted: values.get('chain.checkpointFrom') };
 }

@@ -17,6 +17,7 @@ export type JoinCall = Call<{
   readonly trust?: string;
   readonly model?: readonly string[];
   readonly trainer?: string;
+  readonly policy?: string;
   readonly foreignWeights?: boolean;
 }>;
 
@@ -27,6 +28,7 @@ const joining = (): Option[] => [
   new Option('--price <amount>', 'the least pay for a unit of work that a provider accepts (default: 60)'),
   repeated('--model <file>', "a TypeScript model that an owner trains when a lease names the file's stem"),
   new Option('--trainer <command>', 'a trainer that an owner runs for leases of the model "trainer"'),
+  new Option('--policy <file>', "the site policy that an owner's leases obey"),
   repeated('--listen <address>', 'where the node listens (default: a free port)'),
   repeated('--announce <address>', 'the address at which others reach the node'),
   new Option('--foreign-weights', "let that trainer start from a requester's weights, as a joint lease needs"),

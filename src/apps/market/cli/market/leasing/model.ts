@@ -108,7 +108,7 @@ async function fetchJoint(call: Call, lease: string): Promise<Fetched> {
 const testMebibytesMax = 256;
 
 function readTestTable({ testData: name }: LeaseModelFlags): TestTable {
-  if (name === undefined) return 'Owners measure nothing. For figures, give rows of your own with --test-data.';
+  if (name === undefined) return 'For exact figures, give rows of your own with --test-data.';
   return { name, bytes: readBytes(name, testMebibytesMax), gunzip: gunzipData };
 }
 

@@ -9,6 +9,7 @@ import {
   type InputOf,
   type ProductView,
 } from '../../../../../protocols/market/home/operations.ts';
+import { policyExclusions } from '../../../../../protocols/market/home/policy.ts';
 import { exclusions } from '../../../../../protocols/personal-data/store.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { countOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
@@ -107,17 +108,33 @@ async function provedView(
 }
 
 function exclusionLines({ excluded }: ProductView): string[] {
-  const words = new Map<string, string>(Object.entries(exclusions));
+  const words = new Map<string, string>(Object.entries({ ...exclusions, ...policyExclusions }));
   return Object.entries(excluded).map(
     ([reason, persons]) => `${counted(persons, 'person')} left out: ${words.get(reason) ?? printable(reason)}.`,
   );
+}
+
+/** Takes the column of persons from the owner's policy. A node that is down is reported after the files' faults. */
+async function withPersonColumn(call: Call<OfferFlags>, name: string, timeoutMs: number): Promise<OfferFlags> {
+  const { flags } = call;
+  if (flags.rows === undefined) return flags;
+  let person: string | undefined;
+  try {
+    ({ person } = await patientOwner(call, timeoutMs).ask('market.offers', {}));
+  } catch (error) {
+    readEnrolment(name, flags, call.terminal.words);
+    throw error;
+  }
+  if (person === undefined) return flags;
+  if ((flags.subjectColumn ?? person) === person) return { ...flags, subjectColumn: person };
+  throw new CommandRefused(`the owner's policy names persons by "${printable(person)}": leave out --subject-column`);
 }
 
 export async function offer(call: Call<OfferFlags>, name: string): Promise<Shown> {
   const { flags, terminal } = call;
   const input = offerOf(name, flags);
   const timeoutMs = 1_000 * countOf(flags.timeout, '--timeout', 1, 86_400);
-  const enrolment = readEnrolment(name, flags, terminal.words);
+  const enrolment = readEnrolment(name, await withPersonColumn(call, name, timeoutMs), terminal.words);
   const node = patientOwner(call, timeoutMs);
   const { products, stake: before } = await node.ask('market.offers', {});
   if (!input.withdraw && input.price === undefined && products.every((one) => one.name !== name)) {

@@ -1,0 +1,135 @@
+/**
+ * Scores a model on held-out persons with differential privacy.
+ *
+ * It takes the steps of DP-SGD, with a person's scores in place of the gradient. So a held-out person pays no more than
+ * one who is trained on, and one ε holds for both.
+ */
+import * as Schema from 'effect/Schema';
+import { samplesMax, type Dataset } from '../../../ml/data/dataset.ts';
+import { allows, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
+import { addDiscreteGaussian, poissonSample, type Entropy } from '../../../ml/privacy/samplers.ts';
+import { addUp, summedOutputsMax } from '../../../ml/training/held-out-sums.ts';
+import { between, listOf } from '../../define.ts';
+import type { Charge } from '../../personal-data/budget.ts';
+import type { Scores } from '../result/file-result.ts';
+import type { joinPersons } from './persons.ts';
+
+/** Noisy sums over persons, of each one's mean over their rows. Those of several sites add up. */
+export type NoisedScores = typeof NoisedScores.Type;
+export const NoisedScores = Schema.Struct({
+  persons: between(1, samplesMax),
+  rows: between(1, samplesMax),
+  isRegression: Schema.Boolean,
+  /** As `measureRow` orders them. */
+  sums: listOf(Schema.Finite, summedOutputsMax + 3),
+  /** Of the error of each sum. */
+  variance: Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)),
+});
+
+/** Keeps most of the norm for the accuracy. */
+const classWeight = 0.75;
+/** No row of a classifier is longer. In a regression, a person with longer sums gets less weight. */
+const clips = { classes: 1.25, perTarget: 4 } as const;
+/** The integer that stands for a clip. */
+const gridUnits = 65_536;
+/** Bounds the time. Fewer steps cost less than was charged. */
+const stepsMax = 10_000;
+
+/** For classes: ±1 for right or wrong, and the class. For numbers: 1, the squared error, the squares, and the targets. */
+function measureRow({ classes, labels, targets }: Dataset, outputs: Float32Array, row: number): number[] {
+  const predicted = [...outputs.subarray(row * classes, (row + 1) * classes)];
+  if (targets === undefined) {
+    const isRight = predicted.indexOf(Math.max(...predicted)) === labels[row];
+    const ofClass = classes > summedOutputsMax ? [] : predicted.map((_, label) => Number(label === labels[row]));
+    return [isRight ? 1 : -1, ...ofClass.map((share) => classWeight * share)];
+  }
+
+  const wanted = [...targets.subarray(row * classes, (row + 1) * classes)];
+  return [1, sumSquares(wanted.map((target, at) => target - predicted[at]!)), sumSquares(wanted), ...wanted];
+}
+
+const sumSquares = (values: readonly number[]): number => addUp(values.map((value) => value * value));
+
+const addVectors = (vectors: readonly (readonly number[])[], length: number): number[] =>
+  Array.from({ length }, (_, at) => addUp(vectors.map((vector) => vector[at]!)));
+
+/** The mean of a person's rows, as integers with a norm of at most `gridUnits`. All are 0 if one is not finite. */
+function clipPerson(rows: readonly (readonly number[])[], clip: number): number[] {
+  const sums = addVectors(rows, rows[0]!.length);
+  const scale = gridUnits / Math.max(clip * rows.length, Math.sqrt(sumSquares(sums)));
+  return sums.map((sum) => (scale > 0 ? Math.trunc(sum * scale) : 0));
+}
+
+/** `charge` is what each person has paid, and `entropy` is secret. */
+type Protection = { readonly charge: Charge; readonly policy: SitePolicy; readonly entropy: Entropy };
+
+/** Scores the `outputs` of a model for the rows of some persons. */
+export function scorePrivately(
+  { data, rowsOfPersons }: ReturnType<typeof joinPersons>,
+  outputs: Float32Array,
+  { charge, policy, entropy }: Protection,
+): NoisedScores {
+  const isRegression = data.targets !== undefined;
+  const clip = isRegression ? clips.perTarget * data.classes : clips.classes;
+  let row = 0;
+  const vectors = rowsOfPersons.map((length) => {
+    const rows = Array.from({ length }, () => measureRow(data, outputs, row++));
+    return clipPerson(rows, clip);
+  });
+
+  const { samplingRate, noiseMultiplier } = charge;
+  const steps = Math.min(stepsMax, charge.steps);
+  const draws = steps * samplingRate;
+  // As for statistics, a large ε does not undo `groupMin`.
+  const multiplier = Math.max(noiseMultiplier, (policy.groupMin * draws) / (clip * Math.sqrt(steps)));
+  const sums = new Float64Array(isRegression || allows(policy.metrics, 'trivial') ? vectors[0]!.length : 1);
+  for (let step = 0; step < steps; step += 1) {
+    for (const person of poissonSample(vectors.length, samplingRate, entropy)) {
+      for (let at = 0; at < sums.length; at += 1) sums[at]! += vectors[person]![at]!;
+    }
+    addDiscreteGaussian(sums, Math.ceil(multiplier * gridUnits), entropy);
+  }
+
+  const ofStep = (multiplier * clip) / draws;
+  return {
+    persons: vectors.length,
+    rows: data.labels.length,
+    isRegression,
+    sums: Array.from(sums, (sum) => (sum * clip) / (gridUnits * draws)),
+    variance: steps * ofStep * ofStep + (vectors.length * (1 - samplingRate)) / draws,
+  };
+}
+
+/** `margin` is twice the deviation that noise and sampling give the accuracy, or about that for R². */
+export type EstimatedScores = { readonly scores: Scores; readonly persons: number; readonly margin: number };
+
+/** With a larger deviation, the class that seems most common is often one that has drawn much noise. */
+const trivialDeviationMax = 0.05;
+
+const asShare = (value: number): number => Math.max(0, Math.min(1, value));
+
+/** Pools the scores of one or more sites. Undefined if the noise hides the spread of a regression's targets. */
+export function estimateScores(all: readonly NoisedScores[], names: readonly string[]): EstimatedScores | undefined {
+  const total = (key: 'persons' | 'rows' | 'variance'): number => addUp(all.map((scores) => scores[key]));
+  const [persons, samples, deviation] = [total('persons'), total('rows'), Math.sqrt(total('variance'))];
+  const vectors = all.map(({ sums }) => sums);
+  const [first = 0, ...rest] = addVectors(vectors, Math.min(...vectors.map(({ length }) => length)));
+
+  if (all.some(({ isRegression }) => isRegression)) {
+    const [squaredError = 0, squares = 0, ...targets] = rest;
+    const spread = squares - sumSquares(targets) / first;
+    const isClear = Math.min(first, spread) > 3 * deviation;
+    const unexplained = Math.max(0, squaredError) / spread;
+    const margin = (2 * deviation * Math.sqrt(1 + unexplained * unexplained)) / spread;
+    return isClear
+      ? { persons, margin, scores: { samples, isRegression: true, accuracy: 1 - unexplained } }
+      : undefined;
+  }
+
+  const most = Math.max(...rest);
+  const name = names[rest.indexOf(most)];
+  const isClear = name !== undefined && deviation <= trivialDeviationMax * classWeight * persons;
+  const trivial = isClear && { trivial: { samples, class: name, accuracy: asShare(most / (classWeight * persons)) } };
+  const accuracy = asShare((1 + first / persons) / 2);
+  return { persons, margin: deviation / persons, scores: { samples, accuracy, ...trivial } };
+}

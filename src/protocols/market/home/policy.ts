@@ -1,0 +1,58 @@
+/** What a site's policy means for an owner's products and leases. */
+import { pathOfModule } from '../../../kernel/modules.ts';
+import type { Encoding } from '../../../ml/data/encoding.ts';
+import { allows, allowsColumn, defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
+import { heldOutCount } from '../../../ml/data/sites/site-split.ts';
+import { siteDelta } from '../../learning/private-training/site-budget.ts';
+import { whyPolicyDeclines } from '../../learning/training/site-policy-words.ts';
+import type { Limit } from '../../personal-data/budget.ts';
+import { hasModel, trainerModel, type OwnerOptions } from './options.ts';
+import type { LeaseTraining } from './terms.ts';
+
+/** Why a policy keeps all persons of a product from being offered. */
+export const policyExclusions = {
+  tooFewPersons: "they are fewer than the policy's personsMin",
+  forbiddenColumns: 'the shape has a column that the policy does not allow',
+} as const;
+
+/** Undefined if a product of so many persons may be used. */
+export function whyProductIsWithheld(
+  policy: SitePolicy,
+  persons: number,
+  { columns, label, predicts, outputs }: Encoding,
+): keyof typeof policyExclusions | undefined {
+  if (persons < policy.personsMin) return 'tooFewPersons';
+  // Without named columns, all of the file's are features.
+  if (columns === null) return policy.columns && 'forbiddenColumns';
+
+  const names = [...columns.map(({ column }) => column), ...(predicts === 'numbers' ? outputs : [label ?? 'label'])];
+  return names.every((name) => allowsColumn(policy, name)) ? undefined : 'forbiddenColumns';
+}
+
+/** The limit of all leases together, beside each person's own. */
+export const limitOfPolicy = (policy: SitePolicy | undefined): Limit | undefined =>
+  typeof policy?.epsilonMax === 'number' ? { epsilon: policy.epsilonMax, delta: siteDelta } : undefined;
+
+/** Why an owner's policy declines the model of a lease; undefined if it does not. */
+export function whyLeaseIsDeclined(options: OwnerOptions, { model }: LeaseTraining): string | undefined {
+  const { policy, models, trainer } = options;
+  if (policy === undefined || !hasModel(options, model)) return undefined;
+
+  const isModule = typeof model === 'string' && Object.hasOwn(models, model);
+  const code = model === trainerModel ? trainer : isModule && pathOfModule(models[model]!);
+  return whyPolicyDeclines(policy, { model, ...(code && { trainer: code }), privacy: { mechanism: 'dp-sgd' } });
+}
+
+/** Noise hides the scores of fewer persons, so they are trained on, unless the policy has `heldOut`. */
+const scoredPersonsMin = 10;
+
+/** Whether an owner tells requesters how good their models are. */
+export const sharesScores = ({ policy, result = policy ? 'full' : 'brief' }: OwnerOptions): boolean =>
+  result === 'full' && allows(policy?.metrics, 'accuracy');
+
+/** How many of a lease's persons are not trained on. */
+export function countHeldOut(options: OwnerOptions, persons: number): number {
+  const { policy = defaultPolicy } = options;
+  const count = heldOutCount(persons, policy);
+  return policy.heldOut !== undefined || (sharesScores(options) && count >= scoredPersonsMin) ? count : 0;
+}
