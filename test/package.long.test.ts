@@ -13,9 +13,9 @@ import { parse } from 'es-module-lexer';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { pageFiles } from '../src/explorer/page-files.ts';
-import { formerPaths } from '../src/scenario/former-paths.ts';
 import { hasCompilers } from './api/c/compiler.ts';
 import { expectExampleToCarryMessages } from './api/c/example.ts';
+import { promisedValuesProgram } from './compatibility/promised-values.ts';
 import { readPromises } from './compatibility/promises.ts';
 import { brokenLinks, readPages } from './docs/pages.ts';
 import { installPackage } from './end-to-end/deployed/packed-package.ts';
@@ -163,14 +163,9 @@ describe('the packed package', () => {
     }
   });
 
-  test('leads every former path to the values of its module', () => {
-    const script = `
-      import { deepStrictEqual } from 'node:assert';
-      for (const [path, module] of ${JSON.stringify([...formerPaths()])}) {
-        const present = await import('./node_modules/orrery/dist/' + module + '.js');
-        deepStrictEqual({ ...(await import(path)) }, { ...present }, path);
-      }`;
-    expect(plainNode(script)).toMatchObject({ stderr: '', status: 0 });
+  test('gives every promised value to `import` and to `require`', () => {
+    writeFileSync(join(project, 'promised.mjs'), promisedValuesProgram(join(installed, 'dist'), '.js'));
+    expect(plainNode("import './promised.mjs';")).toMatchObject({ stderr: '', status: 0 });
   });
 
   test.each(['kernel/step', 'protocols/chain/simplex/rules', 'scenario/load'])('keeps %s private', (module) => {

@@ -102,18 +102,14 @@ test('files have sizes, names and contents that a reader can live with', () => {
 
 test('every file of src is reached from the command line, and every file of the page from its beginning', () => {
   const testing = [...sources.keys()].filter((path) => path.startsWith('src/testing/'));
-  // Entry points, and former import paths (src/former-paths.txt).
-  const formerPlaces = [...sources.keys()].filter(
-    (path) => path.startsWith('src/worlds/') || path.endsWith('/former-names.ts'),
-  );
-  const models = ['src/checker.ts', 'src/ml.ts', 'src/protocols.ts', 'src/live.ts', ...formerPlaces];
+  const adapters = readText('src/former-paths.txt').match(/src\/former\/\S+\.ts/gu)!;
+  const models = ['src/checker.ts', 'src/ml.ts', 'src/protocols.ts', 'src/live.ts', ...adapters];
   // What roles of others import, and lists of what ships.
   const roles = [
     'src/index.ts',
     'src/apps/launch/node-client.ts',
     'src/actors/registry.ts',
     'src/actors/adversaries/registry.ts',
-    'src/kernel/well-formed.ts',
   ];
   // What pages of others import, likewise.
   const pages = ['src/browser/simulator.ts', 'src/browser/worker.ts'];

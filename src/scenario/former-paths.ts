@@ -1,15 +1,94 @@
-/** The former places of Orrery's modules. A module's name is its path below the sources, without the extension. */
+/**
+ * The former places and names of what Orrery's modules export (src/former-paths.txt). A module's name is its path below
+ * the sources, without the extension.
+ */
 import { readFileSync } from 'node:fs';
+import { posix } from 'node:path';
 
-let table: ReadonlyMap<string, string> | undefined;
+/** An exported name that was moved or renamed. */
+export interface Alias {
+  readonly formerName: string;
+  readonly module: string;
+  readonly name: string;
+  readonly isType: boolean;
+}
 
-/** By former import path, such as `orrery/protocols/simplex/rules`: the module's name today. Read on first use. */
-export function formerPaths(): ReadonlyMap<string, string> {
-  if (table !== undefined) return table;
-  const text = readFileSync(new URL('../former-paths.txt', import.meta.url), 'utf8');
-  const rows = text.matchAll(/^(orrery\/\S+) +src\/(\S+)\.ts$/gmu);
-  table = new Map(Array.from(rows, ([, path, module]) => [path!, module!]));
-  return table;
+/** What a former import path exports. */
+export interface FormerPath {
+  /** The name of its generated module. */
+  readonly forwarder: string;
+  /** The module whose names it has, except those that an alias hides. */
+  module?: string;
+  readonly aliases: Alias[];
+}
+
+/** The folder of the generated modules. Only the package has it on disk. */
+export const forwardersFolder = 'former-paths';
+
+let table: ReadonlyMap<string, FormerPath> | undefined;
+
+/** The table, by former import path such as `orrery/protocols/simplex/rules`. Read on first use. */
+export function formerPaths(): ReadonlyMap<string, FormerPath> {
+  return (table ??= parseFormerPaths(readFileSync(new URL('../former-paths.txt', import.meta.url), 'utf8')));
+}
+
+/** Parses the table's text. Throws for a row that is malformed or contradicts another. */
+export function parseFormerPaths(text: string): Map<string, FormerPath> {
+  const paths = new Map<string, FormerPath>();
+  const synonyms: { row: string; path: string; other: string }[] = [];
+  for (const [row] of text.matchAll(/^[^#\r\n].*/gmu)) {
+    const [, path, other, module, names] = /^(orrery\/\S+) +(?:(orrery\/\S+)|src\/(\S+)\.ts( .+)?)$/u.exec(row) ?? [];
+    if (path === undefined) refuseRow(row, 'write it as the head of the file shows');
+    if (module === undefined) {
+      synonyms.push({ row, path, other: other! });
+      continue;
+    }
+    const former = paths.get(path) ?? { forwarder: forwarderOf(path), aliases: [] };
+    paths.set(path, former);
+    if (names !== undefined) addAliases(former, module, names, row);
+    else if (former.module === undefined) former.module = module;
+    else refuseRow(row, 'the path has a whole file already, so list the names');
+  }
+  for (const { row, path, other } of synonyms) {
+    if (paths.has(path)) refuseRow(row, `give the path's other rows to ${other}`);
+    paths.set(path, paths.get(other) ?? refuseRow(row, 'name a path that leads to a file'));
+  }
+  return paths;
+}
+
+function addAliases({ aliases }: FormerPath, module: string, names: string, row: string): void {
+  for (const item of names.split(',')) {
+    const [, type, name, renamed] = /^(type )?(\w+)(?: as (\w+))?$/u.exec(item.trim()) ?? [];
+    if (name === undefined) refuseRow(row, 'write the names as in an export list');
+    const formerName = renamed ?? name;
+    if (aliases.some((alias) => alias.formerName === formerName)) refuseRow(row, `list ${formerName} only once`);
+    aliases.push({ formerName, module, name, isType: type !== undefined });
+  }
+}
+
+function refuseRow(row: string, advice: string): never {
+  throw new Error(`src/former-paths.txt has the wrong row "${row.replaceAll(/ +/gu, ' ')}": ${advice}`);
+}
+
+/** The name of the generated module of a former import path. */
+export const forwarderOf = (path: string): string => path.replace('orrery', forwardersFolder);
+
+/** The text of a generated module: JavaScript that imports a checkout's sources or the package, or its declarations. */
+export function forwarderText(former: FormerPath, kind: 'checkout' | 'package' | 'declarations'): string {
+  const from = (module: string): string =>
+    `from '${posix.relative(posix.dirname(former.forwarder), module)}.${kind === 'checkout' ? 'ts' : 'js'}';\n`;
+  let text = former.module === undefined ? 'export {};\n' : `export * ${from(former.module)}`;
+  for (const { formerName, module, name, isType } of former.aliases) {
+    if (isType && kind !== 'declarations') continue;
+    const comment = `/** @deprecated Kept for earlier programs. Orrery's source has it as \`${name}\` in ${module}. */`;
+    text += `export {\n  ${comment}\n  ${isType ? 'type ' : ''}${name} as ${formerName},\n} ${from(module)}`;
+  }
+  return text;
+}
+
+/** The module that a former import path loads. A path without aliases of values needs no generated one. */
+export function moduleBehind({ forwarder, module, aliases }: FormerPath): string {
+  return module !== undefined && aliases.every(({ isType }) => isType) ? module : forwarder;
 }
 
 /** Private folders and modules that have moved. The package never exported them, but a checkout has them by path. */
@@ -50,7 +129,7 @@ const privateMoves: ReadonlyMap<string, string> = new Map([
   ['peer', 'apps/peers'],
   ['platform/programs', 'platform/subprocesses'],
   ['platform/webgpu', 'apps/learning/webgpu/node-gpu'],
-  // The import path of this name leads to former-names.ts instead.
+  // The import path of this name leads to an adapter instead.
   ['protocols/round-commit/messages', 'protocols/learning/round-commit/messages'],
   ['release', 'platform/release'],
   ['scenario/data/data-catalogue', 'apps/learning/data/data-catalogue'],
@@ -66,18 +145,13 @@ const privateMoves: ReadonlyMap<string, string> = new Map([
   ['tunnel', 'apps/tunnels'],
 ]);
 
-/** The folders of src/scenario whose modules once stood directly in it, under the same file names. */
-const scenarioFolders = ['calls', 'faults', 'machines', 'programs', 'properties', 'roles', 'subprocesses', 'text'];
-
-/** Where a module that stood directly in src/scenario may be today. Empty for any other name. */
-export function scenarioPlacesOf(formerName: string): readonly string[] {
-  const file = /^scenario\/([^/]+)$/u.exec(formerName)?.[1];
-  return file === undefined ? [] : scenarioFolders.map((folder) => `scenario/${folder}/${file}`);
-}
+/** Folders whose modules once stood directly in them, and are now in subfolders under the same file names. */
+export const dividedFolders: readonly string[] = ['scenario'];
 
 /** Today's name of a module that has moved, by itself or with a folder. */
 export function movedModule(formerName: string): string | undefined {
-  const listed = privateMoves.get(formerName) ?? formerPaths().get(`orrery/${formerName}`);
+  const former = formerPaths().get(`orrery/${formerName}`);
+  const listed = privateMoves.get(formerName) ?? (former && moduleBehind(former));
   if (listed !== undefined) return listed;
   for (let end = formerName.lastIndexOf('/'); end > 0; end = formerName.lastIndexOf('/', end - 1)) {
     const moved = privateMoves.get(formerName.slice(0, end));

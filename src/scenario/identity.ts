@@ -19,7 +19,7 @@ import { roleFileDigest } from './roles/role-files.ts';
 const sourceRoot = fileURLToPath(new URL('..', import.meta.url));
 const packageRoot = fileURLToPath(new URL('../..', import.meta.url));
 /** The package's modules for former import paths have no code of their own, and listing them would slow each start. */
-const forwardersFolder = join(sourceRoot, 'former', sep);
+const forwardersFolder = join(sourceRoot, 'former-paths', sep);
 
 let codeDigest: Uint8Array | undefined;
 

@@ -2,7 +2,8 @@
  * Everything that was public at a promised commit still is, so that what users wrote for that commit keeps working.
  *
  * promised.json holds the lists of those commits. An addition needs no change there. What is missing is a broken
- * promise: bring the name back, as an alias where it has another name now.
+ * promise: bring the name back, as an alias where it has another name now. For a former import path,
+ * exported-names.test.ts says which row to add.
  */
 import { expect, test } from 'vitest';
 import { orreryHere } from '../support/orrery-here.ts';

@@ -2,12 +2,10 @@
  * What users can name of this code, as lists of text. promised.json has the same lists of the commits that are
  * promised, made by these functions; public-surface.test.ts compares them.
  */
-import { globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { globSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
 import * as Schema from 'effect/Schema';
-import { parseSync } from 'vite';
 import { builtinAdversaries } from '../../src/actors/adversaries/registry.ts';
 import { systems } from '../../src/actors/systems.ts';
 import { studyMeasures } from '../../src/analysis/study/measures/registry.ts';
@@ -23,20 +21,17 @@ import { entryPoints } from '../../src/scenario/roles/moved-modules.ts';
 import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import type { Surroundings } from '../../src/terminal/surroundings.ts';
 import { nameOfReference, type Body, type OpenApi } from '../../tools/contracts/descriptions.ts';
+import { exportsOf, formerExports } from './exported-names.ts';
 import { keysOfSchema, type JsonSchema } from './keys.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** By import path: the names that it exports, types among them. */
 export function importPaths(): Record<string, string[]> {
-  const modules = [...entryPoints(), ...formerPaths()];
-  return Object.fromEntries(modules.map(([path, module]) => [path, exportedNames(`src/${module}.ts`)]));
-}
-
-function exportedNames(file: string): string[] {
-  const { module } = parseSync(file, readFileSync(join(root, file), 'utf8'));
-  const names = module.staticExports.flatMap(({ entries }) => entries.map(({ exportName }) => exportName));
-  return [...new Set(names.map(({ name, kind }) => name ?? kind.toLowerCase()))].sort();
+  return Object.fromEntries([
+    ...Array.from(entryPoints(), ([path, module]) => [path, [...exportsOf(module).keys()].sort()]),
+    ...Array.from(formerPaths(), ([path, former]) => [path, [...formerExports(former).keys()].sort()]),
+  ]);
 }
 
 /** Keys and words of scenario, study and node files. */

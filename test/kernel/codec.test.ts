@@ -1,10 +1,10 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
+import { isWellFormed } from '../../src/former/well-formed.ts';
 import { concatBytes, equalBytes, fromHex, toHex } from '../../src/kernel/bytes.ts';
 import { decode, decodeToShow, encode, type Value, type ValueMap } from '../../src/kernel/codec.ts';
 import { compareKeys } from '../../src/kernel/key-orders.ts';
 import { limits } from '../../src/kernel/limits.ts';
-import { isWellFormed } from '../../src/kernel/well-formed.ts';
 
 const hexOf = (value: unknown): string => toHex(encode(value as Value));
 

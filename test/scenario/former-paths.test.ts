@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
-import { formerPaths } from '../../src/scenario/former-paths.ts';
+import { formerPaths, parseFormerPaths } from '../../src/scenario/former-paths.ts';
 import { exportOfOrrery, orreryModule } from '../../src/scenario/roles/moved-modules.ts';
 import { sourceRoot } from '../../src/scenario/roles/stored-roles.ts';
 import { scenarioFile } from '../../src/terminal/scenario-names.ts';
@@ -12,13 +12,19 @@ const addressOf = (path: string): string => pathToFileURL(join(sourceRoot, path)
 
 test('the table of former paths neither grows nor shrinks', () => {
   const paths = [...formerPaths().keys()].sort();
-  const advice = 'only the second column of src/former-paths.txt may change; export new names from an entry point';
+  const advice = 'the paths of src/former-paths.txt are fixed; export new names from an entry point';
   expect([paths.length, hash('sha256', paths.join('\n')).slice(0, 16)], advice).toEqual([961, '0cb333517984e36f']);
 });
 
-test('every former path leads to a module', () => {
-  const lost = [...formerPaths()].filter(([, module]) => !existsSync(join(sourceRoot, `${module}.ts`)));
-  expect(lost, 'write their new places into src/former-paths.txt').toEqual([]);
+test.each([
+  ['orrery/a  a.ts', 'write it as the head of the file shows'],
+  ['orrery/a  src/a.ts  one two', 'write the names as in an export list'],
+  ['orrery/a  src/a.ts  one, two as one', 'list one only once'],
+  ['orrery/a  src/a.ts\r\norrery/a  src/b.ts', 'has a whole file already'],
+  ['orrery/a  orrery/b', 'name a path that leads to a file'],
+  ['orrery/a  orrery/b\norrery/a  src/a.ts  one', "give the path's other rows to orrery/b"],
+])('the table %j is refused', (text, advice) => {
+  expect(() => parseFormerPaths(text)).toThrow(advice);
 });
 
 test('no wildcard of the package reaches a new module', () => {
@@ -30,9 +36,9 @@ test('no wildcard of the package reaches a new module', () => {
   );
   expect(targets.filter((target) => target.includes('*'))).toEqual([
     './schemas/*',
-    './dist/former/*.d.ts',
-    './dist/former/*.cjs',
-    './dist/former/*.js',
+    './dist/former-paths/*.d.ts',
+    './dist/former-paths/*.cjs',
+    './dist/former-paths/*.js',
   ]);
 });
 

@@ -40,8 +40,6 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/live/node', [...hosts, 'src/platform']],
   // The clients of a live node's control API.
   ['src/live/client', [...hosts, 'src/platform', 'src/live/node']],
-  // Only the former places of three modules that models import.
-  ['src/worlds', ['src/checker']],
   ['src/judge', ['src/kernel']],
   // Restart policies extend the simulator and the judge, which load them only with a program.
   ['src/programs', [...hosts, 'src/platform', 'src/simulator', 'src/judge']],
@@ -58,6 +56,8 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/terminal', upToTerminal],
   ['src/apps', [...upToTerminal, 'src/ml']],
   ['src/cli', upToTerminal],
+  // Adapters for earlier programs, which only src/former-paths.txt leads to.
+  ['src/former', everySource],
   ['page', ['src/kernel', 'src/judge', 'src/report', 'src/explorer', 'page/simulator']],
   ['page/simulator', [...upToAnalysis, 'src/browser', 'src/report', 'src/explorer']],
   ['page/chat', ['src/kernel', 'page']],
@@ -66,7 +66,7 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['examples', everySource],
   ['canaries', [...everySource, 'examples']],
   ['tools', [...everySource, 'page', 'test', 'test/support', 'examples']],
-  ['test', [...everySource, 'page', 'test/support', 'tools', 'examples', 'canaries', 'bin']],
+  ['test', [...everySource, 'src/former', 'page', 'test/support', 'tools', 'examples', 'canaries', 'bin']],
   ['test/support', [...everySource, 'test', 'tools', 'examples']],
 ]);
 
@@ -90,7 +90,7 @@ export const registryFiles: readonly string[] = [
 
 /** The parts of src that the framework does without, and reaches only through `registryFiles`. */
 const outsideFramework: readonly RegExp[] = [
-  /^src\/(?:ml|apps)\//u,
+  /^src\/(?:ml|apps|former)\//u,
   // The systems, and what several of them share. The loose files of these two folders are the framework's.
   /^src\/protocols\/(?!roster\/)[^/]+\//u,
   /^src\/actors\/(?!(?:adversaries|chart|handlers|roster)\/)[^/]+\//u,

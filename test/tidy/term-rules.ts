@@ -60,7 +60,7 @@ const commentLine = /^\s*(?:\/\/|\/?\*)/u;
 export function checkTerms({ path, text }: SourceFile): Finding[] {
   if (!checkedPaths.some((place) => isUnder(path, place))) return [];
   // These files hold nothing but aliases.
-  if (path.endsWith('/former-names.ts')) return [];
+  if (path.startsWith('src/former/')) return [];
   // The gallery is generated, and shows the names of studies and their axes.
   if (isUnder(path, 'docs/gallery')) return [];
   // This page is generated too, and quotes the titles of tests.

@@ -5,7 +5,7 @@
 import { chmodSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { buildPage } from '../../page/build.ts';
-import { formerPaths } from '../../src/scenario/former-paths.ts';
+import { formerPaths, forwarderOf } from '../../src/scenario/former-paths.ts';
 import { entryPoints } from '../../src/scenario/roles/moved-modules.ts';
 import { moduleRecorder, noticesOf, packageOfModule, type Bundled } from './bundled.ts';
 import { pruneDeclarations } from './declarations.ts';
@@ -61,8 +61,8 @@ if (problems.length > 0) {
 } else {
   writeFileSync(join('dist', 'sbom.cdx.json'), sbomOf(lock, bundled));
   writeFileSync(join('dist', 'THIRD-PARTY-NOTICES.txt'), noticesOf('.', lock, bundled));
-  const publicModules = [...entryPoints().values(), ...formerPaths().values()];
-  pruneDeclarations('dist', publicModules, (specifier) => isBundled(lock, specifier));
   writeForwarders('dist');
+  const publicModules = [...entryPoints().values(), ...Array.from(formerPaths().keys(), forwarderOf)];
+  pruneDeclarations('dist', publicModules, (specifier) => isBundled(lock, specifier));
   fixModes();
 }

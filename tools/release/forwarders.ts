@@ -1,16 +1,17 @@
 /** Writes the modules of `exports` that only forward: those of former import paths, and those for `require`. */
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
-import { formerPaths } from '../../src/scenario/former-paths.ts';
+import { formerPaths, forwarderOf, forwarderText } from '../../src/scenario/former-paths.ts';
 import { entryPoints } from '../../src/scenario/roles/moved-modules.ts';
 
 export function writeForwarders(dist: string): void {
   cpSync(new URL('../../src/former-paths.txt', import.meta.url), join(dist, 'former-paths.txt'));
-  for (const [path, module] of formerPaths()) {
-    const name = path.replace('orrery/', 'former/');
-    const text = `export * from '${posix.relative(posix.dirname(name), module)}.js';\n`;
+  for (const [path, former] of formerPaths()) {
+    const name = forwarderOf(path);
+    const placed = { ...former, forwarder: name };
     mkdirSync(dirname(join(dist, name)), { recursive: true });
-    for (const extension of ['.js', '.d.ts']) writeFileSync(join(dist, name + extension), text);
+    writeFileSync(join(dist, `${name}.js`), forwarderText(placed, 'package'));
+    writeFileSync(join(dist, `${name}.d.ts`), forwarderText(placed, 'declarations'));
     writeForRequire(dist, name);
   }
   for (const module of entryPoints().values()) writeForRequire(dist, module);

@@ -5,11 +5,19 @@
  * is resolved by former-paths.ts. `orrery` and `orrery/…` mean the Orrery that runs, so that they work in a
  * checkout and in a folder without node_modules.
  */
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
-import { registerHooks } from 'node:module';
-import { dirname, join, relative, sep } from 'node:path';
+import { existsSync, readFileSync, readdirSync, realpathSync } from 'node:fs';
+import { registerHooks, type LoadHookSync } from 'node:module';
+import { dirname, join, posix, relative, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { formerPaths, movedModule, scenarioPlacesOf } from '../former-paths.ts';
+import {
+  dividedFolders,
+  formerPaths,
+  forwardersFolder,
+  forwarderText,
+  moduleBehind,
+  movedModule,
+  type FormerPath,
+} from '../former-paths.ts';
 import { isInside, sourceRoot } from './stored-roles.ts';
 
 export type ResolveHook = NonNullable<Parameters<typeof registerHooks>[0]['resolve']>;
@@ -18,14 +26,33 @@ let isRegistered = false;
 
 /** Lets all files that this thread imports from now on name Orrery's modules by their former paths. */
 export function findMovedModules(): void {
-  if (!isRegistered) registerHooks({ resolve: resolveHook });
+  if (!isRegistered) registerHooks({ resolve: resolveHook, load: loadHook });
   isRegistered = true;
 }
 
-const resolveHook: ResolveHook = (specifier, context, next) => {
+const forwardersUrl = pathToFileURL(join(sourceRoot, forwardersFolder, sep)).href;
+
+/** The former path whose module has this address and must be generated now, because a checkout has no such file. */
+function generatedAt(url: string): FormerPath | undefined {
+  if (!url.startsWith(forwardersUrl) || existsSync(new URL(url))) return undefined;
+  return formerPaths().get(`orrery/${url.slice(forwardersUrl.length, -'.js'.length)}`);
+}
+
+const loadHook: LoadHookSync = (url, context, next) => {
+  const former = generatedAt(url);
+  if (former === undefined) return next(url, context);
+  return { format: 'module', source: forwarderText(former, 'checkout'), shortCircuit: true };
+};
+
+/** Ends a resolve hook with the address of one of Orrery's modules. */
+export const resolveOwn: ResolveHook = (url, context, next) => {
+  if (generatedAt(url) !== undefined) return { url, format: 'module', shortCircuit: true };
   // `require` takes a path, and `import` a URL.
-  const found = (url: string): ReturnType<ResolveHook> =>
-    next(new Set(context.conditions).has('require') ? fileURLToPath(url) : url, context);
+  return next(new Set(context.conditions).has('require') ? fileURLToPath(url) : url, context);
+};
+
+const resolveHook: ResolveHook = (specifier, context, next) => {
+  const found = (url: string): ReturnType<ResolveHook> => resolveOwn(url, context, next);
   const own = exportOfOrrery(specifier);
   if (own !== undefined) return found(own);
   const { parentURL } = context;
@@ -60,16 +87,27 @@ function compiledExample(written: string): string | undefined {
 }
 
 /** The address of a module's source or built file, whichever the running Orrery has. */
-function addressOf(module: string | undefined): string | undefined {
-  if (module === undefined) return undefined;
+function addressOf(module: string): string | undefined {
+  if (module.startsWith(`${forwardersFolder}/`)) return pathToFileURL(join(sourceRoot, `${module}.js`)).href;
   const file = ['.ts', '.js'].map((extension) => join(sourceRoot, module + extension)).find(existsSync);
   return file === undefined ? undefined : pathToFileURL(file).href;
 }
 
-/** The address of a module by its present or former path below the sources. */
+/** Where a module may be today: at its place, or in a subfolder if its folder was divided. */
+function placesOf(module: string): string[] {
+  const { dir: folder, base: file } = posix.parse(module);
+  if (!dividedFolders.includes(folder)) return [module];
+  const subfolders = readdirSync(join(sourceRoot, folder)).filter((name) => !name.includes('.'));
+  return [module, ...subfolders.sort().map((subfolder) => `${folder}/${subfolder}/${file}`)];
+}
+
+/** The address of a module, with its former names, by its present or former path below the sources. */
 export function orreryModule(path: string): string | undefined {
   const name = path.replaceAll(sep, '/').replace(/\.[jt]s$/u, '');
-  return addressOf(movedModule(name)) ?? addressOf(name) ?? scenarioPlacesOf(name).map(addressOf).find(Boolean);
+  const module = [movedModule(name) ?? name, name].flatMap(placesOf).find(addressOf);
+  if (module === undefined) return undefined;
+  const former = [...formerPaths().values()].find((one) => one.module === module);
+  return addressOf(former === undefined ? module : moduleBehind(former));
 }
 
 /** By documented import path, such as `orrery/testing`: the name of its module. */
@@ -91,8 +129,10 @@ export function entryPoints(): ReadonlyMap<string, string> {
 export function exportOfOrrery(specifier: string): string | undefined {
   if (!/^orrery(?:\/|$)/u.test(specifier) || specifier.endsWith('.json')) return undefined;
   const entries = entryPoints();
-  const module = entries.get(specifier) ?? formerPaths().get(specifier);
+  const module = entries.get(specifier);
   if (module !== undefined) return addressOf(module);
+  const former = formerPaths().get(specifier);
+  if (former !== undefined) return addressOf(moduleBehind(former));
   const message = `"${specifier}" is not a public module; import from one of ${[...entries.keys()].join(', ')}`;
   throw Object.assign(new Error(message), { code: 'ERR_MODULE_NOT_FOUND' });
 }

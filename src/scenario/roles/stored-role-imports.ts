@@ -11,7 +11,7 @@ import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { concatBytes, toHex } from '../../kernel/bytes.ts';
 import { sha256Node } from '../../platform/sha256.ts';
-import { exportOfOrrery, orreryModule, type ResolveHook } from './moved-modules.ts';
+import { exportOfOrrery, orreryModule, resolveOwn, type ResolveHook } from './moved-modules.ts';
 import { isInside, type StoredRoles } from './stored-roles.ts';
 
 /** Copies whose modules were asked for, by the text behind their addresses. */
@@ -46,7 +46,7 @@ const resolveHook: ResolveHook = (specifier, context, next) => {
   const path = fileURLToPath(new URL(specifier, parent));
   if (isInside(stored.folder, path) && existsSync(path)) return inside(path);
   const own = isInside(stored.source, path) ? orreryModule(relative(stored.source, path)) : undefined;
-  if (own !== undefined) return next(own, context);
+  if (own !== undefined) return resolveOwn(own, context, next);
   const original = join(stored.from, relative(stored.folder, path));
   return next(existsSync(original) ? pathToFileURL(original).href : specifier, context);
 };
@@ -61,7 +61,7 @@ function resolvePackage(
   ...[specifier, context, next, original]: [...Parameters<ResolveHook>, string]
 ): ReturnType<ResolveHook> {
   const own = exportOfOrrery(specifier);
-  if (own !== undefined) return next(own, context);
+  if (own !== undefined) return resolveOwn(own, context, next);
   const here = import.meta.url;
   const parents = shared.test(specifier) ? [here, context.parentURL, original] : [context.parentURL, original, here];
   let refusal: unknown;

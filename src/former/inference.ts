@@ -1,37 +1,24 @@
-/**
- * What programs import from former modules of this folder, with the form of a step that those modules had.
- * src/former-paths.txt leads their paths here. New code uses kernel/step.
- */
-import type { Dice } from '../../kernel/draws.ts';
-import { Step } from '../../kernel/step.ts';
-import type { Micros } from '../../kernel/time.ts';
-import type { InferenceObservations } from '../../protocols/inference/observations.ts';
-import { Turn as ReceiptsTurn, type Terms } from '../../protocols/inference/receipts/former-names.ts';
-import { observe, type IssuedCommand } from '../define.ts';
-import type { AnyPart } from '../parts.ts';
-import * as chart from './chart.ts';
-import * as operations from './client-operations.ts';
-import * as requests from './client-requests.ts';
-import * as seats from './client-seats.ts';
-import * as clientState from './client-state.ts';
-import * as steps from './client-steps.ts';
-import * as placement from './placement.ts';
-import * as receiptsClient from './receipts/client.ts';
-import * as receiptsServer from './receipts/server.ts';
-import * as receiptsSettling from './receipts/settling.ts';
-import type { Server } from './server-state.ts';
-import * as batches from './server-steps.ts';
-
-export { hasRoom, releasedOf } from './client-requests.ts';
-export { type Place, placesOf, spanOf, experienceOf, isLeaving, involvedIn } from './client-seats.ts';
-export type { Request, Ended, Client } from './client-state.ts';
-export { endsAtToken, isWhole } from './client-steps.ts';
-export { startClientPlacement, startServerPlacement, whyServerUnfit } from './placement.ts';
-export { type ClientReceipts, clientReceiptActs, startClientReceipts, areReceiptsDone } from './receipts/client.ts';
-export { serverReceiptActs, startServerReceipts } from './receipts/server.ts';
-export { type Settling, startSettling } from './receipts/settling.ts';
-export { receiptNeeds, termsOf, questionIn, workOf } from './receipts/terms.ts';
-export type { Session, Job, Server } from './server-state.ts';
+/** The parts of inference, with the form of a step that earlier programs pass. */
+import { observe, type IssuedCommand } from '../actors/define.ts';
+import * as chart from '../actors/inference/chart.ts';
+import * as operations from '../actors/inference/client-operations.ts';
+import * as requests from '../actors/inference/client-requests.ts';
+import * as seats from '../actors/inference/client-seats.ts';
+import * as clientState from '../actors/inference/client-state.ts';
+import * as steps from '../actors/inference/client-steps.ts';
+import * as placement from '../actors/inference/placement.ts';
+import * as receiptsClient from '../actors/inference/receipts/client.ts';
+import * as receiptsServer from '../actors/inference/receipts/server.ts';
+import * as receiptsSettling from '../actors/inference/receipts/settling.ts';
+import type { Server } from '../actors/inference/server-state.ts';
+import * as batches from '../actors/inference/server-steps.ts';
+import type { AnyPart } from '../actors/parts.ts';
+import type { Dice } from '../kernel/draws.ts';
+import { Step } from '../kernel/step.ts';
+import type { Micros } from '../kernel/time.ts';
+import type { InferenceObservations } from '../protocols/inference/observations.ts';
+import type { Terms } from '../protocols/inference/receipts/step.ts';
+import { Turn as ReceiptsTurn } from './receipts.ts';
 
 export interface Turn<State> {
   readonly node: State;

@@ -1,29 +1,13 @@
-/**
- * What programs import from former modules of this folder, with the form of a step that those modules had.
- * src/former-paths.txt leads their paths here. New code uses kernel/step.
- */
-import { Step } from '../../kernel/step.ts';
-import type { Micros } from '../../kernel/time.ts';
-import type { IssuedCommand } from '../define.ts';
-import * as couriers from './couriers.ts';
-import * as flooding from './flooding.ts';
-import * as receiving from './receiving.ts';
-import * as phoneStep from './step.ts';
-import * as sync from './sync.ts';
-import * as workload from './workload.ts';
-
-export {
-  type Neighbour,
-  type Relay,
-  type Stored,
-  type Carried,
-  type Outgoing,
-  type Arrival,
-  type Planned,
-  type Phone,
-  findStored,
-} from './step.ts';
-export { drawPlan } from './workload.ts';
+/** The functions of the mesh, with the form of a step that earlier programs pass. */
+import type { IssuedCommand } from '../actors/define.ts';
+import * as couriers from '../actors/mesh/couriers.ts';
+import * as flooding from '../actors/mesh/flooding.ts';
+import * as receiving from '../actors/mesh/receiving.ts';
+import * as phoneStep from '../actors/mesh/step.ts';
+import * as sync from '../actors/mesh/sync.ts';
+import * as workload from '../actors/mesh/workload.ts';
+import { Step } from '../kernel/step.ts';
+import type { Micros } from '../kernel/time.ts';
 
 export interface Turn {
   readonly phone: phoneStep.Phone;

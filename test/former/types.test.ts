@@ -1,11 +1,14 @@
 /** Programs that were written before the types of messages came from their schemas still pass the type check. */
 import { expect, it } from 'vitest';
-import { CountSchema, defineMessage } from '../../src/protocols/former-names.ts';
+import { defineMessage } from '../../src/former/messages.ts';
+import { CountSchema } from '../../src/protocols/define.ts';
 import type { ChatText } from '../../src/protocols/peers/chat/messages.ts';
 import { formerPaths } from '../../src/scenario/former-paths.ts';
 
 it('adds other kinds to a list and a map that are inferred from one kind of message', () => {
-  expect(formerPaths().get('orrery/protocols/define')).toBe('protocols/former-names');
+  expect(formerPaths().get('orrery/protocols/define')?.aliases).toContainEqual(
+    expect.objectContaining({ formerName: 'defineMessage', module: 'former/messages' }),
+  );
   const ping = defineMessage('Ping', { round: CountSchema }, ['round']);
   const pong = defineMessage('Pong', {});
   const list = [ping];

@@ -1,18 +1,11 @@
-/**
- * What programs import from former modules of this folder, with the form of a step that those modules had.
- * src/former-paths.txt leads their paths here. New code uses kernel/step.
- */
-import { Step, type StepCommand } from '../../kernel/step.ts';
-import type * as current from './context.ts';
-import { frozen } from './mistakes.ts';
-import type { RoleNode, RoleTypes } from './node-types.ts';
-import * as nodes from './node.ts';
-import type { PendingSave } from './pending-saves.ts';
-import * as timers from './timers.ts';
-
-export type { PendingSave } from './pending-saves.ts';
-export { without, speakerInto } from './context.ts';
-export type { Frozen, RoleTypes, Speaker, AfterSave, RoleNode } from './node-types.ts';
+/** The node of `role()`, with the form of a step that earlier programs pass. */
+import type * as current from '../actors/handlers/context.ts';
+import { frozen } from '../actors/handlers/mistakes.ts';
+import type { RoleNode, RoleTypes } from '../actors/handlers/node-types.ts';
+import * as nodes from '../actors/handlers/node.ts';
+import type { PendingSave } from '../actors/handlers/pending-saves.ts';
+import * as timers from '../actors/handlers/timers.ts';
+import { Step, type StepCommand } from '../kernel/step.ts';
 
 export interface HandlerContext extends Omit<current.HandlerContext, 'saving'> {
   /** By ticket. */

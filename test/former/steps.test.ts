@@ -1,24 +1,29 @@
 /** Programs that were written for the private steps of the systems: they pass plain objects, and change them. */
 import { expect, it } from 'vitest';
-import * as asynchronous from '../../src/actors/asynchronous/former-names.ts';
 import { parameterServer } from '../../src/actors/asynchronous/server.ts';
+import type { Server } from '../../src/actors/asynchronous/serving.ts';
+import type { EventOf } from '../../src/actors/asynchronous/step.ts';
 import type { ValidatorContext } from '../../src/actors/chain/validator/context.ts';
 import { Step as ValidatorStep } from '../../src/actors/chain/validator/step.ts';
 import { answer, observe, reject, type RoleDefinition } from '../../src/actors/define.ts';
-import * as handlers from '../../src/actors/handlers/former-names.ts';
-import * as inference from '../../src/actors/inference/former-names.ts';
-import * as mesh from '../../src/actors/mesh/former-names.ts';
-import * as mixnet from '../../src/actors/mixnet/former-names.ts';
+import type { PendingSave } from '../../src/actors/handlers/pending-saves.ts';
+import type { Phone } from '../../src/actors/mesh/step.ts';
 import { Step as PeerStep, type PeerContext } from '../../src/actors/peers/session-state.ts';
-import * as placement from '../../src/protocols/inference/placement/former-names.ts';
-import { convict } from '../../src/protocols/inference/receipts/former-names.ts';
+import * as asynchronous from '../../src/former/asynchronous.ts';
+import * as handlers from '../../src/former/handlers.ts';
+import * as inference from '../../src/former/inference.ts';
+import * as mesh from '../../src/former/mesh.ts';
+import * as mixnet from '../../src/former/mixnet.ts';
+import * as placement from '../../src/former/placement.ts';
+import { type WatchSetup, watch, startWatch } from '../../src/protocols/inference/placement/view.ts';
+import { convict } from '../../src/protocols/inference/receipts/dues.ts';
 import { ActorHarness } from '../../src/testing/actor-harness.ts';
 import { Pair, server } from '../protocols/inference/receipts/pair.ts';
 import { withActions } from '../support/actors/altered-actions.ts';
 import { asynchronousRun } from '../support/learning/asynchronous-runs.ts';
 
 it('a parameter server runs an action that changes `context` and `commands`', async () => {
-  const begin = asynchronous.stepOf<asynchronous.Server, asynchronous.EventOf<'computed'>>((step, event) => {
+  const begin = asynchronous.stepOf<Server, EventOf<'computed'>>((step, event) => {
     asynchronous.begin(step, event);
     step.commands.push(observe('parameter-server-waiting', { version: step.context.model!.version, words: 'mine' }));
   });
@@ -49,7 +54,7 @@ it('functions of the mesh take a turn, with both its clocks', () => {
     seen: [],
     neighbours: [{ node: 'phone-01' }],
   };
-  const turn: mesh.Turn = { phone: phone as unknown as mesh.Phone, commands: [], now: 7, nowMs: 1_234 };
+  const turn: mesh.Turn = { phone: phone as unknown as Phone, commands: [], now: 7, nowMs: 1_234 };
   const packet = mesh.receiptPacket(turn, new Uint8Array(16));
   mesh.flood(turn, packet);
   mesh.refuse(turn, 'mine');
@@ -100,9 +105,9 @@ it('the parts and receipts of inference take a turn', () => {
 
 it('a turn of placement replaces its state', () => {
   const setup = { self: 'inference-client-00', servers: [server], options: { askEvery: 10 } };
-  const before = placement.startWatch(setup as unknown as placement.WatchSetup);
+  const before = startWatch(setup as unknown as WatchSetup);
   const turn = new placement.Turn(before, 5);
-  placement.watch(turn, { type: 'beat' });
+  watch(turn, { type: 'beat' });
   expect([before.beatAt, turn.state.beatAt, turn.now]).toEqual([0, 15, 5]);
   expect(turn.commands).toMatchObject([{ to: server, message: { kind: 'LayersAsked', sentAt: 5 } }]);
 });
@@ -128,7 +133,7 @@ it('the node of a role writes into a draft', () => {
   node.set({ term: 1 });
   expect(draft.context.state).toEqual({ term: 1 });
   for (let vote = 1; vote <= 300; vote += 1) Reflect.apply(node.save, node, ['vote', vote]);
-  const saving: Readonly<Record<string, handlers.PendingSave>> = draft.context.saving;
+  const saving: Readonly<Record<string, PendingSave>> = draft.context.saving;
   expect(saving['save-300']).toEqual({ value: 300, commands: [] });
 });
 

@@ -7,7 +7,7 @@
  * deeper nesting than a value may have. A general decoder would reserve memory for any length that a
  * few hostile bytes announce. Order of keys and contents of text are left to the codec.
  */
-import { limits } from './limits.ts';
+import { limits } from '../kernel/limits.ts';
 
 const textMajor = 3;
 const arrayMajor = 4;

@@ -1,16 +1,10 @@
-/**
- * What programs import from former modules of this folder, with the form of a step that those modules had.
- * src/former-paths.txt leads their paths here. New code uses kernel/step.
- */
-import { Step as SharedStep } from '../../kernel/step.ts';
-import type { Micros } from '../../kernel/time.ts';
-import { act, type IssuedCommand, type RoleAction } from '../define.ts';
-import * as ending from './server-ending.ts';
-import * as serving from './serving.ts';
-import type { AsynchronousEvent, AsynchronousStep } from './step.ts';
-
-export type { AsynchronousEvent, EventOf } from './step.ts';
-export { type Server, serverOf, isComplete, isWorker, isNextRefused, hasDiverged, isEvaluationDue } from './serving.ts';
+/** The parameter server, with the form of a step that earlier programs pass. */
+import * as ending from '../actors/asynchronous/server-ending.ts';
+import * as serving from '../actors/asynchronous/serving.ts';
+import type { AsynchronousEvent, AsynchronousStep } from '../actors/asynchronous/step.ts';
+import { act, type IssuedCommand, type RoleAction } from '../actors/define.ts';
+import { Step as SharedStep } from '../kernel/step.ts';
+import type { Micros } from '../kernel/time.ts';
 
 export interface Step<Context> {
   readonly context: Context;

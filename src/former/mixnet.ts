@@ -1,18 +1,10 @@
-/**
- * What programs import from former modules of this folder, with the form of a step that those modules had.
- * src/former-paths.txt leads their paths here. New code uses kernel/step.
- */
-import type { Stamp } from '../../kernel/contract.ts';
-import { Step as SharedStep } from '../../kernel/step.ts';
-import { act, type IssuedCommand, type RoleAction, type RoleDefinition } from '../define.ts';
-import * as member from './member.ts';
-import * as mixes from './mix.ts';
-import type { EventOf, MixnetEvent, MixnetStep } from './step.ts';
-
-export type { MixnetEvent, EventOf } from './step.ts';
-export { repeating } from '../alarms.ts';
-export { type Member, type Ticket, memberOf, gapMs, drawBytes, drawId, noText } from './member.ts';
-export { type Mix, mix } from './mix.ts';
+/** The functions of the mixnet, with the form of a step that earlier programs pass. */
+import { act, type IssuedCommand, type RoleAction, type RoleDefinition } from '../actors/define.ts';
+import * as member from '../actors/mixnet/member.ts';
+import * as mixes from '../actors/mixnet/mix.ts';
+import type { EventOf, MixnetEvent, MixnetStep } from '../actors/mixnet/step.ts';
+import type { Stamp } from '../kernel/contract.ts';
+import { Step as SharedStep } from '../kernel/step.ts';
 
 export interface Step<Context> extends Stamp {
   readonly context: Context;
