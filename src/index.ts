@@ -8,7 +8,8 @@
 
 // Protocols and roles
 export { protocol, type MessageOf, type Protocol, type ProtocolParts } from './actors/handlers/protocol.ts';
-export { role, type RoleParts } from './actors/handlers/role.ts';
+export { role } from './actors/handlers/role.ts';
+export type { RoleParts } from './actors/handlers/parts.ts';
 export type { RoleNode } from './actors/handlers/node.ts';
 export type { InputOf, NodeOf, ObservationOf, OperationNameOf, ResultOf, Role } from './actors/handlers/role-types.ts';
 export { records, type Records } from './actors/handlers/records.ts';

@@ -29,14 +29,7 @@ import type { ProtocolDefinition } from '../protocols/define.ts';
 import type { SignedFrame } from '../protocols/signed-frames.ts';
 import type { RoleDefinition } from './role-definition.ts';
 
-export type {
-  ChartAgreement,
-  ChartStates,
-  OperationDefinition,
-  OperationDefinitions,
-  OtherNames,
-  RoleDefinition,
-} from './role-definition.ts';
+export type { OperationDefinition, OperationDefinitions, RoleDefinition } from './role-definition.ts';
 
 /** What an action may issue. Timers come from the chart's `after`, never from here. */
 export type IssuedCommand =

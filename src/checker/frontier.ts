@@ -122,7 +122,3 @@ class PackedStates<State> implements Frontier<State> {
     return this.#model.restore!(this.#reader);
   }
 }
-
-/** Its former names, which models may import. */
-export { frontierOf as waitingStatesOf };
-export type { Frontier as WaitingStates };

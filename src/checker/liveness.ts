@@ -135,6 +135,3 @@ export class LivenessSearch<State, Action> {
     if (this.#options.stopAtViolation || this.broken.length === this.#promises.length) this.end = 'violation';
   }
 }
-
-/** Its former name, which models may import. */
-export { LivenessSearch as Circles };

@@ -1,10 +1,10 @@
 /** The node of `role()`, with the form of a step that earlier programs pass. */
 import type * as current from '../actors/handlers/context.ts';
-import { frozen } from '../actors/handlers/mistakes.ts';
 import type { RoleNode, RoleTypes } from '../actors/handlers/node-types.ts';
 import * as nodes from '../actors/handlers/node.ts';
 import type { PendingSave } from '../actors/handlers/pending-saves.ts';
 import * as timers from '../actors/handlers/timers.ts';
+import { frozen } from '../kernel/plain-values.ts';
 import { Step, type StepCommand } from '../kernel/step.ts';
 
 export interface HandlerContext extends Omit<current.HandlerContext, 'saving'> {

@@ -7,7 +7,8 @@
  */
 import type { AnyStateMachine } from 'xstate';
 import type { ChartMarks, WatchedRole } from '../actors/chart/watched.ts';
-import type { ChartAgreement, ChartStates, RoleDefinition } from '../actors/define.ts';
+import type { RoleDefinition } from '../actors/define.ts';
+import type { ChartAgreement, ChartStates } from '../actors/role-definition.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import { listenToBuggify } from '../kernel/buggify.ts';
 import type { Value } from '../kernel/codec.ts';

@@ -19,5 +19,6 @@ test.each([
 ])('the row "%s" of two paths needs the correction: %s', (row, correction) => {
   const table = parseFormerPaths(`orrery/b  orrery/a\norrery/a  ${row}`);
   const corrections = tableCorrections(table, [{ 'orrery/a': ['old'] }, { 'orrery/b': ['old'] }]);
-  expect(corrections).toEqual(correction === undefined ? [] : [expect.stringContaining(correction)]);
+  expect(corrections).toHaveLength(correction === undefined ? 0 : 1);
+  expect(corrections.join()).toContain(correction ?? '');
 });

@@ -15,8 +15,9 @@ test('a CommonJS file requires a module by its public name and by its former pat
     file,
     `
     require(${source('scenario/roles/moved-modules.ts')}).findMovedModules();
+    const { frontierOf } = require(${source('checker/frontier.ts')});
     const names = ['orrery/checker/frontier', ${source('checker/waiting-states.ts')}];
-    process.stdout.write(names.map((name) => require(name) === require(${source('checker/frontier.ts')})).join());
+    process.stdout.write(names.map((name) => require(name).waitingStatesOf === frontierOf).join());
   `,
   );
   expect(execFileSync(process.execPath, [file], { encoding: 'utf8' })).toBe('true,true');

@@ -8,7 +8,7 @@
 import type { AnyStateMachine } from 'xstate';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
-import { frozenWithOwnBytes, handlerCharts } from '../../kernel/plain-values.ts';
+import { frozenWithOwnBytes, handlerCharts, frozen } from '../../kernel/plain-values.ts';
 import { readOnlyFromPlain } from '../../kernel/read-only.ts';
 import { fromPlain, statePartOf } from '../../kernel/rich-values.ts';
 import { Step } from '../../kernel/step.ts';
@@ -28,7 +28,7 @@ import {
   type Transition,
 } from './context.ts';
 import { settleLabels } from './labels.ts';
-import { asyncHandler, explained, frozen } from './mistakes.ts';
+import { asyncHandler, explained } from './mistakes.ts';
 import type { RoleNode, RoleTypes } from './node-types.ts';
 import { nodeOf } from './node.ts';
 import { definitionsOf, isTyped, resultChecksOf, serving, settleCalls } from './operations.ts';

@@ -2,11 +2,11 @@
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { SendCommand, Stamp } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { frozen } from '../../kernel/plain-values.ts';
 import type { Step, StepCommand } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { OperationDefinitions } from '../role-definition.ts';
 import type { Lookup } from './lookup.ts';
-import type { frozen } from './mistakes.ts';
 import type { RoleNode, RoleTypes, Speaker } from './node-types.ts';
 import type { AnyParts } from './parts.ts';
 import type { PendingSaves } from './pending-saves.ts';

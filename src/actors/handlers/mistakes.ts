@@ -7,8 +7,6 @@ import { unencodableIn } from '../../kernel/plain-values.ts';
 import { toPlain } from '../../kernel/rich-values.ts';
 import { isChangeOfFrozen } from '../../kernel/user-calls.ts';
 
-export { frozen } from '../../kernel/plain-values.ts';
-
 type Table = Readonly<Record<string, unknown>>;
 
 /** `what` is the beginning of a sentence, such as `the protocol "ping" has no message`. */

@@ -5,12 +5,11 @@
 import type { Stamp } from '../../kernel/contract.ts';
 import { choose, uniform } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { copyOf } from '../../kernel/plain-values.ts';
+import { copyOf, frozen } from '../../kernel/plain-values.ts';
 import { toPlain } from '../../kernel/rich-values.ts';
 import type { SignedFrame } from '../../protocols/signed-frames.ts';
 import { reject } from '../define.ts';
 import { speakerInto, type HandlerStep, type RoleFacts } from './context.ts';
-import { frozen } from './mistakes.ts';
 import type { RoleNode, RoleTypes } from './node-types.ts';
 import { answerOf, declineOf, outcomeUnknown } from './operations.ts';
 import { removeRecord, saveRecords } from './saves.ts';

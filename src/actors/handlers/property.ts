@@ -2,6 +2,7 @@
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { labelKinds } from '../../kernel/labels.ts';
+import { frozen } from '../../kernel/plain-values.ts';
 import { partedFields } from '../../kernel/program-lines.ts';
 import {
   factOf,
@@ -19,7 +20,7 @@ import type { Micros } from '../../kernel/time.ts';
 import { asyncMistake, isPromise } from '../../kernel/user-calls.ts';
 import { isWorldKind, worldKinds } from '../../kernel/world-kinds.ts';
 import { withCallChecks, type CallChecks } from './call-checks.ts';
-import { checkCall, checkHandlers, checkKeys, frozen } from './mistakes.ts';
+import { checkCall, checkHandlers, checkKeys } from './mistakes.ts';
 import { type DataOf, type Kinds, type None, type Protocol } from './protocol.ts';
 import type { FieldsIn } from './role-types.ts';
 import { checkDisjoint, joined, listOfProtocols } from './spoken.ts';

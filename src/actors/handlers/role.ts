@@ -1,10 +1,11 @@
 /** The short form of a role: handlers by kind of message, which become a chart. */
 import { labelKinds } from '../../kernel/labels.ts';
+import { frozen } from '../../kernel/plain-values.ts';
 import { toPlain } from '../../kernel/rich-values.ts';
 import { defineRole, type OperationDefinitions } from '../define.ts';
 import { chartOf } from './chart.ts';
 import { checkLabels } from './labels.ts';
-import { checkCall, checkHandlers, checkKeys, frozen } from './mistakes.ts';
+import { checkCall, checkHandlers, checkKeys } from './mistakes.ts';
 import { checkOperations, definitionsOf } from './operations.ts';
 import {
   hostEvents,
@@ -19,8 +20,6 @@ import { sectionOf, type Fields } from './protocol.ts';
 import type { Protocols, Role } from './role-types.ts';
 import { diskEvents } from './saves.ts';
 import { checkDisjoint, joined, listOfProtocols } from './spoken.ts';
-
-export type { RoleParts } from './parts.ts';
 
 const partNames = [
   'protocol',

@@ -7,7 +7,7 @@
  */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { copyOf, copyOfUnfrozen, holdsBytes, holdsCollections, holdsRich } from '../../kernel/plain-values.ts';
+import { copyOf, copyOfUnfrozen, holdsBytes, holdsCollections, holdsRich, frozen } from '../../kernel/plain-values.ts';
 import { frozenRich } from '../../kernel/read-only.ts';
 import { isRecord, toPlain } from '../../kernel/rich-values.ts';
 import { withBigInts, withBigIntTags } from './big-integers.ts';
@@ -16,7 +16,7 @@ import { Loans } from './drafts/loans.ts';
 import { isScalar } from './drafts/object-draft.ts';
 import { StateDraft, type DraftStep } from './drafts/state-draft.ts';
 import { lendTo, viewState, type ViewedState } from './drafts/views.ts';
-import { frozen, unknownName } from './mistakes.ts';
+import { unknownName } from './mistakes.ts';
 
 /** The state of the step that is being taken. Steps never nest. */
 let active: StepState | undefined;

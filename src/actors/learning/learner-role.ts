@@ -43,5 +43,3 @@ export function learnerRole(
     },
   };
 }
-
-export { learnerProgress } from './learner-progress.ts';

@@ -14,7 +14,7 @@ import type { VaultCall } from '../../kernel/vault.ts';
 import type { ProtocolDefinition } from '../../protocols/define.ts';
 import type { Contact, Encryption, PeerName } from '../../protocols/peers/sessions/contacts.ts';
 
-export type { Contact, Encryption, PeerName };
+export type { PeerName };
 
 /** Its entry in the vault is `sessionHandle(link, id)`. */
 export type SessionName = { readonly link: string; readonly id: string };

@@ -10,7 +10,7 @@ import type { Side } from './sides.ts';
 import { segmentCount, segmentOf, type Span, type Work } from './work-proof/terms.ts';
 import { stateAfter } from './work-proof/training.ts';
 
-export { sides, type Side } from './sides.ts';
+export type { Side } from './sides.ts';
 
 /** All but `honest`. */
 export const strategiesOf = {

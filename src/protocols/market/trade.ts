@@ -7,7 +7,8 @@ import { SectionRefused } from '../define.ts';
 import type { MarketParameters } from './parameters.ts';
 import { escrowOf, payOf, stakeFor, unitsOf } from './prices.ts';
 import { tokensOf } from './profits.ts';
-import { sides, type Side } from './strategies.ts';
+import { sides } from './sides.ts';
+import type { Side } from './strategies.ts';
 import { leastDeviantsOf, populationOf, rewardOf, stakeOf, type Workload } from './workload.ts';
 
 export const roleOfSide = { sponsor: 'requester', worker: 'provider', auditor: 'auditor' } as const;

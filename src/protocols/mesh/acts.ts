@@ -12,7 +12,7 @@ import { readMessage, startHandshake, writeMessage, type Suite } from '../../cry
 import type { Primitives } from '../../crypto/primitives.ts';
 import { concatBytes, fromHex, toHex } from '../../kernel/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { textBytesMax } from './bounds.ts';
+import { textBytesMax } from '../own-messages.ts';
 import {
   begin,
   beginWithCards,
@@ -32,8 +32,6 @@ import {
 import { packetTypes, readNumber, shortDigest, writeNumber, type Packet, type PeerId } from './packet.ts';
 import { openPiece, sealPiece } from './pieces.ts';
 import { dayOf } from './rules.ts';
-
-export { begin };
 
 const suite: Suite = { pattern: 'X', cipher: 'ChaChaPoly', hash: 'SHA256' };
 const tagBytes = 16;

@@ -1,8 +1,6 @@
 /** What a phone holds at most, and how much it takes from one link. */
 import type { Micros } from '../../kernel/time.ts';
 
-export { textBytesMax } from '../own-messages.ts';
-
 export const frameBytesMax = 512;
 
 /** Entries of each store; `assemblies` are those of one link. The option `carries` bounds the envelopes. */

@@ -4,8 +4,8 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { between, SectionRefused, type SectionDefinition } from '../define.ts';
 import { idleIf, notWith } from '../idle-keys.ts';
+import { textBytesMax } from '../own-messages.ts';
 import { described, DurationUs, DurationUsOrOff, Off, Share, SizeBytes, withDefault } from '../quantities.ts';
-import { textBytesMax } from './bounds.ts';
 import { checkNeighbours, neighboursIn, NeighbourWords } from './neighbours.ts';
 import { ttlMax } from './packet.ts';
 

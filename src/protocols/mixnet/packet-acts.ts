@@ -11,7 +11,8 @@ import { inPieces, type Pieces } from './messages.ts';
 import type { MixnetOptions } from './options.ts';
 import type { Route } from './routes.ts';
 import { geometryOf, idBytes, replyIdBytes, type Geometry } from './sphinx/geometry.ts';
-import { makeReplyBlock, openReply, unwrap, wrap, wrapReply, type Hop, type Unwrapped } from './sphinx/packet.ts';
+import type { Hop } from './sphinx/header.ts';
+import { makeReplyBlock, openReply, unwrap, wrap, wrapReply, type Unwrapped } from './sphinx/packet.ts';
 import { tagBytes } from './tag-log.ts';
 
 /** A `message` is made up, a `part` belongs to a message of the client's owner, and a `piece` to a carriage. */

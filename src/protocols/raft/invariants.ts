@@ -270,6 +270,3 @@ export const raftPhrases: readonly Property[] = [
   checkpointTaken,
   ...raftRecoveryPhrases,
 ];
-
-/** The former name of `oneEntryAtEachIndex`. */
-export { oneEntryAtEachIndex as oneDecreeAtEachIndex };

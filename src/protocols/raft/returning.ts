@@ -43,8 +43,6 @@ import type { StandingRequested, StandingTold } from './messages.ts';
 import { isAtLeastAsAdvanced, lastOf, lastPromisedOf, voteIsStored, withFollower } from './rules.ts';
 import { change, note, say, type Turn } from './turn.ts';
 
-export { lifeIn, withLife };
-
 /**
  * Merges another member's crash vector, and discards the votes and acknowledgements of members that have since lost
  * state.

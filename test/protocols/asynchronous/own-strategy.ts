@@ -2,7 +2,7 @@
  * A user's strategy with state on both sides. Each worker sends how many of its updates have counted, and the server
  * keeps the most.
  */
-import { defineStrategy } from '../../../src/protocols/learning/training/strategy.ts';
+import { defineStrategy } from '../../../src/ml/strategies/definition.ts';
 
 export default defineStrategy({
   options: { failsAt: 0 },

@@ -6,8 +6,9 @@
  */
 import { compute, type IssuedCommand, type RoleDefinition } from '../../../src/actors/define.ts';
 import { worker } from '../../../src/actors/learning/worker.ts';
-import { submit, train, trainTask } from '../../../src/actors/learning/worker/actions.ts';
+import { submit, train } from '../../../src/actors/learning/worker/actions.ts';
 import type { WorkerContext, WorkerEvent } from '../../../src/actors/learning/worker/context.ts';
+import { trainTask } from '../../../src/actors/learning/worker/training.ts';
 import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { Message, SendCommand } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';

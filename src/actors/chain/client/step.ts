@@ -7,7 +7,7 @@ import type { Unsigned } from '../../../kernel/integers.ts';
 import { Step as SharedStep } from '../../../kernel/step.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { AccountEntry } from '../../../protocols/chain/ledger/entries.ts';
-import type { GenesisPlan } from '../../../protocols/chain/ledger/genesis.ts';
+import type { GenesisPlan } from '../../../protocols/chain/ledger/plan.ts';
 import type { Order, Purse } from '../../../protocols/chain/light-client/wallet-acts.ts';
 import type { ProofGiven } from '../../../protocols/chain/messages.ts';
 import type { Digest, ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';

@@ -1,8 +1,9 @@
 /** What follows from a finalization: the tip moves, blocks are stored, and an epoch may end. */
 import { trustSet } from '../../../protocols/chain/acts.ts';
 import type { Head } from '../../../protocols/chain/heads.ts';
+import { auditOf } from '../../../protocols/chain/ledger/audit.ts';
 import { blockDigest, type Ledger, type LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
-import { auditOf, evidenceRefusal, nonceOf } from '../../../protocols/chain/ledger/execution.ts';
+import { evidenceRefusal, nonceOf } from '../../../protocols/chain/ledger/execution.ts';
 import { entriesOf } from '../../../protocols/chain/ledger/state-tree.ts';
 import { withoutStale } from '../../../protocols/chain/mempool.ts';
 import { batchBlocksMax } from '../../../protocols/chain/messages.ts';

@@ -6,7 +6,7 @@ import { acceptanceOf } from '../../../protocols/acceptance.ts';
 import { trustSet, type Opened } from '../../../protocols/chain/acts.ts';
 import type { Head } from '../../../protocols/chain/heads.ts';
 import type { Ledger } from '../../../protocols/chain/ledger/blocks.ts';
-import type { GenesisPlan } from '../../../protocols/chain/ledger/genesis.ts';
+import type { GenesisPlan } from '../../../protocols/chain/ledger/plan.ts';
 import { treeOf } from '../../../protocols/chain/ledger/state-tree.ts';
 import { emptyMempool } from '../../../protocols/chain/mempool.ts';
 import type { ChainOptions } from '../../../protocols/chain/options.ts';

@@ -252,6 +252,3 @@ export const restartsElectionWait = ({ context, event }: AggregatorArguments): b
   const { agreement, committee } = context;
   return receive(agreement, event.from, event.message as RoundCommitMessage, committee, event.mono).heard === true;
 };
-
-/** The former name of `proposeCommand`. */
-export { proposeCommand as proposeDecree };

@@ -6,14 +6,12 @@
  * nodes, `evaluate` measures committed models, and `lead` runs the training, in the member that leads. Messages that
  * any member takes at any time are handled at the root.
  */
-import type { ChartAgreement } from '../../define.ts';
 import { diskRegion, seatRegion } from '../../raft/seat.ts';
+import type { ChartAgreement } from '../../role-definition.ts';
 import { presenceRegion } from '../presence.ts';
 import { firstContext, hasAllRounds, isOver, leads, type AggregatorContext, type AggregatorEvent } from './context.ts';
 import { aggregatorSetup } from './setup.ts';
 import { siteTransitions } from './site-leading.ts';
-
-export { aggregatorSetup };
 
 const verifyRegion = {
   initial: 'idle',

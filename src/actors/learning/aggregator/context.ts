@@ -249,8 +249,6 @@ export type AggregatorEvent = RoleEvent<
 >;
 /** What the aggregator's guards are called with. */
 export type AggregatorArguments = GuardArguments<AggregatorContext, AggregatorEvent>;
-/** The former name of `AggregatorArguments`. */
-export type Step = AggregatorArguments;
 
 export function firstContext(input: StartInput): AggregatorContext {
   const { config } = input;

@@ -19,8 +19,6 @@ import { noteStrayRequest } from './reaching.ts';
 import { finishedModelOf } from './site-errands.ts';
 import { firstWeightsTask } from './verifying.ts';
 
-export { evaluateTask };
-
 function follow(draft: Draft, node: NodeId): void {
   const { followers } = draft.context;
   if (!followers.includes(node)) patch(draft, { followers: inIdOrder([...followers, node]) });

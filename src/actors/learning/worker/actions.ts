@@ -25,8 +25,6 @@ import { signOfWork } from './site-errands.ts';
 import { sendOut } from './site-gate.ts';
 import { selectionMetrics, trainingInput, trainTask } from './training.ts';
 
-export { trainTask };
-
 /** The fields that an aggregator's answer resets. It is spread last: V8 is slow to add fields to a copy. */
 const afterAnAnswer = { unheard: 0, wondering: false, avoided: [], redirects: 0 } as const;
 

@@ -36,7 +36,6 @@ import {
   takeUpdate,
   tellFailedTrial,
   train,
-  trainTask,
   tryAnew,
   turnTo,
   confirmReach,
@@ -87,6 +86,7 @@ import {
   saveTrained,
   takeEvaluation,
   takeTrained,
+  trainTask,
 } from './training.ts';
 import { beginTrial, endTrial, isTrial } from './trial.ts';
 

@@ -37,8 +37,6 @@ import { rootOf, stateLimits, withChanges, type StateTree } from './state-tree.t
 import { transactionId, transactionSize, type Transaction } from './transactions.ts';
 import { noWork, type UsefulWork } from './turns.ts';
 
-export { auditOf } from './audit.ts';
-
 /** How far a waiting transaction's nonce may be ahead of its account's. */
 export const nonceGapMax = 63;
 /** Candidates that the builder of one block tries to execute. */

@@ -29,8 +29,6 @@ import { noStake } from './stakes.ts';
 import { emptyTree, rootOf, withChanges } from './state-tree.ts';
 import { noWork, turnsOf } from './turns.ts';
 
-export { namesIn, type GenesisPlan } from './plan.ts';
-
 /** The public keys of a name, in hexadecimal. */
 export interface GenesisKeys {
   account(name: string): string;

@@ -21,8 +21,6 @@ import { checkGenesis, fundedLightClientsMax, namesIn, planOf, type Cast, type L
 import { councilMax } from './transactions.ts';
 import { checkTurns, turnAdvice, TurnsSchema } from './turn-options.ts';
 
-export type { LedgerOptions } from './plan.ts';
-
 const text = (pattern: RegExp, expected: string) => Schema.String.check(Schema.isPattern(pattern, { expected }));
 
 const namePattern = /^[a-z][a-z0-9-]{0,47}$/u;

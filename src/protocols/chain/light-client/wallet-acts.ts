@@ -7,7 +7,7 @@ import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts'
 import type { Unsigned } from '../../../kernel/integers.ts';
 import { publicKeyOf, secretOf, trustIn } from '../acts.ts';
 import { isLess, plus, shareOf } from '../ledger/amounts.ts';
-import type { GenesisPlan } from '../ledger/genesis.ts';
+import type { GenesisPlan } from '../ledger/plan.ts';
 import { bytesToSign, transactionId, type Action, type Transaction } from '../ledger/transactions.ts';
 import type { Digest } from '../simplex/votes.ts';
 

@@ -8,15 +8,15 @@ import { parseNodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
+import { partitionAdvice } from '../../data-sets/words.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { onlyFor } from '../../idle-keys.ts';
+import { notesOnData } from '../../learning/training/data.ts';
 import { idleLearningKeys } from '../../learning/training/idle-keys.ts';
 import {
   learningAdvice,
   learningFiles,
   learningWords,
-  notesOnData,
-  partitionAdvice,
   prepareLearning,
   type LearningOptions,
 } from '../../learning/training/learning.ts';

@@ -13,6 +13,7 @@ import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { faultOfSchedule } from '../../../ml/strategies/schedules.ts';
 import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
+import { partitionAdvice } from '../../data-sets/words.ts';
 import {
   between,
   SectionRefused,
@@ -32,14 +33,13 @@ import {
   privateWords,
   type PrivateOptions,
 } from '../private-training/options.ts';
+import { notesOnData } from '../training/data.ts';
 import { isFlower } from '../training/flower.ts';
 import { idleLearningKeys, idlePrivacyKeys, idleSiteKeys } from '../training/idle-keys.ts';
 import {
   learningAdvice,
   learningFiles,
   learningWords,
-  notesOnData,
-  partitionAdvice,
   prepareLearning,
   type LearningOptions,
 } from '../training/learning.ts';

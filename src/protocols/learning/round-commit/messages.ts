@@ -27,8 +27,6 @@ import { FinishedModelSchema } from '../training/site-messages.ts';
 import { CarriedSchema, optionalClip, SelectionSchema, serverStateFields } from './carried.ts';
 import { orList, workersPerCheckpointMax, workersPerFrameMax } from './sizes.ts';
 
-export { workersPerCheckpointMax, workersPerFrameMax };
-
 /** The most workers that one command admits: with their ids the record of an entry stays below 1 KiB. */
 export const workersPerEntryMax = 32;
 
@@ -227,7 +225,3 @@ export const roundCommitMessages = raftMessages({
   sentWith: { evidence: listOf(Schema.Struct({ index: CountSchema, evidence: EvidenceSchema }), entriesPerFrameMax) },
   largestBlob: { ofEntries: orList(largestSum, largestState), ofCheckpoint: orList(largestModel, largestState) },
 });
-
-/** Former names, kept as aliases. */
-export { LogCommandSchema as DecreeSchema, workersPerEntryMax as workersPerDecreeMax };
-export type Decree = LogCommand;

@@ -36,8 +36,6 @@ import { SectionRefused, type PrepareInput } from '../../define.ts';
 import { withDefault } from '../../quantities.ts';
 import { quorumOf } from './rules.ts';
 
-export type { OwnRule, OwnRuleContext } from '../../../ml/rules/own-rule.ts';
-
 const about = (text: string) => ({ description: text });
 const optional = <Word extends Schema.Top>(word: Word, text: string): Schema.optionalKey<Word> =>
   Schema.optionalKey(word).annotateKey(about(text));

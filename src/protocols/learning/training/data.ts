@@ -24,17 +24,6 @@ import type { WithWay } from './site-options.ts';
 import { hasSites } from './site-shape.ts';
 import { dealSites, fittedShape, notesOnSites, sitesOf } from './sites.ts';
 
-// Programs import these too as orrery/protocols/data-options.
-export {
-  dataWords,
-  filePath,
-  imageSideMax,
-  ownOptionsOf,
-  requireFittingWords,
-  tableAdvice,
-  type ReadingWords,
-} from '../../data-sets/words.ts';
-
 type DataWords = WrittenData & StartWords & { readonly seed: number; readonly model: unknown };
 
 /** What a prepared section has in place of these options. */

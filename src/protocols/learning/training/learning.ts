@@ -23,9 +23,6 @@ import { withMisfit } from './provenance.ts';
 import type { SiteOptions, WithWay } from './site-options.ts';
 import { modelOfTrainer } from './trainer.ts';
 
-export { partitionAdvice, tableAdvice } from '../../data-sets/words.ts';
-export { notesOnData } from './data.ts';
-
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
 const about = (text: string) => ({ description: text });
 

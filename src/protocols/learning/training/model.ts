@@ -16,17 +16,6 @@ import { requireFit } from '../../../ml/training/layer-network.ts';
 import { defaultLoss } from '../../../ml/training/losses.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';
 
-export {
-  defineTrainable,
-  type Batch,
-  type DataShape,
-  type FirstTensor,
-  type Gradients,
-  type Prediction,
-  type Trainable,
-  type Weights,
-} from '../../../ml/models/own-model.ts';
-
 const fileForm = 'the path of a TypeScript file';
 
 export const ModelWord = Schema.Union([

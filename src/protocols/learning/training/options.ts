@@ -12,6 +12,7 @@ import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { takesEachUpdate } from '../../../ml/strategies/strategy.ts';
+import { partitionAdvice } from '../../data-sets/words.ts';
 import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { DurationUs, DurationUsOrOff, Off, Share, withDefault } from '../../quantities.ts';
 import type { SummaryUse } from '../../section-supplies.ts';
@@ -37,18 +38,11 @@ import {
 } from './aggregation.ts';
 import { simulatedBlobBytes } from './blob-sizes.ts';
 import { prepareCompression, type CompressionOptions } from './compression.ts';
+import { notesOnData } from './data.ts';
 import { earlyStoppingWords, refuseEndless } from './early-stopping.ts';
 import { flowerStrategyName } from './flower.ts';
 import { idleTrainingKeys } from './idle-keys.ts';
-import {
-  learningAdvice,
-  learningFiles,
-  learningWords,
-  notesOnData,
-  partitionAdvice,
-  prepareLearning,
-  type LearningOptions,
-} from './learning.ts';
+import { learningAdvice, learningFiles, learningWords, prepareLearning, type LearningOptions } from './learning.ts';
 import { modelModules } from './model.ts';
 import {
   participationFiles,

@@ -1,7 +1,7 @@
 /**
  * Scenario options for optimisation at workers and server, and the task inputs derived from them.
  *
- * A user's strategy imports `defineStrategy` from here. Without any of these options a training is FedAvg, and its
+ * A user's strategy imports `defineStrategy` from orrery/ml. Without any of these options a training is FedAvg, and its
  * tasks get no strategy.
  */
 import * as Schema from 'effect/Schema';
@@ -24,15 +24,6 @@ import { Share } from '../../quantities.ts';
 import { flowerStrategy, isFlower } from './flower.ts';
 import type { LearningOptions } from './learning.ts';
 import { unitField, type SiteOptions } from './site-options.ts';
-
-export {
-  defineStrategy,
-  type AfterTraining,
-  type BeforeTraining,
-  type ServerStep,
-  type StrategyDefinition,
-  type StrategyTensor,
-} from '../../../ml/strategies/definition.ts';
 
 const optional = <Word extends Schema.Top>(word: Word, description: string): Schema.optionalKey<Word> =>
   Schema.optionalKey(word).annotateKey({ description });

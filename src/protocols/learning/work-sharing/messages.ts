@@ -17,8 +17,8 @@ import {
   type Writable,
 } from '../../define.ts';
 import { SignedFrameSchema } from '../../signed-frames.ts';
-import { CountedUpdateSchema, workersPerFrameMax } from '../round-commit/messages.ts';
-import { orList } from '../round-commit/sizes.ts';
+import { CountedUpdateSchema } from '../round-commit/messages.ts';
+import { orList, workersPerFrameMax } from '../round-commit/sizes.ts';
 import { largestModel, largestSum } from '../training/blob-sizes.ts';
 import { listedSitesMax } from '../training/contributions.ts';
 import { WordsSchema } from '../training/messages.ts';

@@ -11,8 +11,6 @@ import { tensorOperations, type Operation, type ProductHook } from './operations
 import { shapeOf, State, trap, Trapped } from './state.ts';
 import { isTensor, type Tensor } from './tensors.ts';
 
-export type { Product, ProductHook } from './operations.ts';
-
 /** `at` is the index of the instruction that trapped, and `steps` counts the instructions that were completed. */
 export type Outcome =
   | { readonly kind: 'halted'; readonly outputs: Tensor[]; readonly gas: number; readonly steps: number }

@@ -1,5 +1,6 @@
 /** The training steps of a job, as workers, auditors and the referee all take them. */
-import { execute, type ProductHook } from '../vm/machine.ts';
+import { execute } from '../vm/machine.ts';
+import type { ProductHook } from '../vm/operations.ts';
 import { decodeTensors, encodeTensors, isTensorFile } from '../vm/tensor-bytes.ts';
 import { scalar, type Tensor } from '../vm/tensors.ts';
 import { segmentCount, segmentOf, type Bundle, type Span, type Work } from './terms.ts';

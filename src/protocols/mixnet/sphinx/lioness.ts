@@ -6,8 +6,6 @@
 import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { hashesAfter, xorInto, xorStream } from './shortcuts.ts';
 
-export { xorInto };
-
 const forwards = [1, 2, 3, 4].map((round) => Uint8Array.of(round));
 const backwards = forwards.toReversed();
 

@@ -12,8 +12,6 @@ import { openHeader, writeHeader, type Hop } from './header.ts';
 import { keysOfSender, type Random } from './keys.ts';
 import { decryptBlock, encryptBlock } from './lioness.ts';
 
-export type { Hop };
-
 /** A mix must refuse a `tag` that it has seen under the same key. The payload of a `reply` is for `openReply`. */
 export type Unwrapped = { readonly tag: Uint8Array; readonly delay?: number } & (
   | { readonly kind: 'forward'; readonly next: Uint8Array; readonly packet: Uint8Array }

@@ -7,8 +7,6 @@ import { partBytes, spanOf, type Span } from './spans.ts';
 /** `bitsPerSecond` is the slower direction of the member's link, above 0. */
 export type Member = { readonly node: NodeId; readonly bitsPerSecond: number };
 
-export type { Span };
-
 export type Plan = {
   readonly spans: readonly Span[];
   /** The wait for an answer, during which every member can send and receive one phase's bytes twice. */

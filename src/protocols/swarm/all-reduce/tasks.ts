@@ -17,9 +17,8 @@ import { aggregateBeside } from '../../../ml/rules/untrained-tensors.ts';
 import { streamOf } from '../../../ml/streams.ts';
 import { weightedSum } from '../../../ml/vector-arithmetic.ts';
 import { sketchBuckets } from './messages.ts';
-import type { Span } from './plan.ts';
 import { cloudOf, distanceOf, normOf, sketchOf } from './sketches.ts';
-import { compressPart, decompressPart } from './spans.ts';
+import { compressPart, decompressPart, type Span } from './spans.ts';
 
 type Method = Compression | null;
 type OfPart = { readonly compression: Method; readonly span: Span };

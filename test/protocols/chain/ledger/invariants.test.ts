@@ -3,8 +3,8 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Observation, Property } from '../../../../src/kernel/properties.ts';
+import { auditOf } from '../../../../src/protocols/chain/ledger/audit.ts';
 import { accountKey, stakeKey } from '../../../../src/protocols/chain/ledger/entries.ts';
-import { auditOf } from '../../../../src/protocols/chain/ledger/execution.ts';
 import {
   locksEndOnce,
   nothingSpentTwice,

@@ -4,8 +4,8 @@
  */
 import { toBigInt as big } from '../../../../src/kernel/integers.ts';
 import type { Block, Ledger } from '../../../../src/protocols/chain/ledger/blocks.ts';
-import type { GenesisPlan } from '../../../../src/protocols/chain/ledger/genesis.ts';
 import type { ParameterChange, Parameters } from '../../../../src/protocols/chain/ledger/parameters.ts';
+import type { GenesisPlan } from '../../../../src/protocols/chain/ledger/plan.ts';
 import { transactionId, type Action } from '../../../../src/protocols/chain/ledger/transactions.ts';
 import { leaderOf, type Member, type ValidatorSet } from '../../../../src/protocols/chain/simplex/votes.ts';
 import { digest } from './test-chain.ts';

@@ -8,12 +8,12 @@ import { decode, encode, type Value, type ValueMap } from '../../../../src/kerne
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
 import type { Unsigned } from '../../../../src/kernel/integers.ts';
 import type { Observation, Property } from '../../../../src/kernel/properties.ts';
+import { auditOf } from '../../../../src/protocols/chain/ledger/audit.ts';
 import { digestOf, type Ledger, type LedgerEvent } from '../../../../src/protocols/chain/ledger/blocks.ts';
 import { accountKey, councilKey, entryAt, stakeKey, type Key } from '../../../../src/protocols/chain/ledger/entries.ts';
 import type { Events } from '../../../../src/protocols/chain/ledger/events.ts';
 import {
   admissionRefusal,
-  auditOf,
   buildBlock,
   executeBlock,
   nonceOf,

@@ -5,15 +5,11 @@ import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { firstWeights } from '../../../../src/ml/models/first-weights.ts';
 import { modelFileOf, parametersOfFile } from '../../../../src/ml/models/model-file.ts';
 import { tensorsOf, type DataModel } from '../../../../src/ml/models/models.ts';
+import { defineTrainable } from '../../../../src/ml/models/own-model.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { evaluateLocally, trainLocally } from '../../../../src/ml/training/local-training.ts';
 import type { PrepareInput } from '../../../../src/protocols/define.ts';
-import {
-  defineTrainable,
-  modelFor,
-  modelModules,
-  type ModelWord,
-} from '../../../../src/protocols/learning/training/model.ts';
+import { modelFor, modelModules, type ModelWord } from '../../../../src/protocols/learning/training/model.ts';
 import { caseOf, vectors } from '../../../ml/models/random-layers.ts';
 
 const images = caseOf([], { channels: 2, height: 6, width: 6 }).data;

@@ -3,7 +3,7 @@ import { encode } from '../../../../src/kernel/codec.ts';
 import type { Message } from '../../../../src/kernel/contract.ts';
 import { limits } from '../../../../src/kernel/limits.ts';
 import { declaredKey } from '../../../../src/protocols/define.ts';
-import { workersPerFrameMax } from '../../../../src/protocols/learning/round-commit/messages.ts';
+import { workersPerFrameMax } from '../../../../src/protocols/learning/round-commit/sizes.ts';
 import { workSharingMessages } from '../../../../src/protocols/learning/work-sharing/messages.ts';
 import { blobNamed } from '../../../support/actors/stepped-actor.ts';
 import { signedFrame } from '../../../support/values/signatures.ts';

@@ -7,13 +7,8 @@ import {
   encodeCheckpoint,
   type Checkpoint,
 } from '../../../../src/protocols/market/vm/checkpoint-file.ts';
-import {
-  execute,
-  resume,
-  type Hooks,
-  type Outcome,
-  type Product,
-} from '../../../../src/protocols/market/vm/machine.ts';
+import { execute, resume, type Hooks, type Outcome } from '../../../../src/protocols/market/vm/machine.ts';
+import type { Product } from '../../../../src/protocols/market/vm/operations.ts';
 import { scalar, type Tensor } from '../../../../src/protocols/market/vm/tensors.ts';
 import { forPrograms } from './programs.ts';
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Product } from '../../../../src/protocols/market/vm/machine.ts';
+import type { Product } from '../../../../src/protocols/market/vm/operations.ts';
 import {
   challengeOf,
   checkedProduct,

@@ -8,6 +8,7 @@ import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { primitivesSodium } from '../../../../src/platform/sodium.ts';
 import { readCommands } from '../../../../src/protocols/mixnet/sphinx/commands.ts';
 import { commandBytes, geometryOf } from '../../../../src/protocols/mixnet/sphinx/geometry.ts';
+import type { Hop } from '../../../../src/protocols/mixnet/sphinx/header.ts';
 import { decryptBlock, encryptBlock } from '../../../../src/protocols/mixnet/sphinx/lioness.ts';
 import {
   makeReplyBlock,
@@ -15,7 +16,6 @@ import {
   unwrap,
   wrap,
   wrapReply,
-  type Hop,
   type Unwrapped,
 } from '../../../../src/protocols/mixnet/sphinx/packet.ts';
 
