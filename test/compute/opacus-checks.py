@@ -34,7 +34,7 @@ class Centring(nn.Module):
         return x - 0.5 * x.mean(0)
 
 
-def update(make_model=mlp, x=X, momentum=0, privacy=(), y=Y, data=(), **served):
+def update(make_model=mlp, x=X, momentum=0, privacy=(), y=Y, data=(), rows_of_persons=None, **served):
     """The change of the weights in one call, and the reply."""
     with mock.patch("orrery_trainer.pytorch.answer_requests") as answer_requests:
         serve_torch(make_model, **served)
@@ -45,7 +45,8 @@ def update(make_model=mlp, x=X, momentum=0, privacy=(), y=Y, data=(), **served):
     mechanism = {"mechanism": "dp-sgd", "clip": 2, "noiseMultiplier": 0, "samplingRate": 1, "steps": 1, "secret": SECRET, **dict(privacy or ())}
     settings = {"worker": "worker-00", "round": 1, "rate": 1, "momentum": momentum, "optimizer": "sgd", "weightDecay": 0}
     head = {**origin, **settings, "call": "train", "tensors": described["tensors"], "privacy": None if privacy is None else mechanism}
-    reply, after = server.answer(head, {"weights": before.copy(), "x": x, "y": y})
+    grouping = {} if rows_of_persons is None else {"rowsOfPersons": np.array(rows_of_persons, np.int32)}
+    reply, after = server.answer(head, {"weights": before.copy(), "x": x, "y": y, **grouping})
     return np.concatenate(after) - before, reply
 
 
@@ -84,6 +85,25 @@ def influence(value, **options):
     other = X.copy()
     other[0] = value
     return float(np.linalg.norm(update(**options)[0] - update(x=other, **options)[0]) * ROWS / 2)
+
+
+VISITS = [1, 5, 2, 13, 3]
+ALIKE = np.tile(X[-1], (50, 1)), np.zeros(50, np.int64)
+
+
+def added_influence(x, y, added=(50,), rate: float = 1, secret: str = SECRET, **way) -> float:
+    """How far further rows move the sum before noise, in clipping norms. `added` divides them among persons."""
+    privacy = {"clip": 0.1, "samplingRate": rate, "secret": secret}
+    sum_of = lambda visits, **rows: update(rows_of_persons=visits, privacy=privacy, **rows, **way)[0] * len(visits) * rate
+    larger = sum_of([*VISITS, *added], x=np.concatenate([X, x]), y=np.concatenate([Y, y]))
+    return float(np.linalg.norm(larger - sum_of(VISITS)) / 0.1)
+
+
+def draw_person(seed: int) -> tuple:
+    random = np.random.default_rng(seed)
+    x = (random.normal(size=(50, 5)) + random.normal(size=5) * 10.0 ** seed).astype(np.float32)
+    x[random.integers(50, size=2), 0] = np.inf, 1e30
+    return x, random.integers(1 + seed % 3, size=50)
 
 
 def noise_of(**served):
@@ -191,6 +211,13 @@ print(json.dumps({
     },
     "isBatched": [is_batched(model) for model in (mlp, lambda job: mlp(between=nn.Dropout), mixing)],
     "influences": [influence(value, **way) for value in (1e4, np.nan) for way in ({}, {"make_model": mixing}, {"loss": weighted}, {"train": loop()})],
+    "persons": {
+        "drawn": [added_influence(*draw_person(seed), **way) for seed in range(4) for way in ({}, {"make_model": mixing}, {"loss": weighted}, {"train": loop()})],
+        "alike": [added_influence(*ALIKE, **way) for way in ({}, {"train": loop()}, {"added": [1] * 50})],
+        "sampled": sorted({round(added_influence(*ALIKE, rate=0.5, secret=f"{secret:064x}"), 2) for secret in range(10)}),
+        "confirmed": update(rows_of_persons=VISITS, train=own_data)[1]["privacy"]["persons"],
+        "reordered": refusal(rows_of_persons=VISITS, train=loop(lambda job: job.batches(job.x.flip(0), job.y.flip(0)))),
+    },
     "noises": [noise_of(), noise_of(train=loop())],
     "sampleSizes": {"mean": np.mean(sizes), "variance": np.var(sizes)},
     "sameSecret": distance(update(privacy=sparse, train=own_data)[0], noisy),

@@ -31,6 +31,13 @@ test('clipping, noise, sampling and ε are those of Opacus, and unsound loops ar
   expect(found.warnings).toEqual(warnings);
   expect(found.isBatched).toEqual([true, true, false]);
   expect(Math.max(...found.influences)).toBeLessThanOrEqual(2);
+  expect(Math.max(...found.persons.drawn)).toBeLessThan(1.001);
+  expect(found.persons).toMatchObject({
+    alike: [1, 1, 50].map((norms) => expect.closeTo(norms, 2)),
+    sampled: [0, 1],
+    confirmed: 5,
+    reordered: expect.stringContaining('to which persons'),
+  });
   for (const { deviation, pOfNormal } of found.noises) {
     expect(Math.abs(deviation - 1)).toBeLessThan(0.01);
     expect(pOfNormal).toBeGreaterThan(0.01);

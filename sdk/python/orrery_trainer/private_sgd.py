@@ -2,6 +2,8 @@
 
 The guarantee needs each example's gradient to depend on no other example. Orrery's loop takes the gradients of a batch
 from Opacus where a trial shows that. A user's loop gets one example at a time, so that no loss can mix them.
+
+A step samples persons. Each contributes the mean of their rows' clipped gradients, whose norm is at most the clip.
 """
 import contextlib
 import copy
@@ -65,13 +67,15 @@ class _NoisyMean(DPOptimizer):
             expected_batch_size=privacy["samplingRate"] * count,
         )
 
-    def add(self, gradients, clip_shares):
+    def add(self, gradients, clip_shares, row_shares: np.ndarray):
         """A gradient that is not finite counts as zero, because a refusal would betray its example."""
-        if any(share < 1 for share in clip_shares):  # Opacus clips afterwards, so no share can raise the sensitivity.
-            gradients = gradients.cpu().double()
-            bounds = self.max_grad_norm * gradients.new_tensor(clip_shares)
-            gradients = gradients * (bounds / gradients.norm(dim=1).clamp(min=1e-30)).clamp(max=1)[:, None]
-        self._vector.grad_sample = gradients[gradients.isfinite().all(1)].cpu().double()
+        gradients = gradients.cpu().double()
+        norms = gradients.norm(dim=1)
+        if any(share < 1 for share in (*clip_shares, *row_shares)):
+            bounds = self.max_grad_norm * gradients.new_tensor(clip_shares or [1]).nan_to_num(1).clamp(0, 1)
+            gradients *= ((bounds / norms.clamp(min=1e-30)).clamp(max=1) * torch.from_numpy(row_shares))[:, None]
+        is_finite = norms.isfinite()
+        self._vector.grad_sample = gradients if is_finite.all() else gradients[is_finite]
         self.clip_and_accumulate()
 
     def add_noise(self):
@@ -93,7 +97,8 @@ class _Round:
         self._model, self._job, self._adjust = model, job, job.adjust
         self.parameters = _trained_parameters(model)
         self.length = sum(parameter.numel() for parameter in self.parameters)
-        self.count, self.mean = None, None
+        self.count, self.mean, self.row_shares = None, None, None
+        self.rows_of_persons = job._arrays.get("rowsOfPersons")
         self._sampling, self._seeds = (SecretRandom(job._privacy["secret"], purpose) for purpose in ("sampling", "seeds"))
         self._base = base
         self._expected = {name: tensor.detach().clone() for name, tensor in self._tensors()}
@@ -103,11 +108,20 @@ class _Round:
         return [(name, value) for name, value in state.items() if torch.is_tensor(value) and name not in self._base]
 
     def samples(self, count):
+        """For each step, all rows of the sampled persons. Where Orrery names none, each of the `count` rows is one."""
         privacy = self._job._privacy
         if self.count is not None:
             raise ValueError(LOOP_RULE)
-        self.count, self.mean = count, _NoisyMean(self.length, privacy, count)
-        return (self._sampling.poisson_sample(count, privacy["samplingRate"]) for _ in range(privacy["steps"]))
+        rows = np.ones(count, np.int64) if self.rows_of_persons is None else self.rows_of_persons
+        self.count, self.mean = count, _NoisyMean(self.length, privacy, len(rows))
+        self.row_shares, ends = np.repeat(1 / rows, rows), np.cumsum(rows)
+
+        def draw() -> np.ndarray:
+            persons = self._sampling.poisson_sample(len(rows), privacy["samplingRate"])
+            sizes = rows[persons]
+            return np.arange(sizes.sum()) + np.repeat(ends[persons] - np.cumsum(sizes), sizes)
+
+        return (draw() for _ in range(privacy["steps"]))
 
     def reseed(self):
         """With a known seed, one example's presence would shift the dropout of the others in a known way."""
@@ -147,6 +161,8 @@ class _Round:
             "samplingRate": self._job._privacy["samplingRate"],
             "steps": self._job.steps,
         }
+        if self.rows_of_persons is not None:
+            self._job.stated["privacy"]["persons"] = len(self.rows_of_persons)
         return {"loss": None, "samples": self.count}
 
 
@@ -156,14 +172,27 @@ class _OwnLoop:
     def __init__(self, steps, job, weights):
         self._steps, self._job, self._weights = steps, job, weights
         self._is_awaited, self._is_counted, self._is_last, self._settings = False, False, False, None
+        self._row_shares = None
+        self._grouped = None if steps.rows_of_persons is None else [array.cpu().float().clone() for array in (job.x, job.y)]
+
+    def _refuse_other_rows(self, arrays: tuple) -> None:
+        """Persons are known by the places of their rows, which the loop's own arrays may have changed."""
+        for array in arrays:
+            values = torch.as_tensor(array).cpu().float().flatten()
+            if not any(len(array) == len(given) and torch.equal(values, given.flatten()) for given in self._grouped):
+                remedy = "call job.batches() on the unchanged job.x and job.y, and convert each batch inside the loop"
+                raise ValueError(f"dp-sgd cannot tell to which persons the rows of your own arrays belong: {remedy}")
 
     def batches(self, *arrays):
         arrays = self._job._samples(arrays)
+        if self._grouped is not None:
+            self._refuse_other_rows(arrays)
         for sample in self._steps.samples(count_of(arrays)):
             # An empty sample needs its noisy step too. The loop then gets an example that does not count.
             shown = sample if len(sample) else np.zeros(1, np.int64)
             for place in range(len(shown)):
                 self._is_awaited, self._is_counted, self._is_last = True, len(sample) > 0, place == len(shown) - 1
+                self._row_shares = self._steps.row_shares[shown[place:place + 1]]
                 self._steps.reseed()
                 self._weights.take_clip_share()  # That of an earlier example must not reach this one.
                 for parameter in self._steps.parameters:
@@ -179,7 +208,7 @@ class _OwnLoop:
         self._refuse_unfit(optimizer.param_groups)
         gradient = _take_gradient(self._steps.parameters)
         if self._is_counted:
-            self._steps.mean.add(gradient, [self._weights.take_clip_share()])
+            self._steps.mean.add(gradient, [self._weights.take_clip_share()], self._row_shares)
         if self._is_last:
             self._steps.before_step()
 
@@ -273,9 +302,10 @@ class PrivateTraining:
         for sample in steps.samples(len(job.y)):
             for first in range(0, len(sample), rows):
                 steps.reseed()
+                part = sample[first:first + rows]
                 loss_sum = _LossSum(forward, losses, is_users_loss)
-                gradients = self._gradients(model, loss_sum, *rows_of((job.x, job.y), sample[first:first + rows]))
-                steps.mean.add(gradients, loss_sum.clip_shares)
+                gradients = self._gradients(model, loss_sum, *rows_of((job.x, job.y), part))
+                steps.mean.add(gradients, loss_sum.clip_shares, steps.row_shares[part])
             steps.before_step()
             optimizer.step()
             steps.after_step()

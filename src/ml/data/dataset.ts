@@ -27,7 +27,7 @@ interface LabelledSamples {
   readonly labels: LabelArray;
   /** Finite numbers to predict, samples × classes. */
   readonly targets?: Float32Array;
-  /** The client index of each sample; only in a training set whose partition is `given`. */
+  /** The client index of each sample where the partition is `given`, or its person in a site's set for DP-SGD. */
   readonly owners?: Uint32Array;
 }
 

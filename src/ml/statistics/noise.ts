@@ -3,13 +3,13 @@
  *
  * The rows of a person share one `personUnit`, so a person moves the sums no further than a single row could.
  */
+import { countRowsByPerson } from '../data/sites/site-split.ts';
 import { addDiscreteGaussian, type Entropy } from '../privacy/samplers.ts';
 import { emptyTally, personUnit, type Tally } from './tallies.ts';
 
 /** The part of its person's unit that each row has. */
 export function sharesOf(persons: Uint32Array): Float64Array {
-  const rowsOf = new Map<number, number>();
-  for (const person of persons) rowsOf.set(person, (rowsOf.get(person) ?? 0) + 1);
+  const rowsOf = countRowsByPerson(persons);
   return Float64Array.from(persons, (person) => Math.floor(personUnit / rowsOf.get(person)!));
 }
 

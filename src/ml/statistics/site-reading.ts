@@ -42,7 +42,8 @@ function readColumns(
   const persons = Uint32Array.from({ length: table.rows }, (_, row) => opened.persons.of(row));
   const count = new Set(persons).size;
   if (count < policy.personsMin) {
-    throw new SiteRefused(unfitRows, `It has ${counted(count, 'person')}, and personsMin is ${policy.personsMin}.`);
+    const detail = `It has ${counted(count, 'person')}, and personsMin is ${policy.personsMin}.`;
+    throw new SiteRefused(unfitRows, [detail, ...warnings].join(' '));
   }
 
   const values = wanted.columns.map(({ name, categories }): ColumnValues => {

@@ -110,12 +110,14 @@ export function trainByProcess(
   } = options;
   const head = { call: 'train', seed, worker, round, epochs, batch, rate, momentum, optimizer, weightDecay, proximal };
   const who = `the trainer of ${worker} in round ${round}`;
-  const parts = { weights, ...(correction && { correction }), ...options.attached };
-  const optional = { ...(privacy && { privacy }), ...(localSteps !== undefined && { localSteps }) };
+  const { rowsOfPersons, ...noise } = privacy ?? {};
+  const grouping = rowsOfPersons && { rowsOfPersons: Int32Array.from(rowsOfPersons) };
+  const parts = { weights, ...(correction && { correction }), ...grouping, ...options.attached };
+  const optional = { ...(privacy && { privacy: noise }), ...(localSteps !== undefined && { localSteps }) };
   const whole = ask(() => requestOf({ ...head, ...optional }, model, data, parts), who);
   const { reply, attached } = detach(whole, who);
   requireBase(reply, model.base, who);
-  if (privacy !== undefined) requireNoise(reply, privacy, who);
+  if (privacy !== undefined) requireNoise(reply, noise, who);
   const said = checked(Trained, reply, who);
   const report = reportOf(said);
   const samples = samplesOf(report, data, who);
@@ -267,7 +269,7 @@ export function requestOf(
   head: ValueMap,
   model: ProcessModel,
   data: TrainerData,
-  vectors: Readonly<Record<string, Float32Array | Uint8Array>>,
+  vectors: Readonly<Record<string, Float32Array | Int32Array | Uint8Array>>,
 ): ProgramRequest {
   const arrays = [
     ...Object.entries(vectors).map(([name, values]) => ({ name, shape: [values.length], values })),

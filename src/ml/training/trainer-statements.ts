@@ -13,6 +13,10 @@ export type TrainerPrivacy = {
   readonly steps: number;
   /** Hexadecimal digits from which the trainer derives its samples and its noise. */
   readonly secret: string;
+  /** Set where a person has several rows: the number of persons. */
+  readonly persons?: number;
+  /** How many consecutive rows each of them has. It goes into the request's arrays. */
+  readonly rowsOfPersons?: readonly number[];
 };
 
 /** The first of the wanted settings that the key `privacy` of a reply does not repeat. */
@@ -25,8 +29,11 @@ export function unconfirmedSetting(
 }
 
 /** Throws `TaskRefused`. */
-export function requireNoise(reply: ProgramReply, wanted: TrainerPrivacy, who: string): void {
+export function requireNoise(reply: ProgramReply, wanted: Partial<TrainerPrivacy>, who: string): void {
   const key = unconfirmedSetting(reply, wanted);
+  if (key === 'persons') {
+    throw new TaskRefused(`${who} did not group the rows by person for DP-SGD: use serve_torch of this Orrery`);
+  }
   if (key !== undefined) throw new TaskRefused(`${who} did not confirm the ${key} of DP-SGD`);
 }
 

@@ -33,7 +33,11 @@ function train(stated: object | undefined, more: object = {}): TrainResult {
   const head = { loss: 0.731, samples: 40, metrics: { auc: 0.731 }, privacy: stated };
   return withProgram(
     (request) => {
-      expect(request().head['privacy']).toEqual({ ...confirmed, secret: 'ab'.repeat(32) });
+      expect(request().head['privacy']).toEqual({
+        ...confirmed,
+        ...('rowsOfPersons' in more && { persons: 2 }),
+        secret: 'ab'.repeat(32),
+      });
       return { head, body: bytesOfFloats(Float32Array.of(1, 1)) };
     },
     () => trainPrivatelyTask.run(input, blobs) as TrainResult,
@@ -51,5 +55,6 @@ test('a trainer that does not confirm each setting releases nothing', () => {
   for (const key of Object.keys(confirmed)) {
     expect(() => train({ ...confirmed, [key]: 11 })).toThrow(`confirm the ${key}`);
   }
-  expect(() => train(confirmed, { rowsOfPersons: [1, 2] })).toThrow('a person has several');
+  expect(() => train(confirmed, { rowsOfPersons: [1, 2] })).toThrow('did not group the rows by person');
+  expect(train({ ...confirmed, persons: 2 }, { rowsOfPersons: [1, 2] })).toHaveProperty('update');
 });

@@ -18,7 +18,7 @@ export function checkScale({ name, scale, values }: DeclaredColumn): string[] {
   return [`${found}, but ${declared}. ${advice}`];
 }
 
-export const countMisfits = ({ values }: DeclaredColumn): number =>
+const countMisfits = ({ values }: DeclaredColumn): number =>
   values.reduce((count, value) => count + Number(value === Infinity), 0);
 
 /** A warning if the column has values that are no numbers, or not among its declared categories. */

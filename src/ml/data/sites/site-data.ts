@@ -20,6 +20,7 @@ import { SiteRefused } from './site-refused.ts';
 import { countPersons } from './site-split.ts';
 
 export interface SiteParts {
+  /** Under DP-SGD with named persons it has `owners`, and each person's rows follow each other. */
   readonly train: Dataset;
   /** It may have no sample. */
   readonly test: Dataset;
@@ -35,6 +36,9 @@ export interface SiteParts {
 /** `site` holds the site's files as a packed folder. Throws `SiteRefused`. */
 export const readSite = (site: FolderEntry, reading: SiteReading): SiteParts =>
   refusingUnreadable(site, reading, () => makeParts(site, reading));
+
+/** The count that a site states of its training set. Where DP-SGD protects persons, it would not hide that of rows. */
+export const countUnits = ({ owners, labels }: Dataset): number => (owners ? new Set(owners).size : labels.length);
 
 /** Runs `read`, and keeps from other nodes why the site's files cannot be read. Throws `SiteRefused`. */
 export function refusingUnreadable<Result>(site: FolderEntry, { format }: SiteReading, read: () => Result): Result {
@@ -58,8 +62,8 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
   const secret = secretKeyOf(site);
   const tooFew = (count: number): string => `${counted(count, 'person')}, and personsMin is ${policy.personsMin}`;
   const everyone = persons.ids?.length ?? samples.labels.length;
-  if (everyone < policy.personsMin) refuseRows([`It has ${tooFew(everyone)}.`]);
-  if (opened.misfits.some((misfits) => areMost(misfits, samples.labels.length, secret))) refuseRows(opened.warnings);
+  if (everyone < policy.personsMin) refuseRows([`It has ${tooFew(everyone)}.`, ...opened.warnings]);
+  if (opened.misfits.some((misfits) => areMost(misfits, everyone, secret))) refuseRows(opened.warnings);
 
   const chosen = chooseSplit(opened, reading, rules);
   const split = {
@@ -87,13 +91,16 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
   if (wantsTest && !isTestReleasable) warnings.push(`It holds out ${tooFew(tested)}: no test figures leave it.`);
 
   const source = treatsRowsSingly === true ? withDrawnLabels(opened, reading) : samples;
-  const train = treatsRowsSingly === true ? split.train : withCopies(split.train, isUsable);
+  const isByPerson = reading.splitsByContent === true && persons.ids !== undefined;
+  const ordered = isByPerson ? split.train.toSorted((a, b) => persons.of(a) - persons.of(b)) : split.train;
+  const owners = isByPerson && { owners: Uint32Array.from(ordered, persons.of) };
+  const train = treatsRowsSingly === true ? ordered : withCopies(ordered, isUsable);
   const test = treatsRowsSingly === true ? split.test.filter(isUsable) : withCopies(split.test, isUsable);
   const testedClasses = [...Map.groupBy(split.test.filter(isUsable), (row) => samples.labels[row]).values()];
   const ofPersons =
     persons.ids === undefined ? [] : [`These are of ${counted(trained, 'person')} and ${tested} others.`];
   return {
-    train: scaledPart(source, train, encoding, vocabulary),
+    train: { ...scaledPart(source, train, encoding, vocabulary), ...owners },
     test: scaledPart(source, test, encoding, vocabulary),
     isTestReleasable,
     areClassesReleasable: testedClasses.every((rows) => countPersons(rows, persons) >= policy.groupMin),
@@ -116,8 +123,8 @@ function secretKeyOf({ bytes }: FolderEntry): DrawKey {
  * The limit is from a half to nine tenths, and drawn for each declaration. The coordinator could move the share of
  * misfits to a known limit, where one row decides.
  */
-const areMost = ({ count, declared }: Misfits, rows: number, secret: DrawKey): boolean =>
-  count > rows * (0.5 + 0.4 * drawUniform(childKey(secret, JSON.stringify(declared)), 0));
+const areMost = ({ count, declared }: Misfits, persons: number, secret: DrawKey): boolean =>
+  count > persons * (0.5 + 0.4 * drawUniform(childKey(secret, JSON.stringify(declared)), 0));
 
 function rowsOfRareClasses({ samples, isLearnable }: OpenedSite, { train, test }: Split, rules: FillRules): number[] {
   if (rules.treatsRowsSingly === true) return [];
@@ -201,11 +208,15 @@ function withCopies(rows: readonly number[], isUsable: (row: number) => boolean)
 }
 
 /** Under DP-SGD no row may count twice. One that cannot be learned gets a random class, or the declared means. */
-function withDrawnLabels({ samples, isLearnable }: OpenedSite, { encoding }: SiteReading): OwnSamples {
+function withDrawnLabels({ samples, isLearnable, persons }: OpenedSite, { encoding }: SiteReading): OwnSamples {
   const { classes, labels, readTargets } = samples;
   if (readTargets === undefined) {
-    const labelOf = (row: number): number =>
-      isLearnable(row) ? labels[row]! : Math.floor(drawUniform(substituteKey, 0, row) * classes);
+    // A row's place depends on how many rows the persons before it have.
+    const drawFor = (row: number): number =>
+      persons.ids === undefined
+        ? drawUniform(substituteKey, 0, row)
+        : drawUniform(childKey(substituteKey, persons.ids[persons.of(row)]!), 0);
+    const labelOf = (row: number): number => (isLearnable(row) ? labels[row]! : Math.floor(drawFor(row) * classes));
     return { ...samples, labels: labelsOf(classes, [...labels.keys()], labelOf) };
   }
   const means = encoding.targets?.means ?? Array<number>(classes).fill(0);

@@ -13,15 +13,22 @@ import type { Split } from '../splits.ts';
 import { categoryFinder } from '../table/category-names.ts';
 import { isTypedTable } from '../table/typed-table.ts';
 import { quoted } from '../table/values.ts';
-import { checkScale, checkValues, countMisfits } from './column-checks.ts';
+import { checkScale, checkValues } from './column-checks.ts';
 import { declaredColumns, samplesOfColumns, wantedColumns, type DeclaredColumn } from './declared-columns.ts';
 import { assignFileRoles } from './file-roles.ts';
 import { mergeRareSpellings } from './rare-spellings.ts';
 import { isTokenId } from './scaled-part.ts';
 import { allowsColumn, allowsFile, type SitePolicy } from './site-policy.ts';
 import { SiteRefused } from './site-refused.ts';
-import { countPersons, onePersonEachRow, splitSite, type Persons, type SplitRules } from './site-split.ts';
-import { readSiteTable, type SiteColumn, type SiteTable } from './site-table.ts';
+import {
+  countPersons,
+  countRowsByPerson,
+  onePersonEachRow,
+  splitSite,
+  type Persons,
+  type SplitRules,
+} from './site-split.ts';
+import { readSiteTable, selectRows, type SiteColumn, type SiteTable } from './site-table.ts';
 
 /** How a site reads its files. All but the policy comes from the scenario. */
 export interface SiteReading extends SplitRules {
@@ -38,7 +45,7 @@ export interface SiteReading extends SplitRules {
   readonly gunzip: Gunzip;
 }
 
-/** The rows that do not fit one thing that the scenario declares, such as a column's name and categories. */
+/** The persons that do not fit one thing that the scenario declares, such as a column's name and categories. */
 export interface Misfits {
   readonly count: number;
   readonly declared: unknown;
@@ -86,8 +93,8 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
   const allowed = allowedEntries(site, policy);
   const { files, notes } = assignFileRoles(allowed.entries);
   const ofPersons = policy.person === undefined ? [] : [{ name: policy.person, as: 'category' } as const];
-  const table = readSiteTable(files, [...wanted, ...ofPersons], options, gunzip);
-  const persons = personsOf(table.columns[wanted.length]);
+  const whole = readSiteTable(files, [...wanted, ...ofPersons], options, gunzip);
+  const { table, persons, warnings: ofUnnamed } = assignPersons(whole, whole.columns[wanted.length]);
   if (reading.treatsRowsSingly !== true) {
     const rules = { persons, groupMin: policy.groupMin, isTyped: files.every(({ bytes }) => isTypedTable(bytes)) };
     for (const [at, { known }] of wanted.entries()) mergeRareSpellings(table.columns[at]!, [...(known ?? [])], rules);
@@ -102,11 +109,12 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
     samples,
     columns,
     isLearnable: (row) => learned.every(({ values }) => Number.isFinite(values[row])),
-    misfits: columns.map((column) => ({ count: countMisfits(column), declared: [column.name, column.categories] })),
+    misfits: weighMisfits(columns, persons, table.rows),
     persons,
     split,
     notes: [...notes, ...allowed.notes],
     warnings: [
+      ...ofUnnamed,
       ...columns.flatMap((column) => checkValues(column, table)),
       ...columns.filter(({ name }) => reading.scaledColumns?.includes(name)).flatMap(checkScale),
       ...checkPersons(table, persons, split),
@@ -114,12 +122,36 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
   };
 }
 
-/** Rows without an id count as one person, which is the fewest that they can be. */
-function personsOf(column: SiteColumn | undefined): Persons {
-  if (column === undefined) return onePersonEachRow;
-  const { categories, values } = column;
-  const ids = values.some((value) => Number.isNaN(value)) ? [...categories, ''] : categories;
-  return { ids, of: (row) => (Number.isNaN(values[row]) ? categories.length : values[row]!) };
+/** So many rows without a person are named by their place. */
+const namedRowsMax = 20;
+
+/** Leaves out the rows without an id. Each could be of any person, who would then count twice. */
+function assignPersons(
+  whole: SiteTable,
+  column: SiteColumn | undefined,
+): { table: SiteTable; persons: Persons; warnings: string[] } {
+  if (column === undefined) return { table: whole, persons: onePersonEachRow, warnings: [] };
+  const { categories: ids, values } = column;
+  const { named = [], unnamed } = Object.groupBy(values.keys(), (row) =>
+    Number.isNaN(values[row]) ? 'unnamed' : 'named',
+  );
+  const persons = { ids, of: (row: number): number => values[named[row]!]! };
+  if (unnamed === undefined) return { table: whole, persons, warnings: [] };
+
+  const places = unnamed.slice(0, namedRowsMax).map(whole.placeOf).join(', ');
+  const more = unnamed.length > namedRowsMax ? ', …' : '';
+  const warning = `It leaves out ${counted(unnamed.length, 'row')} without a person: ${places}${more}. Fill in the id.`;
+  return { table: selectRows(whole, named), persons, warnings: [warning] };
+}
+
+/** A person's rows weigh 1 together, so that one with many rows cannot decide whether the site is refused. */
+function weighMisfits(columns: readonly DeclaredColumn[], persons: Persons, rows: number): Misfits[] {
+  const rowsOf = persons.ids && countRowsByPerson(Array.from({ length: rows }, (_, row) => persons.of(row)));
+  const shareOf = (row: number): number => 1 / (rowsOf?.get(persons.of(row)) ?? 1);
+  return columns.map(({ name, categories, values }) => ({
+    count: values.reduce((count, value, row) => (value === Infinity ? count + shareOf(row) : count), 0),
+    declared: [name, categories],
+  }));
 }
 
 function checkPersons(
@@ -134,14 +166,9 @@ function checkPersons(
       `Its column ${quoted(likely)} seems to name persons with several rows. ${harm}: name it as person in the site's policy.yaml.`,
     ];
   }
-  const warnings = persons.ids.at(-1) === '' ? ['Its rows without the id of a person count as one person.'] : [];
   const shared = countPersons(train, persons) + countPersons(test, persons) - persons.ids.length;
-  if (shared > 0) {
-    warnings.push(
-      `Its test data share ${counted(shared, 'person')} with its training data, so the accuracy may be too high.`,
-    );
-  }
-  return warnings;
+  if (shared === 0) return [];
+  return [`Its test data share ${counted(shared, 'person')} with its training data, so the accuracy may be too high.`];
 }
 
 // Arrays and images.

@@ -24,6 +24,13 @@ export function countPersons(rows: readonly number[], persons: Persons): number 
   return new Set(rows.map(persons.of)).size;
 }
 
+/** How many rows each person has, in the order of their first rows. */
+export function countRowsByPerson(personOfRow: Iterable<number>): Map<number, number> {
+  const counts = new Map<number, number>();
+  for (const person of personOfRow) counts.set(person, (counts.get(person) ?? 0) + 1);
+  return counts;
+}
+
 export interface SplitRules {
   readonly policy: SitePolicy;
   /** Set under DP-SGD, and for the evaluation of a model that it has trained. See `ranksByContent`. */

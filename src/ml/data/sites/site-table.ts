@@ -70,6 +70,20 @@ function hashRowsOf(file: TableFile): number[] {
   return Array.from({ length: file.rows }, (_, row) => hashOf(file.columns.map(({ cellAt }) => cellAt(row))));
 }
 
+/** The table with only these rows, which are in ascending order. */
+export function selectRows(table: SiteTable, rows: readonly number[]): SiteTable {
+  const { firstTested, columns } = table;
+  const select = (all: ArrayLike<number>): number[] => rows.map((row) => all[row]!);
+  return {
+    ...table,
+    rows: rows.length,
+    firstTested: firstTested && rows.filter((row) => row < firstTested).length,
+    columns: columns.map((column) => ({ ...column, values: Float64Array.from(select(column.values)) })),
+    placeOf: (row) => table.placeOf(rows[row]!),
+    hashRows: () => select(table.hashRows()),
+  };
+}
+
 /** The place of each name among the columns of a file. Throws `SiteRefused`. */
 function requireColumns(file: string, columns: readonly string[], names: readonly string[]): number[] {
   const places = names.map((name) => columnNamed(file, columns, name));

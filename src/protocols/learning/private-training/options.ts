@@ -139,7 +139,7 @@ export function isPrivate(config: ValueMap): boolean {
 
 type Source = { readonly dataset?: string };
 
-/** Sites enrol no persons. Each row is protected by itself, and the site has one budget (site-budget.ts). */
+/** Sites enrol no persons. Each site has one budget for all its rows (site-budget.ts). */
 export const isAtSites = ({ dataset }: Source): boolean => dataset === 'sites';
 
 /** A scenario does not know the sizes of sites, so `batch` cannot give the rate. */
@@ -296,9 +296,6 @@ function samplingOf(
   }
   const unfit = whyNotPrivate(model);
   if (unfit !== undefined) refuse(unfit, 'privacy', 'mechanism');
-  if (model.name === 'process' && (consent?.rowsPerPerson ?? 1) > 1) {
-    refuse("a trainer's dp-sgd protects single rows: remove this key, or use dp-fedavg", 'consent', 'rowsPerPerson');
-  }
   if (samplingRate === undefined && consent?.rows === 'enrolled') {
     refuse('only a worker knows how many persons it has, so batch gives no sampling rate: set samplingRate', 'privacy');
   }

@@ -9,6 +9,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import { toHex } from '../../../kernel/bytes.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { countRowsByPerson } from '../../../ml/data/sites/site-split.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { addSums, mergeableMean, type PartialSum, type WeightedUpdate } from '../../../ml/merging/merge.ts';
 import { forwardOperations, parameterCount, type Model } from '../../../ml/models/models.ts';
@@ -47,7 +48,7 @@ const PrivateTrainInput = Schema.Struct({
     noiseMultiplier: number(0, 1_000),
     samplingRate: number(0, 1),
     steps: integer(1, 100_000_000),
-    /** Left out where each row is protected by itself. */
+    /** Left out at a site, whose shard names its persons if it has any. */
     rowsOfPersons: Schema.optionalKey(Schema.Array(integer(1, 10_000_000))),
     entropy: Blob,
   }),
@@ -62,9 +63,6 @@ const sumOf = (counts: readonly number[]): number => counts.reduce((sum, count) 
 
 function trainInKernels({ model, privacy }: NoisedTraining, begun: BegunTraining, seed: Uint8Array): TrainingResult {
   const { rowsOfPersons = Array<number>(begun.samples).fill(1) } = privacy;
-  if (begun.data !== null && sumOf(rowsOfPersons) !== begun.data.labels.length) {
-    throw new TaskRefused("rowsOfPersons: they do not add up to the shard's rows");
-  }
   const entropy = entropyOf(primitivesPure, seed);
   return trainPrivately(model, begun.weights, begun.data, begun.options, { ...privacy, rowsOfPersons, entropy });
 }
@@ -72,11 +70,11 @@ function trainInKernels({ model, privacy }: NoisedTraining, begun: BegunTraining
 /** A trainer's metrics and untrained tensors have no noise, and are dropped. Its count is public. */
 function trainInProcess({ model, privacy }: NoisedTraining, begun: BegunTraining, seed: Uint8Array): TrainingResult {
   const { clip, noiseMultiplier, samplingRate, steps, rowsOfPersons = [] } = privacy;
-  if (rowsOfPersons.some((rows) => rows > 1)) {
-    throw new TaskRefused("a trainer's DP-SGD protects single rows, and a person has several: use dp-fedavg");
-  }
+  // A trainer that knows only rows will not confirm `persons`.
+  const grouping = rowsOfPersons.some((rows) => rows > 1) && { persons: rowsOfPersons.length, rowsOfPersons };
   const wanted = { mechanism: 'dp-sgd', clip, noiseMultiplier, samplingRate, steps, secret: toHex(seed) } as const;
-  const trained = trainLocally(model, begun.weights, begun.data, { ...begun.options, privacy: wanted });
+  const options = { ...begun.options, privacy: { ...wanted, ...grouping } };
+  const trained = trainLocally(model, begun.weights, begun.data, options);
   const weights = trained.weights.slice();
   for (const { offset, length } of untrainedTensorsOf(model)) {
     weights.set(begun.weights.subarray(offset, offset + length), offset);
@@ -93,6 +91,10 @@ function trainInProcess({ model, privacy }: NoisedTraining, begun: BegunTraining
 
 /** DP-SGD with any model. `seed` is secret. Throws `TaskRefused`. */
 export function trainByDpSgd(training: NoisedTraining, begun: BegunTraining, seed: Uint8Array): TrainingResult {
+  const { rowsOfPersons } = training.privacy;
+  if (rowsOfPersons !== undefined && begun.data !== null && sumOf(rowsOfPersons) !== begun.data.labels.length) {
+    throw new TaskRefused("rowsOfPersons: they do not add up to the shard's rows");
+  }
   const train = training.model.name === 'process' ? trainInProcess : trainInKernels;
   return train(training, begun, seed);
 }
@@ -124,10 +126,18 @@ export const trainPrivatelyTask = defineLearningTask({
       return sumAtSite({ ...input, model }, context, noise);
     }
 
-    // Only sites name no persons. Their refusal would tell the coordinator of one row, at no cost of budget.
-    const training = { model, privacy: { ...privacy, skipsUnfit: privacy.rowsOfPersons === undefined } };
+    // A selection of rows would lose their persons.
+    if (input.heldOut || input.steps !== undefined) throw new TaskRefused('DP-SGD draws its own rows, from all');
     const begun = beginTraining(input, context);
-    return finishTraining(input, begun, trainByDpSgd(training, begun, seed), context);
+    if (privacy.rowsOfPersons !== undefined) {
+      return finishTraining(input, begun, trainByDpSgd(input, begun, seed), context);
+    }
+
+    const rowsOfPersons = begun.data?.owners && [...countRowsByPerson(begun.data.owners).values()];
+    // A site's refusal would tell the coordinator of one row, at no cost of budget.
+    const training = { model, privacy: { ...privacy, ...(rowsOfPersons && { rowsOfPersons }), skipsUnfit: true } };
+    const samples = rowsOfPersons?.length ?? begun.samples;
+    return finishTraining(input, { ...begun, samples }, trainByDpSgd(training, begun, seed), context);
   },
 });
 

@@ -43,6 +43,7 @@ export type SiteData = {
   /** Null where the trainer reads the data; `test` also where nothing is held out. */
   readonly train: BlobRef | null;
   readonly test: BlobRef | null;
+  /** Rows, or under DP-SGD the persons that its policy names. */
   readonly samples: number;
   readonly testSamples: number;
   /** Set if too few persons are held out for their figures to leave the site. */

@@ -13,7 +13,7 @@ import { fitTo, parseEncoding, placedColumns, type Encoding, type Fit } from '..
 import { packedFolderName } from '../../../ml/data/folder-names.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { unpackFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
-import { readSite, type SiteParts } from '../../../ml/data/sites/site-data.ts';
+import { countUnits, readSite, type SiteParts } from '../../../ml/data/sites/site-data.ts';
 import {
   defaultPolicy,
   openPolicy,
@@ -165,6 +165,10 @@ function sitesIn(name: string, bytes: Uint8Array): readonly FolderEntry[] {
 
 /** Why a site's policy declines a scenario. An AUC needs both the statistics and their model to be allowed. */
 function whyDeclined(policy: SitePolicy, words: Words): string | undefined {
+  if (policy.person !== undefined && words.privacy?.mechanism === 'dp-sgd' && formatOf(words.sites) === null) {
+    const why = 'its policy names persons, and dp-sgd cannot group the rows that a trainer reads itself';
+    return `${why}: declare the columns under sites, or use dp-fedavg`;
+  }
   if (words.statistics === 'columns') return whyPolicyDeclines(policy, { ...words, model: 'statistics' });
   return whyPolicyDeclines(policy, words) ?? (words.statistics && whyModelIsDeclined(policy, 'statistics'));
 }
@@ -206,7 +210,8 @@ function readOneSite(
   try {
     if (wanted !== undefined) return readForStatistics(site, reading, wanted, chosen);
     const parts = chosen === undefined ? readSite(site, reading) : readUnprotected(site, reading, chosen);
-    const fault = faultOfCount(Math.max(parts.train.labels.length, parts.test.labels.length), sitesOf(words, 1, way));
+    const tested = parts.train.owners === undefined ? parts.test.labels.length : 0;
+    const fault = faultOfCount(Math.max(countUnits(parts.train), tested), sitesOf(words, 1, way));
     return fault === undefined ? parts : new SiteRefused(fault);
   } catch (error) {
     if (error instanceof SiteRefused) return error;
@@ -290,7 +295,7 @@ function simulatedSites(
 function written(words: Words, parts: ReadSite | SiteRefused, write: PrepareInput['write']): SiteData | SiteRefusal {
   if (parts instanceof SiteRefused) return { refused: parts.message };
   if ('packed' in parts) return { train: write(parts.packed), test: null, samples: 0, testSamples: 0 };
-  const [samples, testSamples] = [parts.train.labels.length, parts.test.labels.length];
+  const [samples, testSamples] = [countUnits(parts.train), parts.test.labels.length];
   const test = testSamples === 0 ? null : write(encodeDataset(parts.test));
   const kept = test !== null && !parts.isTestReleasable && ({ keepsTestFigures: true } as const);
   const classes = hasFullResult(words) && parts.areClassesReleasable && ({ releasesClasses: true } as const);
@@ -453,6 +458,13 @@ function admitTraining(words: Words, prepared: ValueMap, owner: SiteOwner): Site
   const isBuiltIn = name !== 'process' && name !== 'file';
   const refused = whyDeclined(policy, words) ?? (isBuiltIn ? whyModelIsDeclined(policy, name) : undefined);
   if (refused !== undefined) return { refused, notes: [] };
+  // The scenario decides whether rows are grouped by person, and the prepared options what is charged.
+  if (
+    policy.person !== undefined &&
+    (prepared['privacy'] as Words['privacy'])?.mechanism !== words.privacy?.mechanism
+  ) {
+    return { refused: 'the training has another privacy mechanism than its scenario', notes: [] };
+  }
   const warnings = formatOf(words.sites) === null ? reportUnappliedKeys(policy) : [];
   return { options: { policy }, notes: warnings.map((warning) => `warning: ${warning}`) };
 }

@@ -306,7 +306,10 @@ function curveOf(scored: ScoredClass): Chart {
 function noiseNotes({ noise }: Statistics): string[] {
   if (noise === null) return [];
   const spread = `each count has a deviation of ${shown(noise.deviation, 3)}`;
-  return [`These figures are noisy, for ε ≤ ${noise.epsilon} at δ = ${noise.delta} for one person: ${spread}.`];
+  return [
+    `These figures are noisy, for ε ≤ ${noise.epsilon} at δ = ${noise.delta} for one person: ${spread}.`,
+    'At a site whose policy names no person, that holds only for one row.',
+  ];
 }
 
 function wordsOf(statistics: Statistics): StatisticsSection {
