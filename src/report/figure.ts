@@ -42,12 +42,17 @@ const drawnWidths = { whole: 1_040, half: 500 } as const;
 
 const zoomHint = 'Shift and wheel zooms, dragging moves, a double click resets.';
 
+/** The compiled specifications of one page, by their text. Many of its charts differ only in their tables. */
+export type CompiledCharts = Map<string, Spec>;
+
 /** Draws a chart for a page. Throws `ChartRefused`, which names the chart. */
-export async function drawChart(chart: PageChart): Promise<DrawnChart> {
+export async function drawChart(chart: PageChart, known: CompiledCharts = new Map()): Promise<DrawnChart> {
   const { name, specification, tables, span = 'whole' } = chart;
   try {
     checkTables(specification, tables);
-    const compiled = compileChart(specification, drawnWidths[span]);
+    const key = JSON.stringify([specification, span]);
+    const compiled = known.get(key) ?? compileChart(specification, drawnWidths[span]);
+    known.set(key, compiled);
     return { ...chart, compiled, svg: withoutMarkLabels(await drawCompiled(compiled, tables, name)) };
   } catch (error) {
     if (error instanceof ChartRefused) throw new ChartRefused(`chart "${name}": ${error.message}`);
@@ -84,7 +89,8 @@ export function chartFigure({ name, title, caption, tables, span = 'whole', comp
   const label = `Chart: ${title}. ${caption}`;
   const records = Object.fromEntries(Object.entries(tables).map(([table, content]) => [table, recordsOf(content)]));
   const links = [...tableFileNames({ name, tables })].map(
-    ([table, file]) => html`<a download=${file} href=${csvLink(csvOf(tables[table]!))}>${file}</a> `,
+    ([table, file], index) =>
+      html`<a download=${file} href=${csvLink(csvOf(tables[table]!))}>${index === 0 ? file : table}</a> `,
   );
   return html`
     <figure class=${`chart ${span}`} id=${`chart-${name}`}>

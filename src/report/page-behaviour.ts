@@ -27,7 +27,8 @@ async function makeChartsInteractive(): Promise<void> {
     await makeInteractive(drawing, tip);
   }
   // One hint is enough: all charts over time or rounds react in the same way.
-  const hint = document.querySelector<HTMLElement>('.hint');
+  const hint =
+    document.querySelector<HTMLElement>('#chart-timeline .hint') ?? document.querySelector<HTMLElement>('.hint');
   if (hint !== null) hint.hidden = false;
 }
 

@@ -26,7 +26,7 @@ h3 { font-size: 14px; }
 p { margin: 0; text-wrap: pretty; }
 a { color: var(--link); text-decoration-thickness: 1px; text-underline-offset: 2px; }
 code, pre { font-family: ui-monospace, "SF Mono", "Cascadia Mono", Menlo, Consolas, monospace; font-size: 13px; }
-section { border-top: 1px solid var(--edge); padding: 28px 0 12px; }
+section { border-top: 1px solid var(--edge); padding: 18px 0 20px; }
 section > * + * { margin-top: 14px; }
 .lead { color: var(--quiet); max-width: 76ch; }
 table { border-collapse: collapse; width: 100%; font-size: 13.5px; }
@@ -52,6 +52,9 @@ footer { color: var(--quiet); font-size: 12.5px; padding-top: 20px; padding-bott
 
 const verdictParts = `
 .head { padding: 40px 0 28px; display: grid; grid-template-columns: minmax(0, 1fr); gap: 20px; }
+.head.brief { padding: 24px 0 16px; gap: 4px; }
+.run-facts { display: grid; grid-template-columns: minmax(0, 1fr); gap: 20px; }
+summary { cursor: pointer; color: var(--quiet); }
 .head .title { display: flex; flex-wrap: wrap; align-items: baseline; gap: 8px 18px; }
 .head .about { color: var(--quiet); max-width: 76ch; font-size: 16px; }
 .verdict { font-size: 28px; font-weight: 700; line-height: 1.25; letter-spacing: -0.01em; }

@@ -15,7 +15,7 @@
 import { readFile } from 'node:fs/promises';
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
-import { chartFigure, drawChart, type PageChart } from './figure.ts';
+import { chartFigure, drawChart, type CompiledCharts, type PageChart } from './figure.ts';
 import { behaviourScript } from './page-behaviour.ts';
 import { documentOf } from './page-document.ts';
 import { safeInScript } from './page-scripts.ts';
@@ -40,7 +40,8 @@ export interface PageContent {
 /** The page as one HTML text. The same content gives the same bytes. Throws `ChartRefused`. */
 export async function pageOf({ title, head, sections }: PageContent): Promise<string> {
   const drawn: VNode[] = [];
-  for (const section of sections) drawn.push(await drawSection(section));
+  const compiled: CompiledCharts = new Map();
+  for (const section of sections) drawn.push(await drawSection(section, compiled));
   const hasCharts = sections.some(({ charts = [] }) => charts.length > 0);
   const scripts = hasCharts ? [await vegaScript(), behaviourScript()] : [behaviourScript()];
   const parts = [head ?? (html`<header class="head"><h1>${title}</h1></header>` as VNode), ...drawn];
@@ -52,9 +53,9 @@ async function vegaScript(): Promise<string> {
   return safeInScript(await readFile(bundlePath('vega'), 'utf8'));
 }
 
-async function drawSection({ title, lead, body, charts = [] }: PageSection): Promise<VNode> {
+async function drawSection({ title, lead, body, charts = [] }: PageSection, compiled: CompiledCharts): Promise<VNode> {
   const figures: VNode[] = [];
-  for (const chart of charts) figures.push(chartFigure(await drawChart(chart)));
+  for (const chart of charts) figures.push(chartFigure(await drawChart(chart, compiled)));
   return html`
     <section>
       <h2>${title}</h2>

@@ -6,7 +6,6 @@ import type { VNode } from 'preact';
 import type { ResultWords } from '../protocols/result.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { Registry } from '../scenario/registry.ts';
-import type { PageSection } from './page.ts';
 import { listingOf } from './run-words.ts';
 
 const resultBytesMax = 4_194_304;
@@ -32,10 +31,12 @@ export function readResultWords(folder: string, { protocols }: Registry): Result
   return definitions.flatMap((definition) => definition?.describe(document) ?? [])[0] ?? damaged;
 }
 
-/** The section of the report. */
-export function resultSection({ sentences, tables, warnings }: ResultWords): PageSection {
-  const body = html`<div>${sentences.map((sentence) => html`<p>${sentence}</p>`)}
-    ${warnings.map((warning) => html`<p><strong>Warning:</strong> ${warning}</p>`)}
-    ${tables.map((table) => listingOf(table))}</div>` as VNode;
-  return { title: 'The delivered model', lead: `From ${runFiles.metrics}.`, body };
+/** The figures of the delivered model and its warnings, with its tables folded. */
+export function renderResult({ sentences, tables, warnings }: ResultWords): VNode {
+  const folded = tables.map(
+    (table) =>
+      html`<details><summary>By ${table.columns[0]}, from ${runFiles.metrics}</summary>${listingOf(table)}</details>`,
+  );
+  return html`<div>${sentences.length > 0 && html`<p><strong>The delivered model.</strong> ${sentences.join(' ')}</p>`}
+    ${warnings.map((warning) => html`<p><strong>Warning:</strong> ${warning}</p>`)}${folded}</div>` as VNode;
 }

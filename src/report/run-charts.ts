@@ -8,6 +8,7 @@ import { limitOf } from '../judge/end-bounds.ts';
 import { comparisonWords, measureWords, type MeasureBound } from '../judge/measures.ts';
 import { capitalized } from '../kernel/plain-words.ts';
 import { tableOf, type Table } from '../kernel/table.ts';
+import type { ResultWords } from '../protocols/result.ts';
 import { hasData, readChart, withClock, withTimeAxis, type Clock } from './chart.ts';
 import { slugOf, type PageChart } from './figure.ts';
 import { fieldWords } from './node-metrics-words.ts';
@@ -18,9 +19,11 @@ import { seconds } from './run-tables/reading.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
 import { recordsOf } from './table.ts';
+import { planSiteShares, tabulateFaultMarks } from './training-charts.ts';
 
 /** The charts of a run, by section. */
 export interface RunCharts {
+  readonly training: readonly PageChart[];
   readonly timeline: readonly PageChart[];
   readonly rounds: readonly PageChart[];
   readonly nodeMetrics: readonly PageChart[];
@@ -33,7 +36,12 @@ export interface RunCharts {
 type Plan = Omit<PageChart, 'specification'> & { readonly file?: string };
 
 /** The charts that have data. Throws `ChartRefused` for a specification that cannot be read. */
-export async function runChartsOf(scenario: StoredScenario, tables: RunTables, clock: Clock): Promise<RunCharts> {
+export async function runChartsOf(
+  scenario: StoredScenario,
+  tables: RunTables,
+  clock: Clock,
+  result?: ResultWords,
+): Promise<RunCharts> {
   const read = async (plans: readonly Plan[]): Promise<PageChart[]> => {
     const charts: PageChart[] = [];
     for (const { file, ...plan } of plans) {
@@ -42,14 +50,35 @@ export async function runChartsOf(scenario: StoredScenario, tables: RunTables, c
     }
     return charts;
   };
+  const curves = planLearningCurve(scenario, tables);
   return {
+    training: await read([...curves, planSiteShares(tables, result)]),
     timeline: await read([timelinePlan(tables)]),
-    rounds: await read(roundPlans(scenario, tables, clock)),
+    rounds: await read(roundPlans(scenario, tables, clock).filter(({ name }) => name !== curves[0]?.name)),
     nodeMetrics: await read(tables.nodeMetrics.flatMap(nodeMetricsPlans)),
     network: await read(networkPlans(tables)),
     nodes: await read([livesPlan(tables), ...devicePlans(tables)]),
     observations: await read([observationsPlan(tables)]),
   };
+}
+
+/** Without the system's own measure of quality, a user's metric stands in: the first that matches one of these. */
+const qualityPatterns = [/(?:eval|test|val).*acc/iu, /\..*(?:acc|auc|f1)/iu, /(?:^|\..*)loss/iu, /\./u];
+
+/** The learning curve takes the place and the name of its measure's chart by time. None if nothing was evaluated. */
+function planLearningCurve(scenario: StoredScenario, tables: RunTables): Plan[] {
+  const byRound = tables.measures.filter(countsRounds);
+  const [measured] = [
+    ...byRound.filter(({ measure }) => measure.name === tables.quality),
+    ...qualityPatterns.flatMap((pattern) => byRound.filter(({ measure }) => pattern.test(measure.name))),
+  ];
+  if (measured === undefined) return [];
+
+  const plan = measurePlan(scenario, measured, 'time', 'time');
+  const faults = tabulateFaultMarks(tables);
+  const title = `Learning curve: ${measured.measure.name}`;
+  const caption = `A point is the mean of a round's evaluations.${faults.rows.length > 0 ? ' A bar is a fault.' : ''}`;
+  return [{ ...plan, file: 'learning-curve', title, caption, tables: { ...plan.tables, faults } }];
 }
 
 function timelinePlan({ timeline }: RunTables): Plan {

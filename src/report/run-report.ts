@@ -24,13 +24,21 @@ import { clockOf } from './chart.ts';
 import { slugOf, type PageChart } from './figure.ts';
 import { nodeMetricsOf } from './node-metrics-words.ts';
 import { pageOf, type PageSection } from './page.ts';
-import { readResultWords, resultSection } from './result-words.ts';
+import { readResultWords, renderResult } from './result-words.ts';
 import { runChartsOf, type RunCharts } from './run-charts.ts';
 import type { NodeLog } from './run-tables/program-logs.ts';
 import { seconds } from './run-tables/reading.ts';
 import { runTablesOf, type RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
-import { faultsOf, findingsOf, headOf, listingOf, observationsOf, promisesOf } from './run-words.ts';
+import {
+  faultsOf,
+  findingsOf,
+  headOf,
+  listingOf,
+  observationsOf,
+  renderExpectations,
+  renderRunFacts,
+} from './run-words.ts';
 import { statisticsCharts, statisticsSections, statisticsWordsIn } from './statistics-words.ts';
 import { storedRunOf } from './stored-run.ts';
 
@@ -93,8 +101,8 @@ function materialOf(run: OpenRun, folder: string, registry: Registry, verifies: 
 type ReportCharts = { readonly [Section in keyof RunCharts | 'statistics']: readonly PageChart[] };
 
 /** The charts of a run in the order in which its report shows them. */
-export async function chartsOf({ verdict, scenario, tables, statistics }: RunMaterial): Promise<ReportCharts> {
-  const ofRun = await runChartsOf(scenario, tables, clockOf(verdict.world));
+export async function chartsOf({ verdict, scenario, tables, statistics, result }: RunMaterial): Promise<ReportCharts> {
+  const ofRun = await runChartsOf(scenario, tables, clockOf(verdict.world), result);
   return { statistics: await statisticsCharts(statistics), ...ofRun };
 }
 
@@ -123,7 +131,7 @@ export async function runReportOf(material: RunMaterial): Promise<string> {
   const charts = await chartsOf(material);
   const page = await pageOf({
     title: `${scenario.name}, seed ${verdict.seed}: ${verdict.verdict}`,
-    head: headOf(verdict, scenario, material.tables),
+    head: headOf(verdict, scenario),
     sections: sectionsOf(material, charts).filter(
       ({ body, charts: shown = [] }) => body !== undefined || shown.length > 0,
     ),
@@ -152,11 +160,12 @@ function sectionsOf(
       : `The trace is long: frames, hits and lives are shown until ${seconds(traceReadUntilUs)} s of ${clockOf(verdict.world)}.`;
   return [
     ...(verdict.findings.length === 0 ? [] : [{ title: 'Findings', body: findingsOf(verdict.findings) }]),
-    ...(result === undefined ? [] : [resultSection(result)]),
+    { title: 'Training', charts: charts.training, ...(result && { body: renderResult(result) }) },
+    ...(scenario.expect.length === 0 ? [] : [{ title: 'Expectations', body: renderExpectations(scenario, verdict) }]),
+    { title: 'The run', body: renderRunFacts(verdict, scenario, tables) },
     ...(artifact === undefined ? [] : [artifactSection(artifact)]),
     ...(statistics === undefined ? [] : statisticsSections(statistics, charts.statistics)),
     { title: 'Timeline', charts: charts.timeline, ...(bounded === undefined ? {} : { lead: bounded }) },
-    ...(scenario.expect.length === 0 ? [] : [{ title: 'Promises', body: promisesOf(scenario, verdict) }]),
     ...(calls.rows.length === 0 ? [] : [{ title: 'Outcomes of calls', body: listingOf(calls) }]),
     ...(tables.scores.rows.length === 0
       ? []

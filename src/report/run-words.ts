@@ -16,6 +16,7 @@ import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { Expectation } from '../scenario/resolved.ts';
 import { CallPicture } from './call-picture.ts';
 import { clockOf } from './chart.ts';
+import { findRecoveryUs, type FaultTime } from './run-tables/fault-times.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
 import { recordsOf } from './table.ts';
@@ -24,11 +25,11 @@ type Finding = VerdictFile['findings'][number];
 
 /** What each verdict means, as a sentence. */
 const verdictMeanings: Readonly<Record<VerdictClass, string>> = {
-  pass: 'Everything that was promised held, and every fault that the scenario lists was hit.',
+  pass: 'Every expectation was met, and every listed fault took effect.',
   invalid: 'The run could not be judged.',
-  fail: 'A promise was broken.',
+  fail: 'An expectation was broken.',
   crash: 'The program threw an error or failed an assertion.',
-  stalled: 'A promised event never happened, and nodes had not finished.',
+  stalled: 'An expected event never happened, and nodes had not finished.',
   vacuous: 'Nothing was broken, but something that the run should have shown never happened.',
   nondeterministic: 'Two executions of the same run differed.',
   bounded: 'The search ended at its bound.',
@@ -39,7 +40,7 @@ const verdictMeanings: Readonly<Record<VerdictClass, string>> = {
 function meaningOf(verdict: VerdictClass, { expect }: StoredScenario): string {
   const isDemonstration = verdict === 'pass' && expect.some(({ kind }) => kind === 'breaks');
   return isDemonstration
-    ? 'The run broke the properties that its scenario expects it to break, and no others.'
+    ? 'The run broke the expectations that its scenario lists under "breaks", and no others.'
     : verdictMeanings[verdict];
 }
 
@@ -49,21 +50,25 @@ export function toneOf(verdict: VerdictClass): 'good' | 'bad' | 'alert' {
   return verdict === 'vacuous' || verdict === 'bounded' || verdict === 'interrupted' ? 'alert' : 'bad';
 }
 
-/** The top of a report: verdict, scenario, the command to paste, and the ids of the run. */
-export function headOf(
-  verdict: VerdictFile,
-  scenario: StoredScenario,
-  tables: Pick<RunTables, 'facts' | 'quality'>,
-): VNode {
+/** The top of a report: verdict and scenario. */
+export function headOf(verdict: VerdictFile, scenario: StoredScenario): VNode {
   return html`
-    <header class="head">
+    <header class="head brief">
       <div class="title">
         <span class=${`verdict ${toneOf(verdict.verdict)}`}>${verdict.verdict}</span>
         <h1>${scenario.name}</h1>
         <span class="quiet">seed ${verdict.seed}</span>
       </div>
-      <p class="about">${scenario.about}</p>
       <p>${meaningOf(verdict.verdict, scenario)}</p>
+      <p class="quiet">${scenario.about}</p>
+    </header>
+  ` as VNode;
+}
+
+/** The command to paste, and the sizes and ids of the run. */
+export function renderRunFacts(verdict: VerdictFile, scenario: StoredScenario, tables: RunTables): VNode {
+  return html`
+    <div class="run-facts">
       <div class="paste">
         <code id="replay">${verdict.replay}</code>
         <button type="button" data-copy="replay" hidden>Copy</button>
@@ -75,7 +80,7 @@ export function headOf(
         </div>`,
       )}
       </dl>
-    </header>
+    </div>
   ` as VNode;
 }
 
@@ -141,11 +146,11 @@ function placeOf({ at, event, node }: Finding): string {
 }
 
 /** The expectations of the scenario, line by line, with their results. */
-export function promisesOf({ expect }: StoredScenario, verdict: VerdictFile): VNode {
+export function renderExpectations({ expect }: StoredScenario, verdict: VerdictFile): VNode {
   return table(
-    ['promise', 'result'],
+    ['expectation', 'result'],
     expect.map((expectation) => {
-      const name = promiseName(expectation);
+      const name = nameExpectation(expectation);
       const [words, tone] = outcomeOf(expectation, name, verdict);
       return html`<tr><td class="wide">${'measure' in expectation || name.startsWith(expectation.kind) ? '' : `${expectation.kind}: `}${name}</td>
       <td class=${`outcome ${tone}`}>${words}</td></tr>`;
@@ -153,7 +158,7 @@ export function promisesOf({ expect }: StoredScenario, verdict: VerdictFile): VN
   );
 }
 
-function promiseName(expectation: Expectation): string {
+function nameExpectation(expectation: Expectation): string {
   return 'phrase' in expectation ? expectation.phrase : measureWords(expectation.measure, expectation);
 }
 
@@ -169,7 +174,7 @@ function outcomeOf({ kind }: Expectation, name: string, verdict: VerdictFile): [
 }
 
 /** The effects of each fault. */
-export function faultsOf({ faults }: RunTables, verdict: VerdictFile): VNode {
+export function faultsOf({ faults, endUs }: RunTables, verdict: VerdictFile): VNode {
   const missing = Object.entries(verdict.faultHits).filter(
     ([id, hits]) => hits === 0 && !faults.some((fault) => fault.id === id),
   );
@@ -177,16 +182,9 @@ export function faultsOf({ faults }: RunTables, verdict: VerdictFile): VNode {
     ['fault', 'effect', 'began', 'ended', 'hits'],
     [
       ...faults.map(
-        ({
-          id,
-          words,
-          fault,
-          beginUs,
-          endUs,
-          hits,
-        }) => html`<tr><td>${id}</td><td class="wide">${words}${restartWords(fault)}</td>
-      <td class="number">${toSecondsText(beginUs)} s</td>
-      <td class="number">${endUs > beginUs ? `${toSecondsText(endUs)} s` : 'at once'}</td><td class="number">${grouped(hits)}</td></tr>`,
+        (time) => html`<tr><td>${time.id}</td><td class="wide">${time.words}${restartWords(time.fault)}</td>
+      <td class="number">${toSecondsText(time.beginUs)} s</td>
+      <td class="number">${describeEnd(time, endUs)}</td><td class="number">${grouped(time.hits)}</td></tr>`,
       ),
       ...missing.map(
         ([id]) => html`
@@ -194,6 +192,13 @@ export function faultsOf({ faults }: RunTables, verdict: VerdictFile): VNode {
       ),
     ],
   );
+}
+
+function describeEnd(time: FaultTime, runEndUs: number): string {
+  const recoveryUs = findRecoveryUs(time);
+  if (recoveryUs === Infinity) return 'no restart';
+  if (recoveryUs >= runEndUs) return 'not in this run';
+  return `${toSecondsText(recoveryUs)} s`;
 }
 
 function restartWords(fault: Fault | undefined): string {

@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { readFinishedRun, reportOnFolder } from '../../src/report/report-files.ts';
-import { runReportOf } from '../../src/report/run-report.ts';
+import { chartsOf, runReportOf } from '../../src/report/run-report.ts';
 import { recordsOf } from '../../src/report/table.ts';
 import { runFiles } from '../../src/run/folder/place.ts';
 import { observedRun } from '../../tools/bench/scenario-runs.ts';
@@ -47,6 +47,28 @@ describe('the report of a run with faults', () => {
 
   it('says when a stopped node restarts', () => {
     expect(reportOf(shared.folder)).toMatch(/>(?:kill|powerOff) [^<]*, restart after [\d.]+ s</u);
+  });
+
+  it('ends a kill with its restart, and says when there is none', () => {
+    const cellsOf = (id: string): string[] =>
+      new RegExp(`<tr><td>${id}</td>.*?</tr>`, 'u').exec(reportOf(shared.folder))![0].split(/(?:<[^>]*>)+/u);
+    const [began, ended] = cellsOf('bounce').slice(3).map(Number.parseFloat);
+    expect(ended! - began!).toBeCloseTo(1);
+    expect(cellsOf('death')[4]).toBe('no restart');
+  });
+
+  it('opens with the learning curve, its faults, and the share of each site', async () => {
+    const { folder } = await record(storm.replace('bowl, dimensions: 32', 'softmax'));
+    const figures = [...reportOf(folder).matchAll(/ id="chart-([a-z-]+)"/gu)].map(([, name]) => name);
+    expect(figures.slice(0, 2)).toEqual(['accuracy-by-time', 'site-shares']);
+    expect(new Set(figures).size).toBe(figures.length);
+    expect(wordsOf(reportOf(folder))).toContain('>death: kill worker-07</text>');
+
+    const { training } = await chartsOf(await readFinishedRun(folder, systems));
+    const bars = recordsOf(training[1]!.tables['sites']!);
+    expect(bars.reduce((sum, { percent }) => sum + Number(percent), 0)).toBeCloseTo(100, 0);
+    expect(bars[7]).toMatchObject({ site: 'worker-07', state: 'hit by a fault' });
+    expect(bars[7]!['percent']).toBeLessThan(Number(bars[0]!['percent']));
   });
 
   it('speaks of virtual time for a simulated run alone', async () => {
@@ -133,8 +155,7 @@ expect: [{ sometimes: a token was repeated }, { eventually: every token came hom
     for (const [name, value] of measures) {
       expect(words).toContain(`>${name}</td><td class="number">${Number(value.toFixed(3))}</td>`);
     }
-    expect(words).toMatch(/link-observer by [^<]*<\/td><td[^<]*<\/td><td class="number">4\.0+ s/u);
-    expect(words).not.toContain('>at once<');
+    expect(words).toMatch(/link-observer by [^<]*<\/td><td[^<]*<\/td><td class="number">not in this run/u);
   });
 
   it('that were interrupted have one that says so', async () => {

@@ -7,6 +7,7 @@
  * adversaries.
  */
 import type { SeenObservation } from '../../actors/system.ts';
+import type { BasicEffect } from '../../faults/define.ts';
 import { isOverAtOnce, selectionsOf, withSelections } from '../../faults/effects.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { waitsForWrite } from '../../faults/kinds/kill.ts';
@@ -32,6 +33,13 @@ export interface FaultTime {
   readonly hits: number;
   /** Nodes that it affected, in id order. */
   readonly nodes: readonly NodeId[];
+}
+
+/** When a fault ends or, if it stops nodes, when it restarts them: Infinity if it does not. */
+export function findRecoveryUs({ fault, endUs }: FaultTime): Micros {
+  if (fault === undefined || faultKindOf(fault.effect).lasts !== 'restart') return endUs;
+  const { restartAfterUs = Infinity }: BasicEffect = fault.effect;
+  return endUs + restartAfterUs;
 }
 
 /** One effect on a node. */

@@ -39,13 +39,14 @@ function describeTrivial({ trivial, samples }: ResultFigures): string {
   return ` (always ${prediction}: ${range}, as the classes of ${counted(withheld, 'row')} are withheld)`;
 }
 
-const rounded = (figure: number): number => Number(figure.toFixed(3));
+const rounded = (figure: number, digits = 3): number => Number(figure.toFixed(digits));
 
 function tabulateSites(sites: readonly SiteResult[]): Table {
   const columns = ['site', 'rounds', ...(sites.some(({ share }) => share !== undefined) ? ['share'] : [])];
+  const digits = sites.length > 50 ? 6 : 3;
   return tableOf(
     columns,
-    sites.map(({ site, rounds, share = 0 }) => ({ site: printable(site), rounds, share: rounded(share) })),
+    sites.map(({ site, rounds, share = 0 }) => ({ site: printable(site), rounds, share: rounded(share, digits) })),
   );
 }
 
