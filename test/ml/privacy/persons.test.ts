@@ -80,6 +80,10 @@ test('an update counts persons, and the many misfits of one do not refuse the si
   expect(() => read(rows, byRow)).toThrow('too few of its rows fit');
 });
 
+test('an update of local steps needs more rows than the four largest persons have', () => {
+  expect(read([...others, ...alike]).rowsMin).toBe(50 + 3 + 3 + 3 + 1);
+});
+
 test('rows without a person are named to the owner, and not used', () => {
   const readWith = (unnamed: readonly string[]) =>
     readEntries(shape, [csv([...unnamed, ...others]), csv([...others, ...unnamed], 'test.csv')], { policy: byPerson });

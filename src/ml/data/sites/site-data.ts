@@ -17,7 +17,7 @@ import { dropRowsWithGaps, fillFeatures, rowsOfSmallGroups, type FillRules } fro
 import { scaledPart } from './scaled-part.ts';
 import { openSite, type Misfits, type OpenedSite, type SiteReading } from './site-opening.ts';
 import { SiteRefused } from './site-refused.ts';
-import { countPersons } from './site-split.ts';
+import { countPersons, countRowsByPerson } from './site-split.ts';
 
 export interface SiteParts {
   /** Under DP-SGD with named persons it has `owners`, and each person's rows follow each other. */
@@ -28,6 +28,8 @@ export interface SiteParts {
   readonly isTestReleasable: boolean;
   /** Whether each class of `test` has at least `groupMin` persons. */
   readonly areClassesReleasable: boolean;
+  /** Where persons are named: any so many rows of `train` are of at least `personsMin` persons. */
+  readonly rowsMin?: number;
   /** Sentences for the site's owner alone. */
   readonly notes: readonly string[];
   readonly warnings: readonly string[];
@@ -102,11 +104,17 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
   return {
     train: { ...scaledPart(source, train, encoding, vocabulary), ...owners },
     test: scaledPart(source, test, encoding, vocabulary),
+    ...(persons.ids && { rowsMin: countRowsMin(train, rules) }),
     isTestReleasable,
     areClassesReleasable: testedClasses.every((rows) => countPersons(rows, persons) >= policy.groupMin),
     notes: [...ofPersons, ...opened.notes],
     warnings,
   };
+}
+
+function countRowsMin(rows: readonly number[], { persons, policy }: FillRules): number {
+  const largestFirst = [...countRowsByPerson(rows.map(persons.of)).values()].sort((a, b) => b - a);
+  return largestFirst.slice(0, policy.personsMin - 1).reduce((sum, count) => sum + count, 1);
 }
 
 function refuseRows(details: readonly string[]): never {

@@ -135,11 +135,12 @@ export function requestTraining(step: LocalStep, key: string, order: Order): voi
   askVault(step, { ...pending, awaits: 'sealing' }, [sealing]);
 }
 
-/** At a site, a step has at least the policy's `groupMin` rows, and an update at least `personsMin`. */
+/** At a site, a step has at least the policy's `groupMin` rows, and an update at least `personsMin` persons. */
 function batchOf(options: LearnerOptions): number {
   if (options.sites === undefined) return options.batch;
   const { groupMin, personsMin } = policyOf(options);
-  return Math.max(options.batch, groupMin, Math.ceil(personsMin / options.localSteps));
+  const { rowsMin = personsMin } = siteDataOf(options);
+  return Math.max(options.batch, groupMin, Math.ceil(rowsMin / options.localSteps));
 }
 
 const localOf = ({ state }: LocalStep): LocalState => present(state.local, 'the state of a local learner');

@@ -46,6 +46,8 @@ export type SiteData = {
   /** Rows, or under DP-SGD the persons that its policy names. */
   readonly samples: number;
   readonly testSamples: number;
+  /** The fewest rows behind an update of local steps, where a person may have several. */
+  readonly rowsMin?: number;
   /** Set if too few persons are held out for their figures to leave the site. */
   readonly keepsTestFigures?: true;
   /** Set under `result: full` if each held-out class has enough persons for its counts to leave the site. */
@@ -61,6 +63,8 @@ export type SiteOptions = {
   readonly site?: SiteData | SiteRefusal;
   /** Also only there. A deployed site always has one, and a simulated site if it has a policy.yaml. */
   readonly policy?: SitePolicy;
+  /** Only at a deployed site, for its account: whether its policy has `person`. */
+  readonly namesPersons?: boolean;
   /** Also only there: set for a simulated site that does not follow even the default policy. */
   readonly siteRules?: SiteRules;
 };

@@ -292,14 +292,22 @@ function simulatedSites(
   return sites;
 }
 
-function written(words: Words, parts: ReadSite | SiteRefused, write: PrepareInput['write']): SiteData | SiteRefusal {
+/** `plannedRows` are those behind one update. A deployed site does not rely on its coordinator for them. */
+function written(
+  words: Words,
+  parts: ReadSite | SiteRefused,
+  write: PrepareInput['write'],
+  plannedRows = 0,
+): SiteData | SiteRefusal {
   if (parts instanceof SiteRefused) return { refused: parts.message };
   if ('packed' in parts) return { train: write(parts.packed), test: null, samples: 0, testSamples: 0 };
   const [samples, testSamples] = [countUnits(parts.train), parts.test.labels.length];
   const test = testSamples === 0 ? null : write(encodeDataset(parts.test));
   const kept = test !== null && !parts.isTestReleasable && ({ keepsTestFigures: true } as const);
   const classes = hasFullResult(words) && parts.areClassesReleasable && ({ releasesClasses: true } as const);
-  return { train: write(encodeDataset(parts.train)), test, samples, testSamples, ...kept, ...classes };
+  const { rowsMin = 0 } = parts;
+  const least = rowsMin > plannedRows && { rowsMin };
+  return { train: write(encodeDataset(parts.train)), test, samples, testSamples, ...kept, ...classes, ...least };
 }
 
 /** Gives each worker of a run its site. Throws `SectionRefused`. */
@@ -317,6 +325,7 @@ export function dealSites(
     return { ofNodes: Object.fromEntries(indices.map((index) => [makeNodeId(role, index), { siteRules }])) };
   }
 
+  const plannedRows = (words.localSteps ?? Infinity) * (words.batch ?? 1);
   const entries = indices.map((index) => {
     const [worker, site] = [makeNodeId(role, index), sites[index]];
     if (site === undefined) {
@@ -325,7 +334,10 @@ export function dealSites(
     }
     const { policy, parts, ifDeployed } = site;
     const protection = { ...(policy && { policy }), ...(ifDeployed && { siteRules }) };
-    return [worker, { ...(parts && { site: written(words, parts, input.write) }), ...protection }] as const;
+    return [
+      worker,
+      { ...(parts && { site: written(words, parts, input.write, plannedRows) }), ...protection },
+    ] as const;
   });
   return { ofNodes: Object.fromEntries(entries) };
 }
@@ -336,17 +348,20 @@ function describeParts(parts: ReadSite, words: Words, policy: SitePolicy): strin
   const { train, test, notes } = parts;
   const rows = train.labels.length;
   const sizes = `${counted(rows, 'sample')} for training and ${test.labels.length} for testing.`;
-  return [sizes, ...notes, ...notesOnBatch(words, rows, policy)].join(' ');
+  const unit = train.owners === undefined ? 'single rows, since its policy names no person' : 'whole persons';
+  const ofUnit = words.privacy?.mechanism === 'dp-sgd' ? [`DP-SGD protects ${unit}.`] : [];
+  return [sizes, ...notes, ...notesOnBatch(words, parts, policy), ...ofUnit].join(' ');
 }
 
-function notesOnBatch({ batch, privacy, localSteps }: Words, rows: number, policy: SitePolicy): string[] {
+function notesOnBatch({ batch, privacy, localSteps }: Words, parts: SiteParts, policy: SitePolicy): string[] {
   if (batch === undefined || privacy?.mechanism === 'dp-sgd') return [];
   if (localSteps !== undefined) {
     const { groupMin, personsMin } = policy;
-    const note = `It raises the batch until a step has ${counted(groupMin, 'row')}, and an update ${personsMin}.`;
-    return batch < Math.max(groupMin, personsMin) ? [note] : [];
+    const { rowsMin = personsMin } = parts;
+    const note = `It raises the batch until a step has ${counted(groupMin, 'row')}, and an update ${rowsMin}.`;
+    return batch < Math.max(groupMin, personsMin, rowsMin / localSteps) ? [note] : [];
   }
-  const used = batchAtSite(batch, rows, policy);
+  const used = batchAtSite(batch, parts.train.labels.length, policy);
   return used === batch ? [] : [`It takes batches of ${used}, so that none has fewer rows than its groupMin.`];
 }
 
@@ -466,7 +481,8 @@ function admitTraining(words: Words, prepared: ValueMap, owner: SiteOwner): Site
     return { refused: 'the training has another privacy mechanism than its scenario', notes: [] };
   }
   const warnings = formatOf(words.sites) === null ? reportUnappliedKeys(policy) : [];
-  return { options: { policy }, notes: warnings.map((warning) => `warning: ${warning}`) };
+  const unit = 'privacy' in prepared && { namesPersons: policy.person !== undefined };
+  return { options: { policy, ...unit }, notes: warnings.map((warning) => `warning: ${warning}`) };
 }
 
 function whyOtherProgram(prepared: ValueMap, head: Readonly<Record<string, unknown>>): string | undefined {
