@@ -12,7 +12,7 @@ const noBlobs = { blobBytes: 0, areThere: true };
 const messageWriter = new CanonicalWriter();
 
 export function contentOf(vocabulary: Vocabulary, ports: HostPorts, message: Message): Content {
-  const word = vocabulary.spoken(message);
+  const word = vocabulary.requireMessageType(message);
   const key = word.keyOf(message);
   const bytes = messageWriter.begin().value(message).take();
   const blobs = messageWriter.mayNameBlobs ? blobsIn(ports, message) : noBlobs;

@@ -176,8 +176,8 @@ export class Vocabulary {
     return this.#words.get(definition.kind)?.definition === definition;
   }
 
-  /** The definition of a message that this role sends; a role that sends an undeclared kind is a bug. */
-  spoken(message: Message): Word {
+  /** The type of a message that this role sends. Throws for an undeclared kind, which is a bug of the role. */
+  requireMessageType(message: Message): Word {
     const word = this.#words.get(message.kind);
     if (word === undefined) {
       throw new InvariantViolation(`role ${this.#role} sent a ${message.kind}, which none of its protocols has`);

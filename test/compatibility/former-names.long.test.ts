@@ -14,7 +14,7 @@ test('a checkout gives every promised value to `import` and to `require`', () =>
   expect(spawnSync(process.execPath, [file], { encoding: 'utf8' })).toMatchObject({ stderr: '', status: 0 });
 });
 
-test('a role file with former names runs, is hunted on threads, and replays from its copy', async () => {
+test('a role file with former names runs, is hunted in other processes, and replays from its copy', async () => {
   const folder = temporaryFolder();
   writeFileSync(
     join(folder, 'gossiper.ts'),

@@ -27,17 +27,17 @@ const vote = { kind: 'VoteCast', round: 3, voter: 'worker-01', weight: 2 };
 
 describe('what a role says', () => {
   it('is found in the protocol that has it', () => {
-    expect(vocabulary.spoken(vote).protocol).toBe(votes);
-    expect(vocabulary.spoken({ kind: 'Beat' }).protocol).toBe(beats);
+    expect(vocabulary.requireMessageType(vote).protocol).toBe(votes);
+    expect(vocabulary.requireMessageType({ kind: 'Beat' }).protocol).toBe(beats);
   });
 
   it('has the key that its message declares, and no more', () => {
-    expect(vocabulary.keyOf(vocabulary.spoken(vote), vote)).toBe('round=3 voter=worker-01');
-    expect(vocabulary.keyOf(vocabulary.spoken({ kind: 'Beat' }), { kind: 'Beat' })).toBe('');
+    expect(vocabulary.keyOf(vocabulary.requireMessageType(vote), vote)).toBe('round=3 voter=worker-01');
+    expect(vocabulary.keyOf(vocabulary.requireMessageType({ kind: 'Beat' }), { kind: 'Beat' })).toBe('');
   });
 
   it('is a bug where none of its protocols has it', () => {
-    expect(() => vocabulary.spoken({ kind: 'Shout' })).toThrow(
+    expect(() => vocabulary.requireMessageType({ kind: 'Shout' })).toThrow(
       'role planted sent a Shout, which none of its protocols has',
     );
   });

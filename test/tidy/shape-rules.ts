@@ -36,15 +36,13 @@ export function checkCode({ path, functions, constructs, comments, errors, impor
 
 /** The files that may cast `data` once, and why. */
 const filesWithOneCast: Readonly<Record<string, string>> = {
-  'src/actors/chain/adversaries/lying.ts': 'the published signature of observedIn',
-  'src/protocols/chain/simplex/judging.ts': 'the published signature of ballotOf',
   'src/actors/peers/work/continuations.ts': 'the data of a continuation are no observation',
   'src/judge/trace-format.ts': "the data of a trace's header are no observation",
 };
 
 /** A cast repeats the shape of an observation where the compiler cannot compare it with its declaration. */
 function checkCasts({ path, constructs }: Pick<ParsedSource, 'path' | 'constructs'>): Finding[] {
-  if (!path.startsWith('src/')) return [];
+  if (!path.startsWith('src/') || path.startsWith('src/former/')) return [];
   const instead = "declare the kind in its protocol's observations.ts, and use `observing` of kernel/properties.ts";
   return constructs
     .filter(({ name }) => name === 'data as')

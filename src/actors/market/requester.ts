@@ -29,17 +29,10 @@ import { bundleLabel } from './party/exchange.ts';
 import { dropFolder, eraOf, putItem, stateLabel } from './party/folders.ts';
 import { folderAt, followJobs, partyRole } from './party/role.ts';
 import { advanceApplications, collectProof, takePreparation } from './requester/applications.ts';
+import { isRevokingAll, neededConsents, prepareRevocations } from './requester/consents.ts';
 import { deletedLabel, newestStateIn, outcomeProved, restorePosts, tendPost } from './requester/endings.ts';
 import { answerCancellations, jobOperations, saveEnded, vaultAnswered } from './requester/operations.ts';
-import {
-  dueNumber,
-  fundingOf,
-  neededConsents,
-  postingEnded,
-  postingOf,
-  revocationsOf,
-  revokes,
-} from './requester/posting.ts';
+import { dueNumber, prepareFunding, preparePosting, stopRefusedPost } from './requester/posting.ts';
 import { noPosts } from './requester/posts.ts';
 import { conclude, concludeEnded, nextPartIn, partLabel, reviewOf } from './requester/reviews.ts';
 import { advanceShardedJob } from './requester/rounds.ts';
@@ -67,7 +60,9 @@ function takeAbsence(step: Step, own: Own<State>, id: Digest): void {
   const [{ sponsor, folders }, number] = [own.state, numberIn(own.state, id)];
   if (sponsor === null || sponsor.jobs.includes(id) || planIn(folders[id]) !== undefined) return;
   if (isOwners(own.state, id)) return number! < sponsor.drafted ? putItem(own, id, deletedLabel, 0, true) : undefined;
-  if (number === undefined || (number >= sponsor.drafted && revokes(step, own.state))) return dropFolder(step, own, id);
+  if (number === undefined || (number >= sponsor.drafted && isRevokingAll(step, own.state))) {
+    return dropFolder(step, own, id);
+  }
   if (number >= sponsor.drafted) return;
   const { job, items } = folders[id]!;
   const ended = job !== null && hasEnded(job.status) ? job : null;
@@ -109,7 +104,7 @@ function tendJobs(step: Step, own: Own<State>): void {
   }
   const { sponsor, arrivals, requesters, isFinished } = own.state;
   if (isFinished || sponsor === null || ledgerIds(own.state).some((id) => !isOwners(own.state, id))) return;
-  if (sponsor.drafted < arrivals.length && !revokes(step, own.state)) return;
+  if (sponsor.drafted < arrivals.length && !isRevokingAll(step, own.state)) return;
   own.set({ isFinished: true });
   if (jobCountOf(own.state.workload) > 0 && own.state.index >= 0) {
     step.observe('requester-finished', { requesters, jobs: arrivals.length });
@@ -152,14 +147,14 @@ const requesting = partyRole<State>(
       tendJobs(step, own);
       answerCancellations(step, own);
       advanceApplications(step, own);
-      return [...revocationsOf(step, own), postingOf(step, own)];
+      return [...prepareRevocations(step, own), preparePosting(step, own)];
     },
     operations: jobOperations,
-    ended: (_, own, wish, reason) => postingEnded(own, wish, reason),
+    ended: (_, own, wish, reason) => stopRefusedPost(own, wish, reason),
     saved: saveEnded,
     computed: takePreparation,
     answered: vaultAnswered,
-    wishFor: (at, duty) => (duty === 'fund' ? fundingOf(at) : reviewOf(at)),
+    wishFor: (at, duty) => (duty === 'fund' ? prepareFunding(at) : reviewOf(at)),
     overtakenAt: ({ prices, pricesAt }, call) =>
       call.type === 'fund' && prices !== null && isLess(call.baseFeeMax, prices.baseFee) ? pricesAt : undefined,
   },

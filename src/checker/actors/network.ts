@@ -68,7 +68,7 @@ export class FrameTable {
     const place = this.placeOf(to);
     const { id, role } = this.#nodes[from]!;
     if (!isSealedFor(role, message)) {
-      const { sealed } = this.#vocabularies.get(role)!.spoken(message).definition;
+      const { sealed } = this.#vocabularies.get(role)!.requireMessageType(message).definition;
       assert(sealed !== true, () => `${id} sent a ${message.kind} in the clear: name a session in \`send\``);
     }
     return this.#keepsRefused || this.accepts(place, message)

@@ -135,7 +135,7 @@ export class NodeVault {
       return state;
     }
     const { to, message, session } = command;
-    const { definition } = this.#vocabulary.spoken(message);
+    const { definition } = this.#vocabulary.requireMessageType(message);
     const [sealed, after] = this.#transact<SendCommand | string>(
       state,
       (vault) => ({

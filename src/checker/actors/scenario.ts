@@ -197,7 +197,7 @@ function identityOf({ frames, system }: ActorSystem, number: number, counter: Oc
   const { from, incarnation, to, message } = frames.frameOf(number);
   const [sender, receiver] = [system.nodes[from]!, system.nodes[to]!];
   const vocabulary = new Vocabulary(sender.role);
-  const key = vocabulary.keyOf(vocabulary.spoken(message), message);
+  const key = vocabulary.keyOf(vocabulary.requireMessageType(message), message);
   const { kind } = message;
   const occurrence = counter.next(`${sender.id}#${incarnation}>${receiver.id} ${kind}`, key);
   return frameIdentityText({ from: sender.id, incarnation, to: receiver.id, kind, key, occurrence });

@@ -59,8 +59,3 @@ export const withoutWait = ({ inWrite: _point, forUs: _waitUs, ...others }: Stop
 export function drawKillPoint(draws: Pick<StrikeDraws, 'between' | 'pick'>, name: string): number {
   return draws.between(`${name} point`, 1, draws.pick(`${name} points`, killPointBounds));
 }
-
-/** The same stop without its restart. It serves earlier programs: the shrinker no longer leaves nodes down. */
-export function withoutRestart({ kind, who, restartAfterUs }: StopEffect): readonly StopEffect[] {
-  return restartAfterUs === undefined ? [] : [{ kind, who }];
-}

@@ -37,11 +37,6 @@ export function dataIn<Kind extends keyof ValidatorData>(
   return command.type === 'record' && isKind(command, kind) ? command.data : undefined;
 }
 
-/** The former `dataIn`, kept for programs that import it: the caller names the type. */
-export function observedIn<Data>(command: IssuedCommand, kind: string): Data | undefined {
-  return command.type === 'record' && command.kind === kind ? (command.data as Data) : undefined;
-}
-
 /** Follows the copy into a new epoch. */
 export function reseated<Memory extends Place>(memory: Memory, command: IssuedCommand): Turn<Memory> | undefined {
   const entered = dataIn(command, 'epoch-entered');

@@ -135,14 +135,14 @@ export function saveItems(step: Step, own: Own<Party>, id: Digest, ...labels: re
   }
 }
 
-/** Saves these items, and says whether all are on the disk. */
-export function areKept(step: Step, own: Own<Party>, id: Digest, ...labels: readonly string[]): boolean {
+/** Begins to save those of these items that have no record, and says whether all their saves have ended. */
+export function ensureSaved(step: Step, own: Own<Party>, id: Digest, ...labels: readonly string[]): boolean {
   saveItems(step, own, id, ...labels);
   return labels.every((label) => own.state.folders[id]!.items[label]!.isSaved);
 }
 
 export const keeps = ({ step, own, job }: Case, ...labels: readonly string[]): boolean =>
-  areKept(step, own, job.id, ...labels);
+  ensureSaved(step, own, job.id, ...labels);
 
 /** A failed save counts too: a party with a full disk goes on from memory, since waiting would miss the deadline. */
 export function itemSaved(step: Step, own: Own<Party>, event: Happened<'saved' | 'saveFailed'>): void {

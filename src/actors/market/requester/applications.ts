@@ -20,8 +20,8 @@ import type { Happened, Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { dropItems, putItem, saveItems } from '../party/folders.ts';
+import { isRevokingAll, createManifest } from './consents.ts';
 import { findLostJob, forgetUndrafted, isPosting, savePost } from './new-posts.ts';
-import { manifestOf, revokes } from './posting.ts';
 import { openSummary, postIn, postLabel, type Application } from './posts.ts';
 import { planIn, planLabel, reservedTokens, shardedIdOf, shardedSummary, type Plan } from './sharded-posts.ts';
 import type { State } from './state.ts';
@@ -99,7 +99,7 @@ function readMarket(step: Step, state: State): MarketView | undefined {
 function findObstacle(step: Step, state: State, { sharding }: Prepared): Refusal | undefined {
   const { drafted } = state.sponsor!;
   const scheduled = state.arrivals.length;
-  if (revokes(step, state)) {
+  if (isRevokingAll(step, state)) {
     return { code: 'revoked', message: 'requesters.revokeAt has passed, so this requester posts no more' };
   }
   if (drafted < scheduled) {
@@ -137,14 +137,14 @@ type Priced = Omit<Plan, 'sharding' | 'manifests'>;
 
 function saveWholeJob(step: Step, own: Own<State>, job: Priced): Digest {
   // Each job has a consent of its own, because a cancellation revokes it.
-  const manifest = manifestOf(step, own.state, digestOf('market-post-data', [job.number, job.terms.data]));
+  const manifest = createManifest(step, own.state, digestOf('market-post-data', [job.number, job.terms.data]));
   return savePost(step, own, { ...job, consent: manifest.hash, order: { ...job.order, manifest } });
 }
 
 function saveShardedJob(step: Step, own: Own<State>, job: Priced, sharding: Sharding): Digest {
   const id = shardedIdOf(own.state.account, job.name, job.asked);
   const manifests = Array.from({ length: sharding.shards }, (_, shard) =>
-    manifestOf(step, own.state, digestOf('market-post-data', [job.number, id, shard])),
+    createManifest(step, own.state, digestOf('market-post-data', [job.number, id, shard])),
   );
   putItem(own, id, planLabel, 0, { ...job, sharding, manifests } satisfies Plan);
   saveItems(step, own, id, planLabel);

@@ -14,7 +14,7 @@ import {
 import { showModel, storePiece } from '../../../protocols/market/posting/tasks.ts';
 import { askVault, serving, type Happened, type Own, type ServedOperations } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { areKept, dropItems, putItem } from '../party/folders.ts';
+import { ensureSaved, dropItems, putItem } from '../party/folders.ts';
 import { answerCurrent } from './applications.ts';
 import { endedPrefix, endSaved } from './endings.ts';
 import { bySponsor, openSummary, postIn, postLabel, stopLabel } from './posts.ts';
@@ -123,7 +123,7 @@ function cancel(step: Step, own: Own<State>, call: string, { job: text }: OfJob)
 /** A cancellation is answered once it would outlast a restart. */
 export function answerCancellations(step: Step, own: Own<State>): void {
   for (const { call, job } of own.state.cancellations) {
-    if (own.state.folders[job]?.items[stopLabel] !== undefined && !areKept(step, own, job, stopLabel)) continue;
+    if (own.state.folders[job]?.items[stopLabel] !== undefined && !ensureSaved(step, own, job, stopLabel)) continue;
     own.set({ cancellations: own.state.cancellations.filter((one) => one.call !== call) });
     const summary = jobOf(step, own.state, call, job);
     if (summary !== undefined) step.answer(call, summary);

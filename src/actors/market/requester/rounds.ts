@@ -12,9 +12,9 @@ import { tokensOf } from '../../../protocols/market/profits.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { dropItems, madeIn, putItem, saveItems } from '../party/folders.ts';
+import { isRevokingAll } from './consents.ts';
 import { addResult, conclude, concludeUndrafted, evaluateEnd, mayFile, saveEnd } from './endings.ts';
 import { findLostJob, findUnrecordedJob, isPosting, savePost } from './new-posts.ts';
-import { revokes } from './posting.ts';
 import { stopIn, stopLabel } from './posts.ts';
 import {
   isFiledPiece,
@@ -123,7 +123,7 @@ function findStopReason({ step, own, pieces }: At): string | undefined {
   const failed = pieces.find(hasFailed)?.summary;
   if (failed !== undefined) return failed.status === 'settled' ? 'resultLost' : (failed.reason ?? failed.status);
   if (pieces.filter(wasNeverFunded).length >= expiredDraftsMax) return 'notFunded';
-  if (revokes(step, own.state)) return 'consentRevoked';
+  if (isRevokingAll(step, own.state)) return 'consentRevoked';
 
   // An open piece has a reason if the ledger has refused it.
   return pieces.find(({ summary }) => summary.isCancelling)?.summary.reason ?? undefined;

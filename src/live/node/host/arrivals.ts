@@ -179,7 +179,7 @@ export class Arrivals {
     return {
       kind: 'message',
       event,
-      frame: { ...frame, key: hosted.vocabulary.spoken(message).keyOf(message).text },
+      frame: { ...frame, key: hosted.vocabulary.requireMessageType(message).keyOf(message).text },
       cause,
     };
   }

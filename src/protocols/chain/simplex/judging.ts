@@ -4,7 +4,6 @@
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Observation } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { ChainData } from '../observations.ts';
 
@@ -14,9 +13,6 @@ export type Said = { sequence: number; at: Micros; node: NodeId; words: string }
 export type Slot = { readonly epoch: number; readonly view: number };
 export type SeenBallot = ChainData['vote-cast'];
 export type SeenMember = ChainData['epoch-entered']['members'][number];
-
-/** Kept for programs that import it. It does not look at the kind, so prefer `observing`. */
-export const ballotOf = ({ data }: Observation): SeenBallot => data as SeenBallot;
 
 /** Orders the views of all epochs. */
 export const placeOf = ({ epoch, view }: Slot): number => epoch * 0x1_0000_0000 + view;

@@ -1,0 +1,82 @@
+/**
+ * A requester's consents to the use of its data: their manifests, their status on the ledger, and their revocation.
+ * posting.ts grants them, and explains the terms.
+ */
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { consentStartOf } from '../../../protocols/market/consent-times.ts';
+import { consentKey, hasEnded } from '../../../protocols/market/entries.ts';
+import { grantConsent, type Consent } from '../../../protocols/personal-data/consent.ts';
+import { timestampOf } from '../../../protocols/personal-data/documents.ts';
+import type { Own } from '../../chain/client/part.ts';
+import { read } from '../../chain/client/reader.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { signing, wishOf, type Folder, type Wish } from '../party/state.ts';
+import { postIn, stopIn, stopLabel } from './posts.ts';
+import type { State } from './state.ts';
+
+/** What a proof at the height `at` showed of a consent. `unknown` means that the ledger does not have it. */
+export type ConsentStatus = State['consents'][Digest];
+
+/** Marks a consent whose first proof is awaited. requester.ts takes only the proofs of consents that it has listed. */
+const unproved: ConsentStatus = { standing: 'unknown', at: 0 };
+
+/** Makes the manifest of a consent that begins now. Its hash depends on the time, so the caller must keep it. */
+export function createManifest(step: Step, { account, options }: State, dataProduct: Digest): Consent {
+  const retention = { from: consentStartOf(step.at), until: timestampOf(step.at + options.retention) };
+  return grantConsent({ subject: account, dataProduct, purpose: options.purpose, retention });
+}
+
+/** Returns a consent's status if its proof is current. Otherwise asks for a proof, and returns undefined. */
+export function requestConsentStatus(step: Step, own: Own<State>, hash: Digest): ConsentStatus | undefined {
+  const { consents, endedAt: lastCallEndedAt } = own.state;
+  const status = consents[hash];
+  if (status === undefined) {
+    own.set({ consents: { ...consents, [hash]: { ...unproved } } });
+  } else if (status.at > unproved.at) {
+    // The requester's last call may have changed the status, but a revocation is final.
+    if (status.at >= lastCallEndedAt || status.standing === 'revoked') return status;
+  }
+  read(step, consentKey(hash));
+  return undefined;
+}
+
+/** Whether the chain has reached the option `revokeAt`, from which the requester withdraws all its consents. */
+export const isRevokingAll = (step: Step, { options: { revokeAt } }: State): boolean =>
+  revokeAt !== null && step.height >= revokeAt;
+
+/** Whether a job is to end early: by `revokeAt`, or for a reason in its folder, such as its owner's cancellation. */
+export const isStopping = (step: Step, state: State, folder: Folder): boolean =>
+  isRevokingAll(step, state) || stopIn(folder) !== undefined;
+
+/** The statuses to keep when a proof adds another: those of the owner's posts, and of jobs that are stopping. */
+export function neededConsents(step: Step, state: State): State['consents'] {
+  if (isRevokingAll(step, state)) return state.consents;
+  const consentOf = (folder: Folder) => (stopIn(folder) === undefined ? postIn(folder)?.consent : folder.job?.consent);
+  const needed = new Set(Object.values(state.folders).map(consentOf));
+  return Object.fromEntries(Object.entries(state.consents).filter(([hash]) => needed.has(hash)));
+}
+
+/** Returns the next call for each job that is stopping, and asks for the proofs that such calls wait for. */
+export function prepareRevocations(step: Step, own: Own<State>): Wish[] {
+  const { folders } = own.state;
+  const stopping = Object.keys(folders).filter((id) => isStopping(step, own.state, folders[id]!));
+  return stopping.sort().flatMap((id) => prepareRevocation(step, own, folders[id]!) ?? []);
+}
+
+/**
+ * A lease that has begun is finished and paid, so a `cancel` alone could lose the race against each next lease.
+ * Once the consent is revoked, the ledger ends the job instead of offering it again.
+ */
+function prepareRevocation(step: Step, own: Own<State>, { job, items }: Folder): Wish | undefined {
+  if (job === null || hasEnded(job.status)) return undefined;
+  const mayCancel = stopLabel in items && job.lease === null && step.height < job.deadline;
+  if (mayCancel) return wishOf({ step, own, job }, { type: 'cancel', job: job.id });
+  const consent = requestConsentStatus(step, own, job.consent);
+  if (consent?.standing !== 'granted') return undefined;
+  return {
+    name: `revoke-consent ${job.id}`,
+    deadline: 0, // Before all other calls.
+    shownAt: consent.at,
+    sign: signing({ type: 'revoke-consent', consent: job.consent }),
+  };
+}
