@@ -38,7 +38,7 @@ expect: [{ sometimes: a rumour was heard from another }]
     expect(exitCode, stdout + stderr).toBe(0);
   };
   await succeed('run', 'rumours.yaml', '--out', 'stored');
-  await succeed('hunt', 'rumours.yaml', '--runs', '2', '--jobs', '2');
+  await succeed('hunt', 'rumours.yaml', '--seeds', '1..2', '--jobs', '2');
   rmSync(join(folder, 'gossiper.ts'));
   await succeed('replay', 'stored');
 });
