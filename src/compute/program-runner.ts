@@ -2,10 +2,11 @@
  * Runs the tasks that call a user's program, beside the runner of all other tasks.
  *
  * A program need not repeat itself, so each answer is kept under the digest of the task's input and of the program. An
- * input that comes again, from a node that restarted or in a replay, gets the same answer; a fault is an answer too.
+ * input that comes again, as in a replay, gets the same answer; a fault is an answer too. Simulated nodes share the
+ * program's processes and answers until a stop or an erasure clears their variables (node-program.ts).
  * The task's own arithmetic around the call is done on this thread.
  */
-import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
+import type { Caller, Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import { createAbort, findAbort, RunAborted, type Abort } from '../kernel/aborts.ts';
 import { present } from '../kernel/assert.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/blobs.ts';
@@ -17,7 +18,7 @@ import { TaskRefused, type TaskContext, type TaskDefinition } from '../kernel/ta
 import { warnOnce } from '../kernel/user-calls.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import type { Answers } from '../platform/subprocesses/kept-answers.ts';
+import { AnswersInMemory, type Answers } from '../platform/subprocesses/kept-answers.ts';
 import { stopIdlePrograms, type ProgramPool } from '../platform/subprocesses/program-pool.ts';
 import type { CallOptions } from '../platform/subprocesses/program-process.ts';
 import { dropSpareReply, releaseReply } from '../platform/subprocesses/reply-memory.ts';
@@ -25,6 +26,7 @@ import type { Program } from '../scenario/subprocesses/programs.ts';
 import { startBackends } from './backends.ts';
 import { collectSoonAfter } from './blob-garbage.ts';
 import { runTask } from './inline-runner.ts';
+import { NodeProgram } from './node-program.ts';
 import { ThreadFailure } from './thread-messages.ts';
 
 type RunnerFor = (blobs: BlobStore) => TaskRunner;
@@ -34,6 +36,13 @@ interface Computed {
   readonly made: readonly (readonly [BlobRef, Uint8Array])[];
 }
 
+/** Who makes a call: a node with a process of its own, or with a signal that an erasure aborts. */
+type Origin = { readonly own: NodeProgram | undefined; readonly signal: AbortSignal | undefined };
+
+/** Each may take the memory of PyTorch. */
+const ownProgramsMax = 16;
+/** Marks the answers of a run in which nodes had processes of their own. Earlier releases kept none under such keys. */
+const ownAnswersKey = 'by-node';
 const faultsNamedMax = 5;
 const providersMax = 256;
 /** Made once, because each new error captures a stack. */
@@ -50,6 +59,7 @@ export class ProgramRunner {
   /** See `TaskDefinition.replayRequest`. The oldest are dropped first. */
   readonly #providers = new Map<unknown, () => ProgramRequest>();
   readonly #replays = new Map<unknown, Promise<ProgramAnswer>>();
+  readonly #own = new Map<string, NodeProgram>();
   #faults = 0;
   #trouble: Abort | undefined;
   #backendsStarted: Promise<void> | undefined;
@@ -65,8 +75,10 @@ export class ProgramRunner {
     return (blobs) => {
       const others = runnerFor(blobs);
       return {
-        begin: (task, input) =>
-          task.asksProgram?.(input) === true ? this.#begin(task, input, blobs) : others.begin(task, input),
+        begin: (task, input, caller) =>
+          task.asksProgram?.(input) === true
+            ? this.#begin(task, input, blobs, caller)
+            : others.begin(task, input, caller),
       };
     };
   }
@@ -98,6 +110,7 @@ export class ProgramRunner {
   async cancel(): Promise<void> {
     this.#closing.abort();
     await Promise.allSettled(this.#underWay.values());
+    await Promise.all(Array.from(this.#own.values(), (own) => own.end()));
   }
 
   /** Ends the calls and the processes. */
@@ -108,13 +121,38 @@ export class ProgramRunner {
     await stopIdlePrograms();
   }
 
-  #begin(task: TaskDefinition, input: Value, blobs: BlobStore): Job {
+  /** Undefined for a caller that uses the pool's shared processes. A live node has such a pool to itself. */
+  #ownProgramOf(caller: Caller): NodeProgram | undefined {
+    const { definition, pool } = this.#program!;
+    const { key, isRepeatable = false, isOfEachNode = false } = definition;
+    if (isRepeatable || (typeof pool === 'object' && pool.isLive)) return undefined;
+    if (caller.clears === 0 && !isOfEachNode) return undefined;
+
+    const earlier = this.#own.get(caller.node);
+    if (earlier?.caller === caller) return earlier;
+    if (earlier === undefined && this.#own.size >= ownProgramsMax && !isOfEachNode) {
+      warnOnce(`only ${ownProgramsMax} restarted nodes lose the variables of their ${key}: set ${key}Processes: each`);
+      return undefined;
+    }
+    if (this.#own.size === 0) this.#answers?.set(ownAnswersKey, { head: {}, body: new Uint8Array(0) });
+    void earlier?.end();
+    return this.#own.set(caller.node, new NodeProgram(caller, pool)).get(caller.node);
+  }
+
+  readonly #killProcesses = (): void => {
+    const { pool } = this.#program!;
+    if (typeof pool === 'object' && pool.isLive) pool.killIdle();
+  };
+
+  #begin(task: TaskDefinition, input: Value, blobs: BlobStore, caller: Caller | undefined): Job {
+    const origin = { own: caller && this.#ownProgramOf(caller), signal: caller?.signal };
+    origin.signal?.addEventListener('abort', this.#killProcesses);
     // The node may die, and the store drop these, before the task is computed.
     const given = new Map<string, Uint8Array>();
     forEachBlobRef(input, (ref) => given.set(ref.blob, blobs.get(ref)));
     let computed: Computed | undefined;
     let answer: TaskAnswer | undefined;
-    const done = this.#compute(task, input, given).then((result) => void (computed = result));
+    const done = this.#compute(task, input, given, origin).then((result) => void (computed = result));
     this.#computing.add(done);
     // Only a run that waits for the job fails: that of a dead node may have no kept answer.
     done.finally(() => this.#computing.delete(done)).catch(() => {});
@@ -146,7 +184,12 @@ export class ProgramRunner {
     return answer;
   }
 
-  async #compute(task: TaskDefinition, input: Value, given: ReadonlyMap<string, Uint8Array>): Promise<Computed> {
+  async #compute(
+    task: TaskDefinition,
+    input: Value,
+    given: ReadonlyMap<string, Uint8Array>,
+    origin: Origin,
+  ): Promise<Computed> {
     await (this.#backendsStarted ??= startBackends());
     const answers: ProgramAnswer[] = [];
     for (;;) {
@@ -157,11 +200,20 @@ export class ProgramRunner {
         releaseReplies(answers, reached);
         return reached;
       }
-      const key = toHex(sha256Node(encode([this.#program!.digest, task.name, task.version, input, answers.length])));
-      const call = this.#underWay.get(key) ?? this.#answer(key, reached).finally(() => this.#underWay.delete(key));
+      const key = this.#keyOf([task.name, task.version, input, answers.length], origin);
+      const call =
+        this.#underWay.get(key) ?? this.#answer(key, reached, origin).finally(() => this.#underWay.delete(key));
       this.#underWay.set(key, call);
       answers.push(await call);
     }
+  }
+
+  #keyOf(call: readonly Value[], { own }: Origin): string {
+    const { digest, stored } = this.#program!;
+    const shared = toHex(sha256Node(encode([digest, ...call])));
+    if (own === undefined) return shared;
+    if (stored?.get(ownAnswersKey) === undefined && stored?.get(shared) !== undefined) return shared;
+    return toHex(sha256Node(encode([shared, own.caller.node, own.caller.clears])));
   }
 
   #noteProvider(
@@ -192,11 +244,18 @@ export class ProgramRunner {
     return 'fault' in replayed ? replayed : pool.call(request, options);
   }
 
-  async #answer(key: string, request: () => ProgramRequest): Promise<ProgramAnswer> {
-    const known = this.#answers?.get(key);
-    if (known !== undefined && !('abort' in known)) return known;
-    const [{ definition, pool, stored }, { signal }] = [this.#program!, this.#closing];
+  async #answer(key: string, request: () => ProgramRequest, { own, signal: erasure }: Origin): Promise<ProgramAnswer> {
+    // A folder has the answers of one run, which may be restored from a checkpoint without its earlier calls.
+    const keptAs = own !== undefined && this.#answers instanceof AnswersInMemory ? own.withHistory(key) : key;
+    const known = this.#answers?.get(keptAs);
+    if (known !== undefined && !('abort' in known)) {
+      own?.skip(key, request);
+      return known;
+    }
+    const { definition, pool, stored } = this.#program!;
+    const signal = erasure === undefined ? this.#closing.signal : AbortSignal.any([this.#closing.signal, erasure]);
     let answer = stored?.get(key);
+    if (answer !== undefined) own?.skip(key, request);
     if (answer === undefined) {
       if (typeof pool === 'string') {
         throw new FolderRefused(
@@ -207,7 +266,9 @@ export class ProgramRunner {
       const { timeoutMs, slowWarning } = definition;
       const slow = slowWarning && setTimeout(() => warnOnce(slowWarning.words), slowWarning.afterMs);
       const log = (text: string): void => this.#answers?.log?.(text);
-      answer = await this.#call(pool, request, { timeoutMs, signal, log }).finally(() => clearTimeout(slow));
+      const options = { timeoutMs, signal, log };
+      const call = own?.call(key, request, options) ?? this.#call(pool, request, options);
+      answer = await call.finally(() => clearTimeout(slow));
       if ('fault' in answer && answer.abort !== undefined) {
         const who = pool.python === undefined ? `the ${definition.key}` : 'Python';
         this.#trouble ??= createAbort(answer.abort, `${who} ${answer.fault}`);
@@ -216,7 +277,7 @@ export class ProgramRunner {
       showWarning(answer);
       if (!signal.aborted) stored?.requireSame(key, answer);
     }
-    if (!signal.aborted) this.#answers?.set(key, answer);
+    if (!signal.aborted) this.#answers?.set(keptAs, answer);
     return answer;
   }
 }

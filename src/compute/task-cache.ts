@@ -66,14 +66,16 @@ export class TaskCache {
    */
   over(runner: TaskRunner, blobs: BlobStore): TaskRunner {
     const underWay = new Map<string, SharedJob>();
+    const forgetJobs = (): void => underWay.clear();
     return {
-      begin: (task, input) => {
-        if (task.isResident === true) return runner.begin(task, input);
+      begin: (task, input, caller) => {
+        caller?.signal?.addEventListener('abort', forgetJobs);
+        if (task.isResident === true) return runner.begin(task, input, caller);
         const key = toHex(this.#options.sha256(encode([task.name, task.version, numberOf(task.run), input])));
         let shared = this.#finished(key) ?? underWay.get(key);
         if (shared === undefined) {
           this.misses += 1;
-          shared = sharedJob(runner.begin(task, input), blobs, (result) => {
+          shared = sharedJob(runner.begin(task, input, caller), blobs, (result) => {
             underWay.delete(key);
             this.#keep(key, result);
           });

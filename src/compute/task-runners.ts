@@ -77,7 +77,7 @@ export function cachedRunners(
   return (blobs) => {
     const inline = new InlineRunner(blobs);
     const cached = cache.over(pool.runner(blobs), blobs);
-    return { begin: (task, input) => (task.small(input) ? inline : cached).begin(task, input) };
+    return { begin: (task, input, caller) => (task.small(input) ? inline : cached).begin(task, input, caller) };
   };
 }
 
@@ -97,8 +97,8 @@ export function runnersOfOneNode(pool: ThreadPool): (blobs: BlobStore) => TaskRu
   return (blobs) => {
     const [inline, direct, cached] = [inlineRunnerOfOneNode(blobs), pool.runner(blobs), cachedOver(blobs)];
     return {
-      begin: (task, input) =>
-        (task.small(input) ? inline : task.isResident === true ? direct : cached).begin(task, input),
+      begin: (task, input, caller) =>
+        (task.small(input) ? inline : task.isResident === true ? direct : cached).begin(task, input, caller),
     };
   };
 }

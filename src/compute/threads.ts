@@ -37,6 +37,8 @@ interface Waiting {
    */
   readonly inputBlobs: readonly (readonly [BlobRef, Uint8Array])[];
   readonly made: NamedBlob[];
+  /** See `Caller.signal`. */
+  readonly signal: AbortSignal | undefined;
   answer: TaskAnswer | undefined;
   stored: boolean;
   readonly done: () => void;
@@ -86,10 +88,25 @@ export class ThreadPool {
 
   /** A runner that puts results into `blobs`. */
   runner(blobs: BlobStore): TaskRunner {
-    return { begin: (task, input) => this.#begin(task, input, blobs) };
+    return { begin: (task, input, caller) => this.#begin(task, input, blobs, caller?.signal) };
   }
 
-  #begin(task: TaskDefinition, input: Value, blobs: BlobStore): Job {
+  /** Ends the threads that have an aborted job. Their other jobs begin again. */
+  readonly #dropAborted = (): void => {
+    const isWanted = ({ signal }: Waiting): boolean => signal?.aborted !== true;
+    const queued = this.#queue.splice(0);
+    for (const [thread, jobs] of this.#threads) {
+      if ([...jobs].every(isWanted)) continue;
+      this.#threads.delete(thread);
+      void thread.removeAllListeners('message').terminate();
+      queued.unshift(...jobs);
+    }
+    this.#queue.push(...queued.filter(isWanted));
+    this.#spread();
+  };
+
+  #begin(task: TaskDefinition, input: Value, blobs: BlobStore, signal: AbortSignal | undefined): Job {
+    signal?.addEventListener('abort', this.#dropAborted);
     this.#number += 1;
     const inputBlobs: [BlobRef, Uint8Array][] = [];
     forEachBlobRef(input, (ref) => {
@@ -105,6 +122,7 @@ export class ThreadPool {
       blobs,
       inputBlobs,
       made: [],
+      signal,
       answer: undefined,
       stored: false,
       done: resolve,
@@ -175,7 +193,7 @@ export class ThreadPool {
       this.#fail(new ThreadFailure('crashed', `a compute thread failed: ${String(error)}`)),
     );
     thread.on('exit', (code) => {
-      if (!this.#closed) {
+      if (!this.#closed && this.#threads.has(thread)) {
         this.#fail(new ThreadFailure('crashed', `a compute thread ended with code ${code} in the middle of a run`));
       }
     });

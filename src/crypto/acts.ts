@@ -43,6 +43,8 @@ export interface ActDefinition<Input extends ValueMap = never, Result extends Va
   readonly run: (input: Input, vault: ActContext) => Result;
   /** The call for a `vault` command. */
   readonly call: (input: Input) => VaultCall;
+  /** @internal Whether this result erased data that tasks may hold. The host then calls `ComputePort.clear`. */
+  readonly clearsCompute?: (result: Value, input: ValueMap) => boolean;
 }
 
 /** An act of any input and result. */

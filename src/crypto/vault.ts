@@ -144,6 +144,14 @@ export class Vault {
     }
   }
 
+  /** Whether this answer to a command says that data was erased which tasks may hold. */
+  clearsCompute({ calls }: VaultCommand, answer: VaultEvent): boolean {
+    if (answer.type === 'vaultRefused') return false;
+    return calls.some(
+      ({ act, input }, index) => this.#acts.get(act)!.clearsCompute?.(answer.results[index]!, input) === true,
+    );
+  }
+
   #call({ ticket, calls }: VaultCommand, context: ActContext): VaultEvent {
     const results: Value[] = [];
     for (const { act: name, input } of calls) {

@@ -379,6 +379,7 @@ export class HostedNode implements ChartPosition {
     const remedy = 'give the role `acts`, or see its `needsVault`';
     if (vault !== undefined) (this.#answers ??= []).push(vault.run(command));
     else assert(usesVault(this), `role ${this.role.name} issued a vault command, and has no vault: ${remedy}`);
+    if (vault?.clearsCompute(command, this.#answers!.at(-1)!)) this.#ports.compute.clear?.(this.id);
   }
 
   #send(command: SendCommand, content: Content, cause: number): void {

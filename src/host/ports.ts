@@ -44,6 +44,8 @@ export interface StorePort {
 /** Runs tasks; answers in virtual or real time. */
 export interface ComputePort {
   compute(node: NodeId, command: ComputeCommand): void;
+  /** Ends the node's tasks as `deviceFailed`, and clears the variables of its program. */
+  clear?(node: NodeId): void;
 }
 
 /** Receives the nodes' observations. */

@@ -19,9 +19,18 @@ export interface Job {
   ready(): Promise<void>;
 }
 
+/** The node that asks for tasks. It is one object from a start or an erasure until the next. */
+export interface Caller {
+  readonly node: NodeId;
+  /** How often a stop or an erasure has cleared the variables of the node's program. */
+  readonly clears: number;
+  /** At a live node, an erasure aborts it. The caller's jobs then need no answer, and must stop reading their input. */
+  readonly signal?: AbortSignal;
+}
+
 /** Runs tasks: in threads, in this thread, or from a cache. */
 export interface TaskRunner {
-  begin(task: TaskDefinition, input: Value): Job;
+  begin(task: TaskDefinition, input: Value, caller?: Caller): Job;
 }
 
 /** Where tasks are listed by name: one that nodes of a role alone know by this name. */

@@ -28,6 +28,8 @@ export interface ProgramDefinition {
   /** What the user is told once if an answer takes so long. */
   readonly slowWarning?: { readonly afterMs: number; readonly words: string };
   readonly processes: number;
+  /** Whether each simulated node has a process of its own from the start of each run. */
+  readonly isOfEachNode?: boolean;
   /**
    * Whether it is the code under test, and must give the same answers in every process. `--twice` and hunts then ask it
    * again, and so may the variants of a run that this user has made (scenario/subprocesses/own-runs.ts).

@@ -6,7 +6,7 @@
  * is due. The order of events never depends on which thread was faster.
  */
 import type { DeviceEnvironment } from '../faults/environment.ts';
-import { taskAskedFor, type Job, type TaskRunner } from '../host/task-runner.ts';
+import { taskAskedFor, type Caller, type Job, type TaskRunner } from '../host/task-runner.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { ComputeCommand } from '../kernel/contract.ts';
@@ -15,15 +15,17 @@ import { inIdOrder, type NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Ways } from '../kernel/machines.ts';
 import { NameTable } from '../kernel/name-table.ts';
-import type { TaskDefinition } from '../kernel/tasks.ts';
+import { deviceFailed, type TaskDefinition } from '../kernel/tasks.ts';
 import { microsPerSecond, type Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
 
 interface UnderWay {
   readonly incarnation: number;
   readonly command: ComputeCommand;
-  readonly job: Job;
+  job: Job;
 }
+
+const clearedJob: Job = { answer: () => ({ refused: deviceFailed }), ready: () => Promise.resolve() };
 
 export class SimCompute {
   readonly #environment: DeviceEnvironment;
@@ -36,6 +38,8 @@ export class SimCompute {
   /** What the names of tasks mean, by node. */
   readonly #meant = new Map<NodeId, NameTable<TaskDefinition | undefined>>();
   readonly #speeds = new Map<NodeId, number>();
+  /** The nodes that have called the scenario's program. */
+  readonly #callers = new Map<NodeId, Caller>();
 
   constructor(
     environment: DeviceEnvironment,
@@ -77,7 +81,8 @@ export class SimCompute {
       tasks.length < limits.tasksPerNodeMax,
       () => `${node} has more than ${limits.tasksPerNodeMax} tasks under way`,
     );
-    tasks.push({ incarnation, command, job: this.#runner.begin(task, command.input) });
+    if (task.asksProgram?.(command.input) && !this.#callers.has(node)) this.#callers.set(node, { node, clears: 0 });
+    tasks.push({ incarnation, command, job: this.#runner.begin(task, command.input, this.#callers.get(node)) });
     const seconds = (task.work(command.input) / this.#flopsPerSecond(node, medianSpeed)) * slowFactor;
     return Math.max(1, Math.ceil(seconds * microsPerSecond));
   }
@@ -102,8 +107,16 @@ export class SimCompute {
     return tasks;
   }
 
+  /** See `ComputePort.clear`. The tasks fail when they are due. */
+  clear(node: NodeId): void {
+    for (const task of this.#tasksOf(node)) task.job = clearedJob;
+    const caller = this.#callers.get(node);
+    if (caller !== undefined) this.#callers.set(node, { node, clears: caller.clears + 1 });
+  }
+
   /** Forgets what a dead incarnation had asked for. */
   abandon(node: NodeId): void {
+    this.clear(node);
     this.#underWay.delete(node);
     this.#meant.delete(node);
   }
@@ -112,30 +125,39 @@ export class SimCompute {
     for (const tasks of this.#underWay.values()) for (const { command } of tasks) yield command.input;
   }
 
-  /** Pending tasks; a restored world computes them again. */
+  /** The callers, then the pending tasks, which a restored world computes again. */
   save(): Value {
-    return inIdOrder(this.#underWay.keys()).flatMap((node) =>
-      this.#tasksOf(node).map(({ incarnation, command: { task, key, input } }) => ({
+    const callers = inIdOrder(this.#callers.keys()).map((node) => ({ node, clears: this.#callers.get(node)!.clears }));
+    const tasks = inIdOrder(this.#underWay.keys()).flatMap((node) =>
+      this.#tasksOf(node).map(({ incarnation, job, command: { task, key, input } }) => ({
         node,
         incarnation,
         task,
         key,
         input,
+        ...(job === clearedJob && { isCleared: true }),
       })),
     );
+    return [...callers, ...tasks];
   }
 
   load(saved: Value): void {
-    type SavedTask = { node: NodeId; incarnation: number; task: string; key: string; input: Value };
+    type SavedTask = { node: NodeId; incarnation: number; task: string; key: string; input: Value; isCleared?: true };
     this.#underWay.clear();
     this.#meant.clear();
-    for (const { node, incarnation, task, key, input } of saved as SavedTask[]) {
+    this.#callers.clear();
+    for (const entry of saved as (SavedTask | { node: NodeId; clears: number })[]) {
+      if ('clears' in entry) {
+        this.#callers.set(entry.node, { ...entry });
+        continue;
+      }
+      const { node, incarnation, task, key, input, isCleared } = entry;
       const definition = this.#taskOf(node, task);
       assert(definition !== undefined, () => `a checkpoint names the task "${task}", which is not defined`);
       this.#tasksOf(node).push({
         incarnation,
         command: { type: 'compute', task, key, input },
-        job: this.#runner.begin(definition, input),
+        job: isCleared ? clearedJob : this.#runner.begin(definition, input, this.#callers.get(node)),
       });
     }
   }

@@ -185,7 +185,10 @@ export class SimWorld {
         signer,
         transport,
         store: { save: store },
-        compute: { compute: (id, command) => this.#lifecycle.compute(this.#node(id), command) },
+        compute: {
+          compute: (id, command) => this.#lifecycle.compute(this.#node(id), command),
+          clear: (id) => this.#compute.clear(id),
+        },
       },
       pure,
       chance: this.#chance,

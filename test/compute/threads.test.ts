@@ -77,6 +77,19 @@ describe('a pool of threads', () => {
     await expect(begin(one, 1).ready()).rejects.toMatchObject({ kind: 'crashed' });
   });
 
+  test('ends the thread of a job that an erasure aborts, and computes the other jobs on a new one', async () => {
+    const one = pool(1);
+    const erasure = new AbortController();
+    const caller = { node: 'puppet-00', clears: 0, signal: erasure.signal };
+    await begin(one, 0).ready();
+    one.runner(new BlobStore(sha256Node)).begin(doubling, { work: 1, value: 668 }, caller);
+    const others = [begin(one, 1), begin(one, 2)];
+    const exited = new Promise((resolve) => one.threads[0]!.once('exit', resolve));
+    erasure.abort();
+    await Promise.all([exited, ...others.map((job) => job.ready())]);
+    expect(others.map((job) => job.answer())).toEqual([{ result: 2 }, { result: 4 }]);
+  });
+
   test('whose thread dies of its task rejects instead of hanging', async () => {
     await expect(begin(pool(2), 666).ready()).rejects.toMatchObject({ kind: 'crashed' });
   });

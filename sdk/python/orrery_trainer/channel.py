@@ -23,12 +23,12 @@ class Channel:
         self._shares = bool(folder) and os.access(self._request, os.R_OK)
         self._mapped = None
 
-    def greet(self, map_file=None):
+    def greet(self, map_file=None, **more):
         """With `map_file`, the class MappedFile, large requests are not copied out of the shared file."""
         if map_file and self._shares:
             self._mapped = map_file(self._request)
         self._output.write(b"\n")  # Ends a line that earlier output may have begun.
-        self._write({"orrery": VERSION, "shared": self._shares, "inPlace": self._mapped is not None})
+        self._write({"orrery": VERSION, "shared": self._shares, "inPlace": self._mapped is not None, **more})
 
     def receive(self, allocate):
         """The head and body of the next request, or None at the end. `allocate(size)` makes the body's buffer."""

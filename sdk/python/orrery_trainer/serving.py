@@ -14,6 +14,7 @@ from .channel import open_channel
 from .job import Job, split
 from .mapped_file import MappedFile
 from .metrics import reported
+from .restarting import fork_server
 from .seeding import seed_all
 
 DTYPES = {"float32": "<f4", "int32": "<i4", "uint8": "u1"}
@@ -109,10 +110,18 @@ class Server:
 
 def answer_requests(server):
     channel = open_channel()
-    channel.greet(MappedFile)
+    restarts = _copy is not None and "ORRERY_TRAINER_RESTARTS" in os.environ
+    channel.greet(MappedFile, **({"restarts": True} if restarts else {}))
+    restart = fork_server() if restarts else None
     memory = _Memory()
     while (request := channel.receive(memory.take)) is not None:
         head, body = request
+        if head["call"] == "restart":
+            # Only a new start would read the files that the trainer has written meanwhile.
+            if restart is None or _copy.has_written:
+                return
+            channel.send({"id": head["id"]})
+            restart()
         try:
             reply, parts = _answer(server, head, body)
             if _copy is not None:

@@ -1,5 +1,6 @@
 """Moves a trainer into an overlay of its folders while it is hunted, so that its checkpoints replace none of the user's."""
 import contextlib
+import hashlib
 import os
 import shutil
 import sys
@@ -20,6 +21,7 @@ class TrainerCopy(Overlay):
         super().__init__("orrery-trainer-", sources)
         self._bytes = self._files = 0
         self._code: list[str] = []
+        self.has_written = False
 
         for source in sources:
             if not os.path.lexists(self.top + source):
@@ -28,8 +30,26 @@ class TrainerCopy(Overlay):
         for source in sources:
             self._link_neighbours(Path(source))
         self.protect_neighbours("\n".join(self._code))
+        if copies := os.environ.get("ORRERY_TRAINER_COPIES"):
+            self._share(realpath(copies))
         self.install()
         self._enter()
+
+    def _share(self, copies: str) -> None:
+        """All processes of one site use the copy that the first has made, since files survive a kill."""
+        shared = os.path.join(copies, hashlib.sha256(os.getcwdb()).hexdigest()[:16])
+        try:
+            os.rename(self.top, shared)
+        except OSError:
+            if not os.path.isdir(shared):
+                return
+        for links in self._neighbours.values():
+            links[:] = [shared / link.relative_to(self.top) for link in links]
+        self.top = shared
+        self.close()
+
+    def _note_write(self, path: str) -> None:
+        self.has_written = True
 
     def _copy_or_link(self, real: str, copy: str) -> None:
         with contextlib.suppress(FileNotFoundError):  # A hunt writes into the folder meanwhile.

@@ -4,10 +4,12 @@
  *
  * Every request says all that its answer depends on, so any process of a command serves any node and any run. Idle
  * processes are therefore shared by the runs of a hunt or study, which spares each run a start of seconds. Only a program
- * that reads sites itself has processes for each site, because it may keep what it has read.
+ * that reads sites itself has processes for each site, because it may keep what it has read. A caller with
+ * `OwnProcesses` shares no variables with any other.
  */
 import { resolve as resolvePath } from 'node:path';
 import type { ProgramAnswer, ProgramRequest } from '../../kernel/programs.ts';
+import { temporaryPlace } from '../guard.ts';
 import { choosePython } from './program-environment.ts';
 import { ProgramProcess, type CallOptions } from './program-process.ts';
 
@@ -19,6 +21,9 @@ export interface ProgramSites {
   /** For the request `initialize`, since a program may open its data as it starts. */
   readonly first: string | undefined;
 }
+
+/** By site, the processes that serve one caller alone. */
+export type OwnProcesses = Map<string | undefined, ProgramProcess>;
 
 /** Idle processes beyond those of `processes`. Further sites start one for each call. */
 const idleSitesMax = 16;
@@ -61,6 +66,8 @@ export class ProgramPool {
   readonly #options: PoolOptions;
   readonly #queue: (() => void)[] = [];
   #busy = 0;
+  /** Where the processes of a hunted trainer share their copy of the user's files, so that a restart finds them. */
+  #copies: string | undefined;
 
   constructor(options: PoolOptions) {
     const { folder, pythonProject } = options;
@@ -69,25 +76,53 @@ export class ProgramPool {
     this.python = pythonProject && choosePython(resolvePath(folder, pythonProject), process.env);
   }
 
+  get isLive(): boolean {
+    return this.#options.isLive === true;
+  }
+
   /** The time limit counts from when a process is free for the call. */
-  async call(request: () => ProgramRequest, options: CallOptions): Promise<ProgramAnswer> {
+  async call(request: () => ProgramRequest, options: CallOptions, own?: OwnProcesses): Promise<ProgramAnswer> {
     if (this.#busy < this.#options.processes) this.#busy += 1;
     else await new Promise<void>((resolve) => this.#queue.push(resolve));
     try {
       if (options.signal?.aborted === true) return { fault: 'was interrupted' };
       const made = request();
       const site = this.#siteOf(made);
-      const child = this.#take(site);
+      const child =
+        own === undefined
+          ? (this.#take(site, false) ?? this.#start(site, false))
+          : await this.#takeOwn(own, site, options);
       const head = { ...made.head, ...(site !== undefined && { site }), ...(this.#options.isLive && { live: true }) };
       const answer = await child.call({ ...made, head }, options);
-      if (child.isUsable && this.#idle().length < this.#options.processes + idleSitesMax) this.#idle().push(child);
-      else retire(child);
+      if (own === undefined || !child.isUsable) this.#keep(child);
       return answer;
     } finally {
       const next = this.#queue.shift();
       if (next === undefined) this.#busy -= 1;
       else next();
     }
+  }
+
+  /** Takes back a caller's processes. Those that can clear their variables serve another caller. */
+  release(own: OwnProcesses): void {
+    for (const child of own.values()) {
+      if (!child.canRestart) child.kill();
+      this.#keep(child);
+    }
+    own.clear();
+  }
+
+  /** Ends the processes without a call, and lets them run no further code. */
+  killIdle(): void {
+    for (const child of idle?.pool === this ? idle.processes.splice(0) : []) {
+      child.kill();
+      retire(child);
+    }
+  }
+
+  #keep(child: ProgramProcess): void {
+    if (child.isUsable && this.#idle().length < this.#options.processes + idleSitesMax) this.#idle().push(child);
+    else retire(child);
   }
 
   #idle(): ProgramProcess[] {
@@ -101,13 +136,32 @@ export class ProgramPool {
     return head['call'] === 'initialize' ? sites?.first : sites?.byNode.get(String(head[sites.nodeField]));
   }
 
-  #take(site: string | undefined): ProgramProcess {
+  async #takeOwn(own: OwnProcesses, site: string | undefined, options: CallOptions): Promise<ProgramProcess> {
+    if (own.get(site)?.isUsable === true) return own.get(site)!;
+    const used = this.#take(site, true);
+    const isCleared =
+      used !== undefined && 'head' in (await used.call({ head: { call: 'restart' }, body: [] }, options));
+    if (used !== undefined && !isCleared) retire(used);
+    return own.set(site, isCleared ? used : this.#start(site, true)).get(site)!;
+  }
+
+  #take(site: string | undefined, isOwn: boolean): ProgramProcess | undefined {
     const processes = this.#idle();
-    for (const child of processes.filter((one) => one.site === site).toReversed()) {
+    for (const child of processes.filter((one) => one.site === site && one.canRestart === isOwn).toReversed()) {
       processes.splice(processes.indexOf(child), 1);
       if (child.isUsable) return child;
       retire(child);
     }
-    return new ProgramProcess(this.#options.command, this.folder, site, this.python, this.#options.isHunt);
+    return undefined;
+  }
+
+  #start(site: string | undefined, isOwn: boolean): ProgramProcess {
+    const { command, isHunt = false } = this.#options;
+    if (!isHunt || this.python !== undefined) {
+      return new ProgramProcess(command, this.folder, site, this.python, isHunt);
+    }
+    this.#copies ??= temporaryPlace('trainer-copies').path;
+    const variables = { ORRERY_TRAINER_COPIES: this.#copies, ...(isOwn && { ORRERY_TRAINER_RESTARTS: '1' }) };
+    return new ProgramProcess(command, this.folder, site, undefined, isHunt, variables);
   }
 }

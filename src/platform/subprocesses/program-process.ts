@@ -76,7 +76,7 @@ export class ProgramProcess {
   #coming: { readonly reply: ProgramReply; filled: number } | undefined;
   #hasExited = false;
 
-  constructor(command: string, folder: string, site?: string, python?: string, isHunt = false) {
+  constructor(command: string, folder: string, site?: string, python?: string, isHunt = false, variables: object = {}) {
     this.#isProject = python !== undefined;
     const protectsFiles = isHunt && process.env['ORRERY_ALLOW_WRITES'] !== '1';
     this.site = site;
@@ -91,6 +91,7 @@ export class ProgramProcess {
       ...defaults,
       ...programEnvironment(process.env),
       ...launch.variables,
+      ...variables,
       ...(python && { ORRERY_PYTHON: python }),
       ...(protectsFiles && { ORRERY_PROTECT_FILES: this.#isProject ? 'project' : 'trainer' }),
       PYTHONPATH,
@@ -130,6 +131,16 @@ export class ProgramProcess {
 
   get isUsable(): boolean {
     return this.#fault === undefined && !this.#hasExited;
+  }
+
+  /** Whether it takes the call `restart`, which clears its variables. */
+  get canRestart(): boolean {
+    return this.#hello?.['restarts'] === true;
+  }
+
+  /** Ends the process at once. */
+  kill(): void {
+    this.#fail('was stopped');
   }
 
   /** One call at a time; the first one follows the constructor at once. */

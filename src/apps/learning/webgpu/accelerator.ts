@@ -76,9 +76,9 @@ export class WebGpuAccelerator implements Accelerator {
 
   beside(others: TaskRunner, blobs: BlobStore, placed: (placement: Placement) => void = () => {}): TaskRunner {
     return {
-      begin: (task, input) => {
+      begin: (task, input, caller) => {
         const onDevice = deviceTaskOf(task, input);
-        if (onDevice === undefined) return others.begin(task, input);
+        if (onDevice === undefined) return others.begin(task, input, caller);
         const compute = computation(onDevice, input, blobs);
         let job: Pick<Job, 'answer'> | undefined;
         const tried = this.#last.then(async () => {
@@ -88,10 +88,10 @@ export class WebGpuAccelerator implements Accelerator {
         });
         this.#last = tried.catch(() => {});
         const done = tried.then(async (computed) => {
-          if (computed !== undefined || this.#isClosed) {
+          if (computed !== undefined || this.#isClosed || caller?.signal?.aborted === true) {
             return void (job = computed ?? { answer: () => ({ refused: deviceFailed }) });
           }
-          const fallback = others.begin(task, input);
+          const fallback = others.begin(task, input, caller);
           await fallback.ready();
           job = fallback;
         });

@@ -49,6 +49,10 @@ export function livePorts(parts: LiveParts): HostPorts {
         const cause = step();
         outbox.add(() => tasks.begin(command, cause));
       },
+      clear: () => {
+        const cause = step();
+        outbox.add(() => tasks.clear(cause));
+      },
     },
     blobs: { has: (ref) => blobs.has(ref) },
     signer,

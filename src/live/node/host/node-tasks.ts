@@ -1,6 +1,6 @@
 /** The tasks of a live node: its runner computes them, and the node gets each result as an input. */
 import type { ComputeFault } from '../../../faults/faults.ts';
-import { taskAskedFor, type TaskRunner } from '../../../host/task-runner.ts';
+import { taskAskedFor, type Caller, type TaskRunner } from '../../../host/task-runner.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { ComputeCommand, InputEvent } from '../../../kernel/contract.ts';
@@ -25,17 +25,20 @@ export interface TasksParts {
 
 export class NodeTasks {
   readonly #parts: TasksParts;
-  /** Inputs of running tasks, by task and key: their blobs are in use. */
-  readonly #underWay = new Map<string, Value>();
+  /** Running tasks, by task and key: the blobs of their inputs are in use. */
+  readonly #underWay = new Map<string, ComputeCommand>();
   readonly #faults = new Map<string, ComputeFault>();
   /** Enters the draws, so that tasks with the same key, such as a second attempt, fail independently. */
   #answers = 0;
+  #clearing = new AbortController();
+  #caller: Caller | undefined;
 
   constructor(parts: TasksParts) {
     this.#parts = parts;
   }
 
-  begin({ task: name, key, input }: ComputeCommand, cause: StepName): void {
+  begin(command: ComputeCommand, cause: StepName): void {
+    const { task: name, key, input } = command;
     const { tasks, runner, inform, failed } = this.#parts;
     const task = taskAskedFor(tasks, cause.node, name, this.#parts.version);
     assert(task !== undefined, () => `${cause.node} asked for the task "${name}", which no role defines`);
@@ -45,17 +48,32 @@ export class NodeTasks {
       this.#underWay.size < limits.tasksPerNodeMax,
       () => `${cause.node} has more than ${limits.tasksPerNodeMax} tasks under way`,
     );
-    this.#underWay.set(id, input);
-    const job = runner.begin(task, input);
+    this.#underWay.set(id, command);
+    const { signal } = this.#clearing;
+    this.#caller ??= { node: cause.node, clears: cause.incarnation, signal };
+    const job = runner.begin(task, input, this.#caller);
     job
       .ready()
       .then(() => {
+        if (signal.aborted) return;
         const answer = job.answer()!;
         this.#underWay.delete(id);
         if ('refused' in answer) inform({ type: 'computeFailed', task: name, key, reason: answer.refused }, cause);
         else inform(this.#answerOf(name, key, answer.result, cause), cause);
       })
       .catch(failed);
+  }
+
+  /** See `ComputePort.clear`. */
+  clear(cause: StepName): void {
+    this.#clearing.abort();
+    this.#clearing = new AbortController();
+    this.#caller &&= { ...this.#caller, clears: this.#caller.clears + 1, signal: this.#clearing.signal };
+    const ended = [...this.#underWay.values()];
+    this.#underWay.clear();
+    for (const { task, key } of ended) {
+      this.#parts.inform({ type: 'computeFailed', task, key, reason: deviceFailed }, cause);
+    }
   }
 
   /** The result, unless a fault of the device replaces it by a failure. */
@@ -75,6 +93,6 @@ export class NodeTasks {
   }
 
   values(): Iterable<Value> {
-    return this.#underWay.values();
+    return Array.from(this.#underWay.values(), ({ input }) => input);
   }
 }

@@ -36,6 +36,7 @@ const Command = Schema.String.annotate({ expected: commandForm }).check(
   Schema.isPattern(/^[^\s\p{Cc}][^\p{Cc}]{0,4095}$/u, { expected: commandForm }),
 );
 
+const ProcessCount = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 256 }));
 const timeoutUsMax = 86_400_000_000;
 
 export const trainerWords = {
@@ -52,8 +53,9 @@ export const trainerWords = {
   trainerAnswers: Schema.optionalKey(Schema.Literals(['whole', 'checksums'])).annotateKey({
     description: 'What a simulated run keeps of the trained weights; left out, they are whole up to 256 MiB.',
   }),
-  trainerProcesses: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 256 }))).annotateKey({
-    description: 'How many processes of the trainer work at one time; 1 where it is left out.',
+  trainerProcesses: Schema.optionalKey(Schema.Union([ProcessCount, Schema.Literal('each')])).annotateKey({
+    description:
+      'How many processes of the trainer work at one time; 1 by default. With each, nodes and runs share none.',
   }),
 } as const;
 
@@ -148,7 +150,7 @@ export function trainerProgram(words: TrainerWords, role: string = 'worker'): Pr
       strategy === undefined || (hasSummary && parseNodeId(node)?.role === 'worker')
         ? []
         : [{ key: 'strategy', name: strategy }],
-    processes,
+    ...(processes === 'each' ? { processes: 1, isOfEachNode: true } : { processes }),
     keeps: words.trainerAnswers,
     timeoutMs: trainerTimeout / 1_000,
     advise: (head) => [
