@@ -24,13 +24,30 @@ export const Consent = Schema.Struct({
   hash: described(DigestSchema, 'SHA-256 of all other fields as canonical JSON (RFC 8785).'),
 });
 
-export type Consent = typeof Consent.Type;
+export const signedConsentSchemaId = 'urn:orrery:schema:consent:2';
+
+const Signature = Schema.String.check(Schema.isPattern(/^[\da-f]{128}$/u, { expected: '128 hexadecimal digits' }));
+
+/** A manifest that its person has signed (signatures.ts). `site` and `key` are the public keys of node and person. */
+export const SignedConsent = Schema.Struct({
+  ...Consent.fields,
+  schema: Schema.Literal(signedConsentSchemaId),
+  revocation: Schema.NullOr(Schema.Struct({ at: Timestamp, signature: Schema.optionalKey(Signature) })),
+  signed: Schema.Struct({ site: DigestSchema, key: DigestSchema, at: Timestamp, signature: Signature }),
+});
+
+/** A manifest of either version. */
+export type Consent = Omit<typeof SignedConsent.Type, 'schema' | 'signed'> & {
+  readonly schema: string;
+  readonly signed?: (typeof SignedConsent.Type)['signed'];
+};
 
 /** What a training does with rows, and when. */
 export type Use = { readonly dataProduct: string; readonly purpose: string; readonly at: string };
 
-export const grantConsent = (fields: Pick<Consent, 'subject' | 'dataProduct' | 'purpose' | 'retention'>): Consent =>
-  withHash({ schema: consentSchemaId, ...fields, revocation: null } as const);
+export const grantConsent = (
+  fields: Pick<Consent, 'subject' | 'dataProduct' | 'purpose' | 'retention'>,
+): typeof Consent.Type => withHash({ schema: consentSchemaId, ...fields, revocation: null } as const);
 
 export const revokeConsent = (consent: Consent, at: string): Consent =>
   consent.revocation === null ? withHash({ ...consent, revocation: { at } }) : consent;
@@ -43,9 +60,11 @@ export const consentFaults = {
   otherUse: 'the consent is for another purpose or data product',
 } as const;
 
-const accepts = acceptanceOf(Consent, 'refused');
+const versions = [acceptanceOf(Consent, 'refused'), acceptanceOf(SignedConsent, 'refused')];
 /** A worker checks every consent in every round. */
-const isIntact = rememberedByIdentity((consent: object): boolean => accepts(consent) && hasOwnHash(consent as Consent));
+const isIntact = rememberedByIdentity(
+  (consent: object): boolean => versions.some((accepts) => accepts(consent)) && hasOwnHash(consent as Consent),
+);
 
 export const isConsent = (value: unknown): value is Consent =>
   typeof value === 'object' && value !== null && isIntact(value);

@@ -1,13 +1,22 @@
-/** The operation by which a person's revocation reaches a running node. */
+/** The operation by which a person's revocation or erasure reaches a running node. */
 import * as Schema from 'effect/Schema';
-import { ActRefused, defineAct, type ActContext } from '../../crypto/acts.ts';
+import { ActRefused, defineAct, type ActContext, type ActDefinition } from '../../crypto/acts.ts';
 import type { BlobRef } from '../../kernel/blobs.ts';
-import type { Value } from '../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { isPrivateRef } from '../../kernel/vault.ts';
+import { isPrivateRef, type VaultCall } from '../../kernel/vault.ts';
 import { described } from '../quantities.ts';
+import { isConsent } from './consent.ts';
 import { Name, timestampOf } from './documents.ts';
-import { enrolledPersons, hasPersonalData, readSealedRows, revokePerson } from './store.ts';
+import { hasWrongSignature, withdraws } from './signatures.ts';
+import {
+  deletePerson,
+  enrolledPersons,
+  hasPersonalData,
+  personalHandles,
+  readSealedRows,
+  revokePerson,
+} from './store.ts';
 
 const Revocation = Schema.Struct({
   dataProduct: Schema.String,
@@ -19,9 +28,20 @@ export const revocationOperations = {
   'privacy.revoke': {
     about: "Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person.",
     changes: true,
-    input: Schema.Struct({ subject: Name, dataProduct: Schema.optionalKey(Name) }),
+    input: Schema.Struct({
+      subject: Name,
+      dataProduct: Schema.optionalKey(Name),
+      delete: described(
+        Schema.optionalKey(Schema.Boolean),
+        "Also destroys the key of the person's rows, in all products.",
+      ),
+      withdrawal: described(
+        Schema.optionalKey(Schema.String),
+        "The person's signed withdrawal as JSON, to check and keep.",
+      ),
+    }),
     result: Schema.Array(Revocation),
-    privateFields: ['subject'],
+    privateFields: ['subject', 'withdrawal'],
   },
 } as const;
 
@@ -39,25 +59,93 @@ export function revokeConsents(vault: ActContext, subject: string, only: Value, 
     .map((person) => ({ dataProduct: person.dataProduct, isNew: revokePerson(vault, person, at) }));
 }
 
+/** Why `privacy.revoke` is declined. */
+export const revocationRefusals: Readonly<Record<string, string>> = {
+  deleteTakesAllProducts: 'one key covers all rows of a person: leave the data product out',
+  wrongWithdrawal: 'the withdrawal is unsigned, or of another person, key, site or use, or older than the consent',
+};
+
+function parseOrNull(json: string): unknown {
+  try {
+    return JSON.parse(json);
+  } catch {
+    return null;
+  }
+}
+
+/** The input of `privacy.revoke`. */
+export type RevocationInput = (typeof revocationOperations)['privacy.revoke']['input']['Type'];
+
+/** Revokes the consent that a signed withdrawal concerns, and keeps the withdrawal in its place. */
+function takeWithdrawal(vault: ActContext, { subject, dataProduct: only }: RevocationInput, json: string): Revocation {
+  const given = parseOrNull(json);
+  if (!isConsent(given) || hasWrongSignature(vault.primitives, given)) throw new ActRefused('wrongWithdrawal');
+  const { dataProduct } = given;
+  const handle = personalHandles.consent({ subject, dataProduct });
+  const stored = vault.get(handle);
+  if (!isConsent(stored) || !withdraws(given, stored) || dataProduct !== (only ?? dataProduct)) {
+    throw new ActRefused('wrongWithdrawal');
+  }
+  const isNew = revokePerson(vault, stored, given.revocation!.at);
+  // That of an earlier consent would not show what the rows were used under.
+  if (isNew && given.signed!.signature === stored.signed!.signature) vault.put(handle, given, 'disk');
+  return { dataProduct, isNew };
+}
+
+/** Revokes and deletes as `privacy.revoke` says, at a running or a stopped node. Throws `ActRefused`. */
+export function applyRevocation(vault: ActContext, input: RevocationInput, at: string): Omit<Revoked, 'places'> {
+  const { subject, dataProduct = null, withdrawal, delete: deletes = false } = input;
+  if (deletes && dataProduct !== null) throw new ActRefused('deleteTakesAllProducts');
+  if (!hasPersonalData(vault)) return { revocations: [] };
+  const signed = withdrawal === undefined ? undefined : takeWithdrawal(vault, input, withdrawal);
+  if (signed !== undefined && !deletes) return { revocations: [signed] };
+  const all = revokeConsents(vault, subject, dataProduct, at);
+  const revocations = all.map((one) => (one.dataProduct === signed?.dataProduct ? signed : one));
+  return deletes && deletePerson(vault, subject, at) ? { revocations, isErased: true } : { revocations };
+}
+
 type Request = {
   /** A reference, so that journals hold no subjects. */
   readonly subject: Value;
   readonly dataProduct: Value;
+  readonly delete?: Value;
+  readonly withdrawal?: Value;
   readonly rows: BlobRef | null;
   readonly atUs: Micros;
 };
 
-/** `places` are those of the revoked rows among the sealed ones. */
-export type Revoked = { readonly revocations: readonly Revocation[]; readonly places: readonly number[] };
+/** `places` are those of the revoked rows among the sealed ones. `isErased` is set if this call destroyed their key. */
+export type Revoked = {
+  readonly revocations: readonly Revocation[];
+  readonly places: readonly number[];
+  readonly isErased?: true;
+};
 
-export const revokeSubject = defineAct('privacy/revoke', (request: Request, vault): Revoked => {
-  const { dataProduct, rows, atUs } = request;
-  const subject = new TextDecoder().decode(privateBytesOf(vault, request.subject));
-  const revocations = hasPersonalData(vault) ? revokeConsents(vault, subject, dataProduct, timestampOf(atUs)) : [];
-  const products = new Set(revocations.map((one) => one.dataProduct));
+function revoke(request: Request, vault: ActContext): Revoked {
+  const { dataProduct, withdrawal, rows, atUs } = request;
+  const textOf = (field: Value): string => new TextDecoder().decode(privateBytesOf(vault, field));
+  const subject = textOf(request.subject);
+  const input = {
+    subject,
+    delete: request.delete === true,
+    ...(typeof dataProduct === 'string' && { dataProduct }),
+    ...(withdrawal !== undefined && { withdrawal: textOf(withdrawal) }),
+  };
+  const applied = applyRevocation(vault, input, timestampOf(atUs));
+  const products = new Set(applied.revocations.map((one) => one.dataProduct));
   const sealed = (rows && readSealedRows(vault.blobs.read(rows))) ?? [];
   const places = sealed.flatMap((one, place) =>
     one.subject === subject && products.has(one.dataProduct) ? place : [],
   );
-  return { revocations, places };
-});
+  return { ...applied, places };
+}
+
+/** Carries out `privacy.revoke`. An erasure is one write of the vault, so a kill leaves all of it or nothing. */
+export const revokeSubject: ActDefinition<Request, Revoked> = {
+  ...defineAct('privacy/revoke', revoke),
+  clearsCompute: (result) => (result as Revoked).isErased === true,
+};
+
+/** The call of `revokeSubject` for the input of the operation. */
+export const revocationCall = (input: ValueMap, rows: BlobRef | null, atUs: Micros): VaultCall =>
+  revokeSubject.call({ subject: null, dataProduct: null, ...input, rows, atUs });

@@ -20,6 +20,7 @@ import {
 } from './budget.ts';
 import { withBoundedCharge } from './charges.ts';
 import { consentFaults, faultOfConsent, isConsent, revokeConsent, type Consent, type Use } from './consent.ts';
+import { mayReplace } from './signatures.ts';
 
 /** The record that names the blob of `SealedRows`, where a worker's owner enrolled them. */
 export const personalRowsKey = 'personal-rows';
@@ -57,6 +58,9 @@ export const exclusions = {
   deleted: 'the rows were deleted, or their key is lost',
   damagedRows: 'the encrypted rows are damaged',
 } as const;
+
+/** What to do if `enrolPerson` refuses with `signedBefore`. */
+export const signedBeforeAdvice = 'a signed consent is replaced only by a later one with the same key';
 
 export type Exclusion = keyof typeof exclusions;
 
@@ -118,6 +122,7 @@ export function enrolPerson(vault: ActContext, node: NodeId, consent: Consent, l
       throw new ActRefused('revoked');
     }
   }
+  if (isConsent(earlier) && !mayReplace(consent, earlier)) throw new ActRefused('signedBefore');
   if (revoked !== kept) vault.put(personalHandles.revoked(consent), revoked, 'disk');
   if (vault.get(personalHandles.key(consent)) === undefined) {
     vault.put(personalHandles.key(consent), vault.random(keyBytes), 'disk');

@@ -29,11 +29,19 @@ function withDeployedModel(folder: string): void {
 }
 
 const consent = 'privacy consent di --purpose training --data-product training-data --until 2090-01-01 --out di.jsonl';
+const signed = `${consent} --key di.pem --site ${'ab'.repeat(32)}`;
 const ofWorker = { prepare: withClinic, updates: /^worker-00/u, usedBy: 'privacy spent worker-00' };
 
 export const commands: Commands = {
   readers: [...below('privacy', 'plan, spent, verify'), ...below('data', 'list, show, predict')],
   writers: [
+    { line: 'privacy key di.pem', usedBy: signed, isOnce: true },
+    {
+      line: 'privacy withdraw di.jsonl --key di.pem --out no.json',
+      after: ['privacy key di.pem', signed],
+      usedBy: 'privacy verify no.json',
+      isOnce: true,
+    },
     { line: consent, usedBy: 'privacy verify di.jsonl', isOnce: true },
     {
       ...ofWorker,

@@ -33,6 +33,7 @@ import {
   maskUpdate,
   refusalWords,
   sealShard,
+  type Paid,
   type Withdrawn,
 } from '../../../protocols/learning/private-training/worker-acts.ts';
 import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
@@ -128,17 +129,21 @@ export const revoke = act<WorkerContext, WorkerEvent>(({ context: { enrolled, he
   return { commands: [beginRevocation(enrolled ?? held?.sealed?.rows ?? null, event, event.at)] };
 });
 
-export const answerRevocation = act<WorkerContext, WorkerEvent>(({ context: { round }, event }) =>
-  isOfVault(event) ? { commands: finishRevocation(round, event) } : {},
-);
+/** Also drops the round's plaintext, so that a second attempt opens the rows again. */
+export const answerRevocation = act<WorkerContext, WorkerEvent>(({ context: { round, opened }, event }) => {
+  const commands = isOfVault(event) ? finishRevocation(round, event) : [];
+  if (!opened?.rows || !('persons' in opened.rows)) return { commands };
+  const { persons, epsilon } = opened.rows;
+  return { context: { opened: { ...opened, rows: null, paid: { persons, epsilon } } }, commands };
+});
 
 // Training.
 
 const sumChecks = (context: WorkerContext): VaultCall[] =>
   context.options.secureAggregation === undefined ? [] : [checkSum.call(basisOf(context))];
 
-const openingOf = (context: WorkerContext, event: WorkerEvent): IssuedCommand =>
-  vault('open', ...sumChecks(context), ...openingCalls(siteOf(context), stampOf(event)));
+const openingOf = (context: WorkerContext, event: WorkerEvent, paid?: Paid): IssuedCommand =>
+  vault('open', ...sumChecks(context), ...openingCalls(siteOf(context), stampOf(event), paid));
 
 const trainingOf = (context: WorkerContext, rows: OpenedRows): IssuedCommand =>
   trainingOn(context.options, rows, `round-${context.round}`, trainingInput(context));
@@ -146,6 +151,7 @@ const trainingOf = (context: WorkerContext, rows: OpenedRows): IssuedCommand =>
 /** The vault goes first, unless the round's rows are open already and only the device failed. */
 export function trainPrivately(context: WorkerContext, event: WorkerEvent): Effects<WorkerContext> {
   const { round, opened, options } = context;
+  if (opened?.round === round && opened.paid) return { commands: [openingOf(context, event, opened.paid)] };
   if (opened?.round === round) return { commands: [trainingOf(context, opened.rows)] };
   if (options.consent === undefined) return { commands: [openingOf(context, event)] };
   // A command of its own, because a refusal to open the rows must not undo a revocation.

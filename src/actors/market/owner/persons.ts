@@ -4,7 +4,7 @@ import { isOpen } from '../../../protocols/market/data-leases/entries.ts';
 import { surveyPersons, type Survey } from '../../../protocols/market/home/acts.ts';
 import { enrolPersons, type Enrolled } from '../../../protocols/market/home/enrolment.ts';
 import type { InputOf } from '../../../protocols/market/home/operations.ts';
-import { revokeSubject, type Revoked } from '../../../protocols/personal-data/revocation.ts';
+import { revocationCall, type Revoked } from '../../../protocols/personal-data/revocation.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import { askVault, type Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
@@ -33,15 +33,14 @@ export function enrolled(step: Step, own: Own<State>, call: string, result: Valu
 }
 
 export function revoke(step: Step, own: Own<State>, call: string, input: InputOf<'privacy.revoke'>): void {
-  const { subject, dataProduct = null } = input;
-  askVault(step, `revoke ${call}`, revokeSubject.call({ subject, dataProduct, rows: own.state.held, atUs: step.at }));
+  askVault(step, `revoke ${call}`, revocationCall(input, own.state.held, step.at));
   own.set({ survey: null });
 }
 
 export function revoked(step: Step, _: Own<State>, call: string, result: Value, refusal?: string): void {
   if (refusal !== undefined) return step.decline(call, refusal);
-  const { revocations, places } = result as Revoked;
-  step.observe('persons-revoked', { persons: places });
+  const { revocations, places, isErased } = result as Revoked;
+  step.observe('persons-revoked', { persons: places, ...(isErased && { isErased }) });
   step.answer(call, revocations);
 }
 

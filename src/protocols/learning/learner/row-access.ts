@@ -7,7 +7,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { AnswerCommand, ComputeCommand, DeclineCommand, RecordCommand } from '../../../kernel/contract.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall, VaultCommand, VaultEvent } from '../../../kernel/vault.ts';
-import { revokeSubject, type Revoked } from '../../personal-data/revocation.ts';
+import { revocationCall, type Revoked } from '../../personal-data/revocation.ts';
 import { isAtSites } from '../private-training/options.ts';
 import { trainPrivatelyTask } from '../private-training/tasks.ts';
 import {
@@ -16,6 +16,7 @@ import {
   type ChargedSite,
   type Holding,
   type OpenedShard,
+  type Paid,
   type Terms,
   type Withdrawn,
 } from '../private-training/worker-acts.ts';
@@ -46,9 +47,11 @@ export const observeWithdrawals = (round: number, { revoked, deleted }: Withdraw
   ...(deleted.length === 0 ? [] : [observation('rows-deleted', { round, persons: deleted })]),
 ];
 
-/** The acts that pay for one training, and give its rows and the seed of its noise. */
-export function openingCalls(site: Site, clock: { readonly at: Micros }): VaultCall[] {
-  if (site.options.consent !== undefined) return [openShard.call(holdingAt(site, clock.at))];
+/** The acts that pay for one training, and give its rows and the seed of its noise. See `Opening` for `paid`. */
+export function openingCalls(site: Site, clock: { readonly at: Micros }, paid?: Paid): VaultCall[] {
+  if (site.options.consent !== undefined) {
+    return [openShard.call({ ...holdingAt(site, clock.at), ...(paid && { paid }) })];
+  }
   return isAtSites(site.options) ? [chargeSite.call(siteUseOf(site))] : [];
 }
 
@@ -98,8 +101,7 @@ export function beginRevocation(
   operation: { readonly id: string; readonly input: ValueMap },
   atUs: Micros,
 ): VaultCommand {
-  const { subject = null, dataProduct = null } = operation.input;
-  const calls = [revokeSubject.call({ subject, dataProduct, rows, atUs })];
+  const calls = [revocationCall(operation.input, rows, atUs)];
   return { type: 'vault', ticket: revocationPrefix + operation.id, calls };
 }
 
@@ -107,6 +109,7 @@ export function beginRevocation(
 export function finishRevocation(round: number, event: VaultEvent): (RecordCommand | AnswerCommand | DeclineCommand)[] {
   const id = (event.ticket as string).slice(revocationPrefix.length);
   if (event.type === 'vaultRefused') return [{ type: 'decline', id, reason: event.reason }];
-  const { revocations, places } = event.results[0] as Revoked;
-  return [...observeWithdrawals(round, { revoked: places, deleted: [] }), { type: 'answer', id, result: revocations }];
+  const { revocations, places, isErased } = event.results[0] as Revoked;
+  const withdrawn = { revoked: places, deleted: isErased ? places : [] };
+  return [...observeWithdrawals(round, withdrawn), { type: 'answer', id, result: revocations }];
 }

@@ -137,39 +137,48 @@ function sealedRowsOf({ rows }: Holding, vault: ActContext): readonly SealedRows
 
 export type Withdrawn = { readonly revoked: readonly number[]; readonly deleted: readonly number[] };
 
+const withdrawing = defineAct('privacy/withdraw', (input: Holding & { readonly round: number }, vault): Withdrawn => {
+  const {
+    node,
+    round,
+    consent: { withdrawals = [] },
+  } = input;
+  const [sealed, at] = [sealedRowsOf(input, vault), timestampOf(input.atUs)];
+  const due = withdrawals.filter(
+    (one) => one.round <= round && one.persons > 0 && (one.workers?.includes(node) ?? true),
+  );
+  const expired = deleteExpired(vault, at);
+  const [revoked, deleted]: [number[], number[]] = [[], []];
+  for (const [place, person] of sealed.entries()) {
+    const own = due.filter(({ persons }) => place < quorumOf(persons, sealed.length));
+    if (own.length > 0 && revokePerson(vault, person, at)) revoked.push(place);
+    if (expired.has(person.subject) || (own.some((one) => one.delete) && deletePerson(vault, person.subject, at))) {
+      deleted.push(place);
+    }
+  }
+  return { revoked, deleted };
+});
+
 /**
  * Carries out the scenario's withdrawals up to a round, and deletes rows whose retention has ended. Gives those that
- * are new.
+ * are new. Made-up persons end no tasks, which would change released traces.
  */
-export const applyWithdrawals = defineAct(
-  'privacy/withdraw',
-  (input: Holding & { readonly round: number }, vault): Withdrawn => {
-    const {
-      node,
-      round,
-      consent: { withdrawals = [] },
-    } = input;
-    const [sealed, at] = [sealedRowsOf(input, vault), timestampOf(input.atUs)];
-    const due = withdrawals.filter(
-      (one) => one.round <= round && one.persons > 0 && (one.workers?.includes(node) ?? true),
-    );
-    const expired = deleteExpired(vault, at);
-    const [revoked, deleted]: [number[], number[]] = [[], []];
-    for (const [place, person] of sealed.entries()) {
-      const own = due.filter(({ persons }) => place < quorumOf(persons, sealed.length));
-      if (own.length > 0 && revokePerson(vault, person, at)) revoked.push(place);
-      if (expired.has(person.subject) || (own.some((one) => one.delete) && deletePerson(vault, person.subject, at))) {
-        deleted.push(place);
-      }
-    }
-    return { revoked, deleted };
-  },
-);
+export const applyWithdrawals: typeof withdrawing = {
+  ...withdrawing,
+  clearsCompute: (result, input) =>
+    (input as Holding).consent.rows === 'enrolled' && (result as Withdrawn).deleted.length > 0,
+};
+
+/** Who has paid for a training, and the most that one of them has spent. */
+export type Paid = Pick<OpenedShard, 'persons' | 'epsilon'>;
+
+/** With `paid`, a training that gave no result is repeated at no cost, by those of its persons who still consent. */
+type Opening = Holding & { readonly paid?: Paid };
 
 type Usable = OpenedPerson & { readonly place: number };
 
 /** Up to `most` persons that a consent and a budget cover. Without any, it refuses with the most common reason. */
-function usablePersons(input: Holding, vault: ActContext, most: number): readonly Usable[] {
+function usablePersons(input: Opening, vault: ActContext, most: number): readonly Usable[] {
   const {
     node,
     privacy,
@@ -178,10 +187,13 @@ function usablePersons(input: Holding, vault: ActContext, most: number): readonl
   const sealed = sealedRowsOf(input, vault);
   const use = { purpose, dataProduct, at: timestampOf(input.atUs) };
   const persons = sealed.filter((one) => one.dataProduct === dataProduct).length;
-  const cost = privacy === null || privacy.mock ? null : { charge: chargeOf(privacy, persons), limit: privacy };
+  const payers = input.paid && new Set(input.paid.persons);
+  const cost =
+    privacy === null || privacy.mock || payers ? null : { charge: chargeOf(privacy, persons), limit: privacy };
   const usable: Usable[] = [];
   const excluded = new Map<Exclusion, number>();
   for (const [place, person] of sealed.entries()) {
+    if (payers?.has(place) === false) continue;
     const opened = openPerson(vault, node, person, { use, cost });
     if (typeof opened === 'string') excluded.set(opened, (excluded.get(opened) ?? 0) + 1);
     else if (usable.push({ ...opened, place }) === most) break;
@@ -212,11 +224,11 @@ const saltLabel = new TextEncoder().encode('orrery/shard-salt');
  * Charges one round to every person that can pay it, and decrypts their rows. The charges are on disk before the actor
  * learns of them.
  */
-export const openShard = defineAct('privacy/open-shard', (input: Holding, vault): OpenedShard => {
+export const openShard = defineAct('privacy/open-shard', (input: Opening, vault): OpenedShard => {
   const usable = usablePersons(input, vault, Infinity);
   storeCharges(vault, usable);
   const budgets = usable.flatMap(({ budget }) => budget ?? []);
-  const epsilon = budgets.length === 0 ? null : mostSpent(budgets, input.privacy?.delta);
+  const epsilon = budgets.length === 0 ? (input.paid?.epsilon ?? null) : mostSpent(budgets, input.privacy?.delta);
   const entropy = vault.random(keyBytes);
   const common = { persons: usable.map(({ place }) => place), entropy: vault.blobs.write(entropy), epsilon };
   // Persons of the quadratic model have no rows.

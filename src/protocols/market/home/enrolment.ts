@@ -14,6 +14,7 @@ import { readPersonalRows, type RowForm } from '../../learning/private-training/
 import { faultOfConsent, grantConsent, isConsent, type Consent } from '../../personal-data/consent.ts';
 import { timestampOf } from '../../personal-data/documents.ts';
 import { privateBytesOf } from '../../personal-data/revocation.ts';
+import { hasWrongSignature } from '../../personal-data/signatures.ts';
 import {
   accountsOf,
   enrolPerson,
@@ -98,6 +99,7 @@ function consentsOf(input: Enrolment, rows: RowsBySubject, vault: ActContext): R
   const manifests = manifestsOf(input, rows, vault);
   if (!Array.isArray(manifests) || !manifests.every(isConsent)) refuse('invalidConsent');
   for (const consent of manifests) {
+    if (hasWrongSignature(vault.primitives, consent)) refuse('invalidConsent');
     const fault = faultOfConsent(consent, consent.subject, { ...consent, at: input.at });
     if (fault !== undefined && fault !== 'notYetValid') refuse(fault);
     if (consent.dataProduct !== input.product) refuse('otherUse');

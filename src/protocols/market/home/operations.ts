@@ -5,7 +5,7 @@ import { between, CountSchema, DigestSchema } from '../../define.ts';
 import { Delta, Epsilon } from '../../personal-data/budget.ts';
 import { Name, Timestamp } from '../../personal-data/documents.ts';
 import { revocationOperations } from '../../personal-data/revocation.ts';
-import { personsMax } from '../../personal-data/store.ts';
+import { personsMax, signedBeforeAdvice } from '../../personal-data/store.ts';
 import { described } from '../../quantities.ts';
 import { listingFields } from '../data-leases/fields.ts';
 
@@ -97,7 +97,7 @@ export type InputOf<Operation extends keyof typeof ownerOperations> =
 /** Why these operations are declined, and what to do. */
 export const ownerAdvice = {
   notOnThisChain: 'data products need a chain with ledger.market.rules: 2 or later',
-  invalidConsent: 'a manifest is malformed or does not match its hash: get an unchanged copy',
+  invalidConsent: 'a manifest is malformed or does not match its hash or signature: get an unchanged copy',
   expired: "a consent has ended by the node's clock: get a new one",
   revoked:
     'a consent was revoked, or began before a revocation: leave out the persons that `orrery privacy spent` shows as ' +
@@ -105,6 +105,7 @@ export const ownerAdvice = {
   restored:
     'a restored owner cannot know what its persons have spent, so it enrols none: join in a new folder with its ' +
     '--wallet, and get consents to new budgets',
+  signedBefore: signedBeforeAdvice,
   otherUse: 'a consent is for another data product',
   madeUpConsents: 'only a simulation makes up consents: give the manifests',
   badShape: 'rows need a valid shape',

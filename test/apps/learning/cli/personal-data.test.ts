@@ -226,7 +226,7 @@ test('manifests are read as editors save them, and refused when they were change
   for (const [content, words] of [
     [lines.replace('"bo"', '"cy"'), 'file.json:2 does not match its hash'],
     [first.replace('{', '{"purpose":"ads",'), '"purpose" twice'],
-    [first.replace('consent:1', 'consent:2'), 'use the one that wrote it'],
+    [first.replace('consent:1', 'consent:3'), 'use the one that wrote it'],
     [first.replace('2020-01', '2020-13'), 'retention.from: '],
     [first.slice(0, 50), 'is not JSON'],
     ['null', 'neither an artifact nor a consent'],

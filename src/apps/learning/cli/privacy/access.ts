@@ -1,19 +1,15 @@
 /** `orrery privacy access`: all that a worker holds about one person, as the answer to a request of access. */
-import { existsSync } from 'node:fs';
 import { parseNodeId } from '../../../../kernel/ids.ts';
 import { counted } from '../../../../kernel/plain-words.ts';
 import { decodeDataset, featuresPerSample, type Dataset, type Scale } from '../../../../ml/data/dataset.ts';
 import { parseEncoding, type Encoding } from '../../../../ml/data/encoding.ts';
 import { scalesOf } from '../../../../ml/data/recoding.ts';
-import { keepFileOutOfGit } from '../../../../platform/git-ignore.ts';
-import { orRefuse } from '../../../../platform/refused.ts';
-import { createFile } from '../../../../platform/whole-file.ts';
 import type { RowForm } from '../../../../protocols/learning/private-training/personal-rows.ts';
 import { accountsOf, personalHandles, unsealRows } from '../../../../protocols/personal-data/store.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
-import { now } from './document-files.ts';
+import { now, writePrivately } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
 import { loadTraining, rowFormIn } from './training-scenario.ts';
 import { findWorkerFolder, StoppedWorker, workerOf } from './worker-folder.ts';
@@ -83,11 +79,6 @@ function rowsOf(data: Dataset, form: Form | undefined): Record<string, Cell | Ce
     });
     return Object.fromEntries([...(features ?? [['values', values]]), ...outputs]);
   });
-}
-
-function writePrivately(file: string, text: string): void {
-  if (!existsSync(file)) orRefuse('write', file, () => keepFileOutOfGit(file));
-  createFile(file, text, { mode: 0o600 });
 }
 
 export async function access(

@@ -52,6 +52,7 @@ export interface ArtifactFlags {
 
 export interface VerifyFlags {
   readonly model?: string;
+  readonly signer?: string;
 }
 
 const modelMebibytesMax = 512;
@@ -117,7 +118,8 @@ function recomputedLines(where: string, document: Artifact): string[] {
   ];
 }
 
-export function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
+export function verifyArtifact(found: Found, { model, signer }: VerifyFlags): string[] {
+  if (signer !== undefined) throw new CommandRefused('--signer goes with a file of consents: leave it out');
   const { where, value } = found;
   if (schemaIdOf(found) === artifactSchemaId && ((value as Partial<Artifact>).seedDigest ?? '') === '') {
     const why = 'so its first weights cannot be checked, and they could hide personal data';
@@ -152,7 +154,7 @@ export function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
   ];
 }
 
-function verifyConsent(found: Found, { model }: VerifyFlags): string[] {
+function verifyConsent(found: Found, { model, signer }: VerifyFlags): string[] {
   const { value: consent } = checkedConsent(found);
   if (model !== undefined) {
     throw new CommandRefused(`${found.where} is a consent, and --model goes with an artifact: leave it out`);
@@ -164,8 +166,21 @@ function verifyConsent(found: Found, { model }: VerifyFlags): string[] {
     retention: { from, until },
   } = consent;
   const fault = faultOfConsent(consent, subject, { purpose, dataProduct, at: now() });
+  const { signed, revocation } = consent;
+  if (signer !== undefined && signed?.key !== signer.toLowerCase()) {
+    throw new CommandRefused(`${found.where} is ${signed ? `signed by another key, ${signed.key}` : 'not signed'}`);
+  }
+  const signatures = signed ? [`The key ${signed.key} signed it at ${signed.at}, for the site ${signed.site}.`] : [];
+  if (signed && revocation) {
+    signatures.push(
+      `Its withdrawal of ${revocation.at} is ${revocation.signature ? 'signed by that key' : 'not signed'}.`,
+    );
+  }
   const state = fault === undefined ? '' : `, but ${consentFaults[fault]}`;
-  return [`The consent of ${subject} to ${purpose} on ${dataProduct}, from ${from} until ${until}, is intact${state}.`];
+  return [
+    `The consent of ${subject} to ${purpose} on ${dataProduct}, from ${from} until ${until}, is intact${state}.`,
+    ...signatures,
+  ];
 }
 
 /** Prints nothing unless every document passes. An intact artifact may still say that its model is not private. */

@@ -14,6 +14,7 @@ import type { EnrolFlags } from './enrol.ts';
 import type { ModelFlags } from './model.ts';
 import type { PlanFlags } from './plan.ts';
 import type { SpentFlags } from './spent.ts';
+import type { WithdrawalFlags } from './withdraw.ts';
 
 type End = (exitCode: number) => void;
 
@@ -25,6 +26,13 @@ const idFlag = [
   '--id <worker>',
   'the worker whose folder this is (default: by its journal, the node.yaml beside it, or its name)',
 ] as const;
+
+const controlFlag = [
+  '--control <address>',
+  'the control server of a running node (default: from the node.yaml beside the folder)',
+] as const;
+const tokenFlag = ['--token-file <file>', "the file with that server's token"] as const;
+const withdrawalFlag = ['--withdrawal <file>', "the person's signed withdrawal, which is checked and kept"] as const;
 
 const planExamples = examples(
   ['what the training of a scenario will cost', 'orrery privacy plan budget-runs-out'],
@@ -41,7 +49,7 @@ function addPrivacy(program: Command, surroundings: Surroundings, end: End): voi
     .description('plan and account for differential privacy, and manage personal data')
     .helpCommand(false)
     .addHelpText('after', planExamples);
-  const parts = [addPlan, addSpent, addEnrolling, addInforming, addWithdrawing, addEncrypt, addArtifacts];
+  const parts = [addPlan, addSpent, addSigning, addEnrolling, addInforming, addWithdrawing, addEncrypt, addArtifacts];
   for (const add of parts) add(privacy, surroundings, end);
 }
 
@@ -102,13 +110,54 @@ function addSpent(privacy: Command, surroundings: Surroundings, end: End): void 
     );
 }
 
+function addSigning(privacy: Command, surroundings: Surroundings, end: End): void {
+  privacy
+    .command('key')
+    .description("make a person's key for signing consents, and print its public key")
+    .argument('<path>', 'the key file; one that exists is only read')
+    .option('--site', 'print the public key of the node with this folder')
+    .addHelpText(
+      'after',
+      examples(
+        ['as a person', 'orrery privacy key ada.pem'],
+        ['as a site', 'orrery privacy key --site nodes/worker-00'],
+      ),
+    )
+    .action(async (path: string, flags: { site?: boolean }) =>
+      end((await import('./signing.ts')).showKey(path, flags, surroundings)),
+    );
+  privacy
+    .command('withdraw')
+    .description('sign the withdrawal of a consent that you have signed')
+    .argument('<file>', 'the signed consent')
+    .requiredOption('--key <file>', 'the key that signed it')
+    .option('--out <file>', 'write it into a new file (default: standard output)')
+    .addHelpText(
+      'after',
+      examples(
+        ['into a file', 'orrery privacy withdraw ada.json --key ada.pem --out withdrawal.json'],
+        ['to paste into a message', 'orrery privacy withdraw ada.json --key ada.pem'],
+      ),
+    )
+    .action(async (file: string, flags: { key: string }) =>
+      end((await import('./signing.ts')).withdraw(file, flags, surroundings)),
+    );
+}
+
 function addEnrolling(privacy: Command, surroundings: Surroundings, end: End): void {
   privacy
     .command('consent')
     .description('write consent manifests, one line of JSON for each person')
-    .argument('<subject...>', 'the pseudonyms of the persons')
-    .requiredOption('--until <time>', 'when the rows are to be deleted: 2030-01-31, or 2030-01-31T12:00:00Z, in UTC')
-    .option('--from <time>', 'when the consent begins (default: now)')
+    .argument('[subject...]', 'the pseudonyms of the persons')
+    .option('--subjects <file>', 'take the persons from a CSV table, or from a list with one on each line')
+    .option('--subject-column <name>', 'the column that names them (default: subject)')
+    .option('--consent-column <name>', 'a column of yes and no (default: all have consented)')
+    .option('--from-column <name>', "a column with each person's --from")
+    .option('--until-column <name>', "a column with each person's --until")
+    .option('--key <file>', "sign with the person's own key, from `orrery privacy key`")
+    .option('--site <key>', 'with --key: the public key or the folder of the only node that may use the rows')
+    .option('--until <time>', 'when the rows are to be deleted: 2030-01-31, or 2030-01-31T12:00:00Z, in UTC')
+    .option('--from <time>', 'when the consent begins (default without --subjects: now)')
     .option('--purpose <name>', 'what the rows may be used for', 'training')
     .option('--data-product <name>', 'the data set that the rows belong to', 'training-data')
     .option('--out <file>', 'write them into a new file (default: standard output)')
@@ -116,7 +165,7 @@ function addEnrolling(privacy: Command, surroundings: Surroundings, end: End): v
       'after',
       examples(
         ['the consent of one person', 'orrery privacy consent ada --purpose triage --until 2030-01-31 --out ada.json'],
-        ['those of three', 'orrery privacy consent ada bo cy --until 2030-01-31 --out consents.jsonl'],
+        ['those of a table', 'orrery privacy consent --subjects patients.csv --from 2026-01-01 --until 2030-01-31'],
       ),
     )
     .action(async (subjects: string[], flags: ConsentFlags) =>
@@ -130,6 +179,7 @@ function addEnrolling(privacy: Command, surroundings: Surroundings, end: End): v
     .requiredOption('--consent <path>', 'a file of manifests, or a folder of such files')
     .option('--rows <file>', 'a CSV file with their rows; without it, persons who have rows get a new consent')
     .option('--subject-column <name>', 'the column that names the person of a row; one person needs none', 'subject')
+    .option('--skip-unconsented', 'leave out the persons without a valid manifest, and their rows')
     .option('--epsilon <number>', 'the budget of each new person (default: training.privacy.epsilon)')
     .option(...idFlag)
     .addOption(setOption())
@@ -181,11 +231,9 @@ function addWithdrawing(privacy: Command, surroundings: Surroundings, end: End):
     .argument('<subject>', 'the pseudonym of the person')
     .argument('<folder>', 'the folder of the worker')
     .option('--data-product <name>', 'only the consent to this data product (default: all)')
-    .option(
-      '--control <address>',
-      'the control server of a running node (default: from the node.yaml beside the folder)',
-    )
-    .option('--token-file <file>', "the file with that server's token")
+    .option(...withdrawalFlag)
+    .option(...controlFlag)
+    .option(...tokenFlag)
     .addHelpText(
       'after',
       examples(
@@ -198,10 +246,15 @@ function addWithdrawing(privacy: Command, surroundings: Surroundings, end: End):
     });
   privacy
     .command('delete')
-    .description("destroy a person's key and rows at a stopped worker, and in copies of its folder")
+    .description(
+      "destroy a person's key and rows at a worker or an owner, which may be running, and in copies of its folder",
+    )
     .argument('<subject>', 'the pseudonym of the person')
     .argument('<folder>', 'the folder of the worker')
     .argument('[backup...]', 'copies of that folder')
+    .option(...withdrawalFlag)
+    .option(...controlFlag)
+    .option(...tokenFlag)
     .addHelpText(
       'after',
       examples(
@@ -209,8 +262,8 @@ function addWithdrawing(privacy: Command, surroundings: Surroundings, end: End):
         ['and in two backups', 'orrery privacy delete ada nodes/worker-00 backups/monday backups/tuesday'],
       ),
     )
-    .action(async (subject: string, folder: string, backups: string[]) => {
-      end(await (await import('./withdraw.ts')).deleteEverywhere(subject, [folder, ...backups], surroundings));
+    .action(async (subject: string, folder: string, backups: string[], flags: WithdrawalFlags) => {
+      end(await (await import('./withdraw.ts')).deleteEverywhere(subject, [folder, ...backups], surroundings, flags));
     });
   privacy
     .command('reset')
@@ -283,9 +336,10 @@ function addArtifacts(privacy: Command, surroundings: Surroundings, end: End): v
     });
   privacy
     .command('verify')
-    .description('check the schema and the hash of an artifact or of consent manifests')
+    .description('check the schema, hash and signatures of an artifact or of consent manifests')
     .argument('<file>', 'an artifact, or a file of manifests')
     .option('--model <file>', 'check too that the artifact is of this model')
+    .option('--signer <key>', 'check too that this public key signed the consents')
     .addHelpText(
       'after',
       examples(

@@ -2,13 +2,21 @@
  * Reads and writes the files of artifacts and consent manifests: one JSON document, a list of them, or one on each
  * line.
  */
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { printable, printableJson } from '../../../../kernel/plain-words.ts';
 import { decodeText } from '../../../../kernel/text-encoding.ts';
+import { keepFileOutOfGit } from '../../../../platform/git-ignore.ts';
+import { primitivesNode } from '../../../../platform/primitives.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { createFile } from '../../../../platform/whole-file.ts';
-import { Consent, consentSchemaId } from '../../../../protocols/personal-data/consent.ts';
+import {
+  Consent,
+  consentSchemaId,
+  SignedConsent,
+  signedConsentSchemaId,
+} from '../../../../protocols/personal-data/consent.ts';
 import { hasOwnHash, timestampOf } from '../../../../protocols/personal-data/documents.ts';
+import { hasWrongSignature } from '../../../../protocols/personal-data/signatures.ts';
 import { decodeStrictly } from '../../../../scenario/text/schema-problems.ts';
 import type { LooseSchema } from '../../../../scenario/words.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
@@ -115,10 +123,29 @@ export function checked<Document extends { readonly hash: string }>(
   );
 }
 
-export const checkedConsent = (found: Found): Found<Consent> => ({
-  where: found.where,
-  value: checked<Consent>(found, consentSchemaId, Consent, 'a consent manifest'),
-});
+/** The manifest, if its schema, hash and signatures are right. Throws `CommandRefused`. */
+export function checkedConsent(found: Found): Found<Consent> {
+  const { where } = found;
+  const value =
+    schemaIdOf(found) === signedConsentSchemaId
+      ? checked<Consent>(found, signedConsentSchemaId, SignedConsent, 'a signed consent')
+      : checked<Consent>(found, consentSchemaId, Consent, 'a consent manifest');
+  if (!hasWrongSignature(primitivesNode, value)) return { where, value };
+  throw new CommandRefused(`${where} has a wrong signature: get a new manifest from ${value.subject}`);
+}
+
+/** The only manifest of a file, checked. Throws `CommandRefused`. */
+export function readOneConsent(file: string): Consent {
+  const found = readDocuments(file);
+  if (found.length > 1) throw new CommandRefused(`${file} has ${found.length} documents: give a file with one`);
+  return checkedConsent(found[0]!).value;
+}
+
+/** Writes a new file that only its owner can read, and that git ignores. */
+export function writePrivately(file: string, text: string): void {
+  if (!existsSync(file)) orRefuse('write', file, () => keepFileOutOfGit(file));
+  createFile(file, text, { mode: 0o600 });
+}
 
 /** Into a new file, or else to standard output. */
 export function writeLines(lines: readonly string[], out: string | undefined, terminal: Terminal): void {

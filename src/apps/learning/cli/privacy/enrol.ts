@@ -1,6 +1,6 @@
 /**
  * `orrery privacy enrol`: stores consents, budgets and encrypted rows at a stopped worker. It takes all persons, or
- * none.
+ * none, but for those whose signature does not hold here.
  */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,7 +17,13 @@ import { rowsMaxOf, type EnrolledWeights } from '../../../../protocols/learning/
 import { readPersonalRows, type RowForm } from '../../../../protocols/learning/private-training/personal-rows.ts';
 import type { TrainingOptions } from '../../../../protocols/learning/training/options.ts';
 import { budgetFaults, type Limit } from '../../../../protocols/personal-data/budget.ts';
-import { consentFaults, faultOfConsent, type Consent, type Use } from '../../../../protocols/personal-data/consent.ts';
+import {
+  consentFaults,
+  faultOfConsent,
+  signedConsentSchemaId,
+  type Consent,
+  type Use,
+} from '../../../../protocols/personal-data/consent.ts';
 import {
   accountsOf,
   enrolPerson,
@@ -25,15 +31,17 @@ import {
   personalHandles,
   personsMax,
   sealRows,
+  signedBeforeAdvice,
   type Account,
   type SealedRows,
 } from '../../../../protocols/personal-data/store.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
-import { checkedConsent, now, readBytes, readDocuments } from './document-files.ts';
+import { checkedConsent, now, readBytes, readDocuments, schemaIdOf, type Found } from './document-files.ts';
 import { inOneEncoding } from './enrolled-encoding.ts';
 import { numberOf } from './flag-values.ts';
+import { siteKeyOf } from './signing.ts';
 import { loadTraining, rowFormIn, type LoadedTraining } from './training-scenario.ts';
 import { blobOfRows, findWorkerFolder, isOfTraining, StoppedWorker, workerOf } from './worker-folder.ts';
 
@@ -41,6 +49,7 @@ export interface EnrolFlags {
   readonly consent: string;
   readonly rows?: string;
   readonly subjectColumn: string;
+  readonly skipUnconsented?: boolean;
   readonly epsilon?: string;
   readonly id?: string;
   readonly set: readonly string[];
@@ -65,8 +74,53 @@ function refuse(message: string): never {
   throw new CommandRefused(`${message}. No person was enrolled.`);
 }
 
+/** Decides who is left out of an enrolment at the node with this folder, and tells its owner. */
+export class Screening {
+  /** Whether a person without a valid consent is left out. Otherwise the command is refused. */
+  readonly skipsUnconsented: boolean;
+  readonly leftOut: Set<string> = new Set();
+  readonly #folder: () => string | undefined;
+  readonly #say: (line: string) => void;
+  #site: string | undefined;
+
+  constructor(
+    folder: () => string | undefined,
+    flags: Pick<EnrolFlags, 'skipUnconsented'>,
+    say: (line: string) => void,
+  ) {
+    this.#folder = folder;
+    this.skipsUnconsented = flags.skipUnconsented === true;
+    this.#say = say;
+  }
+
+  leaveOut(subject: string, why: string): [] {
+    this.leftOut.add(subject);
+    this.#say(`warning: ${fewOf([subject])} is left out: ${why}.`);
+    return [];
+  }
+
+  /** The checked manifest, unless it is signed wrongly or for another site. */
+  check(found: Found): Found<Consent>[] {
+    if (schemaIdOf(found) !== signedConsentSchemaId) return [checkedConsent(found)];
+    this.#site ??= siteKeyOf(this.#folder() ?? refuse("signed consents are enrolled on their node's machine"));
+    const subject = String((found.value as Partial<Consent>).subject);
+    try {
+      const checked = checkedConsent(found);
+      if (checked.value.signed!.site === this.#site) return [checked];
+      return this.leaveOut(subject, `${found.where} is signed for another site than ${this.#site}`);
+    } catch (error) {
+      if (error instanceof CommandRefused) return this.leaveOut(subject, error.message);
+      throw error;
+    }
+  }
+}
+
 /** By subject. A consent that begins later is taken; the worker waits for it. The first one completes the use. */
-export function readConsents(path: string, wanted: Pick<Use, 'at'> & Partial<Use>): Map<string, Consent> {
+export function readConsents(
+  path: string,
+  wanted: Pick<Use, 'at'> & Partial<Use>,
+  screening?: Screening,
+): Map<string, Consent> {
   const files = orRefuse('read', path, () =>
     statSync(path).isDirectory()
       ? readdirSync(path)
@@ -77,7 +131,11 @@ export function readConsents(path: string, wanted: Pick<Use, 'at'> & Partial<Use
   );
   if (files.length === 0) refuse(`${path} has no .json or .jsonl file: \`orrery privacy consent\` writes manifests`);
   const consents = new Map<string, Consent>();
-  for (const { where, value: consent } of files.flatMap(readDocuments).map(checkedConsent)) {
+  const all = files.flatMap(readDocuments).flatMap((found) => screening?.check(found) ?? checkedConsent(found));
+  const signers = new Set(all.flatMap(({ value }) => (value.signed === undefined ? [] : value.subject)));
+  for (const { where, value: consent } of all) {
+    // A person's own manifest replaces the one from a table.
+    if (consent.signed === undefined && signers.has(consent.subject)) continue;
     const {
       subject,
       purpose,
@@ -89,6 +147,10 @@ export function readConsents(path: string, wanted: Pick<Use, 'at'> & Partial<Use
     const source = wanted.purpose === undefined ? 'the first one covers' : 'the scenario needs';
     const fault = faultOfConsent(consent, subject, { ...use, at: from > use.at ? from : use.at });
     const uses = `: it covers ${purpose} on ${dataProduct}, and ${source} ${use.purpose} on ${use.dataProduct}`;
+    if (fault !== undefined && screening?.skipsUnconsented) {
+      screening.leaveOut(subject, `${where}: ${consentFaults[fault]}`);
+      continue;
+    }
     if (fault !== undefined) {
       refuse(`${where} (${subject}): ${consentFaults[fault]}${fault === 'otherUse' ? uses : ': get a new consent'}`);
     }
@@ -97,7 +159,8 @@ export function readConsents(path: string, wanted: Pick<Use, 'at'> & Partial<Use
     }
     consents.set(subject, consent);
   }
-  return consents;
+  for (const subject of screening?.leftOut ?? []) consents.delete(subject);
+  return consents.size > 0 ? consents : refuse(`${path} has no consent that holds here`);
 }
 
 function readRows(
@@ -105,13 +168,16 @@ function readRows(
   subjects: ReadonlySet<string>,
   flags: EnrolFlags,
   say: (line: string) => void,
+  screening: Screening,
 ): Map<string, Uint8Array> {
   const { rows: name } = flags;
   if (training.options['train'] === null) {
     if (name !== undefined) refuse('the quadratic model learns from no rows: leave --rows out');
     return new Map(Array.from(subjects, (subject) => [subject, new Uint8Array(0)]));
   }
-  return name === undefined ? new Map() : readRowsOf(subjects, name, rowFormIn(training), flags.subjectColumn, say);
+  return name === undefined
+    ? new Map()
+    : readRowsOf(subjects, name, rowFormIn(training), flags.subjectColumn, say, screening);
 }
 
 /** Encoded data sets, by subject. Throws `CommandRefused`. */
@@ -121,20 +187,25 @@ export function readRowsOf(
   form: RowForm,
   subjectColumn: string,
   say: (line: string) => void,
+  screening?: Screening,
 ): Map<string, Uint8Array> {
   try {
     const { persons, notes } = readPersonalRows({ name, bytes: readBytes(name, 512) }, form, subjectColumn, gunzipData);
-    if (persons.has('') && (subjects.size > 1 || subjectColumn !== 'subject')) {
+    if (persons.has('') && (subjects.size + (screening?.leftOut.size ?? 0) > 1 || subjectColumn !== 'subject')) {
       refuse(
         `${name} has no column "${subjectColumn}" that says whose each row is: add it, or name another with --subject-column`,
       );
     }
     const [only] = subjects;
     const rows = new Map(Array.from(persons, ([subject, data]) => [subject || only!, encodeDataset(data)]));
+    for (const subject of screening?.leftOut ?? []) rows.delete(subject);
     const strangers = [...rows.keys()].filter((subject) => !subjects.has(subject));
     if (strangers.length > 0) {
-      refuse(`${name} has rows of ${fewOf(strangers)}, who gave no consent: add the manifests, or remove the rows`);
+      const words = `${name} has rows of ${fewOf(strangers)}, who gave no consent`;
+      if (!screening?.skipsUnconsented) refuse(`${words}: add the manifests, or give --skip-unconsented`);
+      say(`${words}: ${counted(strangers.length, 'person')} left out.`);
     }
+    for (const subject of strangers) rows.delete(subject);
     for (const note of notes) say(`${name}: ${note}`);
     return rows;
   } catch (error) {
@@ -183,6 +254,7 @@ function enrolAll(vault: ActContext, before: Enrolled, enrolment: Enrolment, not
     try {
       enrolPerson(vault, node, consent, limit);
     } catch (error) {
+      if ((error as Error).message === 'signedBefore') refuse(`${consent.subject}: ${signedBeforeAdvice}`);
       if (!(error instanceof ActRefused) || error.message !== 'revoked') throw error;
       refuse(`${consent.subject} has revoked their consent: only a new one that begins after the revocation counts`);
     }
@@ -280,8 +352,9 @@ export async function enrol(
   const own = flags.epsilon === undefined ? undefined : numberOf('--epsilon', flags.epsilon, [0.001, 1e6]);
   const limit = privacy === undefined ? null : { epsilon: own ?? privacy.epsilon, delta: privacy.delta };
   const use = { purpose: terms.purpose, dataProduct: terms.dataProduct, at: now() };
-  const consents = readConsents(flags.consent, use);
-  const read = readRows(training, new Set(consents.keys()), flags, terminal.words);
+  const screening = new Screening(() => folder, flags, terminal.words);
+  const consents = readConsents(flags.consent, use, screening);
+  const read = readRows(training, new Set(consents.keys()), flags, terminal.words, screening);
   const enrolment = { node, use, limit, consents, rows: read, encoding: modelProvenance?.encoding };
   const worker = new StoppedWorker(folder);
   try {

@@ -1,16 +1,21 @@
-/** Revokes a consent at a node that is running, through its control server. */
+/** Revokes a consent, or deletes a person, at a node that is running, through its control server. */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ControlClient } from '../../../../live/client/control-client.ts';
-import { NodeApiError } from '../../../../live/client/errors.ts';
+import { Declined, NodeApiError } from '../../../../live/client/errors.ts';
 import { membersPath } from '../../../../live/node/control/answers.ts';
 import { ownerTokenName } from '../../../../live/node/storage/node-folder.ts';
 import { readControlAddresses } from '../../../../live/service/control-addresses.ts';
 import { membersIn } from '../../../../live/service/machine/member-places.ts';
 import { readNodeConfiguration, type NodeConfiguration } from '../../../../live/service/node-configuration.ts';
 import { readToken } from '../../../../live/service/secret-file.ts';
-import { revocationOperations, type Revocation } from '../../../../protocols/personal-data/revocation.ts';
+import {
+  revocationOperations,
+  revocationRefusals,
+  type Revocation,
+  type RevocationInput,
+} from '../../../../protocols/personal-data/revocation.ts';
 import { problemText } from '../../../../scenario/problems.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
@@ -59,7 +64,7 @@ async function clientOf(
 /** Throws `CommandRefused`. */
 export async function revokeAtRunning(
   folder: string,
-  input: { readonly subject: string; readonly dataProduct?: string },
+  input: RevocationInput,
   flags: ControlFlags,
   terminal: Terminal,
 ): Promise<readonly Revocation[]> {
@@ -73,6 +78,8 @@ export async function revokeAtRunning(
     return await client.call('privacy.revoke', input, { signal: terminal.interrupted });
   } catch (error) {
     if (!(error instanceof NodeApiError)) throw error;
+    const why = error instanceof Declined ? revocationRefusals[error.declined ?? ''] : undefined;
+    if (why !== undefined) throw new CommandRefused(`${folder} is unchanged, because ${why}`);
     throw new CommandRefused(`the revocation is not confirmed (${error.message}): try again, ${otherwise}`);
   }
 }

@@ -2,12 +2,16 @@
 import { isVaultLost } from '../../../../live/node/storage/vault-mark.ts';
 import { resetSiteAccount } from '../../../../protocols/learning/private-training/site-budget.ts';
 import { forgetRounds } from '../../../../protocols/learning/secure-sum/client.ts';
-import { revokeConsents, type Revocation } from '../../../../protocols/personal-data/revocation.ts';
-import { deletePerson, enrolledPersons, revokePerson } from '../../../../protocols/personal-data/store.ts';
+import {
+  applyRevocation,
+  type Revocation,
+  type RevocationInput,
+} from '../../../../protocols/personal-data/revocation.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
-import { now } from './document-files.ts';
+import type { Terminal } from '../../../../terminal/terminal.ts';
+import { now, readOneConsent } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
 import { revokeAtRunning, type ControlFlags } from './running-node.ts';
 import {
@@ -23,12 +27,20 @@ import {
 const listingWords = '`orrery privacy spent` lists the persons';
 const learnedWords = 'Models, checkpoints and updates keep what they learned from these rows.';
 
+/** The flags that `revoke` and `delete` share. */
+export type WithdrawalFlags = ControlFlags & { readonly withdrawal?: string };
+
+const readRequest = (subject: string, { withdrawal }: WithdrawalFlags): RevocationInput => ({
+  subject: nameOf('The subject', subject),
+  ...(withdrawal !== undefined && { withdrawal: JSON.stringify(readOneConsent(withdrawal)) }),
+});
+
 /** Undefined if the node is running. */
-function revokeAtStopped(folder: string, subject: string, only: string | null): readonly Revocation[] | undefined {
+function revokeAtStopped(folder: string, input: RevocationInput): readonly Revocation[] | undefined {
   let worker: StoppedWorker | undefined;
   try {
     worker = new StoppedWorker(folder);
-    return worker.change((vault) => revokeConsents(vault, subject, only, now()));
+    return worker.change((vault) => applyRevocation(vault, input, now()).revocations);
   } catch (error) {
     if (error instanceof WorkerRunning) return undefined;
     throw error;
@@ -40,15 +52,13 @@ function revokeAtStopped(folder: string, subject: string, only: string | null): 
 export async function revoke(
   subject: string,
   given: string,
-  flags: ControlFlags & { readonly dataProduct?: string },
+  flags: WithdrawalFlags & { readonly dataProduct?: string },
   { terminal }: Surroundings,
 ): Promise<number> {
-  nameOf('The subject', subject);
   const only = flags.dataProduct === undefined ? null : nameOf('--data-product', flags.dataProduct);
+  const input = { ...readRequest(subject, flags), ...(only !== null && { dataProduct: only }) };
   const folder = findWorkerFolder(given);
-  const revocations =
-    revokeAtStopped(folder, subject, only) ??
-    (await revokeAtRunning(folder, { subject, ...(only !== null && { dataProduct: only }) }, flags, terminal));
+  const revocations = revokeAtStopped(folder, input) ?? (await revokeAtRunning(folder, input, flags, terminal));
   if (revocations.length === 0) {
     throw new CommandRefused(
       `${folder} has no consent of ${subject}${only === null ? '' : ` to ${only}`}: ${listingWords}`,
@@ -63,22 +73,42 @@ export async function revoke(
   return exitCodes.pass;
 }
 
-function destroyKey(subject: string, folder: string, worker: StoppedWorker): { hadKey: boolean; isEnrolled: boolean } {
+function destroyKey(
+  input: RevocationInput,
+  folder: string,
+  worker: StoppedWorker,
+): { hadKey: boolean; isEnrolled: boolean } {
   // A copied folder may lack its vault. Delete the person's rows anyway.
   if (isVaultLost(folder)) return { hadKey: false, isEnrolled: false };
-  return worker.change((vault) => {
-    const persons = enrolledPersons(vault, subject);
-    for (const person of persons) revokePerson(vault, person, now());
-    return { hadKey: deletePerson(vault, subject, now()), isEnrolled: persons.length > 0 };
-  });
+  const { revocations, isErased } = worker.change((vault) => applyRevocation(vault, input, now()));
+  return { hadKey: isErased === true, isEnrolled: revocations.length > 0 };
+}
+
+/** Deletes at a stopped node, or else through the running one. Returns whether it knew the person. */
+async function deleteAt(
+  input: RevocationInput,
+  folder: string,
+  flags: ControlFlags,
+  terminal: Terminal,
+): Promise<boolean> {
+  try {
+    return await deleteIn(input, folder, terminal.result);
+  } catch (error) {
+    if (!(error instanceof WorkerRunning)) throw error;
+  }
+  const isKnown = (await revokeAtRunning(folder, input, flags, terminal)).length > 0;
+  const done = `the key of ${input.subject} is destroyed, so the running node can no longer read the rows`;
+  terminal.result(`${folder}: ${isKnown ? done : `it has no key of ${input.subject}`}.`);
+  return isKnown;
 }
 
 /** Returns whether the folder knew the person. The key goes first, so that damaged records cannot keep it alive. */
-async function deleteIn(subject: string, given: string, say: (line: string) => void): Promise<boolean> {
+async function deleteIn(input: RevocationInput, given: string, say: (line: string) => void): Promise<boolean> {
+  const { subject } = input;
   const folder = findWorkerFolder(given);
   const worker = new StoppedWorker(folder);
   try {
-    const { hadKey, isEnrolled } = destroyKey(subject, folder, worker);
+    const { hadKey, isEnrolled } = destroyKey(input, folder, worker);
     say(`${folder}: ${hadKey ? `the key of ${subject} is destroyed` : `it has no key of ${subject}`}.`);
     const before = worker.enrolled();
     if (before === undefined) {
@@ -100,13 +130,14 @@ export async function deleteEverywhere(
   subject: string,
   folders: readonly string[],
   { terminal }: Surroundings,
+  flags: WithdrawalFlags = {},
 ): Promise<number> {
-  nameOf('The subject', subject);
+  const input = { ...readRequest(subject, flags), delete: true };
   const failed: string[] = [];
   let isKnown = false;
   for (const folder of folders.flatMap(workerFoldersIn)) {
     try {
-      isKnown = (await deleteIn(subject, folder, terminal.result)) || isKnown;
+      isKnown = (await deleteAt(input, folder, flags, terminal)) || isKnown;
     } catch (error) {
       if (!(error instanceof CommandRefused) && (error as Error).name !== 'FolderRefused') throw error;
       terminal.words(`orrery: ${(error as Error).message}`);

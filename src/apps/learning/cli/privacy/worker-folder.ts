@@ -37,6 +37,7 @@ import { orRefuse } from '../../../../platform/refused.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
 import { siteRefusals } from '../../../../protocols/learning/private-training/site-budget.ts';
 import { trainingWays } from '../../../../protocols/learning/training/site-options.ts';
+import { revocationRefusals } from '../../../../protocols/personal-data/revocation.ts';
 import {
   hasPersonalData,
   personalRowsKey,
@@ -130,6 +131,7 @@ export function workerOf(folder: string, given: string | undefined): NodeId {
 
 const refusals: Readonly<Record<string, string>> = {
   ...siteRefusals,
+  ...revocationRefusals,
   laterFormat: 'a later version of Orrery wrote its personal data: use that one',
   vaultFull: 'its vault is full: enrol further persons at another worker',
   diskFull: 'the disk is full: make room, and try again',

@@ -109,7 +109,9 @@ export function checkConsents(consents: readonly Found<Consent>[], linked: Linke
   const at = linked.artifact.createdAt;
   const found = new Set(consents.map((one) => checkConsent(one, lease, listed, at)));
   const source = files.length === 1 ? `${files[0]} has` : 'the files have';
-  return `${named}; ${source} ${found.size === listed.size ? 'all' : found.size} of them, valid at ${at}`;
+  const signed = new Set(consents.flatMap(({ value }) => value.signed?.signature ?? [])).size;
+  const ofSigned = signed === 0 ? '' : `, ${signed} with a valid signature`;
+  return `${named}; ${source} ${found.size === listed.size ? 'all' : found.size} of them, valid at ${at}${ofSigned}`;
 }
 
 export const trustLines = (owner: string, checkpoint: string): string[] => [

@@ -30,6 +30,7 @@ export async function verify(path: string, flags: LeaseVerifyFlags, surroundings
     if (isOfLease) terminal.result(`Its lease was not checked: ${advice}.`);
     return exitCode;
   }
+  if (flags.signer !== undefined) throw new CommandRefused('--signer goes with a file of consents: leave it out');
   if (isJoint(path)) {
     const { followJointLinks } = await import('./joint-links.ts');
     for (const line of await followJointLinks(path, { ...flags, checkpoint })) terminal.result(line);

@@ -15,7 +15,7 @@ import { decodeStrictly } from '../../../../../scenario/text/schema-problems.ts'
 import { parseSource, placeOf, plainValue } from '../../../../../scenario/text/source.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { now, readBytes } from '../../../../learning/cli/privacy/document-files.ts';
-import { readConsents, readRowsOf } from '../../../../learning/cli/privacy/enrol.ts';
+import { readConsents, readRowsOf, Screening } from '../../../../learning/cli/privacy/enrol.ts';
 import { numberOf } from '../../../../learning/cli/privacy/flag-values.ts';
 
 export interface EnrolmentFlags {
@@ -23,6 +23,7 @@ export interface EnrolmentFlags {
   readonly rows?: string;
   readonly shape?: string;
   readonly subjectColumn?: string;
+  readonly skipUnconsented?: boolean;
   readonly budget?: string;
   readonly delta?: string;
 }
@@ -36,7 +37,7 @@ type Say = (line: string) => void;
 type Table = { readonly shape: string; readonly rows: ReadonlyMap<string, Uint8Array> };
 
 /** A manifest, or the name beside a person's rows, is smaller. */
-const personBytesMax = 1_024;
+const personBytesMax = 1_280;
 
 function readShape(file: string): { readonly shape: string; readonly form: RowForm } {
   const text = decodeText(readBytes(file, 1));
@@ -59,7 +60,12 @@ function readShape(file: string): { readonly shape: string; readonly form: RowFo
   }
 }
 
-function readTable(flags: EnrolmentFlags, subjects: ReadonlySet<string>, say: Say): Table | undefined {
+function readTable(
+  flags: EnrolmentFlags,
+  subjects: ReadonlySet<string>,
+  say: Say,
+  screening: Screening,
+): Table | undefined {
   if (flags.rows === undefined) {
     if ((flags.shape ?? flags.subjectColumn) === undefined) return undefined;
     throw new CommandRefused('--shape and --subject-column describe rows: give --rows too');
@@ -71,7 +77,7 @@ function readTable(flags: EnrolmentFlags, subjects: ReadonlySet<string>, say: Sa
     throw new CommandRefused(`--rows needs --shape, a file such as ${example}. ${why}`);
   }
   const { shape, form } = readShape(flags.shape);
-  const rows = readRowsOf(subjects, flags.rows, form, flags.subjectColumn ?? 'subject', say);
+  const rows = readRowsOf(subjects, flags.rows, form, flags.subjectColumn ?? 'subject', say, screening);
   return { shape, rows };
 }
 
@@ -99,10 +105,18 @@ function rowFieldsOf(group: readonly Consent[], { shape, rows }: Table): Partial
   return { shape, encodedRows: encode(pairs) };
 }
 
-/** Undefined if the flags enrol no person. Throws `CommandRefused`. */
-export function readEnrolment(product: string, flags: EnrolmentFlags, say: Say): Enrolment | undefined {
+/** Undefined if the flags enrol no person. `folder` gives that of the owner's node. Throws `CommandRefused`. */
+export function readEnrolment(
+  product: string,
+  flags: EnrolmentFlags,
+  say: Say,
+  folder = (): string | undefined => undefined,
+): Enrolment | undefined {
   if (flags.consent === undefined) {
-    if ((flags.rows ?? flags.shape ?? flags.subjectColumn ?? flags.budget ?? flags.delta) === undefined) {
+    if (
+      (flags.rows ?? flags.shape ?? flags.subjectColumn ?? flags.skipUnconsented ?? flags.budget ?? flags.delta) ===
+      undefined
+    ) {
       return undefined;
     }
     throw new CommandRefused('rows and budgets belong to persons: give their manifests with --consent');
@@ -110,13 +124,14 @@ export function readEnrolment(product: string, flags: EnrolmentFlags, say: Say):
   const epsilon =
     flags.budget === undefined ? budgetDefaults.epsilon : numberOf('--budget', flags.budget, [0.001, 1e6]);
   const delta = flags.delta === undefined ? budgetDefaults.delta : numberOf('--delta', flags.delta, [1e-30, 0.5]);
-  const consents = readConsents(flags.consent, { at: now() });
+  const screening = new Screening(folder, flags, say);
+  const consents = readConsents(flags.consent, { at: now() }, screening);
   const { purpose, dataProduct } = [...consents.values()][0]!;
   if (dataProduct !== product) {
     throw new CommandRefused(`${flags.consent} has consents to ${dataProduct}, not to ${product}: offer that name`);
   }
   if (consents.size > personsMax) throw new CommandRefused(ownerAdvice.tooManyPersons);
-  const table = readTable(flags, new Set(consents.keys()), say);
+  const table = readTable(flags, new Set(consents.keys()), say, screening);
   for (const sentence of largeDelta(delta, consents.size, 'person')) say(`warning: ${sentence}`);
   const batches = groupsOf(consents.values(), table).map((group) => ({
     product,

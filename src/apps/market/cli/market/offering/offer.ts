@@ -15,7 +15,7 @@ import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { countOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, type Shown } from '../../../../chain/cli/outcomes.ts';
 import { nameOf, numberOf } from '../../../../learning/cli/privacy/flag-values.ts';
-import { partyOf, type PartyNode } from '../party.ts';
+import { partyOf, partyPlaceOf, type PartyNode } from '../party.ts';
 import { readEnrolment, type Enrolment, type EnrolmentFlags } from './enrolment.ts';
 
 interface OfferFlags extends EnrolmentFlags {
@@ -32,6 +32,8 @@ const operations = { ...ownerOperations, ...memberOperations };
 type OwnerNode = Pick<PartyNode<typeof operations>, 'place' | 'ask'>;
 
 const pauseMs = 250;
+
+const ownerFolderOf = (call: Call): string | undefined => partyPlaceOf(call, ['owner']).data;
 
 function offerOf(product: string, flags: OfferFlags): InputOf<'market.offer'> {
   const { price, epsilonMax, roundsMin, turnBlocks, withdraw = false } = flags;
@@ -122,7 +124,7 @@ async function withPersonColumn(call: Call<OfferFlags>, name: string, timeoutMs:
   try {
     ({ person } = await patientOwner(call, timeoutMs).ask('market.offers', {}));
   } catch (error) {
-    readEnrolment(name, flags, call.terminal.words);
+    readEnrolment(name, flags, call.terminal.words, () => ownerFolderOf(call));
     throw error;
   }
   if (person === undefined) return flags;
@@ -134,7 +136,9 @@ export async function offer(call: Call<OfferFlags>, name: string): Promise<Shown
   const { flags, terminal } = call;
   const input = offerOf(name, flags);
   const timeoutMs = 1_000 * countOf(flags.timeout, '--timeout', 1, 86_400);
-  const enrolment = readEnrolment(name, await withPersonColumn(call, name, timeoutMs), terminal.words);
+  const enrolment = readEnrolment(name, await withPersonColumn(call, name, timeoutMs), terminal.words, () =>
+    ownerFolderOf(call),
+  );
   const node = patientOwner(call, timeoutMs);
   const { products, stake: before } = await node.ask('market.offers', {});
   if (!input.withdraw && input.price === undefined && products.every((one) => one.name !== name)) {
