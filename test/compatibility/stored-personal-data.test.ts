@@ -45,3 +45,9 @@ test('a stored site keeps its limit, its charges, and that it trained without no
     /ε ≤ 1.35\d.*\nA training without noise.*\n.*ε = 1.5/u,
   );
 });
+
+test('a stored withdrawal keeps both of its signatures', async () => {
+  const project = new PrivateProject();
+  cpSync(join(import.meta.dirname, 'stored', 'signed-consent'), project.folder, { recursive: true });
+  expect(await project.output('privacy verify withdrawal.json')).toContain('is signed by that key');
+});

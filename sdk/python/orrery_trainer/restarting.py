@@ -7,8 +7,8 @@ import stat
 import sys
 from typing import Callable
 
-# Orrery's input, output and error output.
-SOCKETS_MAX = 3
+# Orrery's requests and replies, and the descriptors 1 and 2.
+SOCKETS_MAX = 4
 
 
 def can_fork() -> bool:
