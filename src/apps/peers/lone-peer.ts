@@ -1,7 +1,8 @@
 /** How an incarnation of `orrery peer start` begins: without a roster, on WebSockets, and always on the same port. */
 import { peers } from '../../actors/peers/system.ts';
+import { ProgramRunner } from '../../compute/program-runner.ts';
 import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
-import { assert } from '../../kernel/assert.ts';
+import type { ThreadPool } from '../../compute/threads.ts';
 import type { BlobStore } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { JournalEntry } from '../../live/node/host/journal-entry.ts';
@@ -13,12 +14,17 @@ import { urlOf } from '../../live/node/websocket/dial.ts';
 import type { WebSocketTransport } from '../../live/node/websocket/transport.ts';
 import { newLiveBlobStore, startIncarnation } from '../../live/service/incarnation.ts';
 import { JournalLimit } from '../../live/service/journal-limit.ts';
+import type { LoadedScenario } from '../../live/service/node-needs.ts';
 import { Supervisor, type Launched, type Report } from '../../live/service/supervisor/supervisor.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
+import type { Allowed } from '../../protocols/peers/training/rules.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { prepareSections, specificationsOf } from '../../scenario/prepare.ts';
+import { problemText } from '../../scenario/problems.ts';
+import { ownRolesOf } from '../../scenario/roles/role-files.ts';
+import { programOfNodes } from '../../scenario/subprocesses/programs.ts';
 import { ActorCalls, type PeerIncarnation } from './actor-calls.ts';
 import type { SeedLinks } from './discovery/seed-links.ts';
 import type { Listen } from './folder.ts';
@@ -35,6 +41,8 @@ export interface LonePeerOptions {
   readonly announce: string | undefined;
   /** Undefined while discovery is off. */
   readonly seeds?: SeedLinks | undefined;
+  /** Its paths and its command count from the working folder. */
+  readonly allowed?: Allowed | undefined;
   /** 0 keeps no journal. */
   readonly journalBytesMax: number;
   readonly wrote: (entry: JournalEntry) => void;
@@ -66,15 +74,18 @@ expect: [sometimes: session-opened]
 /** The deadline of a handshake includes the dial, for which a proxy has 30 s and the peer 10 s more. */
 const behindProxy = ['sessions.limits.timeout=50s'];
 
+const file = 'peer.yaml';
+
 /** The role gets its defaults in the same way as in a simulation: from a scenario, which has this one node. */
-async function configure(folder: NodeFolder, blobs: BlobStore, hasProxy: boolean): Promise<Configured> {
-  const loaded = await loadScenario({
-    file: 'peer.yaml',
-    text: scenarioText,
-    overrides: hasProxy ? behindProxy : [],
-    systems: [peers],
-  });
-  assert(loaded.kind === 'loaded', () => `the scenario of a live peer is refused: ${JSON.stringify(loaded)}`);
+async function loadPeer(allowed: Allowed, hasProxy: boolean): Promise<LoadedScenario> {
+  const ofModels = Object.entries(allowed).map(([key, value]) => `peerWork.${key}=${JSON.stringify(value)}`);
+  const overrides = [...ofModels, ...(hasProxy ? behindProxy : [])];
+  const loaded = await loadScenario({ file, text: scenarioText, overrides, systems: [peers] });
+  if (loaded.kind === 'loaded') return loaded;
+  throw new OperationRefused('invalid', loaded.problems.map(problemText).join('; '));
+}
+
+function configure(folder: NodeFolder, blobs: BlobStore, loaded: LoadedScenario): Configured {
   const { scenario, registry } = loaded;
   const sections = prepareSections(scenario, registry, { files: new Map(), gunzip: gunzipData }, blobs);
   const { publicKey } = ed25519Node.signerOf(folder.secret);
@@ -85,7 +96,10 @@ async function configure(folder: NodeFolder, blobs: BlobStore, hasProxy: boolean
 /** Call `start` first, and `close` even if that fails. */
 export class LonePeer implements OperatedPeer {
   readonly #options: LonePeerOptions;
-  readonly #pool = computeThreads(1, [], false, ['peer']);
+  /** Loaded at the start, so that all incarnations have the code that the threads have. */
+  #scenarios: Record<'direct' | 'proxied', LoadedScenario> | undefined;
+  #pool: ThreadPool | undefined;
+  #trainer: ProgramRunner | undefined;
   readonly #blobs = newLiveBlobStore();
   readonly #supervisor = new Supervisor({ begin: (report) => this.#begin(report) });
   readonly calls = new ActorCalls(this.#supervisor);
@@ -106,6 +120,11 @@ export class LonePeer implements OperatedPeer {
 
   /** Gives the address at which the node listens. Rejects if it cannot start. */
   async start(): Promise<Listen> {
+    const { allowed = {} } = this.#options;
+    const direct = await loadPeer(allowed, false);
+    this.#scenarios = { direct, proxied: await loadPeer(allowed, true) };
+    this.#pool = computeThreads(1, ownRolesOf(direct.scenario, file), false, ['peer']);
+    this.#trainer = new ProgramRunner(programOfNodes(direct.scenario, direct.registry, file));
     this.#launched = await this.#supervisor.launch(
       (words) => new OperationRefused('broken', `the peer crashed: ${words}`),
     );
@@ -151,11 +170,11 @@ export class LonePeer implements OperatedPeer {
    * started.
    */
   async #begin(report: Report): Promise<PeerIncarnation> {
-    const hasProxy = this.#proxy !== undefined;
+    const loaded = this.#scenarios![this.#proxy === undefined ? 'direct' : 'proxied'];
     const {
       specification: { role, config, ...rest },
       ...configured
-    } = await configure(this.#options.folder, this.#blobs, hasProxy);
+    } = configure(this.#options.folder, this.#blobs, loaded);
     let events: TransportEvents | undefined;
     const wire = await startWire({
       listen: this.#listen,
@@ -199,7 +218,7 @@ export class LonePeer implements OperatedPeer {
       ...configured,
       blobs,
       folder: journalBytesMax > 0 ? folder : withoutJournal(folder),
-      runner: cachedRunners(this.#pool)(blobs),
+      runner: this.#trainer!.beside(cachedRunners(this.#pool!))(blobs),
       code: codeId(),
       watcher: {
         wrote: (entry) => {
@@ -219,6 +238,7 @@ export class LonePeer implements OperatedPeer {
       await this.#supervisor.operate('peers.disconnect', {}, [], AbortSignal.timeout(5_000));
       await this.#launched.stop();
     }
-    await this.#pool.close();
+    await this.#trainer?.close();
+    await this.#pool?.close();
   }
 }

@@ -18,13 +18,13 @@ import {
   writeControl,
   type Listen,
 } from './folder.ts';
-import { LonePeer } from './lone-peer.ts';
+import { LonePeer, type LonePeerOptions } from './lone-peer.ts';
 import { operations } from './operations.ts';
 import { Operator } from './operator.ts';
 import { OperationRefused } from './refused.ts';
 
 /** `listen`, `proxy`, `discover` and `seed` are stored, and hold for later starts. */
-export interface PeerOptions extends Pick<ApiOptions, 'pageFiles'>, DiscoveryFlags {
+export interface PeerOptions extends Pick<ApiOptions, 'pageFiles'>, Pick<LonePeerOptions, 'allowed'>, DiscoveryFlags {
   readonly folder: string;
   readonly listen?: Listen;
   readonly proxy?: string | null;
@@ -111,6 +111,7 @@ async function open(
 
   const peer = new LonePeer({
     folder,
+    allowed: options.allowed,
     listen: wanted,
     announce,
     proxy,

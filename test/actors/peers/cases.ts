@@ -6,7 +6,8 @@ export const cases: SystemCases = {
   tour: { scenario: 'man-in-the-middle' },
   appliedKeys: {
     chat: 'chatsMax unreadMax unsentMax retryAfter giveUpAfter linger groups members messages every close',
-    peerWork: 'rounds authorizing workers samples timeoutSeconds requestSeconds waitsBySize result control',
+    peerWork: `rounds authorizing workers samples model models trainer builtInModels timeoutSeconds requestSeconds
+      waitsBySize result control`,
     proxy: 'clients fallback',
     sessions: `handshake pattern pinned mode strangers contacts advertise limits identity outsiders dials answers
       probeEvery discovery`,
@@ -56,7 +57,7 @@ export const cases: SystemCases = {
         chat: { members: 3, messages: 1, every: '1ms', close: true },
         sessions: { pinned: false },
         proxy: { fallback: 'direct' },
-        peerWork: { authorizing: 1, workers: 1, samples: 40, timeoutSeconds: 1, control: true },
+        peerWork: { authorizing: 1, workers: 1, samples: 40, model: 'mlp', timeoutSeconds: 1, control: true },
       },
     ),
     idleCase(

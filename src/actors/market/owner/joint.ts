@@ -1,9 +1,9 @@
 /** What a joint lease adds at an owner: it tells its shape first, and begins each round from the common model. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { hasModel, trainerModel } from '../../../protocols/learning/learner/installed-models.ts';
 import type { DataLease } from '../../../protocols/market/data-leases/entries.ts';
 import type { CommonModelGiven, ShapeWanted } from '../../../protocols/market/home/messages.ts';
-import { hasModel, trainerModel } from '../../../protocols/market/home/options.ts';
 import { checkCommonModelTask, type CommonStart } from '../../../protocols/market/home/planning.ts';
 import { whyLeaseIsDeclined } from '../../../protocols/market/home/policy.ts';
 import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';

@@ -2,6 +2,7 @@
 import { equalBytes } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { installedModels } from '../../../protocols/learning/learner/installed-models.ts';
 import { productIdOf, type Product } from '../../../protocols/market/data-leases/entries.ts';
 import type { Listing } from '../../../protocols/market/data-leases/fields.ts';
 import {
@@ -10,7 +11,6 @@ import {
   type InputOf,
   type ProductView,
 } from '../../../protocols/market/home/operations.ts';
-import { installedModels } from '../../../protocols/market/home/options.ts';
 import { limitOfPolicy } from '../../../protocols/market/home/policy.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';

@@ -1,10 +1,10 @@
 /** How an owner answers a request for a lease: it checks the lease, fetches and checks the terms, plans, and accepts. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
+import { findCode, trainerModel } from '../../../protocols/learning/learner/installed-models.ts';
 import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
 import type { DataLease } from '../../../protocols/market/data-leases/entries.ts';
 import type { TrainingGiven } from '../../../protocols/market/home/messages.ts';
-import { trainerModel } from '../../../protocols/market/home/options.ts';
 import { planLeaseTask, type Planning } from '../../../protocols/market/home/planning.ts';
 import { whyLeaseIsDeclined } from '../../../protocols/market/home/policy.ts';
 import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
@@ -12,7 +12,7 @@ import { trainingDigest, type LeaseTraining } from '../../../protocols/market/ho
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { epsilonMaxOf, listingOf } from './products.ts';
-import { askingForTerms, giveUp, installedCodeOf, storeRun } from './runs.ts';
+import { askingForTerms, giveUp, storeRun } from './runs.ts';
 import { mayTrade } from './stake.ts';
 import { isSaved, mayBegin, postpone, runPrefix, stockOf, type State } from './state.ts';
 
@@ -51,7 +51,7 @@ function beginPlanning(step: Step, own: Own<State>, lease: DataLease, message: T
   const { state } = own;
   const { training, start, possession, encoding } = message;
   const stock = stockOf(state, lease.name)!;
-  const code = installedCodeOf(state, training);
+  const code = findCode(state.options, training.model);
   storeRun(own, lease.id, { training, cohort: stock.cohort, code, plan: null, results: [] });
 
   const claimed = possession === undefined ? {} : { claim: { requester: lease.requester, possession } };

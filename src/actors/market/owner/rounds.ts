@@ -3,6 +3,7 @@ import { assert } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { defaultPolicy } from '../../../ml/data/sites/site-policy.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { findCode } from '../../../protocols/learning/learner/installed-models.ts';
 import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
 import type { DataLease } from '../../../protocols/market/data-leases/entries.ts';
 import { openRound, undoRound, type OpenedRound } from '../../../protocols/market/home/acts.ts';
@@ -16,7 +17,7 @@ import { askVault, type Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { askForCommonModel, beginJointRound, lacksCommonModel } from './joint.ts';
 import { beginCheck } from './results.ts';
-import { findResult, giveUp, givingResult, installedCodeOf, provedLease, storeRun } from './runs.ts';
+import { findResult, giveUp, givingResult, provedLease, storeRun } from './runs.ts';
 import { finish, homeOf, isSaved, mayBegin, postpone, runPrefix, type Run, type State } from './state.ts';
 
 function chargeOf({ terms }: Plan): Charge {
@@ -42,7 +43,7 @@ export function runRound(step: Step, own: Own<State>, lease: DataLease): DataCal
     return { type: 'deliver-round', lease: id, artifact: newest.chunks };
   }
 
-  if (run.code !== installedCodeOf(own.state, run.training)) {
+  if (run.code !== findCode(own.state.options, run.training.model)) {
     return giveUp(step, own, id, 'unknownModel', "the model's code has changed");
   }
   if (lacksCommonModel(run, lease)) return askForCommonModel(step, own, lease);

@@ -2,10 +2,8 @@
 import { assert } from '../../../kernel/assert.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { DataLease } from '../../../protocols/market/data-leases/entries.ts';
-import { trainerModel } from '../../../protocols/market/home/options.ts';
 import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
 import type { RoundResult } from '../../../protocols/market/home/round.ts';
-import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { without } from '../party/state.ts';
@@ -58,9 +56,3 @@ export function forgetLease(own: Own<State>, id: Digest): void {
 /** The trained round whose artifact has this hash. */
 export const findResult = ({ results }: Run, artifact: Digest | undefined): RoundResult | undefined =>
   results.find(({ hash }) => hash === artifact);
-
-/** The trainer's command or the module that the terms name. Null for a built-in or unknown model. */
-export function installedCodeOf({ options }: State, { model }: LeaseTraining): string | null {
-  if (model === trainerModel) return options.trainer ?? null;
-  return typeof model === 'string' && Object.hasOwn(options.models, model) ? options.models[model]! : null;
-}

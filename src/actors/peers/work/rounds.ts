@@ -44,13 +44,14 @@ import {
   newId,
   put,
   take,
+  whyModelIsRefused,
   type Continuation,
   type CurvePoint,
   type Submitter,
   type Training,
   type WorkNode,
 } from './state.ts';
-import { addRound, nameTally } from './tally.ts';
+import { addRound, nameTally, withScores } from './tally.ts';
 
 /** Keeps a fast training well below a session's rate limit. */
 const pauseBetweenRounds = fromMs(100);
@@ -70,6 +71,8 @@ const openRound: Next<null> = continuation('openRound', (node) => {
   const { attempt: current, absent, submitted, dataset } = node.state;
   const present = isRunning(node) ? remoteShards(node).filter(({ key }) => !(key in absent)) : [];
   if (current !== null || present.length + submitted.length === 0) return;
+  const refusal = whyModelIsRefused(node, node.state.training!.settings);
+  if (refusal !== undefined) return halt(node, refusal);
   const [attempt, shards] = [newId(node), isRunning(node) ? [dataset!.shards[0]!, ...present] : []];
   change(node, { attempt });
   gather(node, shards, (shard, next) => ask(node, shard, attempt, next), collected({ attempt, shards }));
@@ -87,7 +90,8 @@ function ask(node: WorkNode, shard: Shard, attempt: string, next: Continuation):
     shardBytes: shard.data.bytes,
   };
   if (shard.key === node.key) return compute(node, trainShardTask, { order, weights, data: shard.data }, next);
-  const source = { intent: intents.compute, payload: encode(order), weights };
+  const { built: _, ...sent } = order;
+  const source = { intent: intents.compute, payload: encode(sent), weights };
   request(node, shard.key, { kind: 'Packet', source }, contributed({ shard, attempt, next }), timeoutSeconds);
 }
 
@@ -201,7 +205,7 @@ const merged = continuation(
     const report = { ...point, training: before.id, phase, workers, missing, weights: weights.blob };
     change(node, { submitted: node.state.submitted.slice(submitters.length) });
     const training = { ...before, ...counted, weights, round, rounds: Math.max(round, before.rounds), phase };
-    const amended = withAmenders(training, before.phase, submitters);
+    const amended = withAmenders(withScores(training, model), before.phase, submitters);
     const tallied = nameTally(node, amended);
     adopt(
       node,

@@ -5,12 +5,19 @@
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import { toSecondsText, type Micros } from '../../../kernel/time.ts';
+import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import type { OpenedBundle, BundleSource } from '../../../protocols/peers/bundles/acts.ts';
 import { lineOf, logLinesMax, type ReplyBody, type RequestBody } from '../../../protocols/peers/requests/messages.ts';
 import type { Rating } from '../../../protocols/peers/requests/rules.ts';
 import { peerWorkSection, type Workload } from '../../../protocols/peers/training/options.ts';
 import type { Tally } from '../../../protocols/peers/training/result.ts';
-import type { Order } from '../../../protocols/peers/training/rules.ts';
+import {
+  orderedModelOf,
+  whyNotAllowed,
+  type Allowed,
+  type Order,
+  type Settings,
+} from '../../../protocols/peers/training/rules.ts';
 import type { HeldModel, SplitData, Update } from '../../../protocols/peers/training/tasks.ts';
 import type { PacketSource } from '../../../protocols/peers/ueps/acts.ts';
 import type { PartNode } from '../part.ts';
@@ -105,6 +112,8 @@ export type WorkState = {
   readonly waitsBySize?: true;
   /** Set under `peerWork.result: full`. */
   readonly keepsTally?: true;
+  /** Set if the owner has installed models, or limited the built-in ones. */
+  readonly allowed?: Allowed;
   readonly workload: (Workload & { readonly peers: readonly string[] }) | null;
 };
 
@@ -113,6 +122,8 @@ export type WorkNode = PartNode<WorkState>;
 export function initialState({ config }: StartInput): WorkState {
   const workload = config[peerWorkSection.key] as Workload | undefined;
   const peers = ((config['known'] as ValueMap | undefined)?.['peer'] ?? []) as readonly string[];
+  const { models, trainer, builtInModels } = workload ?? {};
+  const allowed = defined({ models, trainer, builtInModels });
   return {
     hasLaterRecords: false,
     serial: 0,
@@ -141,9 +152,14 @@ export function initialState({ config }: StartInput): WorkState {
     ...(workload?.requestSeconds !== undefined && { requestSeconds: workload.requestSeconds }),
     ...(workload?.waitsBySize === true && { waitsBySize: true }),
     ...(workload?.result === 'full' && { keepsTally: true }),
+    ...(Object.keys(allowed).length > 0 && { allowed }),
     workload: workload !== undefined && workload.rounds > 0 && peers.length > 1 ? { ...workload, peers } : null,
   };
 }
+
+/** Why this node does not train the model of these settings; undefined if it does. */
+export const whyModelIsRefused = ({ state }: WorkNode, settings: Settings): string | undefined =>
+  whyNotAllowed(state.allowed ?? {}, orderedModelOf(settings), settings.built);
 
 export function change(node: WorkNode, changes: Partial<WorkState>): void {
   node.state = { ...node.state, ...changes };

@@ -2,6 +2,7 @@
 import { truncated } from '../../../kernel/plain-words.ts';
 import { addReasons, countRound, type WeighedSite } from '../../../protocols/learning/training/contributions.ts';
 import type { TalliedModel, Tally } from '../../../protocols/peers/training/result.ts';
+import type { Evaluated } from '../../../protocols/peers/training/tasks.ts';
 import { entriesOf, nameOf, type Training, type WorkNode } from './state.ts';
 
 const reasonLengthMax = 200;
@@ -21,6 +22,12 @@ export function addRound(node: WorkNode, tally: Tally, updates: readonly Weighed
   });
   const { sites } = addReasons({ hasMoved: true, sites: countRound(tally.sites, updates) }, reasons);
   return { ...tally, sites };
+}
+
+/** Notes the scores of a named model. */
+export function withScores(training: Training, { accuracy, loss }: Evaluated): Training {
+  const { tally, settings } = training;
+  return tally && settings.named ? { ...training, tally: { ...tally, scores: { accuracy, loss } } } : training;
 }
 
 /** The model with the names of its peers. Undefined if it has no tally. */

@@ -1,21 +1,29 @@
 /** The owner's six operations of learning. */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
+import { equalBytes } from '../../../kernel/bytes.ts';
+import { encode, type ValueMap } from '../../../kernel/codec.ts';
+import { LayersModel } from '../../../ml/models/models.ts';
 import { between, CountSchema, DigestSchema } from '../../../protocols/define.ts';
+import type { OrderedModel } from '../../../protocols/learning/learner/installed-models.ts';
 import { TrainingResult } from '../../../protocols/learning/result/training-result.ts';
+import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import {
   excessOf,
   fitToTable,
+  noHidden,
+  orderedModelOf,
   parametersOf,
   Settings,
   trainingLimits,
 } from '../../../protocols/peers/training/rules.ts';
 import {
+  buildTask,
   gradientTask,
   modelFileTask,
   nextModelTask,
   tableOptions,
+  type Built,
   type Evaluated,
 } from '../../../protocols/peers/training/tasks.ts';
 import { answered, compute, continuation, isError, save, type Fallible } from './continuations.ts';
@@ -23,7 +31,7 @@ import { distribute, remoteShards } from './distribution.ts';
 import { FileContent, keysOf, Name, operation, optional, Peers, type WorkOperation } from './operation.ts';
 import { secondsToWait } from './requests.ts';
 import { adopt, endAttempt, scheduleRound } from './rounds.ts';
-import { change, nameOf, newId, type Training, type WorkNode } from './state.ts';
+import { change, nameOf, newId, whyModelIsRefused, type Training, type WorkNode } from './state.ts';
 import { enqueueGradient, forwardGradient } from './submissions.ts';
 import { beginTally, nameTally } from './tally.ts';
 
@@ -117,12 +125,71 @@ const statusSaved = continuation('statusSaved', (node, id: string, failure: Fall
   else node.decline(id, failure.reason);
 });
 
+const usualHidden = 32;
+
+type Choice = { readonly model?: string; readonly hidden?: number } & Partial<Exclude<OrderedModel, string>>;
+
+function findContradiction({ model, layers, loss, hidden }: Choice): string | undefined {
+  if (layers === undefined) {
+    if (loss !== undefined) return '`loss` goes with `layers`';
+    const fits = model === undefined || hidden === undefined || model === (hidden === 0 ? 'softmax' : 'mlp');
+    return fits ? undefined : 'only the model mlp has `hidden` units, and at least one';
+  }
+  if ((model ?? hidden) !== undefined) return 'with `layers`, give neither `model` nor `hidden`';
+  const { layersBytesMax } = trainingLimits;
+  return encode(layers).length > layersBytesMax
+    ? `the layers have over ${layersBytesMax} letters: use a trainer`
+    : undefined;
+}
+
+/** The settings with the chosen model. A named one that is new has yet to be built. */
+function chooseModel(before: Settings, { model: name, layers, loss, hidden }: Choice): Settings {
+  const model = layers === undefined ? name : { layers, ...(loss && { loss }) };
+  const isAsBefore = model === undefined || equalBytes(encode(model), encode(orderedModelOf(before)));
+  if (hidden === undefined && isAsBefore) return before;
+
+  const { named: _, built: __, ...plain } = before;
+  if (model === undefined || model === 'mlp') return { ...plain, hidden: hidden ?? usualHidden };
+  return model === 'softmax' ? { ...plain, hidden: 0 } : { ...plain, hidden: noHidden, named: { model, layout: '' } };
+}
+
+/** `timeoutSeconds` is null for the default. */
+type Request = { readonly id: string; readonly rounds: number; readonly timeoutSeconds: number | null };
+
+function planRounds(node: WorkNode, settings: Settings, { timeoutSeconds }: Request) {
+  const roundBytes = Float32Array.BYTES_PER_ELEMENT * parametersOf(settings) * node.state.dataset!.shards.length;
+  return { settings, timeoutSeconds: timeoutSeconds ?? secondsToWait(node, roundBytes, 60), phase: 'running' } as const;
+}
+
+function beginModel(node: WorkNode, request: Request, model: Built | Pick<Built, 'settings'>): void {
+  const { id: dataset, test, description } = node.state.dataset!;
+  const { id, rounds } = request;
+  const first = {
+    ...planRounds(node, model.settings, request),
+    id: newId(node),
+    dataset,
+    description,
+    round: 0,
+    rounds,
+  };
+  compute(node, nextModelTask, { ...model, test, weights: null, updates: [] }, initialised({ id, first }));
+}
+
+const modelBuilt = continuation('modelBuilt', (node, request: Request, built: Fallible<Built>) => {
+  if (!isError(built)) return beginModel(node, request, built);
+  change(node, { isPreparing: false });
+  node.decline(request.id, built.reason);
+});
+
 const trainingStart = operation({
   name: 'training.start',
   about:
-    'Starts rounds of federated averaging. It continues from the current model unless the data set or `hidden` has changed.',
+    'Starts rounds of federated averaging. It continues from the current model unless the data set or the model has changed.',
   input: {
     rounds: optional(between(1, 1_000_000), 'How many more rounds to train. Default: 10.'),
+    model: optional(Name, 'softmax, mlp, cnn, the name of an installed model, or trainer. Default: as before.'),
+    layers: optional(LayersModel.fields.layers, 'A model of these layers, such as ["dense 32", "relu", "dense 10"].'),
+    loss: optional(LayersModel.fields.loss, 'Their loss. Default: cross-entropy.'),
     hidden: optional(
       Settings.fields.hidden,
       'Units of the hidden layer; 0 is softmax regression. Default: as before, or 0.',
@@ -140,32 +207,37 @@ const trainingStart = operation({
     fresh: optional(Schema.Boolean, 'Discards the current model and its settings.'),
   },
   result: statusFields,
-  run(node, { rounds = 10, timeoutSeconds: asked, fresh = false, ...chosen }, id) {
+  run(node, { rounds = 10, timeoutSeconds = null, fresh = false, epochs, batch, rate, ...choice }, id) {
     const { dataset, training } = node.state;
     if (dataset === null) {
       return node.decline(id, occupationOf(node) ?? 'there is no data set; run dataset.distribute first');
     }
-    const { inputs, classes, seed, test, description } = dataset;
+    const { inputs, classes, seed } = dataset;
     const before = !fresh && training?.dataset === dataset.id ? training : null;
     const usual = { inputs, classes, seed, hidden: 0, epochs: 1, batch: 16, rate: 0.02 };
-    const isUntunedTable = dataset.name === 'csv' && (chosen.epochs ?? chosen.rate ?? chosen.batch) === undefined;
+    const isUntunedTable = dataset.name === 'csv' && (epochs ?? rate ?? batch) === undefined;
     const fitted = isUntunedTable && fitToTable(Math.max(...dataset.shards.map(({ samples }) => samples)), usual);
-    const settings = { ...usual, ...fitted, ...before?.settings, ...chosen };
-    const obstacle =
-      occupationOf(node) ?? excessOf(settings, Math.max(...dataset.shards.map(({ data }) => data.bytes)));
+    const settings = chooseModel(
+      { ...usual, ...fitted, ...before?.settings, ...defined({ epochs, batch, rate }) },
+      choice,
+    );
+    const unbuilt = settings.built === undefined ? settings.named?.model : undefined;
+    const shard = dataset.shards.map(({ data }) => data).reduce((a, b) => (b.bytes > a.bytes ? b : a));
+    const excess = unbuilt === undefined ? excessOf(settings, shard.bytes) : undefined;
+    const obstacle = occupationOf(node) ?? findContradiction(choice) ?? whyModelIsRefused(node, settings) ?? excess;
     if (obstacle !== undefined) return node.decline(id, obstacle);
-    const roundBytes = Float32Array.BYTES_PER_ELEMENT * parametersOf(settings) * dataset.shards.length;
-    const timeoutSeconds = asked ?? secondsToWait(node, roundBytes, 60);
-    const plan = { settings, timeoutSeconds, phase: 'running' } as const;
+
+    const request = { id, rounds, timeoutSeconds };
     change(node, { absent: {}, problem: null });
-    if (before?.settings.hidden === settings.hidden) {
-      change(node, { training: { ...before, ...plan, rounds: before.round + rounds } });
+    if (unbuilt === undefined && before?.settings.hidden === settings.hidden) {
+      change(node, { training: { ...before, ...planRounds(node, settings, request), rounds: before.round + rounds } });
       save(node, 'training', node.state.training, statusSaved(id));
       return scheduleRound(node);
     }
     change(node, { isPreparing: true });
-    const first = { ...plan, id: newId(node), dataset: dataset.id, description, round: 0, rounds };
-    compute(node, nextModelTask, { settings, test, weights: null, updates: [] }, initialised({ id, first }));
+    if (unbuilt === undefined) return beginModel(node, request, { settings });
+    const allowed = node.state.allowed ?? {};
+    compute(node, buildTask, { settings, allowed, model: unbuilt, shard }, modelBuilt(request));
   },
 });
 

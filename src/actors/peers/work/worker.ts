@@ -20,7 +20,7 @@ import type { Packet } from '../../../protocols/peers/ueps/packet.ts';
 import type { PeerName } from '../part.ts';
 import { after, compute, continuation, isBusy, isError, save, type Fallible } from './continuations.ts';
 import { repliedOnceSaved, reply, type Caller } from './requests.ts';
-import { change, entriesOf, log, nameOf, put, type Continuation, type WorkNode } from './state.ts';
+import { change, entriesOf, log, nameOf, put, whyModelIsRefused, type Continuation, type WorkNode } from './state.ts';
 import { receiveUpdate } from './submissions.ts';
 
 const bundlesPerPeerMax = 32;
@@ -168,10 +168,27 @@ const verified = continuation('verified', (node, { caller, weights }: Arrival, p
   if ('dropped' in routed) refuse(node, caller, routed.dropped, `the packet was dropped (${routed.dropped})`);
 });
 
-function train(node: WorkNode, { caller, weights }: Arrival, order: Order): void {
-  const excess = excessOf(order, order.shardBytes);
+/** Adds the model of the last round, if the order continues that training. */
+function withBuiltModel({ state: { received } }: WorkNode, order: Order): Order {
+  const keyOf = ({ named, shard, seed, batch, inputs }: Order): string =>
+    JSON.stringify([named, shard, seed, batch, inputs]);
+  const built = received?.settings.built;
+  return built !== undefined && keyOf(received!.settings) === keyOf(order) ? { ...order, built } : order;
+}
+
+function train(node: WorkNode, { caller, weights }: Arrival, sent: Order): void {
+  const refusal = whyModelIsRefused(node, sent);
+  if (refusal !== undefined) {
+    log(node, `refused a round of ${nameOf(node, caller.key)}: ${refusal}`);
+    return reply(node, caller, requestError('unauthorized', refusal));
+  }
+
+  // The task checks the size of a model that it builds.
+  const order = withBuiltModel(node, sent);
+  const isKnown = order.named === undefined || order.built !== undefined;
+  const excess = isKnown ? excessOf(order, order.shardBytes) : undefined;
   if (excess !== undefined) return refuse(node, caller, 'oversizeOrder', excess);
-  if (weights?.blob !== order.weights || weights.bytes !== 4 * parametersOf(order)) {
+  if (weights?.blob !== order.weights || (isKnown && weights.bytes !== 4 * parametersOf(order))) {
     return refuse(node, caller, 'wrongWeights', 'the weights are not those of the order');
   }
   const [{ state }, { trainingFor, bundles }] = [statisticsOf(node), node.state];
@@ -188,7 +205,8 @@ function train(node: WorkNode, { caller, weights }: Arrival, order: Order): void
     mono: node.now,
     life: node.incarnation,
   });
-  compute(node, trainShardTask, { order, weights, data }, trained({ caller, order, weights }));
+  const building = !isKnown && { allowed: node.state.allowed ?? {} };
+  compute(node, trainShardTask, { order, weights, data, ...building }, trained({ caller, order, weights }));
 }
 
 const trained = continuation(
@@ -201,9 +219,10 @@ const trained = continuation(
     if (isError(result)) {
       return reply(node, caller, requestError(result.reason === missingShard ? 'notFound' : 'failed', result.reason));
     }
+    const settings = { ...order, ...(result.built && { built: result.built }) };
     change(node, {
       done: { rounds: done.rounds + 1, samples: done.samples + result.samples, loss: result.loss },
-      received: { settings: order, round: order.round - 1, weights, coordinator: caller.key },
+      received: { settings, round: order.round - 1, weights, coordinator: caller.key },
     });
     reply(node, caller, { kind: 'Gradient', update: result.update });
   },

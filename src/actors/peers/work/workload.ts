@@ -49,12 +49,13 @@ const tick = continuation<null>('tick', (node) => {
   continueWorkload(node);
 });
 
-function coordinate(node: WorkNode, { rounds, workers, samples, timeoutSeconds = 3 }: Workload): void {
+function coordinate(node: WorkNode, { rounds, workers, samples, model, timeoutSeconds = 3 }: Workload): void {
   const { dataset, training, isPreparing, absent } = node.state;
   if (isPreparing || training?.phase === 'finished') return;
   if (dataset === null) return node.operate('dataset.distribute', { workers, samples });
   const order = { rounds, timeoutSeconds: Math.min(timeoutSeconds, trainingLimits.timeoutSecondsMax) };
-  if (training?.phase !== 'running') return node.operate('training.start', order);
+  const chosen = typeof model === 'string' ? { model } : model;
+  if (training?.phase !== 'running') return node.operate('training.start', { ...order, ...chosen });
   for (const { key } of remoteShards(node)) {
     if (key in absent && node.isConnected(nameOf(node, key))) node.operate('work.start', { peer: nameOf(node, key) });
   }

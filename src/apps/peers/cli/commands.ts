@@ -18,6 +18,8 @@ export interface StartFlags extends PeerFlags, DiscoveryFlags {
   readonly listen?: { readonly host: string; readonly port: number };
   readonly announce?: string;
   readonly proxy?: string;
+  readonly model?: readonly string[];
+  readonly trainer?: string;
   readonly journal?: boolean;
   readonly controlPort?: number;
   readonly httpLimits?: HttpSettings;
@@ -102,6 +104,12 @@ function addPeer(program: Command, surroundings: Surroundings, end: End, inFull:
     .addHelpText('after', examples(first, ['list the peers that it knows', 'orrery peer list']));
   if (!inFull) return;
   withStartFlags(peer.command('start').description('run a peer until it is interrupted'))
+    .option(
+      '--model <model>',
+      'allow a TypeScript file, or of the built-in models only softmax, mlp, cnn or layers; may be repeated',
+      (text: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), text],
+    )
+    .option('--trainer <command>', 'allow this trainer, as the model "trainer"')
     .option(...jsonFlag)
     .addHelpText('after', examples(first, ['dial through Tor', 'orrery peer start --proxy socks5://127.0.0.1:9050']))
     .action(async (flags: StartFlags) => end(await (await import('./start.ts')).start(flags, terminal)));

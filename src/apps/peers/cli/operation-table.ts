@@ -167,6 +167,9 @@ export const areas: readonly (readonly [area: string, about: string, verbs: read
         '--rounds 20',
         [
           ['--rounds <n>', 'number of rounds'],
+          ['--model <name>', 'softmax, mlp, cnn, an installed model, or trainer'],
+          ['--layers <layers...>', 'a model of these layers, such as "dense 32" relu "dense 10"'],
+          ['--loss <name>', 'their loss'],
           ['--hidden <n>', 'units of the hidden layer; 0 is softmax regression'],
           ['--epochs <n>', 'local epochs in a round'],
           ['--batch <n>', 'batch size'],

@@ -1,8 +1,11 @@
 /** `orrery peer start`: runs a peer until the user interrupts, which is its normal end. */
 import { pageFiles } from '../../../explorer/page-files.ts';
 import { printable, printableJson } from '../../../kernel/plain-words.ts';
+import { builtInKinds } from '../../../protocols/peers/training/options.ts';
+import type { Allowed } from '../../../protocols/peers/training/rules.ts';
 import { interruption } from '../../../terminal/interruption.ts';
 import type { Terminal } from '../../../terminal/terminal.ts';
+import { nameModelFiles } from '../../learning/cli/model-files.ts';
 import { peerFolder } from '../folder.ts';
 import { OperationRefused } from '../refused.ts';
 import { servePeer, type ServedPeer } from '../serve-peer.ts';
@@ -16,6 +19,16 @@ const discoveryWords =
   'Discovery is on: seeds see whom you look for, and give your address to anyone who has your public key. ' +
   '--discover off ends that.';
 
+function readAllowed({ model = [], trainer }: StartFlags): Allowed {
+  const builtInModels: string[] = builtInKinds.filter((kind) => model.includes(kind));
+  const files = model.filter((word) => !builtInModels.includes(word));
+  return {
+    ...(builtInModels.length > 0 && { builtInModels }),
+    ...(files.length > 0 && { models: nameModelFiles(files, '.') }),
+    ...(trainer !== undefined && { trainer }),
+  };
+}
+
 export function startPeer({ data, journal, proxy, ...flags }: StartFlags, terminal: Terminal): Promise<ServedPeer> {
   if (proxy?.includes('@') === true) {
     const advice =
@@ -27,6 +40,7 @@ export function startPeer({ data, journal, proxy, ...flags }: StartFlags, termin
   }
   return servePeer({
     ...flags,
+    allowed: readAllowed(flags),
     ...(proxy === undefined ? {} : { proxy: proxy === 'off' ? null : proxy }),
     journalBytesMax: journal === true ? journalBytesMax : 0,
     folder: peerFolder(data, terminal.environment),

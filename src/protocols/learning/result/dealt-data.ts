@@ -7,7 +7,7 @@ import { samplesOfShares } from '../../../ml/data/partitions.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
 import { firstWeights } from '../../../ml/models/first-weights.ts';
 import type { DataModel } from '../../../ml/models/models.ts';
-import { computeRSquared, sumHeldOut } from '../../../ml/training/held-out-sums.ts';
+import { computeRSquared, sumHeldOut, type HeldOutSums } from '../../../ml/training/held-out-sums.ts';
 import { evaluateLocally, outputsOf } from '../../../ml/training/local-training.ts';
 import type { ReadBlob } from '../../result.ts';
 import { defined } from '../round-commit/carried.ts';
@@ -34,25 +34,34 @@ function tryModel<Result>({ name }: DataModel, compute: () => Result): Result | 
   }
 }
 
-/** Scores a model on the test set. `scores` are those that a node has observed for the same weights, if any has. */
-export function scoreModel(
-  { model, test, seed }: DealtOptions,
-  delivered: { readonly round: number; readonly weights: Uint8Array; readonly scores: Scores | undefined },
-  read: ReadBlob,
-): Pick<Received, 'evaluation' | 'sums'> {
-  const data = readData(test, read);
-  if (data === undefined) return {};
-  const weights = floatsOfBytes(delivered.weights);
-  const scores = delivered.scores ?? tryModel(model, () => evaluateLocally(model, weights, data, seed));
-  if (scores === undefined) return {};
+/** Scores weights on some rows. `observed` is what a node has measured of them, if any has. */
+export function measureModel(
+  model: DataModel,
+  weights: Float32Array,
+  data: Dataset,
+  { seed = 0, observed }: { readonly seed?: number; readonly observed?: Scores | undefined },
+): { readonly sums: HeldOutSums; readonly figures: Scores & { readonly samples: number } } | undefined {
+  const scores = observed ?? tryModel(model, () => evaluateLocally(model, weights, data, seed));
+  if (scores === undefined) return undefined;
 
   const sums = sumHeldOut(data, scores, () => tryModel(model, () => outputsOf(model, weights, data, seed)));
   // Nodes observe 0 for what a trainer does not measure, and for a negative R².
   const ifMeasured = (figure: number | undefined): number | undefined =>
     Number.isFinite(figure) && (figure !== 0 || model.name !== 'process') ? figure : undefined;
   const accuracy = ifMeasured(sums.targets === undefined ? scores.accuracy : computeRSquared(sums.targets));
-  const figures = defined({ accuracy, loss: ifMeasured(scores.loss) });
-  return { sums, evaluation: { round: delivered.round, sites: 0, samples: data.labels.length, ...figures } };
+  return { sums, figures: { samples: data.labels.length, ...defined({ accuracy, loss: ifMeasured(scores.loss) }) } };
+}
+
+/** Scores a delivered model on the test set. */
+export function scoreModel(
+  { model, test, seed }: DealtOptions,
+  delivered: { readonly round: number; readonly weights: Uint8Array; readonly scores: Scores | undefined },
+  read: ReadBlob,
+): Pick<Received, 'evaluation' | 'sums'> {
+  const { round, weights, scores: observed } = delivered;
+  const data = readData(test, read);
+  const measured = data && measureModel(model, floatsOfBytes(weights), data, { seed, observed });
+  return measured ? { sums: measured.sums, evaluation: { round, sites: 0, ...measured.figures } } : {};
 }
 
 /** Whether `weights` differ from the first ones; undefined if those cannot be had. */

@@ -1,12 +1,11 @@
 /** The result of a job, a data lease or peers' work. One node has both the model and the held-out rows, and scores it. */
 import { compareText } from '../../../kernel/ids.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
-import { fittedTo, LayersModel, type NetworkModel } from '../../../ml/models/models.ts';
-import { computeRSquared, sumHeldOut } from '../../../ml/training/held-out-sums.ts';
-import { evaluateLocally, outputsOf } from '../../../ml/training/local-training.ts';
+import { fittedTo, LayersModel, type DataModel, type NetworkModel } from '../../../ml/models/models.ts';
 import type { DeliveredResult, ResultWords } from '../../result.ts';
 import { defined } from '../round-commit/carried.ts';
 import { sumWeights, type Contributions } from '../training/contributions.ts';
+import { measureModel } from './dealt-data.ts';
 import { readSums, type ResultFigures, type TrainingResult } from './training-result.ts';
 import { listWarnings } from './warnings.ts';
 import { describeResult, isTrainingResult, listResultLines } from './words.ts';
@@ -34,18 +33,15 @@ export type Scores = Omit<ResultFigures, 'round' | 'sites'> & Partial<ResultFigu
 
 /** Scores weights on `test`, whose classes have these `names`. Undefined without rows, or if the loss is not finite. */
 export function scoreWeights(
-  model: BuiltInModel,
+  model: DataModel,
   weights: Float32Array,
   test: Dataset,
   names: readonly string[] = [],
+  observed?: Pick<Scores, 'accuracy' | 'loss'>,
 ): Scores | undefined {
-  const samples = test.labels.length;
-  if (samples === 0) return undefined;
-  const { accuracy, loss } = evaluateLocally(model, weights, test);
-  if (!Number.isFinite(loss)) return undefined;
-
-  const sums = sumHeldOut(test, {}, () => outputsOf(model, weights, test, 0));
-  return { samples, loss, accuracy: sums.targets ? computeRSquared(sums.targets) : accuracy, ...readSums(sums, names) };
+  const measured = test.labels.length === 0 ? undefined : measureModel(model, weights, test, { observed });
+  if (measured === undefined || (observed ?? measured.figures.loss) === undefined) return undefined;
+  return { ...measured.figures, ...readSums(measured.sums, names) };
 }
 
 /** What a requester or a coordinating peer knows of its training. */

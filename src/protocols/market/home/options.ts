@@ -1,22 +1,16 @@
 /** What a scenario may set under `owner`: the code that an owner has installed, its policy, and how much it computes. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { isModulePath } from '../../../kernel/modules.ts';
 import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
+import { installingHooks, ModelFiles, trainerModel } from '../../learning/learner/installed-models.ts';
 import { PolicyWords } from '../../learning/training/site-policy-words.ts';
 import { trainerWords } from '../../learning/training/trainer.ts';
 import { described, withDefault } from '../../quantities.ts';
 
-export const builtInModels = ['softmax', 'mlp', 'cnn'] as const;
-/** The name by which a lease asks for the model of the owner's trainer. */
-export const trainerModel = 'trainer';
-
-const trainerTimeoutMs = 7_200_000;
-
 const Words = Schema.Struct({
   models: described(
-    withDefault(Schema.Record(Schema.String, Schema.String).check(Schema.isMaxProperties(8)), {}),
+    withDefault(ModelFiles, {}),
     'TypeScript files of models, by the name under which a lease asks for one.',
   ),
   trainer: described(
@@ -46,12 +40,6 @@ export type OwnerOptions = typeof Words.Type;
 
 const wordsOf = (section: ValueMap): OwnerOptions => section as OwnerOptions;
 
-export function faultOfModelName(name: string): string | undefined {
-  const taken: readonly string[] = [...builtInModels, trainerModel];
-  if (/^[A-Za-z0-9][\w.-]{0,31}$/u.test(name) && !taken.includes(name)) return undefined;
-  return `expected a word of up to 32 letters other than ${taken.join(', ')}`;
-}
-
 /** A protection that leases lack is refused, and never dropped. */
 function findUnmetDemand({ masks, approval }: Partial<SitePolicy> = {}): string | undefined {
   if (masks === 'required') {
@@ -64,30 +52,17 @@ function findUnmetDemand({ masks, approval }: Partial<SitePolicy> = {}): string 
 const warnOfIdleKeys = ({ files }: Partial<SitePolicy> = {}): string[] =>
   files === undefined ? [] : ["An owner reads only the rows that it enrols, so its policy's files have no effect."];
 
-function prepare(section: ValueMap, input: PrepareInput): OwnerOptions {
+function prepare(section: ValueMap, input: PrepareInput): ValueMap {
   const unmet = findUnmetDemand(wordsOf(section).policy);
   if (unmet !== undefined) throw new SectionRefused(unmet, ['policy']);
-
-  const models = Object.entries(wordsOf(section).models).map(([name, path]) => {
-    const fault = faultOfModelName(name);
-    if (fault !== undefined) throw new SectionRefused(fault, ['models', name]);
-    if (!isModulePath(path)) throw new SectionRefused('expected the path of a TypeScript file', ['models', name]);
-    return [name, input.module(path).id] as const;
-  });
-  return { ...wordsOf(section), models: Object.fromEntries(models) };
+  return installingHooks.prepare(section, input);
 }
 
 export const ownerSection: SectionDefinition = {
   key: 'owner',
   about: 'The models that an owner of data has installed. It runs no code of a requester.',
   schema: Words,
-  modules: (section) => Object.values(wordsOf(section).models).filter(isModulePath),
-  program(section) {
-    const { trainer: command } = wordsOf(section);
-    if (command === undefined) return undefined;
-    // The shape of the data is known only with a lease.
-    return { key: 'trainer', command, processes: 1, timeoutMs: trainerTimeoutMs, opening: () => undefined };
-  },
+  ...installingHooks,
   prepare,
   withDefaults: (section, { draws = 1 }) => (draws >= 5 ? { result: 'full', ...section } : section),
   advise: (section) => warnOfIdleKeys(wordsOf(section).policy),
@@ -99,12 +74,3 @@ export const ownerSection: SectionDefinition = {
 };
 
 export const ownerOptionsOf = (config: ValueMap): OwnerOptions => config[ownerSection.key] as OwnerOptions;
-
-export const installedModels = ({ models, trainer }: OwnerOptions): string[] => [
-  ...Object.keys(models).sort(),
-  ...(trainer === undefined ? [] : [trainerModel]),
-];
-
-/** Whether an owner can train the model that a lease names, or gives as layers. */
-export const hasModel = (options: OwnerOptions, model: string | object): boolean =>
-  typeof model !== 'string' || [...builtInModels, ...installedModels(options)].includes(model);

@@ -3,10 +3,7 @@ import { sha256Pure } from '../../../crypto/digest.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { toHex } from '../../../kernel/bytes.ts';
-import { moduleOf, pathOfModule } from '../../../kernel/modules.ts';
-import { askProgram } from '../../../kernel/programs.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
-import type { Dataset } from '../../../ml/data/dataset.ts';
 import { inputsOf, isSame, type Encoding } from '../../../ml/data/encoding.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { firstWeights } from '../../../ml/models/first-weights.ts';
@@ -15,21 +12,18 @@ import { ModelRefused } from '../../../ml/models/model-refused.ts';
 import { parameterCount, type Model } from '../../../ml/models/models.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { whyNotPrivate } from '../../../ml/privacy/dp-sgd.ts';
-import { initializedModel, initializeRequest } from '../../../ml/training/trainer-calls.ts';
-import { unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { SectionRefused } from '../../define.ts';
+import { buildModel, hasModel, NoiseUnconfirmed, trainerModel } from '../../learning/learner/installed-models.ts';
 import { planNoise } from '../../learning/private-training/options.ts';
 import { workOfDpSgd } from '../../learning/private-training/tasks.ts';
 import type { Noise, PrivateTerms } from '../../learning/private-training/terms.ts';
-import { modelFor } from '../../learning/training/model.ts';
 import { encodingIn, marksIn } from '../../learning/training/provenance.ts';
 import { probeOf } from '../../learning/training/site-shape.ts';
-import { askingForNoise } from '../../learning/training/trainer.ts';
 import { isPersonalStart } from '../data-leases/delivery.ts';
 import { defineTask } from '../exchange/tasks.ts';
 import { isConvertible, readEncoding } from '../joint-leases/encodings.ts';
 import type { Stock } from './acts.ts';
-import { builtInModels, hasModel, trainerModel, type OwnerOptions } from './options.ts';
+import type { OwnerOptions } from './options.ts';
 import { countHeldOut } from './policy.ts';
 import type { OwnerReason } from './reasons.ts';
 import { possessionOf, stepsOfRound, type LeaseTraining } from './terms.ts';
@@ -71,25 +65,6 @@ const overhead = { draw: 100, step: 10_000_000, trainerStep: 100_000_000 };
 /** The requester learns the word before the colon. The details stay in the owner's log. */
 function refuse(reason: OwnerReason, details: string = ''): never {
   throw new TaskRefused(`${reason}: ${details}`);
-}
-
-function modelOfTrainer({ training }: Planning, probe: Dataset): ReturnType<typeof initializedModel> {
-  const privacy = { mechanism: 'dp-sgd' } as const;
-  const answer = askProgram(() => askingForNoise(initializeRequest(probe, training.seed), { privacy }));
-  if ('fault' in answer) refuse('unfitModel', `the trainer ${answer.fault}`);
-  if (unconfirmedSetting(answer, privacy) !== undefined) refuse('modelNotPrivate', 'the trainer adds no noise');
-  return initializedModel(answer, probe);
-}
-
-function modelOf(planning: Planning, probe: Dataset): { readonly model: Model; readonly weights?: Float32Array } {
-  const { training, options } = planning;
-  const { model: wanted } = training;
-  const isInstalled = typeof wanted === 'string' && !builtInModels.some((name) => name === wanted);
-  if (isInstalled && !hasModel(options, wanted)) refuse('unknownModel', wanted);
-  if (wanted === trainerModel) return modelOfTrainer(planning, probe);
-  const id = isInstalled ? options.models[wanted]! : '';
-  const words = { ...training, model: isInstalled ? pathOfModule(id) : wanted, privacy: {} };
-  return { model: modelFor(words, probe, { counts: {}, module: () => ({ id, exports: moduleOf(id) }) }) };
 }
 
 function noiseOf(training: LeaseTraining): Noise {
@@ -134,7 +109,9 @@ function planOf(planning: Planning, context: TaskContext): Plan {
   const { training, start, stock, options } = planning;
   checkPossession(planning, context);
   const encoding = encodingOf(planning, context);
-  const { model, weights } = modelOf(planning, probeOf(encoding, stock.vocabulary ?? undefined));
+  if (!hasModel(options, training.model)) refuse('unknownModel', String(training.model));
+  const order = { ...training, privacy: { mechanism: 'dp-sgd' } } as const;
+  const { model, weights } = buildModel(options, order, probeOf(encoding, stock.vocabulary ?? undefined));
   const unfit = whyNotPrivate(model);
   if (unfit !== undefined) refuse('modelNotPrivate', unfit);
   const work = workOfDpSgd(model, stock.shape.rows, training.samplingRate, stepsOfRound(training));
@@ -170,6 +147,7 @@ export const planLeaseTask: TaskDefinition = {
     try {
       return planOf(planning, context);
     } catch (error) {
+      if (error instanceof NoiseUnconfirmed) refuse('modelNotPrivate', error.message);
       if (error instanceof SectionRefused || error instanceof ModelRefused) refuse('unfitModel', error.message);
       if (error instanceof SafetensorsRefused) refuse('unfitWeights', error.message);
       throw error;

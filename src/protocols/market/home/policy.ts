@@ -3,10 +3,11 @@ import { pathOfModule } from '../../../kernel/modules.ts';
 import type { Encoding } from '../../../ml/data/encoding.ts';
 import { allows, allowsColumn, defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { heldOutCount } from '../../../ml/data/sites/site-split.ts';
+import { findCode, hasModel, trainerModel } from '../../learning/learner/installed-models.ts';
 import { siteDelta } from '../../learning/private-training/site-budget.ts';
 import { whyPolicyDeclines } from '../../learning/training/site-policy-words.ts';
 import type { Limit } from '../../personal-data/budget.ts';
-import { hasModel, trainerModel, type OwnerOptions } from './options.ts';
+import type { OwnerOptions } from './options.ts';
 import type { LeaseTraining } from './terms.ts';
 
 /** Why a policy keeps all persons of a product from being offered. */
@@ -35,12 +36,12 @@ export const limitOfPolicy = (policy: SitePolicy | undefined): Limit | undefined
 
 /** Why an owner's policy declines the model of a lease; undefined if it does not. */
 export function whyLeaseIsDeclined(options: OwnerOptions, { model }: LeaseTraining): string | undefined {
-  const { policy, models, trainer } = options;
+  const { policy } = options;
   if (policy === undefined || !hasModel(options, model)) return undefined;
 
-  const isModule = typeof model === 'string' && Object.hasOwn(models, model);
-  const code = model === trainerModel ? trainer : isModule && pathOfModule(models[model]!);
-  return whyPolicyDeclines(policy, { model, ...(code && { trainer: code }), privacy: { mechanism: 'dp-sgd' } });
+  const code = findCode(options, model);
+  const named = code !== null && { trainer: model === trainerModel ? code : pathOfModule(code) };
+  return whyPolicyDeclines(policy, { model, ...named, privacy: { mechanism: 'dp-sgd' } });
 }
 
 /** Noise hides the scores of fewer persons, so they are trained on, unless the policy has `heldOut`. */

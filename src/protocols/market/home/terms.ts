@@ -3,18 +3,15 @@ import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { concatBytes, toHex } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
-import { LayersModel } from '../../../ml/models/models.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
 import { optimizerNames } from '../../../ml/training/optimizer.ts';
 import { between, DigestSchema, listOf } from '../../define.ts';
+import { OrderedModel } from '../../learning/learner/installed-models.ts';
 import { Delta, Epsilon } from '../../personal-data/budget.ts';
-import { Name } from '../../personal-data/documents.ts';
 import { described } from '../../quantities.ts';
 
 const number = (minimum: number, maximum: number): Schema.Finite =>
   Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
-
-const Layers = Schema.Struct({ layers: LayersModel.fields.layers, loss: Schema.optionalKey(LayersModel.fields.loss) });
 
 /** The most products of one joint lease. */
 export const jointProductsMax = 8;
@@ -28,7 +25,7 @@ const JointTerms = Schema.Struct({
 
 /** No field holds code: a name stands for a model that the owner has. */
 export const LeaseTraining = Schema.Struct({
-  model: described(Schema.Union([Name, Layers]), 'softmax, mlp, cnn, a model that the owner has installed, or layers.'),
+  model: described(OrderedModel, 'softmax, mlp, cnn, a model that the owner has installed, or layers.'),
   hidden: described(between(1, 10_000), 'Width of the hidden layer of the mlp.'),
   rounds: described(between(1, 1_000), 'Each round is charged to the budgets, and paid, by itself.'),
   localEpochs: described(between(1, 100), 'A round has localEpochs / samplingRate steps.'),

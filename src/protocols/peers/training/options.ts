@@ -4,8 +4,13 @@ import { counted, grouped } from '../../../kernel/plain-words.ts';
 import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
 import { between, type SectionDefinition } from '../../define.ts';
 import { notWith } from '../../idle-keys.ts';
+import { installingHooks, ModelFiles, OrderedModel } from '../../learning/learner/installed-models.ts';
+import { trainerWords } from '../../learning/training/trainer.ts';
 import { described, withDefault } from '../../quantities.ts';
 import { trainingLimits } from './rules.ts';
+
+/** The built-in models that an owner may allow. */
+export const builtInKinds = ['softmax', 'mlp', 'cnn', 'layers'] as const;
 
 const Workload = Schema.Struct({
   rounds: described(
@@ -18,6 +23,22 @@ const Workload = Schema.Struct({
     'How many of them it chooses, nearest first.',
   ),
   samples: described(withDefault(between(40, 8_000), 200), 'Training images of the built-in digits.'),
+  model: Schema.optionalKey(
+    described(
+      OrderedModel,
+      'What it trains: softmax, mlp, cnn, layers, one of `models`, or trainer. Default: softmax.',
+    ),
+  ),
+  models: Schema.optionalKey(
+    described(ModelFiles, 'TypeScript files of models that the peers have installed, by name.'),
+  ),
+  trainer: described(
+    trainerWords.trainer,
+    'The command of a trainer that they have installed. Its model is named trainer.',
+  ),
+  builtInModels: Schema.optionalKey(
+    described(Schema.Array(Schema.Literals(builtInKinds)), 'The built-in models that they allow. Default: all.'),
+  ),
   timeoutSeconds: Schema.optionalKey(described(between(1, 600), 'How long a round waits for a worker. Default: 3.')),
   requestSeconds: Schema.optionalKey(
     described(between(1, 86_400), 'The least time that any other request of a peer waits for its reply. Default: 5.'),
@@ -43,12 +64,14 @@ export type Workload = typeof Workload.Type;
 
 /** An image of the built-in digits with its label, and the softmax regression of them. */
 const sampleBytes = 28 * 28 + 1;
-const modelBytes = 4 * 10 * sampleBytes;
+const softmaxBytes = 4 * 10 * sampleBytes;
 
 const workloadOf = ({ sections }: TransferInput): Workload => sections['peerWork'] as Workload;
 
 function transferOfRound(input: TransferInput): TimedTransfer {
-  const { workers, authorizing } = workloadOf(input);
+  const { workers, authorizing, model = 'softmax' } = workloadOf(input);
+  // The size of another model is known only once it is built.
+  const modelBytes = model === 'softmax' ? softmaxBytes : 4 * trainingLimits.parametersMax;
   const count = Math.min(input.peers, workers, authorizing);
   const what = `a model of ${grouped(modelBytes)} bytes for ${counted(count, 'worker')} and an update`;
   return { what, bytes: (count + 1) * modelBytes, largestBytes: modelBytes };
@@ -66,8 +89,9 @@ export const peerWorkSection: SectionDefinition = {
   key: 'peerWork',
   about: 'Training that one peer gives to others.',
   schema: Workload,
+  ...installingHooks,
   withDefaults: (section, { draws = 1 }) => (draws >= 5 ? { result: 'full', ...section } : section),
-  idleKeys: [notWith('rounds', 0, ['authorizing', 'workers', 'samples', 'timeoutSeconds', 'control'])],
+  idleKeys: [notWith('rounds', 0, ['authorizing', 'workers', 'samples', 'model', 'timeoutSeconds', 'control'])],
   timeouts: [
     {
       ...amongPeers,

@@ -8,11 +8,17 @@ import { makeFileResult, scoreWeights } from '../../learning/result/file-result.
 import type { TrainingResult } from '../../learning/result/training-result.ts';
 import type { Contributions } from '../../learning/training/contributions.ts';
 import { encodingIn, modelWords, provenanceMarks } from '../../learning/training/provenance.ts';
-import { modelOf } from './rules.ts';
-import type { HeldModel } from './tasks.ts';
+import { builtModelOf } from './rules.ts';
+import type { Evaluated, HeldModel } from './tasks.ts';
 
 /** What a coordinator keeps for the result. `first` is the SHA-256 of the first weights. */
-export type Tally = { readonly test: BlobRef; readonly first: string; readonly sites: Contributions | null };
+export type Tally = {
+  readonly test: BlobRef;
+  readonly first: string;
+  readonly sites: Contributions | null;
+  /** Those of a named model, whose code may be out of reach when the result is made. */
+  readonly scores?: Omit<Evaluated, 'weights'>;
+};
 
 /** A coordinator's model with all that its result needs. The sites of `tally` have their names. */
 export type TalliedModel = HeldModel & { readonly rounds: number; readonly tally: Tally };
@@ -22,13 +28,13 @@ type Read = TaskContext['read'];
 const readMarks = ({ description, settings, tally }: HeldModel & { readonly tally?: Tally }, read: Read) => ({
   ...modelFileMarks,
   // The traces of earlier scenarios hold the digest of a file without this mark.
-  ...(tally && { [provenanceMarks.model]: modelWords(modelOf(settings)) }),
+  ...(tally && { [provenanceMarks.model]: modelWords(builtModelOf(settings)) }),
   ...(description && { data: new TextDecoder().decode(read(description)) }),
 });
 
 /** Makes the safetensors file of a peer's model. */
 export const makeModelFile = (held: HeldModel, read: Read): Uint8Array =>
-  modelFileOf(modelOf(held.settings), read(held.weights), readMarks(held, read));
+  modelFileOf(builtModelOf(held.settings), read(held.weights), readMarks(held, read));
 
 /** Scores a coordinator's model. */
 export function makePeerResult(held: TalliedModel, read: Read): TrainingResult {
@@ -39,7 +45,7 @@ export function makePeerResult(held: TalliedModel, read: Read): TrainingResult {
     round,
     contributions: tally.sites ?? [],
     hasMoved: weights.blob !== tally.first,
-    scores: scoreWeights(modelOf(settings), floatsOfBytes(read(weights)), test, names),
+    scores: scoreWeights(builtModelOf(settings), floatsOfBytes(read(weights)), test, names, tally.scores),
     stopped: round < rounds ? `this is round ${round} of ${rounds}` : undefined,
   });
 }

@@ -1,17 +1,25 @@
-/**
- * What a coordinator may ask of a worker. An order can only choose the sizes of a built-in network; it never names
- * code.
- */
+/** What a coordinator may ask of a worker. An order names a model, and never holds code. */
 import * as Schema from 'effect/Schema';
 import { samplesInBytes } from '../../../ml/data/dataset.ts';
-import { forwardOperations, parameterCount, type NetworkModel } from '../../../ml/models/models.ts';
+import { allows } from '../../../ml/data/sites/site-policy.ts';
+import { forwardOperations, parameterCount, type DataModel, type NetworkModel } from '../../../ml/models/models.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import { between, CountSchema, DigestSchema } from '../../define.ts';
+import {
+  findCode,
+  hasModel,
+  OrderedModel,
+  trainerModel,
+  type Installed,
+} from '../../learning/learner/installed-models.ts';
 import { pieceBytes } from '../bundles/acts.ts';
 import { piecesMax } from '../requests/messages.ts';
 
 export const trainingLimits = {
-  workersMax: 32,
+  /** A peer has 100 connections. */
+  workersMax: 96,
+  /** An order fits one packet. */
+  layersBytesMax: 400,
   /** A model fits one message. */
   parametersMax: 131_072,
   fileBytesMax: 8 * 1024 * 1024,
@@ -37,24 +45,60 @@ export const Settings = Schema.Struct({
   rate: Schema.Finite.check(Schema.isGreaterThan(0), Schema.isLessThanOrEqualTo(1_000)),
   seed: CountSchema,
 });
-export type Settings = typeof Settings.Type;
+
+/** A model other than those of `hidden`. `layout` is the SHA-256 of the names and shapes of its tensors. */
+const Named = Schema.Struct({ model: OrderedModel, layout: DigestSchema });
+
+/** Each node has `built` a `named` model by itself, and neither sends nor accepts that. */
+export type Settings = typeof Settings.Type & { readonly named?: typeof Named.Type; readonly built?: DataModel };
+
+/** The `hidden` of a named model. A worker of an earlier release refuses it, where it would overlook the name. */
+export const noHidden = -1;
 
 /** The payload of a packet with the intent `compute`. */
 const Order = Schema.Struct({
   ...Settings.fields,
+  hidden: Schema.Union([Settings.fields.hidden, Schema.Literal(noHidden)]),
+  named: Schema.optionalKey(Named),
   round: between(1, Number.MAX_SAFE_INTEGER),
   weights: DigestSchema,
   shard: DigestSchema,
   shardBytes: between(1, trainingLimits.shardBytesMax),
 });
-export type Order = typeof Order.Type;
-export const isOrder = acceptanceOf(Order) as (value: unknown) => value is Order;
+export type Order = typeof Order.Type & Settings;
+const fitsOrder = acceptanceOf(Order) as (value: unknown) => value is Order;
+export const isOrder = (value: unknown): value is Order =>
+  fitsOrder(value) && value.built === undefined && (value.named !== undefined) === (value.hidden === noHidden);
+
+/** The models that a peer's owner allows. Without a list, those include all that are built in. */
+export type Allowed = Installed & { readonly builtInModels?: readonly string[] };
+
+/** The name or the layers of the model of some settings. */
+export const orderedModelOf = ({ named, hidden }: Settings): OrderedModel =>
+  named?.model ?? (hidden === 0 ? 'softmax' : 'mlp');
+
+/** Why a peer does not train a model; undefined if it does. `built` is from before a restart. */
+export function whyNotAllowed(allowed: Allowed, model: OrderedModel, built?: DataModel): string | undefined {
+  const name = typeof model === 'string' ? model : 'layers';
+  const code = findCode(allowed, model);
+  if (code === null && !(hasModel(allowed, model) && allows(allowed.builtInModels, name))) {
+    const flag = model === trainerModel ? '--trainer' : '--model';
+    return `the peer's owner has not allowed the model ${name} (orrery peer start ${flag})`;
+  }
+  const hasChanged = built?.name === 'file' && built.module !== code;
+  return hasChanged
+    ? `the file of the model ${name} has changed or moved: put it back, or start with \`fresh\``
+    : undefined;
+}
+
+/** The model that a node computes. */
+export const builtModelOf = (settings: Settings): DataModel => settings.built ?? modelOf(settings);
 
 export function modelOf({ inputs, hidden, classes }: Settings): NetworkModel {
   return hidden === 0 ? { name: 'softmax', inputs, classes } : { name: 'mlp', inputs, hidden, classes };
 }
 
-export const parametersOf = (settings: Settings): number => parameterCount(modelOf(settings));
+export const parametersOf = (settings: Settings): number => parameterCount(builtModelOf(settings));
 
 export const pieceName = (piece: number): string => `shard-${piece}`;
 
@@ -68,10 +112,11 @@ export function excessOf(settings: Settings, shardBytes: number): string | undef
   const { parametersMax, operationsMax } = trainingLimits;
   const parameters = parametersOf(settings);
   if (parameters > parametersMax) {
-    return `the model has ${parameters} parameters, and the limit is ${parametersMax}: lower \`hidden\``;
+    const remedy = settings.named === undefined ? 'lower `hidden`' : 'take a smaller one';
+    return `the model has ${parameters} parameters, and the limit is ${parametersMax}: ${remedy}`;
   }
   const operations =
-    3 * forwardOperations(modelOf(settings)) * samplesInBytes(shardBytes, settings.inputs) * settings.epochs;
+    3 * forwardOperations(builtModelOf(settings)) * samplesInBytes(shardBytes, settings.inputs) * settings.epochs;
   if (operations > operationsMax) {
     return `a round takes ${operations} operations, and the limit is ${operationsMax}: lower \`epochs\``;
   }

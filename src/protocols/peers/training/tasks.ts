@@ -1,14 +1,16 @@
 /** The tasks of training between peers. They combine those of src/ml. */
 import { ActRefused } from '../../../crypto/acts.ts';
+import { sha256Pure } from '../../../crypto/digest.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import { concatBytes } from '../../../kernel/bytes.ts';
-import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { concatBytes, toHex } from '../../../kernel/bytes.ts';
+import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
 import { parseCsv } from '../../../ml/data/csv-file.ts';
 import {
-  DatasetRefused,
+  decodeDataset,
   encodeDataset,
   featuresPerSample,
+  samplesInBytes,
   selectSamples,
   type DatasetSplit,
 } from '../../../ml/data/dataset.ts';
@@ -20,12 +22,27 @@ import type { TableOptions } from '../../../ml/data/table/reading.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
 import { coordinateMax, faultOfDelta } from '../../../ml/merging/merge.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
+import { inputsOf, tensorsOf, type DataModel } from '../../../ml/models/models.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
+import type { TrainResult } from '../../../ml/tasks/local-training.ts';
 import { mergeTask } from '../../../ml/tasks/merging-tasks.ts';
+import { asTaskRefusal } from '../../../ml/tasks/task-definition.ts';
 import { evaluateTask, firstWeightsTask, trainTask } from '../../../ml/tasks/training-tasks.ts';
+import { SectionRefused } from '../../define.ts';
+import { buildModel, trainerModel, type OrderedModel } from '../../learning/learner/installed-models.ts';
 import { readTar } from '../bundles/tar.ts';
 import { makeModelFile, makePeerResult, type TalliedModel } from './result.ts';
-import { modelOf, parametersOf, trainingLimits, type Order, type Settings } from './rules.ts';
+import {
+  builtModelOf,
+  excessOf,
+  noHidden,
+  orderedModelOf,
+  parametersOf,
+  trainingLimits,
+  type Allowed,
+  type Order,
+  type Settings,
+} from './rules.ts';
 
 export interface PeerTask<Input, Result> extends TaskDefinition {
   /** `run` with its types. */
@@ -49,17 +66,26 @@ function defineTask<Input extends ValueMap, Result extends Value>(
   name: string,
   work: (input: Input) => number,
   run: (input: Input, context: TaskContext) => Result,
+  asksProgram?: (input: Input) => boolean,
 ): PeerTask<Input, Result> {
   const apply = (input: Input, context: TaskContext): Result => {
     try {
       return run(input, rereading(context));
     } catch (error) {
       const isRefusal =
-        error instanceof DatasetRefused || error instanceof SafetensorsRefused || error instanceof ActRefused;
-      throw isRefusal ? new TaskRefused(error.message) : error;
+        error instanceof SafetensorsRefused || error instanceof ActRefused || error instanceof SectionRefused;
+      throw isRefusal ? new TaskRefused(error.message) : asTaskRefusal(error);
     }
   };
-  return { name: `peers/${name}`, version: 1, small: () => false, work, run: apply, apply };
+  return {
+    name: `peers/${name}`,
+    version: 1,
+    small: () => false,
+    work,
+    run: apply,
+    apply,
+    ...(asksProgram && { asksProgram }),
+  };
 }
 
 export const tableOptions = ['label', 'ignore', 'categories', 'missing', 'decimal'] as const;
@@ -150,20 +176,68 @@ export const splitTask = defineTask(
 
 export const missingShard = 'it does not have the shard';
 
-export type Trained = { readonly update: BlobRef; readonly samples: number; readonly loss: number };
+type Building = { readonly allowed: Allowed; readonly model: OrderedModel; readonly shard: BlobRef };
+
+/** Adds a named model to some settings, unless a round on this shard would be too large. */
+function addModel(before: Settings, { allowed, model, shard }: Building, { read }: TaskContext) {
+  const { model: built, weights } = buildModel(allowed, { ...before, model }, decodeDataset(read(shard), 'shard'));
+  if (inputsOf(built) !== before.inputs) throw new TaskRefused('the order has other inputs than the shard');
+  const tensors = tensorsOf(built).map(({ name, shape }) => [name, shape]);
+  const named = { model, layout: toHex(sha256Pure(encode(tensors))) };
+  const settings = { ...before, hidden: noHidden, named, built };
+  const excess = excessOf(settings, shard.bytes);
+  if (excess !== undefined) throw new TaskRefused(excess);
+  return { settings, weights };
+}
+
+/** Only a trainer gives the first weights. */
+export type Built = { readonly settings: Settings; readonly start: BlobRef | null };
+
+/** Builds a coordinator's named model. */
+export const buildTask = defineTask(
+  'build',
+  ({ shard }: Building & { settings: Settings }) => shard.bytes,
+  (input, context): Built => {
+    const { settings, weights } = addModel(input.settings, input, context);
+    return { settings, start: weights ? context.write(bytesOfFloats(weights)) : null };
+  },
+  ({ model }) => model === trainerModel,
+);
+
+export type Trained = Pick<TrainResult, 'update' | 'samples' | 'loss'> & Pick<Settings, 'built'>;
 
 /** A worker has its shard in the archives of bundles; the coordinator has its own as it is. */
-type TrainInput = { readonly order: Order; readonly weights: BlobRef; readonly data: BlobRef | readonly BlobRef[] };
+type TrainInput = {
+  readonly order: Order;
+  readonly weights: BlobRef;
+  readonly data: BlobRef | readonly BlobRef[];
+  /** Set where a worker has yet to build the named model. */
+  readonly allowed?: Allowed;
+};
 
-function localTraining({ order, weights }: TrainInput): ValueMap {
+function localTraining({ order, weights }: TrainInput, model = builtModelOf(order)): ValueMap {
   const { seed, round, epochs, batch, rate } = order;
   const shard = { blob: order.shard, bytes: order.shardBytes };
-  return { model: modelOf(order), weights, shard, seed, worker: order.shard, round, epochs, batch, rate, momentum: 0 };
+  return { model, weights, shard, seed, worker: order.shard, round, epochs, batch, rate, momentum: 0 };
+}
+
+function buildOrdered({ order, allowed }: TrainInput, shard: BlobRef, context: TaskContext): DataModel | undefined {
+  if (allowed === undefined) return undefined;
+  const { named, built } = addModel(order, { allowed, model: orderedModelOf(order), shard }, context).settings;
+  if (named.layout !== order.named?.layout) throw new TaskRefused("its model has other tensors than the coordinator's");
+  return built;
+}
+
+/** A model that is not built yet counts as dense: six operations for each weight of four bytes. */
+function estimateWork(input: TrainInput): number {
+  const { order, weights, allowed } = input;
+  if (allowed === undefined) return trainTask.work(localTraining(input));
+  return Math.ceil(1.5 * weights.bytes * samplesInBytes(order.shardBytes, order.inputs) * order.epochs);
 }
 
 export const trainShardTask = defineTask(
   'train',
-  (input: TrainInput) => trainTask.work(localTraining(input)),
+  estimateWork,
   (input, context) => {
     const { data, order } = input;
     const shard =
@@ -173,10 +247,12 @@ export const trainShardTask = defineTask(
             concatBytes(...data.flatMap((archive) => readTar(context.read(archive))).map(({ bytes }) => bytes)),
           );
     if (shard.blob !== order.shard || shard.bytes !== order.shardBytes) throw new TaskRefused(missingShard);
-    const trained = trainTask.run(localTraining(input), context) as Trained;
+    const built = buildOrdered(input, shard, context);
+    const trained = trainTask.run(localTraining(input, built), context) as Trained;
     requireFinite(trained.loss);
-    return trained;
+    return { ...trained, ...(built && { built }) };
   },
+  ({ order }) => order.named?.model === trainerModel,
 );
 
 function requireFinite(loss: number): void {
@@ -208,18 +284,20 @@ export const nextModelTask = defineTask(
     test: BlobRef;
     weights: BlobRef | null;
     updates: readonly Update[];
+    start?: BlobRef | null;
   }) => parametersOf(settings) * (3 * updates.length + 2 * Math.ceil(test.bytes / settings.inputs)),
-  ({ settings, test, updates, weights: current }, context): Evaluated => {
-    const [model, { seed }] = [modelOf(settings), settings];
+  ({ settings, test, updates, weights: current, start = null }, context): Evaluated => {
+    const [model, { seed }] = [builtModelOf(settings), settings];
     const { weights } = (
       current === null
-        ? firstWeightsTask.run({ model, seed }, context)
+        ? firstWeightsTask.run({ model, seed, start }, context)
         : mergeTask.run({ model, weights: current, before: null, updates, rule: { name: 'mean' } }, context)
     ) as Evaluated;
     const { accuracy, loss } = evaluateTask.run({ model, weights, test, seed }, context) as Evaluated;
     requireFinite(loss);
     return { weights, accuracy, loss };
   },
+  ({ settings }) => settings.named?.model === trainerModel,
 );
 
 /** The update of one step of gradient descent. A blob is a safetensors file with the model's tensors. */
@@ -227,7 +305,7 @@ export const gradientTask = defineTask(
   'gradient',
   ({ settings }: { settings: Settings; gradient: BlobRef | readonly number[] }) => parametersOf(settings),
   ({ settings, gradient }, context): { update: BlobRef } => {
-    const values = 'blob' in gradient ? parametersOfFile(modelOf(settings), context.read(gradient)) : gradient;
+    const values = 'blob' in gradient ? parametersOfFile(builtModelOf(settings), context.read(gradient)) : gradient;
     const parameters = parametersOf(settings);
     if (values.length !== parameters) {
       throw new TaskRefused(`the gradient has ${values.length} numbers, but the model has ${parameters}`);
@@ -260,6 +338,7 @@ export const modelFileTask = defineTask(
 
 export const peerTasks: readonly TaskDefinition[] = [
   splitTask,
+  buildTask,
   trainShardTask,
   inspectTask,
   nextModelTask,

@@ -66,6 +66,40 @@ test('two nodes learn the built-in digits from a shard of two bundles', () => {
   expect(() => network.ask('ann', 'training.start', { hidden: 512 })).toThrow('lower `hidden`');
 });
 
+test('a model of layers learns, is continued, and gives way to another', () => {
+  const network = started(['bob'], 1);
+  const train = (choice: ValueMap) => {
+    network.run(1);
+    network.ask('ann', 'training.start', { rounds: 3, ...choice });
+    const { round, parameters, curve } = statusAfter(network, 1);
+    return [round, parameters, curve.at(-1)!.accuracy];
+  };
+  const layers = ['dense 4', 'tanh', 'dense 2'];
+  expect(train({ layers })).toEqual([3, 22, 1]);
+  expect(network.ask('bob', 'model.get')).toMatchObject({ parameters: 22 });
+  expect(
+    [{}, { layers }, { layers: ['dense 2'] }, { model: 'mlp' }, { hidden: 0 }].map((one) => train(one as ValueMap)),
+  ).toEqual([
+    [6, 22, 1],
+    [9, 22, 1],
+    [3, 6, 1],
+    [3, 162, 1],
+    [3, 6, 1],
+  ]);
+});
+
+test.each([
+  [{ model: 'trainer' }, 'has not allowed'],
+  [{ model: 'other.ts' }, 'has not allowed'],
+  [{ model: 'cnn', hidden: 3 }, 'only the model mlp'],
+  [{ layers: ['dense 900', 'dense 900', 'dense 2'] }, 'take a smaller one'],
+  [{ layers: ['dence 2'] }, 'dence'],
+])('a training of %j is declined', (choice, why) => {
+  const network = started(['bob'], 1);
+  network.run(1);
+  expect(() => network.ask('ann', 'training.start', choice)).toThrow(why);
+});
+
 test('the model of a table names its classes and features', () => {
   const network = started(['bob'], 5);
   expect(statusAfter(network, 1).curve.at(-1)).toMatchObject({ round: 5, accuracy: 1, updates: 2 });
@@ -216,6 +250,8 @@ test.each<[string, ValueMap, number?]>([
   ['invalidPayload', { rate: Number.NaN }],
   ['invalidPayload', { epochs: 1e9 }],
   ['invalidPayload', { module: 'model.ts' }],
+  ['invalidPayload', { built: { name: 'file', module: 'other.ts#0' } }],
+  ['invalidPayload', { hidden: -1 }],
   ['oversizeOrder', { inputs: 4_096, hidden: 512 }],
   ['oversizeOrder', { hidden: 512, epochs: 20, shardBytes: 8e6 }],
   ['wrongWeights', { classes: 3 }],
