@@ -163,7 +163,11 @@ const collected = continuation('collected', (node, { attempt, shards }: Attempt,
     ...submitters.map((one) => (typeof one === 'string' ? node.key : one.key)),
   ];
   const weighed = updates.map(({ samples }, place) => ({ site: keys[place]!, weight: samples }));
-  const counted = training!.tally && { tally: addRound(node, training!.tally, weighed) };
+  const failures = shards.flatMap(({ key }, place) => {
+    const result = results[place]!;
+    return place > 0 && isError(result) ? [[key, errorWords(nameOf(node, key), result)] as const] : [];
+  });
+  const counted = training!.tally && { tally: addRound(node, training!.tally, weighed, Object.fromEntries(failures)) };
   compute(node, nextModelTask, input, merged({ attempt, workers, updates: updates.length, submitters, ...counted }));
 });
 

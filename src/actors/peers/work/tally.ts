@@ -3,7 +3,7 @@ import { truncated } from '../../../kernel/plain-words.ts';
 import { addReasons, countRound, type WeighedSite } from '../../../protocols/learning/training/contributions.ts';
 import type { TalliedModel, Tally } from '../../../protocols/peers/training/result.ts';
 import type { Evaluated } from '../../../protocols/peers/training/tasks.ts';
-import { entriesOf, nameOf, type Training, type WorkNode } from './state.ts';
+import { entriesOf, nameOf, type Table, type Training, type WorkNode } from './state.ts';
 
 const reasonLengthMax = 200;
 
@@ -14,9 +14,9 @@ export function beginTally({ state }: WorkNode, first: string): Pick<Training, '
   return { tally: { test, first, sites: shards.map(({ key }) => ({ site: key, rounds: 0, weight: 0 })) } };
 }
 
-/** Adds a round, and why workers were absent from it. */
-export function addRound(node: WorkNode, tally: Tally, updates: readonly WeighedSite[]): Tally {
-  const reasons = entriesOf(node.state.absent).map(([key, words]) => {
+/** Adds a round, and why workers were absent from it. One that `failed` in it may have answered a probe since. */
+export function addRound(node: WorkNode, tally: Tally, updates: readonly WeighedSite[], failed: Table<string>): Tally {
+  const reasons = entriesOf({ ...failed, ...node.state.absent }).map(([key, words]) => {
     const reason = words.replace(`${nameOf(node, key)}: `, '');
     return [key, truncated(reason, reasonLengthMax)] as const;
   });
