@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input 3e5b875e68ed37699c6e69f043866a1a3b087fb25018266bed637ca93bac6aff.
+// Written by `npm run freeze` from the input 0b76e01d1ec4001816989f628b929074a9cc33dd15ebca23cf9938d02f7ccf0e.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -3942,7 +3942,9 @@ type MarketUploadJSONBody struct {
 // PrivacyRevokeJSONBody defines body for PrivacyRevoke for application/json ContentType.
 type PrivacyRevokeJSONBody struct {
 	DataProduct *string `json:"dataProduct,omitempty"`
+	Delete      any     `json:"delete,omitempty"`
 	Subject     string  `json:"subject"`
+	Withdrawal  any     `json:"withdrawal,omitempty"`
 }
 
 // ReceiptsPardonJSONBody defines body for ReceiptsPardon for application/json ContentType.
@@ -15314,6 +15316,7 @@ type MarketOffersResponse struct {
 	JSON200 *struct {
 		Result struct {
 			Account  string `json:"account"`
+			Person   any    `json:"person,omitempty"`
 			Products []struct {
 				EpsilonMax any              `json:"epsilonMax"`
 				Excluded   map[string]int64 `json:"excluded"`
@@ -15335,6 +15338,7 @@ type MarketOffersResponse struct {
 func (r MarketOffersResponse) GetJSON200() *struct {
 	Result struct {
 		Account  string `json:"account"`
+		Person   any    `json:"person,omitempty"`
 		Products []struct {
 			EpsilonMax any              `json:"epsilonMax"`
 			Excluded   map[string]int64 `json:"excluded"`
@@ -19090,6 +19094,7 @@ func ParseMarketOffersResponse(rsp *http.Response) (*MarketOffersResponse, error
 		var dest struct {
 			Result struct {
 				Account  string `json:"account"`
+				Person   any    `json:"person,omitempty"`
 				Products []struct {
 					EpsilonMax any              `json:"epsilonMax"`
 					Excluded   map[string]int64 `json:"excluded"`

@@ -1648,6 +1648,7 @@ class MarketOffersResultProductsItem(TypedDict):
 
 
 class _MarketOffersResult(TypedDict, total=False):
+    person: str
     stake: Union[int, bytes]
 
 
@@ -1877,12 +1878,19 @@ class NodeClient(Connection):
         )
         return result
 
-    def privacy_revoke(self, *, subject: str, data_product: Optional[str] = None) -> List[PrivacyRevokeResultItem]:
+    def privacy_revoke(
+        self,
+        *,
+        subject: str,
+        data_product: Optional[str] = None,
+        delete: Optional[bool] = None,
+        withdrawal: Optional[str] = None,
+    ) -> List[PrivacyRevokeResultItem]:
         """Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person. Roles: worker, owner, async-worker, swarm-peer, gossip-learner."""
         result: List[PrivacyRevokeResultItem] = self._operate(
             List[PrivacyRevokeResultItem],
             "privacy.revoke",
-            {"subject": subject, **({} if data_product is None else {"dataProduct": data_product})},
+            {"subject": subject, **({} if data_product is None else {"dataProduct": data_product}), **({} if delete is None else {"delete": delete}), **({} if withdrawal is None else {"withdrawal": withdrawal})},
         )
         return result
 
