@@ -10,8 +10,7 @@ import type { AsynchronousOptions } from '../../protocols/asynchronous/options.t
 import { endingIn, endingKey, type Ending } from '../../protocols/asynchronous/records.ts';
 import {
   describeLackOfSites,
-  isExpected,
-  periodsAwaited,
+  silenceRule,
   sitesAbsent,
   type LeftOut,
 } from '../../protocols/learning/learner/attendance.ts';
@@ -59,15 +58,14 @@ const pollsPerPatience = 6;
 /** The time between two polls. */
 export const pollPeriodUs = ({ patience }: AsynchronousOptions): Micros => Math.ceil(patience / pollsPerPatience);
 
-const pollsAwaited = (options: AsynchronousOptions): number =>
-  Math.max(pollsPerPatience, periodsAwaited(options, pollPeriodUs(options)));
+const silence = silenceRule(pollsPerPatience, pollPeriodUs);
 
 /** The server's first `attendance`, in a training that needs one. */
 export function startAttendance(config: ValueMap, options: AsynchronousOptions): { attendance?: Attendance } {
   if (!guardsRows(options)) return {};
   const firstOf = (site: NodeId): Site => ({
     hasAnswered: false,
-    silentPolls: isExpected(config, options, site) ? 0 : pollsAwaited(options) + 1,
+    silentPolls: silence.periodsAtStart(config, options, site),
     leftOut: null,
     servedAfterPoll: 0,
   });
@@ -81,7 +79,7 @@ export function startAttendance(config: ValueMap, options: AsynchronousOptions):
 const attendanceOf = ({ attendance }: Server): Attendance => present(attendance, 'the attendance of sites');
 const siteOf = (server: Server, site: NodeId): Site => present(attendanceOf(server).sites[site], 'a known site');
 const isAbsent = (server: Server, site: NodeId): boolean =>
-  siteOf(server, site).silentPolls > pollsAwaited(server.options);
+  silence.isAbsent(server.options, siteOf(server, site).silentPolls);
 const wantsModel = (server: Server, site: NodeId): boolean => siteOf(server, site).leftOut?.wantsModel !== false;
 
 function change(step: ServerStep, changes: Partial<Attendance>): void {
@@ -154,7 +152,7 @@ export function takeAnswer(step: ServerStep, event: EventOf<'SiteAnswered'>): vo
 // Evaluating at the sites
 
 const isEvaluator = (server: Server, site: NodeId): boolean =>
-  wantsModel(server, site) && siteOf(server, site).silentPolls <= pollsPerPatience;
+  wantsModel(server, site) && !silence.isSilent(siteOf(server, site).silentPolls);
 
 function sendForEvaluation(step: ServerStep, site: NodeId): void {
   if (!isEvaluator(step.state, site)) return;
@@ -174,7 +172,7 @@ export function openPool(step: ServerStep): void {
 export function isPoolComplete(server: Server): boolean {
   const { pool, poll } = attendanceOf(server);
   const { reports, sincePoll } = present(pool, 'an evaluation at the sites');
-  if (poll - sincePoll > pollsAwaited(server.options)) return true;
+  if (poll - sincePoll > silence.periodsAwaited(server.options)) return true;
   const { version } = server.evaluated!;
   return learnersOf(server.options).every((site) => hasReported(reports, site, version) || !isEvaluator(server, site));
 }

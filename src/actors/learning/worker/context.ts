@@ -9,10 +9,10 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { Kept } from '../../../ml/tasks/local-training.ts';
 import type { SectionDefinition } from '../../../protocols/define.ts';
 import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
-import type { OpenedRows } from '../../../protocols/learning/learner/row-access.ts';
+import type { Opened } from '../../../protocols/learning/learner/row-access.ts';
 import { hostSettingsOf, type HostSettings, type Site } from '../../../protocols/learning/learner/site.ts';
 import type { MembershipMessage } from '../../../protocols/learning/membership/messages.ts';
-import { type Paid, type Basis } from '../../../protocols/learning/private-training/worker-acts.ts';
+import type { Basis } from '../../../protocols/learning/private-training/worker-acts.ts';
 import type { SecureSumMessage } from '../../../protocols/learning/secure-sum/messages.ts';
 import { onlyWithinRounds } from '../../../protocols/learning/training/idle-keys.ts';
 import type { TrainingMessage } from '../../../protocols/learning/training/messages.ts';
@@ -101,8 +101,8 @@ export interface WorkerContext extends WithPresence, HostSettings {
   readonly trained?: TrainedRound;
   /** The sealed rows that its owner enrolled. */
   readonly enrolled?: BlobRef;
-  /** What its vault opened for a round, until the training ends. A revocation leaves only who has `paid`. */
-  readonly opened?: { readonly round: number; readonly rows: OpenedRows; readonly paid?: Paid } | null;
+  /** What its vault opened for a round, until the training ends. */
+  readonly opened?: Opened | null;
   /** Its update of that round, once it is computed. */
   readonly update: BlobRef | null;
   readonly samples: number;

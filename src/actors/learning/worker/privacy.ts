@@ -11,30 +11,25 @@ import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
 import {
+  beginAccess,
   beginRevocation,
   consentTermsOf,
+  continueAccess,
   endsRevocation,
   finishRevocation,
   holdingAt,
-  observeOpening,
-  observeWithdrawals,
-  openingCalls,
-  trainingOn,
-  type OpenedRows,
+  type Access,
 } from '../../../protocols/learning/learner/row-access.ts';
 import { siteUseOf } from '../../../protocols/learning/learner/site-limit.ts';
 import { isAtSites } from '../../../protocols/learning/private-training/options.ts';
 import { trainPrivatelyTask, zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
 import {
-  applyWithdrawals,
   checkRows,
   checkSite,
   checkSum,
   maskUpdate,
   refusalWords,
   sealShard,
-  type Paid,
-  type Withdrawn,
 } from '../../../protocols/learning/private-training/worker-acts.ts';
 import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
 import type { Place } from '../../../protocols/learning/secure-sum/messages.ts';
@@ -42,18 +37,7 @@ import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.
 import { followsNoPolicy, policyOf, siteDataOf, unitField } from '../../../protocols/learning/training/site-options.ts';
 import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
-import {
-  act,
-  compute,
-  observe,
-  record,
-  reject,
-  save,
-  stampOf,
-  vault,
-  type Effects,
-  type IssuedCommand,
-} from '../../define.ts';
+import { act, compute, observe, record, reject, save, stampOf, vault, type Effects } from '../../define.ts';
 import {
   basisOf,
   shardKey,
@@ -139,37 +123,26 @@ export const answerRevocation = act<WorkerContext, WorkerEvent>(({ context: { ro
 
 // Training.
 
-const sumChecks = (context: WorkerContext): VaultCall[] =>
-  context.options.secureAggregation === undefined ? [] : [checkSum.call(basisOf(context))];
+const accessOf = (context: WorkerContext, event: WorkerEvent): Access => ({
+  site: siteOf(context),
+  round: context.round,
+  key: `round-${context.round}`,
+  input: trainingInput(context),
+  clock: stampOf(event),
+  callsWithCharge: context.options.secureAggregation === undefined ? [] : [checkSum.call(basisOf(context))],
+  ticketOf: (stage) => (stage === 'withdrawals' ? 'withdraw' : 'open'),
+});
 
-const openingOf = (context: WorkerContext, event: WorkerEvent, paid?: Paid): IssuedCommand =>
-  vault('open', ...sumChecks(context), ...openingCalls(siteOf(context), stampOf(event), paid));
+/** Hands the round to the learner. */
+export const trainPrivately = (context: WorkerContext, event: WorkerEvent): Effects<WorkerContext> => ({
+  commands: [beginAccess(accessOf(context, event), context.opened)],
+});
 
-const trainingOf = (context: WorkerContext, rows: OpenedRows): IssuedCommand =>
-  trainingOn(context.options, rows, `round-${context.round}`, trainingInput(context));
-
-/** The vault goes first, unless the round's rows are open already and only the device failed. */
-export function trainPrivately(context: WorkerContext, event: WorkerEvent): Effects<WorkerContext> {
-  const { round, opened, options } = context;
-  if (opened?.round === round && opened.paid) return { commands: [openingOf(context, event, opened.paid)] };
-  if (opened?.round === round) return { commands: [trainingOf(context, opened.rows)] };
-  if (options.consent === undefined) return { commands: [openingOf(context, event)] };
-  // A command of its own, because a refusal to open the rows must not undo a revocation.
-  const holding = holdingAt(siteOf(context), stampOf(event).at);
-  return { commands: [vault('withdraw', applyWithdrawals.call({ ...holding, round }))] };
-}
-
-export const openRows = act<WorkerContext, WorkerEvent>(({ context, event }) => ({
-  commands: [...observeWithdrawals(context.round, resultOf<Withdrawn>(event)), openingOf(context, event)],
-}));
-
-export const trainOnOpened = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  const { round, options } = context;
-  const rows = resultOf<OpenedRows>(event);
-  return {
-    context: { opened: { round, rows } },
-    commands: [...observeOpening(options, round, rows), trainingOf(context, rows)],
-  };
+/** Hands the vault's answer to the learner. */
+export const continueTraining = act<WorkerContext, WorkerEvent>(({ context, event }) => {
+  const stage = isWithdrawal({ context, event }) ? 'withdrawals' : 'opening';
+  const { commands, opened } = continueAccess(accessOf(context, event), stage, resultOf(event));
+  return { commands, ...(opened && { context: { opened } }) };
 });
 
 export const noteRefusal = act<WorkerContext, WorkerEvent>(({ context: { round }, event }) =>

@@ -35,14 +35,30 @@ export const idleAttendanceKeys: readonly IdleKeys[] = [
   idleIf(['consent.rowsAt'], () => true, 'only sites count by their rows here'),
 ];
 
-/** `awaitSites` in periods of a timer. */
-export const periodsAwaited = ({ awaitSites = awaitSitesUs }: { awaitSites?: Micros }, periodUs: Micros): number =>
-  Math.ceil(awaitSites / periodUs);
-
 /** Whether a learner will start: it is in the network, and has not declined. Another one may still join later. */
-export function isExpected(config: ValueMap, { learners }: LearnerOptions, site: NodeId): boolean {
+function isExpected(config: ValueMap, { learners }: LearnerOptions, site: NodeId): boolean {
   const known = config['known'] as Readonly<Record<string, readonly NodeId[]>>;
   return known[learners.role]?.includes(site) === true && declinersOf(config).decliners?.includes(site) !== true;
+}
+
+/**
+ * Judges a site by the periods of a timer since it was last heard. After `periodsMax` it is *silent*, and the others go
+ * on if they can. After `awaitSites` it is *absent*, and they stop if they cannot.
+ */
+export function silenceRule<Options extends LearnerOptions & { readonly awaitSites?: Micros }>(
+  periodsMax: number,
+  periodUsOf: (options: Options) => Micros,
+) {
+  const periodsAwaited = (options: Options): number =>
+    Math.max(periodsMax, Math.ceil((options.awaitSites ?? awaitSitesUs) / periodUsOf(options)));
+  return {
+    periodsAwaited,
+    /** A site that will not start is absent at once. */
+    periodsAtStart: (config: ValueMap, options: Options, site: NodeId): number =>
+      isExpected(config, options, site) ? 0 : periodsAwaited(options) + 1,
+    isSilent: (periods: number): boolean => periods > periodsMax,
+    isAbsent: (options: Options, periods: number): boolean => periods > periodsAwaited(options),
+  };
 }
 
 /** The warning that the first round waits for these sites. */

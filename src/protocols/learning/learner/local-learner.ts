@@ -5,9 +5,8 @@
  * Every training is charged on disk before it begins, and gets fresh noise. So work that a crash interrupts is paid
  * again, while one update can be sent any number of times.
  *
- * The worker of federated rounds puts masks between these steps, and so calls their parts itself: row-access.ts,
- * releases.ts and site-limit.ts. A data lease puts the ledger between them, and calls persons.ts. Both must keep their
- * order of steps, because stored traces contain their commands.
+ * The worker of federated rounds keeps the learner's state in its chart, and enters at `beginAccess` of row-access.ts.
+ * A data lease charges all of its persons or none, and enters at persons.ts.
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
@@ -18,7 +17,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
 import { personalRowsKey } from '../../personal-data/store.ts';
 import { countSteps } from '../private-training/site-budget.ts';
-import { applyWithdrawals, refusalWords, sealShard, type Withdrawn } from '../private-training/worker-acts.ts';
+import { refusalWords, sealShard } from '../private-training/worker-acts.ts';
 import type { SiteReport } from '../training/site-figures.ts';
 import { policyOf, siteDataOf } from '../training/site-options.ts';
 import { evaluateCommand, trainCommand, type LocalSteps, type OwnShard, type Trained } from './commands.ts';
@@ -26,16 +25,14 @@ import { observation, roundEvaluated } from './observations.ts';
 import type { LearnerOptions } from './options.ts';
 import { logRelease, releasableReport, reportEntry, updateEntry, warnOfSmallCount, whyNoUpdate } from './releases.ts';
 import {
+  beginAccess,
   beginRevocation,
   consentTermsOf,
+  continueAccess,
   endsRevocation,
   finishRevocation,
-  holdingAt,
-  observeOpening,
-  observeWithdrawals,
-  openingCalls,
-  trainingOn,
-  type OpenedRows,
+  type Access,
+  type Stage,
 } from './row-access.ts';
 import { judgeEvaluation, observeEvaluation, siteEvaluationCommand } from './site-evaluation.ts';
 import { costsBudget, guardsRows, hostSettingsOf, type LocalOptions, type Site } from './site.ts';
@@ -80,7 +77,7 @@ export interface Refusal {
 type Pending = { readonly key: string; readonly round: number; readonly steps: number; readonly input: ValueMap };
 
 /** The vault answers before any other input, so its ticket can carry the training in place of the role's state. */
-type Ticket = Pending & { readonly awaits: 'sealing' | 'withdrawals' | 'opening' };
+type Ticket = Pending & { readonly awaits: 'sealing' | Stage };
 
 const restoringTicket = 'steps charged';
 
@@ -128,8 +125,8 @@ export function requestTraining(step: LocalStep, key: string, order: Order): voi
   assert(options.privacy?.mechanism !== 'dp-fedavg', 'only federated rounds add the noise of dp-fedavg');
   changeState(step, { round: order.round });
   const pending = { key, round: order.round, steps: options.localSteps, input };
-  if (options.consent === undefined) return openRows(step, pending);
-  if (options.consent.rows === 'enrolled' || local.sealedRows !== null) return applyConsents(step, pending);
+  const needsSealing = options.consent?.rows === 'dealt' && local.sealedRows === null;
+  if (!needsSealing) return void step.commands.push(beginAccess(accessOf(step, pending)));
 
   const sealing = sealShard.call({ ...consentTermsOf(siteOf(step, pending), step.at), shard: order.shard });
   askVault(step, { ...pending, awaits: 'sealing' }, [sealing]);
@@ -161,29 +158,18 @@ function askVault(step: LocalStep, ticket: Ticket | typeof restoringTicket, call
   step.commands.push({ type: 'vault', ticket, calls });
 }
 
-/** A command of its own, because a refusal to open the rows must not undo a revocation. */
-function applyConsents(step: LocalStep, pending: Pending): void {
-  const withdrawing = applyWithdrawals.call({ ...holdingAt(siteOf(step, pending), step.at), round: pending.round });
-  askVault(step, { ...pending, awaits: 'withdrawals' }, [withdrawing]);
-}
-
 function countingCall(step: LocalStep, steps: number): VaultCall {
   const training = localOf(step).host.trainingNumber ?? 1;
   return countSteps.call({ training, steps: costsBudget(step.state.options) ? steps : 0 });
 }
 
-function openRows(step: LocalStep, pending: Pending): void {
-  const calls = [countingCall(step, pending.steps), ...openingCalls(siteOf(step, pending), step)];
-  askVault(step, { ...pending, awaits: 'opening' }, calls);
-}
-
-function trainOnOpened(step: LocalStep, pending: Pending, results: readonly Value[]): void {
-  const [stepsCharged, opened] = results as readonly [number, OpenedRows];
-  const { options } = siteOf(step, pending);
-  changeState(step, { stepsCharged });
-  step.commands.push(...observeOpening(options, pending.round, opened));
-  step.commands.push(trainingOn(options, opened, pending.key, pending.input));
-}
+const accessOf = (step: LocalStep, pending: Pending): Access => ({
+  ...pending,
+  site: siteOf(step, pending),
+  clock: step,
+  callsWithCharge: [countingCall(step, pending.steps)],
+  ticketOf: (awaits): Ticket => ({ ...pending, awaits }),
+});
 
 /** The events that a role hands to `handleLearnerEvent`, in each of its states. `restored` goes there first. */
 export type LearnerEvent = Extract<HostEvent, { type: 'restored' | 'operation' }> | VaultEvent;
@@ -209,16 +195,12 @@ function restore(step: LocalStep, records: ValueMap): void {
 function takeVaultResults(step: LocalStep, ticket: Value, results: readonly Value[]): void {
   if (ticket === restoringTicket) return changeState(step, { stepsCharged: results[0] as number });
   const { awaits, ...pending } = ticket as Ticket;
-  switch (awaits) {
-    case 'sealing':
-      changeState(step, { sealedRows: results[0] as BlobRef });
-      return applyConsents(step, pending);
-    case 'withdrawals':
-      step.commands.push(...observeWithdrawals(pending.round, results[0] as Withdrawn));
-      return openRows(step, pending);
-    case 'opening':
-      return trainOnOpened(step, pending, results);
+  if (awaits === 'sealing') {
+    changeState(step, { sealedRows: results[0] as BlobRef });
+    return void step.commands.push(beginAccess(accessOf(step, pending)));
   }
+  if (awaits === 'opening') changeState(step, { stepsCharged: results[0] as number });
+  step.commands.push(...continueAccess(accessOf(step, pending), awaits, results.at(-1)!).commands);
 }
 
 function takeVaultRefusal(step: LocalStep, event: Extract<VaultEvent, { type: 'vaultRefused' }>): Refusal {

@@ -3,7 +3,7 @@
  * budget and opens the rows, and a task trains on them. The acts are in ../private-training/worker-acts.ts.
  */
 import { present } from '../../../kernel/assert.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { AnswerCommand, ComputeCommand, DeclineCommand, RecordCommand } from '../../../kernel/contract.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall, VaultCommand, VaultEvent } from '../../../kernel/vault.ts';
@@ -11,6 +11,7 @@ import { revocationCall, type Revoked } from '../../personal-data/revocation.ts'
 import { isAtSites } from '../private-training/options.ts';
 import { trainPrivatelyTask } from '../private-training/tasks.ts';
 import {
+  applyWithdrawals,
   chargeSite,
   openShard,
   type ChargedSite,
@@ -42,13 +43,13 @@ export const holdingAt = (site: Site, atUs: Micros): Holding => ({
 });
 
 /** Observes the consents that ended before a round. */
-export const observeWithdrawals = (round: number, { revoked, deleted }: Withdrawn): RecordCommand[] => [
+const observeWithdrawals = (round: number, { revoked, deleted }: Withdrawn): RecordCommand[] => [
   ...(revoked.length === 0 ? [] : [observation('consent-revoked', { round, persons: revoked })]),
   ...(deleted.length === 0 ? [] : [observation('rows-deleted', { round, persons: deleted })]),
 ];
 
 /** The acts that pay for one training, and give its rows and the seed of its noise. See `Opening` for `paid`. */
-export function openingCalls(site: Site, clock: { readonly at: Micros }, paid?: Paid): VaultCall[] {
+function openingCalls(site: Site, clock: { readonly at: Micros }, paid?: Paid): VaultCall[] {
   if (site.options.consent !== undefined) {
     return [openShard.call({ ...holdingAt(site, clock.at), ...(paid && { paid }) })];
   }
@@ -56,7 +57,7 @@ export function openingCalls(site: Site, clock: { readonly at: Micros }, paid?: 
 }
 
 /** Observes whose rows a round uses, and what has been spent with it. */
-export function observeOpening(options: LocalOptions, round: number, opened: OpenedRows): RecordCommand[] {
+function observeOpening(options: LocalOptions, round: number, opened: OpenedRows): RecordCommand[] {
   if (opened === null) return [];
   const persons = 'persons' in opened ? opened.persons : [];
   const observed = [observation('rows-opened', { round, persons, isCharged: costsBudget(options) })];
@@ -67,12 +68,7 @@ export function observeOpening(options: LocalOptions, round: number, opened: Ope
 }
 
 /** The task that trains on opened rows, by DP-SGD if the options ask for it. `plain` is an input of `learning/train`. */
-export function trainingOn(
-  { privacy }: LocalOptions,
-  opened: OpenedRows,
-  key: string,
-  plain: ValueMap,
-): ComputeCommand {
+function trainingOn({ privacy }: LocalOptions, opened: OpenedRows, key: string, plain: ValueMap): ComputeCommand {
   const unsealed = opened !== null && 'shard' in opened ? opened : undefined;
   const input: ValueMap = { ...plain, ...(unsealed && { shard: unsealed.shard }) };
   if (privacy?.mechanism !== 'dp-sgd') return { type: 'compute', task: 'learning/train', key, input };
@@ -85,6 +81,62 @@ export function trainingOn(
   // `steps` would choose the batches by the public seed. DP-SGD must draw them in secret, from all rows.
   const { steps: _, ...onAllRows } = input;
   return { type: 'compute', task: trainPrivatelyTask.name, key, input: { ...onAllRows, privacy: noise } };
+}
+
+/** What a training waits for. */
+export type Stage = 'withdrawals' | 'opening';
+
+/** One training of a site, in any way of training. */
+export interface Access {
+  readonly site: Site;
+  readonly round: number;
+  /** The key and the input of `learning/train`. */
+  readonly key: string;
+  readonly input: ValueMap;
+  /** The wall clock. It is read only under `consent`. */
+  readonly clock: { readonly at: Micros };
+  /** Acts that succeed or fail together with the charge. */
+  readonly callsWithCharge: readonly VaultCall[];
+  readonly ticketOf: (stage: Stage) => Value;
+}
+
+/** What the vault has opened for a round. A revocation leaves only who has `paid`. */
+export type Opened = { readonly round: number; readonly rows: OpenedRows; readonly paid?: Paid };
+
+function chargeAndOpen({ site, clock, callsWithCharge, ticketOf }: Access, paid?: Paid): VaultCommand {
+  return {
+    type: 'vault',
+    ticket: ticketOf('opening'),
+    calls: [...callsWithCharge, ...openingCalls(site, clock, paid)],
+  };
+}
+
+/** Begins a training. With what an `earlier` attempt at the round has opened, it is not charged again. */
+export function beginAccess(access: Access, earlier?: Opened | null): VaultCommand | ComputeCommand {
+  const { site, round, key, input, clock } = access;
+  if (earlier?.round === round) {
+    return earlier.paid ? chargeAndOpen(access, earlier.paid) : trainingOn(site.options, earlier.rows, key, input);
+  }
+  if (site.options.consent === undefined) return chargeAndOpen(access);
+
+  // A command of its own, because a refusal to open the rows must not undo a revocation.
+  const calls = [applyWithdrawals.call({ ...holdingAt(site, clock.at), round })];
+  return { type: 'vault', ticket: access.ticketOf('withdrawals'), calls };
+}
+
+/** Takes the result of a stage's last act, and begins the next stage or the task. */
+export function continueAccess(
+  access: Access,
+  stage: Stage,
+  result: Value,
+): { readonly commands: (RecordCommand | VaultCommand | ComputeCommand)[]; readonly opened?: Opened } {
+  const { site, round, key, input } = access;
+  if (stage === 'withdrawals') {
+    return { commands: [...observeWithdrawals(round, result as Withdrawn), chargeAndOpen(access)] };
+  }
+  const rows = result as OpenedRows;
+  const commands = [...observeOpening(site.options, round, rows), trainingOn(site.options, rows, key, input)];
+  return { commands, opened: { round, rows } };
 }
 
 // A revocation while the node runs. Each training opens the rows again, so the next one leaves the person out.

@@ -4,7 +4,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Step } from '../../../kernel/step.ts';
-import { isExpected, periodsAwaited, type LeftOut } from '../../learning/learner/attendance.ts';
+import { silenceRule, type LeftOut } from '../../learning/learner/attendance.ts';
 import { startLearner } from '../../learning/learner/local-learner.ts';
 import { learnersOf } from '../../learning/learner/options.ts';
 import type { ModelReport, Reports } from '../../learning/learner/pooling.ts';
@@ -69,9 +69,10 @@ export type SiteStep = Step<Learner, GossipAveragingMessage | SiteStatusSent | S
 /** The graph closes around a site that is silent for more beats. */
 export const silentBeatsMax = 3;
 
+const silence = silenceRule(silentBeatsMax, ({ wait }: GossipOptions) => wait);
+
 /** `awaitSites` in beats. */
-export const beatsAwaited = (options: GossipOptions): number =>
-  Math.max(silentBeatsMax, periodsAwaited(options, options.wait));
+export const beatsAwaited = silence.periodsAwaited;
 
 /** Adds the state of a site to a new learner, in a training that needs it. */
 export function startSite(learner: Learner, config: ValueMap): Learner {
@@ -80,7 +81,7 @@ export function startSite(learner: Learner, config: ValueMap): Learner {
   if (local === undefined) return learner;
 
   const firstOf = (site: NodeId): OtherSite => {
-    const silentBeats = isExpected(config, options, site) ? 0 : beatsAwaited(options) + 1;
+    const silentBeats = silence.periodsAtStart(config, options, site);
     return { site, hasSpoken: false, silentBeats, round: 0, leftOut: null, hasEnded: false };
   };
   const site: SiteState = {
@@ -126,11 +127,11 @@ export const isExcluded = ({ leftOut }: Pick<OtherSite, 'leftOut'>): boolean => 
 export const hasSafelyEnded = (learner: Learner): boolean =>
   learner.phase === 'ended' && siteOf(learner).savedRound >= learner.round;
 
-export const isSilent = ({ silentBeats }: OtherSite): boolean => silentBeats > silentBeatsMax;
+export const isSilent = ({ silentBeats }: OtherSite): boolean => silence.isSilent(silentBeats);
 
 /** Whether a site is no longer awaited at all. */
 export const isAbsent = (options: GossipOptions, { silentBeats }: OtherSite): boolean =>
-  silentBeats > beatsAwaited(options);
+  silence.isAbsent(options, silentBeats);
 
 /** The other sites of the graph. */
 export const membersOf = (learner: Learner): OtherSite[] =>
