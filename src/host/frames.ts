@@ -112,7 +112,7 @@ function keyField(value: Value | undefined): Value | undefined {
 }
 
 /** One kind of message in a role's vocabulary. */
-export class Word {
+export class MessageType {
   readonly definition: MessageDefinition;
   readonly protocol: ProtocolDefinition;
   /** By the lowest bits of their numbers: many nodes send the same round, whose text is put together once. */
@@ -155,12 +155,13 @@ const vocabularies = new WeakMap<RoleDefinition, Vocabulary>();
 
 export class Vocabulary {
   readonly #role: string;
-  readonly #words = new Map<string, Word>();
+  readonly #words = new Map<string, MessageType>();
 
   constructor(role: RoleDefinition) {
     this.#role = role.name;
     for (const protocol of role.protocols) {
-      for (const definition of protocol.messages) this.#words.set(definition.kind, new Word(definition, protocol));
+      for (const definition of protocol.messages)
+        this.#words.set(definition.kind, new MessageType(definition, protocol));
     }
   }
 
@@ -177,7 +178,7 @@ export class Vocabulary {
   }
 
   /** The type of a message that this role sends. Throws for an undeclared kind, which is a bug of the role. */
-  requireMessageType(message: Message): Word {
+  requireMessageType(message: Message): MessageType {
     const word = this.#words.get(message.kind);
     if (word === undefined) {
       throw new InvariantViolation(`role ${this.#role} sent a ${message.kind}, which none of its protocols has`);
@@ -185,7 +186,7 @@ export class Vocabulary {
     return word;
   }
 
-  keyOf(word: Word, message: Message): string {
+  keyOf(word: MessageType, message: Message): string {
     return word.keyOf(message).text;
   }
 

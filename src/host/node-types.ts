@@ -5,7 +5,7 @@ import type { ValueMap } from '../kernel/codec.ts';
 import type { InputEvent, Message } from '../kernel/contract.ts';
 import type { DrawsVersion } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { DeclaredKey, Word } from './frames.ts';
+import type { DeclaredKey, MessageType } from './frames.ts';
 
 export interface NodeSpecification {
   /** For a role that `followsRoster`: the keys of all nodes of the scenario, also of those that join later. */
@@ -30,7 +30,7 @@ export interface NodeSpecification {
 /** What all frames of one message have in common. A step that sends it to many receivers works this out once. */
 export interface Content {
   readonly message: Message;
-  readonly word: Word;
+  readonly word: MessageType;
   readonly key: DeclaredKey;
   readonly bytes: Uint8Array;
   readonly blobBytes: number;

@@ -41,7 +41,7 @@ import {
   type Frame,
   type ReceivedFrame,
   type SignStatement,
-  type Word,
+  type MessageType,
 } from './frames.ts';
 import { isWithinLimits } from './large-messages.ts';
 import type { Content, NodeSpecification, Opened } from './node-types.ts';
@@ -427,7 +427,7 @@ export class HostedNode implements ChartPosition {
     else transport.refuse(frame, refusal ?? 'tooLarge');
   }
 
-  #frameOf(to: NodeId, content: Content, protocol: Word['protocol'], cause: number): Frame {
+  #frameOf(to: NodeId, content: Content, protocol: MessageType['protocol'], cause: number): Frame {
     const { message, word, key, bytes, blobBytes, urgent, isSound } = content;
     const { kind, signed } = word.definition;
     const destination = this.#destinations.of(to, kind);
@@ -457,7 +457,7 @@ export class HostedNode implements ChartPosition {
     return withRareFields(frame, content);
   }
 
-  #findReceiver(destination: Destination, { definition }: Word): void {
+  #findReceiver(destination: Destination, { definition }: MessageType): void {
     const { transport } = this.#ports;
     const peer = transport.peerOf?.(destination.to);
     this.#index ??= transport.peerOf?.(this.id)?.index ?? -1;

@@ -2,13 +2,13 @@ import { fc } from '@fast-check/vitest';
 import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
 import { Destinations, linksMax } from '../../src/host/destinations.ts';
-import { Word } from '../../src/host/frames.ts';
+import { MessageType } from '../../src/host/frames.ts';
 import { KeyCounts } from '../../src/host/occurrences.ts';
 import { childKey, drawUniform, numberedKey, purposes, seedKey } from '../../src/kernel/draws.ts';
 import { declaredKey, defineMessage } from '../../src/protocols/define.ts';
 
 const wordOf = (...key: string[]) =>
-  new Word(defineMessage('Hello', { round: Schema.Unknown, by: Schema.Unknown }, key), null as never);
+  new MessageType(defineMessage('Hello', { round: Schema.Unknown, by: Schema.Unknown }, key), null as never);
 const [byRound, byBoth] = [wordOf('round'), wordOf('round', 'by')];
 const identity = {
   seed: 1,
