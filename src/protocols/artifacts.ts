@@ -1,6 +1,9 @@
 /** How a protocol makes and describes the document that states what holds for a run's final model. */
 import type { ValueMap } from '../kernel/codec.ts';
 
+/** What a deployed node has heard of all sites: the most rounds that one paid for, and the weakest protected unit. */
+export type Spent = { readonly mostPaid: number; readonly unit: 'row' | 'person' | null };
+
 /** A run that has ended with a model. */
 export interface RunWithModel {
   readonly job: string;
@@ -11,6 +14,7 @@ export interface RunWithModel {
   readonly round: number;
   /** The most observations of the artifact's `kind` that one node made. */
   readonly mostOfOneNode: number;
+  readonly spent?: Spent | undefined;
   readonly isSimulated: boolean;
   /** Whether a peer has stated other settings than those of the section. */
   readonly hasOtherSettings?: boolean;

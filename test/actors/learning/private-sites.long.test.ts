@@ -1,7 +1,7 @@
 /** Differential privacy in simulated trainings whose data stay at their sites. */
 import { expect, test } from 'vitest';
 import { version } from '../../../src/platform/version.ts';
-import { patients, readingSites, SiteProject, tableSites } from '../../support/learning/site-project.ts';
+import { patients, readingSites, SiteProject, tableSites, visits } from '../../support/learning/site-project.ts';
 
 const tables = [patients(40), patients(120), patients(400)];
 
@@ -21,7 +21,22 @@ test.each([
   for (const { assumes } of guarantees) expect(assumes.pop()).toContain(`Orrery ${version()}`);
   expect(plan.guarantees).toEqual(guarantees);
   const verified = await project.orrery('privacy', 'verify', 'run/artifact.json', '--model', 'run/model.safetensors');
-  expect(verified.stdout).toContain('for one row in this training');
+  const isByRow = training.privacy.mechanism === 'dp-sgd';
+  expect(verified.stdout).toContain(isByRow ? 'for one row in this training' : 'for a person');
+});
+
+test('the unit is the person only if every site names one, and then no count of rows leaves', async () => {
+  const project = new SiteProject(
+    { ...tableSites, privacy: { mechanism: 'dp-sgd', epsilon: 4 } },
+    [80, 80].map(visits),
+  );
+  for (const [site, unit] of ['row', 'person'].entries()) {
+    project.write(`sites/site-${site}/policy.yaml`, 'person: patient');
+    expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 2 });
+    expect(JSON.parse(project.read('run/artifact.json')).guarantees).toMatchObject([{ unit }]);
+  }
+  const released = (await project.events('site-released')).join();
+  expect(new Set(released.match(/"samples":\d+/gu))).toEqual(new Set(['"samples":15']));
 });
 
 test('sites stop at their budget', async () => {

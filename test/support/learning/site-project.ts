@@ -42,6 +42,13 @@ export function patients(count: number): string {
   );
 }
 
+/** The same rows with a column `patient`, in which each has four. */
+export const visits = (count: number): string =>
+  patients(count)
+    .split('\n')
+    .map((line, row) => `${line},${row === 0 ? 'patient' : `p${row % (count / 4)}`}`)
+    .join('\n');
+
 export class SiteProject extends TrainerProject {
   /** Each site is the text of its table, or the content of its own.json. */
   constructor(training: object, sites: readonly (string | object)[], words: object = {}) {

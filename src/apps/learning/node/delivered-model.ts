@@ -6,6 +6,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { removeVersion } from '../../../platform/model-version.ts';
 import { version } from '../../../platform/version.ts';
 import { publishDraft, replaceThrough, writing } from '../../../platform/whole-file.ts';
+import type { Spent } from '../../../protocols/artifacts.ts';
 import type { RunOutcome } from '../../../protocols/define.ts';
 import type { RunStatistics } from '../../../protocols/statistics.ts';
 
@@ -17,6 +18,7 @@ export interface DeliveredModel {
   /** The data of the observation that reported the model. */
   readonly data: ValueMap;
   readonly hasOtherSettings?: boolean;
+  readonly spent?: Spent | undefined;
   readonly fileOf: (blob: string) => Uint8Array | undefined;
 }
 
@@ -72,6 +74,7 @@ function artifactOf(folder: string, delivered: DeliveredModel, model: Uint8Array
     mostOfOneNode: outcome.delivery!.roundsBegun(data, section),
     isSimulated: false,
     hasOtherSettings,
+    spent: delivered.spent,
     followsUnprotected: hasUnprotectedModel(folder),
     atUs: Date.now() * 1_000,
   });
@@ -81,6 +84,14 @@ function artifactOf(folder: string, delivered: DeliveredModel, model: Uint8Array
 /** The rounds that an artifact accounts for; 0 if it states none. */
 const roundsIn = (artifact: Uint8Array | undefined): number =>
   Number(/"rounds":\s*(\d+)/u.exec(new TextDecoder().decode(artifact))?.[1] ?? 0);
+
+/** Whether a stored artifact has at least the rounds of another, and no stronger unit. */
+function claimsNoMore(stored: Uint8Array, other: Uint8Array | undefined): boolean {
+  const [wasOfRows, isOfRows] = [stored, other].map((bytes) =>
+    new TextDecoder().decode(bytes).includes('the unit is a row'),
+  );
+  return roundsIn(stored) >= roundsIn(other) && (wasOfRows === true || isOfRows === false);
+}
 
 /** The model comes last, so a reader of it finds the other files too. Returns its path. Throws the system's errors. */
 export function writeDelivered(folder: string, delivered: DeliveredModel): string {
@@ -94,7 +105,7 @@ export function writeDelivered(folder: string, delivered: DeliveredModel): strin
   const artifact = artifactOf(folder, delivered, model);
   // A restarted node receives its model again. The artifact keeps its first date, unless more has been charged since.
   const stored = join(folder, 'artifact.json');
-  const hasArtifact = existsSync(stored) && holds(path, model) && roundsIn(readFileSync(stored)) >= roundsIn(artifact);
+  const hasArtifact = existsSync(stored) && holds(path, model) && claimsNoMore(readFileSync(stored), artifact);
   if (!hasArtifact) put(folder, 'artifact.json', artifact);
   put(folder, 'metrics.json', jsonOf(metrics(data, delivered.section)));
   put(folder, 'best-model.safetensors', preferStored(join(folder, 'best-model.safetensors'), bestModel));

@@ -11,6 +11,7 @@ import type { Fence } from '../../../live/service/live-network.ts';
 export function withinTraining(trainingId: string, inner: SettingsExchange | undefined): SettingsExchange {
   return {
     own: () => (inner === undefined ? [trainingId] : [trainingId, inner.own()]),
+    onChange: (tellPeers) => inner?.onChange?.(tellPeers),
     async accepts(peer, settings) {
       if (!Array.isArray(settings) || settings[0] !== trainingId) return false;
       return inner === undefined || inner.accepts(peer, settings[1]);

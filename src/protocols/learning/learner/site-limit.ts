@@ -14,6 +14,7 @@ export const siteUseOf = ({ options, host }: Pick<Site, 'options' | 'host'>): Si
   privacy: options.privacy ?? null,
   training: host.trainingNumber ?? 1,
   epsilonMax: host.epsilonMax ?? null,
+  ...(options.namesPersons === true && { namesPersons: true }),
 });
 
 /** No deployable scenario gives such options, but a site gets them ready-made from its coordinator. */

@@ -20,7 +20,7 @@ const relativeTolerance = 0.001;
 
 /** What so many steps cost under a guarantee. One about a person holds also where a worker has several. */
 function chargeUnder(settings: Settings, { unit, amplified }: Guarantee, steps: number): Charge {
-  const charge = chargeOf({ ...settings, steps }, unit === 'person' ? 2 : 1);
+  const charge = chargeOf({ ...settings, steps }, unit === 'worker' ? 1 : 2);
   return { ...charge, samplingRate: amplified ? settings.samplingRate : 1 };
 }
 

@@ -1,4 +1,4 @@
-/** The artifact of a private training: which model, which mechanism, and which ε against whom. Version 1 is frozen. */
+/** The artifact of a private training: which model, which mechanism, and which ε against whom. Versions are frozen. */
 import * as Schema from 'effect/Schema';
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -10,6 +10,7 @@ import { described } from '../../quantities.ts';
 import type { TrainingOptions } from '../training/options.ts';
 import { isStepsAssumption, stepsAssumption } from './artifact-steps.ts';
 import { chargeOf, type PrivacyOptions } from './options.ts';
+import { findUnit } from './spending.ts';
 import { isNoised, termsOf, type PrivateTerms } from './terms.ts';
 
 export const artifactSchemaId = 'urn:orrery:schema:artifact:1';
@@ -62,8 +63,27 @@ export const Artifact = Schema.Struct({
   hash: described(DigestSchema, 'SHA-256 of all other fields as canonical JSON (RFC 8785).'),
 });
 
-export type Guarantee = typeof Guarantee.Type;
-export type Artifact = typeof Artifact.Type;
+/** Version 2 adds the unit `row`. Only artifacts with that unit have it, so earlier readers can read all others. */
+export const rowArtifactSchemaId = 'urn:orrery:schema:artifact:2';
+
+/** The schema of version 2. */
+export const RowArtifact = Schema.Struct({
+  ...Artifact.fields,
+  schema: Schema.Literal(rowArtifactSchemaId),
+  guarantees: Schema.Array(Schema.Struct({ ...Guarantee.fields, unit: Schema.Literals(['person', 'worker', 'row']) })),
+});
+
+export type Artifact = Omit<typeof RowArtifact.Type, 'schema'> & {
+  readonly schema: typeof artifactSchemaId | typeof rowArtifactSchemaId;
+};
+export type Guarantee = Artifact['guarantees'][number];
+
+/** Terms, and whether every site is known to name its persons. */
+type UnitTerms = PrivateTerms & { readonly namesPersons?: boolean };
+
+/** DP-FedAvg clips a site's whole update, and so covers any of its rows together. */
+const protectsOnlyRows = ({ isAtSites, privacy, namesPersons }: UnitTerms): boolean =>
+  isAtSites === true && privacy.mechanism === 'dp-sgd' && namesPersons !== true;
 
 type PrivateTraining = TrainingOptions & { readonly privacy: PrivacyOptions };
 
@@ -109,11 +129,15 @@ export function findVersion({ guarantees }: Artifact): string | undefined {
   return /^Orrery ([\w.+-]{1,64}), which wrote /u.exec(guarantees[0]?.assumes.at(-1) ?? '')?.[1];
 }
 
-const siteAssumptions = [
-  caveats.row,
+const ofNamedPersons = "where a site's policy names persons, Orrery from 0.2.1 on gives that ε to a whole person";
+
+const siteAssumptions = (terms: UnitTerms): string[] => [
+  ...(protectsOnlyRows(terms) ? [caveats.row, ofNamedPersons] : []),
   'only this training counts: others on the same rows add to its ε, and after one without noise the total has no ' +
     'bound (`orrery privacy spent` shows it at each site)',
-  'it is public how many rows a site has: ε compares a true row with one that contributes nothing',
+  protectsOnlyRows(terms)
+    ? 'it is public how many rows a site has: ε compares a true row with one that contributes nothing'
+    : "it is public which persons a site trains on: ε compares a person's rows with rows that contribute nothing",
   "the scenario's columns, classes and scaling are public, and so is whether a site's data fit them",
   "it is public how long a site's training takes, and whether it fails",
 ];
@@ -126,12 +150,13 @@ const noRefusalProvokedBy = (whom: string): string =>
 
 export const noRefusalAssumption = noRefusalProvokedBy('an aggregator');
 
-function commonAssumptions({ origin, hasDataset, isAtSites, trustsTrainer, countsSteps }: PrivateTerms): string[] {
+function commonAssumptions(terms: UnitTerms): string[] {
+  const { origin, hasDataset, isAtSites, trustsTrainer, countsSteps } = terms;
   const ofRounds = [...(isAtSites ? [reportedRounds] : []), noRefusalAssumption];
   return [
     ...(trustsTrainer ? [caveats.trainer, "in a trainer, an example's gradient depends on no other example"] : []),
     ...(isAtSites
-      ? siteAssumptions
+      ? siteAssumptions(terms)
       : ['it is public who is enrolled: ε compares the true rows with rows that contribute nothing']),
     ...(countsSteps ? [caveats.counted, noRefusalProvokedBy('another node')] : ofRounds),
     ...(hasDataset ? ["the scenario's data set, which gives the scaling and the test set, is public"] : []),
@@ -147,7 +172,7 @@ export function guaranteesOf(options: PrivateTraining, rounds: number): readonly
   return guaranteesUnder(privateTermsOf(options), rounds);
 }
 
-function guaranteesUnder(terms: PrivateTerms, rounds: number): readonly Guarantee[] {
+function guaranteesUnder(terms: UnitTerms, rounds: number): readonly Guarantee[] {
   const steps = rounds * terms.privacy.steps;
   return guaranteesWithoutSteps(terms, rounds).map((guarantee) => ({
     ...guarantee,
@@ -155,7 +180,7 @@ function guaranteesUnder(terms: PrivateTerms, rounds: number): readonly Guarante
   }));
 }
 
-function guaranteesWithoutSteps(terms: PrivateTerms, rounds: number): readonly Guarantee[] {
+function guaranteesWithoutSteps(terms: UnitTerms, rounds: number): readonly Guarantee[] {
   const { privacy, isEnrolled, sharesPersons } = terms;
   const { mechanism, samplingRate, delta, colluders } = privacy;
   if (privacy.mock === true) return [];
@@ -164,13 +189,15 @@ function guaranteesWithoutSteps(terms: PrivateTerms, rounds: number): readonly G
   if (mechanism === 'dp-sgd') {
     const assumes = [
       "all of a person's rows are at one worker, which keeps its batches and noise secret",
-      'the numbers of persons and rows at a worker are public',
+      ...(terms.isAtSites ? [] : ['the numbers of persons and rows at a worker are public']),
       ...commonAssumptions(terms),
     ];
-    return [{ observer: 'everyone', unit: 'person', epsilon, amplified: samplingRate < 1, assumes }];
+    const unit = protectsOnlyRows(terms) ? 'row' : 'person';
+    return [{ observer: 'everyone', unit, epsilon, amplified: samplingRate < 1, assumes }];
   }
   const colluding = `the aggregators collude with ${colluders === 0 ? 'no worker' : `at most ${counted(colluders, 'worker')}`}`;
-  const assumes = [colluding, ...commonAssumptions(terms)];
+  const ofCount = terms.isAtSites ? ['it is public how many rows a site has'] : [];
+  const assumes = [colluding, ...ofCount, ...commonAssumptions(terms)];
   // A person who joins later has a fresh budget, and keeps the worker in the training.
   const whole = isEnrolled ? [...assumes, "all of a worker's persons took part from its first round on"] : assumes;
   const ofWorker: Guarantee = { observer: 'aggregators', unit: 'worker', epsilon, amplified: false, assumes: whole };
@@ -193,7 +220,10 @@ function guaranteesWithoutSteps(terms: PrivateTerms, rounds: number): readonly G
   return [...(sharesPersons ? [ofPerson] : []), ofWorker, ...(samplingRate < 1 ? [ofOutsider()] : [])];
 }
 
-export interface FinishedTraining extends Pick<RunWithModel, 'orrery' | 'hasOtherSettings' | 'followsUnprotected'> {
+export interface FinishedTraining extends Pick<
+  RunWithModel,
+  'orrery' | 'hasOtherSettings' | 'followsUnprotected' | 'spent'
+> {
   readonly job: string;
   /** The SHA-256 of the model's file. */
   readonly modelDigest: string;
@@ -233,6 +263,19 @@ function payableRounds({ privacy }: PrivateTerms, claimed: number): number {
   return roundsWithinBudget(privacy, 1, Math.min(claimed, bound));
 }
 
+/** A count beyond so many whole budgets is taken for a lie. */
+const resetsMax = 100;
+
+/** The rounds that were paid, and the budget that bounds them. Each `privacy reset` lets a site pay its budget again. */
+function accountForPaid(terms: PrivateTerms, claimed: number): { readonly paid: number; readonly budget: number } {
+  const { privacy, isAtSites } = terms;
+  const payable = payableRounds(terms, claimed);
+  if (isAtSites !== true) return { paid: payable, budget: privacy.epsilon };
+  const paid = Math.min(claimed, resetsMax * payable);
+  const cost = Math.min(1_000_000, epsilonOfRounds(chargeOf(privacy, 2), paid, privacy.delta));
+  return { paid, budget: Math.max(privacy.epsilon, cost) };
+}
+
 /** `doubts` are further reasons why the model is not private. */
 export function artifactUnder(
   terms: PrivateTerms,
@@ -240,21 +283,28 @@ export function artifactUnder(
   finished: FinishedTraining,
   doubts: readonly string[],
 ): Artifact {
-  const { job, modelDigest, round, charges = 0, isSimulated, atUs } = finished;
+  const { job, modelDigest, round, charges = 0, spent, isSimulated, atUs } = finished;
   const {
-    privacy: { mechanism, epsilon: budget, delta, clip, noiseMultiplier, samplingRate, mock },
+    privacy: { mechanism, delta, clip, noiseMultiplier, samplingRate, mock },
     origin,
   } = terms;
-  const rounds = terms.countsSteps ? payableRounds(terms, charges) : Math.max(round - origin.earlierRounds, charges);
+  const begun = terms.countsSteps ? payableRounds(terms, charges) : Math.max(round - origin.earlierRounds, charges);
+  const { paid, budget } = accountForPaid(terms, spent?.mostPaid ?? 0);
+  const rounds = Math.max(begun, paid);
+  const accounted = {
+    ...terms,
+    privacy: { ...terms.privacy, epsilon: budget },
+    namesPersons: spent?.unit === 'person',
+  };
   const history = finished.followsUnprotected ? [caveats.unnoised] : [];
   const writer = finished.orrery === undefined ? [] : [versionAssumption(finished.orrery)];
-  const guarantees = guaranteesUnder(terms, rounds).map((guarantee) => ({
+  const guarantees = guaranteesUnder(accounted, rounds).map((guarantee) => ({
     ...guarantee,
     assumes: [...history, ...guarantee.assumes, ...writer],
   }));
   const notPrivateBecause = [...doubts, ...whyNotPrivate(terms, isSimulated)];
   return withHash({
-    schema: artifactSchemaId,
+    schema: guarantees[0]?.unit === 'row' ? rowArtifactSchemaId : artifactSchemaId,
     job,
     model: { name: modelName, sha256: modelDigest },
     private: notPrivateBecause.length === 0,
@@ -298,8 +348,9 @@ const observers = {
 } as const;
 
 export function guaranteeWords({ observer, unit, epsilon, assumes }: Guarantee, delta: number): string {
-  const person = assumes.includes(caveats.row) ? 'one row in this training' : 'a person';
-  const whose = unit === 'person' ? person : "a worker's whole data";
+  // Earlier versions wrote `person` for a row, beside this assumption.
+  const person = unit === 'row' || assumes.includes(caveats.row) ? 'one row in this training' : 'a person';
+  const whose = unit === 'worker' ? "a worker's whole data" : person;
   const whom = assumes.includes(caveats.counted)
     ? 'everyone, the nodes that see its updates included'
     : observers[observer];
@@ -331,11 +382,12 @@ export const trainingArtifact: ArtifactDefinition = {
   kind: 'budget-charged',
   isWanted: hasPrivacy,
   make(section, { mostOfOneNode, ...run }) {
-    const document = artifactOf(section as unknown as PrivateTraining, { ...run, charges: mostOfOneNode });
+    const spent = run.isSimulated ? { mostPaid: 0, unit: findUnit(section) } : run.spent;
+    const document = artifactOf(section as unknown as PrivateTraining, { ...run, spent, charges: mostOfOneNode });
     return { document, lines: artifactLines(document) };
   },
   describe(document) {
-    if (!Schema.is(Artifact)(document) || !hasOwnHash(document)) return undefined;
+    if (!Schema.is(Schema.Union([Artifact, RowArtifact]))(document) || !hasOwnHash(document)) return undefined;
     return { title: 'Privacy', lines: artifactLines(document), assumptions: assumptionLines(document.guarantees) };
   },
 };

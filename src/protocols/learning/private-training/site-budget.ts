@@ -17,6 +17,8 @@ const SiteAccount = Schema.Struct({
   /** The limit of all trainings together; null if there is none. */
   limit: Schema.NullOr(Limit),
   charges: Schema.Array(Charge),
+  /** Set if all charges hold for whole persons. Otherwise their sum holds only for a row. */
+  isByPerson: Schema.optionalKey(Schema.Literal(true)),
   /** The number of the latest training, and its part of the charges. */
   training: CountSchema,
   chargesOfTraining: Schema.Array(Charge),
@@ -59,6 +61,7 @@ export type SiteUse = {
   readonly training: number;
   /** The node key of the site's owner; null if it is not set. */
   readonly epsilonMax: number | 'off' | null;
+  readonly namesPersons?: true;
 };
 
 type Entries = Pick<ActContext, 'get'>;
@@ -100,7 +103,9 @@ export function chargedSiteAccount(vault: Entries, use: SiteUse): SiteAccount {
   const chargesOfTraining = withCharge(use.training === account.training ? account.chargesOfTraining : [], charge);
   if (!isWithin(chargesOfTraining, noise)) throw new ActRefused('spentBudget');
   if (limit !== null && !isWithin(charges, limit)) throw new ActRefused('spentSiteBudget');
-  return { ...account, limit, charges, training: use.training, chargesOfTraining };
+  const { isByPerson = account.charges.length === 0, ...common } = account;
+  const unit = isByPerson && use.namesPersons && { isByPerson };
+  return { ...common, ...unit, limit, charges, training: use.training, chargesOfTraining };
 }
 
 /** The entry of the vault that `countSteps` keeps. */

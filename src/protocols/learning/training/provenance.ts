@@ -24,7 +24,12 @@ export const provenanceMarks = {
 } as const;
 
 /** The keys of the file's metadata from which `orrery privacy artifact` learns what it describes. */
-export const deployedMarks = { round: 'orrery.deployed.round', scenario: 'orrery.deployed.scenario' } as const;
+export const deployedMarks = {
+  round: 'orrery.deployed.round',
+  scenario: 'orrery.deployed.scenario',
+  paid: 'orrery.deployed.paid',
+  unit: 'orrery.deployed.unit',
+} as const;
 
 /** The key `modelProvenance` of a prepared section, which actors do not get. */
 export type SectionProvenance = {

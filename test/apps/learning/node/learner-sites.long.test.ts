@@ -3,7 +3,8 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { expect, onTestFailed, test } from 'vitest';
 import { NodeProcess } from '../../../end-to-end/node-process.ts';
 import { privacy, PrivateProject } from '../../../support/learning/private-project.ts';
-import { patients, tableSites } from '../../../support/learning/site-project.ts';
+import { patients, tableSites, visits } from '../../../support/learning/site-project.ts';
+import { patiently } from '../../../support/patience.ts';
 import { freeRange } from '../../../support/ports.ts';
 
 const folderOf = (id: string): string => `net/127.0.0.1/${id}`;
@@ -84,6 +85,69 @@ test.for([
   expect((await spentAt(first)).spent).toBeGreaterThan(before.spent);
   expect(await spentAt(odd)).toBeUndefined();
   expect(await project.verify(first)).toContain('the model is its own');
+});
+
+test.for([
+  {
+    key: 'asynchronous',
+    role: 'async-worker',
+    others: ['parameter-server'],
+    words: { buffer: 1, localSteps: 2 },
+    policy: 'person: patient',
+    unit: 'person',
+  },
+  {
+    key: 'training',
+    role: 'worker',
+    others: ['bootstrap', 'aggregator', 'client'],
+    words: {},
+    policy: 'person: patient',
+    unit: 'person',
+  },
+  {
+    key: 'training',
+    role: 'worker',
+    others: ['bootstrap', 'aggregator', 'client'],
+    words: {},
+    policy: '{}',
+    unit: 'row',
+  },
+])('$key: after a reset in mid-training, all artifacts state what was spent for a $unit', async (way) => {
+  const { key, role, others, words, policy, unit } = way;
+  const project = new Deployment();
+  const patient = key === 'training' && { joinTimeout: 'off', roundTimeout: 'off' };
+  const section = {
+    ...tableSites,
+    dataset: 'sites',
+    rounds: 12,
+    privacy: { ...privacy, epsilon: 50 },
+    ...patient,
+    ...words,
+  };
+  await project.deploy({ nodes: Object.fromEntries([role, ...others].map((name) => [name, 1])), [key]: section });
+  const [id, receiver] = [`${role}-00`, `${others.at(-1)}-00`];
+  project.write('site/rows.csv', visits(80));
+  project.write('site/policy.yaml', policy);
+
+  const nodes = others.map((name) => project.start(`${name}-00`));
+  const before = project.start(id, '--site', project.path('site'));
+  await before.says(({ message, data }) => message === 'budget-charged' && Number(data?.['round']) >= 3);
+  await stop([before]);
+  await project.output(`privacy reset ${dataOf(id)}`);
+  // What it released for single rows stays in the model.
+  project.write('site/policy.yaml', 'person: patient');
+  nodes.push(project.start(id, '--site', project.path('site')));
+  await waitFor(nodes.slice(-2), finished);
+
+  const { site } = JSON.parse(await project.output(`privacy spent ${dataOf(id)} --json`));
+  expect(site.unit).toBe(unit);
+  for (const node of [id, receiver]) {
+    const read = () => JSON.parse(project.read(`${dataOf(node)}/artifact.json`));
+    await expect.poll(() => read().epsilon, patiently).toBeGreaterThanOrEqual(site.spent);
+    expect(read().guarantees).toMatchObject([{ unit }]);
+    expect(await project.verify(node)).toContain('Recomputed');
+  }
+  await stop(nodes);
 });
 
 test('a swarm trains on enrolled persons, without one who has revoked', async () => {

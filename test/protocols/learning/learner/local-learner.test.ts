@@ -170,3 +170,9 @@ test.each([
   expect(['accuracy', 'loss'].filter((name) => name in sent)).toEqual(leaving);
   expect(pupil.observed('site-released').flatMap(({ figures }) => Object.keys(figures!).sort())).toEqual(leaving);
 });
+
+test('a site raises the batch until an update has enough persons', () => {
+  const pupil = new Pupil({ ...atSite, privacy: undefined, batch: 1, site: { ...atSite.site, rowsMin: 9 } });
+  pupil.train();
+  expect(pupil.commands.at(-1)).toMatchObject({ input: { batch: 9 } });
+});

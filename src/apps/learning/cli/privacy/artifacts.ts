@@ -12,6 +12,8 @@ import {
   artifactLines,
   artifactSchemaId,
   artifactUnder,
+  RowArtifact,
+  rowArtifactSchemaId,
   assumptionLines,
   contradictionIn,
   findVersion,
@@ -88,7 +90,9 @@ export async function artifact(name: string, flags: ArtifactFlags, surroundings:
   }
   const job = flags.job === undefined ? scenario.name : nameOf('--job', flags.job);
   const finished = { job, modelDigest: toHex(sha256Node(model)), round, isSimulated: false, atUs: Date.now() * 1_000 };
-  const document = artifactUnder(terms, shape.name, { ...finished, orrery: version() }, doubts);
+  const unit = metadata[deployedMarks.unit] === 'person' ? 'person' : 'row';
+  const spent = { mostPaid: Math.max(0, Math.ceil(Number(metadata[deployedMarks.paid])) || 0), unit } as const;
+  const document = artifactUnder(terms, shape.name, { ...finished, spent, orrery: version() }, doubts);
   const { terminal } = surroundings;
   writeLines([JSON.stringify(document, null, 2)], flags.out, terminal);
   for (const line of [...notes, ...artifactLines(document)]) terminal.words(line);
@@ -121,13 +125,15 @@ function recomputedLines(where: string, document: Artifact): string[] {
 export function verifyArtifact(found: Found, { model, signer }: VerifyFlags): string[] {
   if (signer !== undefined) throw new CommandRefused('--signer goes with a file of consents: leave it out');
   const { where, value } = found;
-  if (schemaIdOf(found) === artifactSchemaId && ((value as Partial<Artifact>).seedDigest ?? '') === '') {
+  const isOfRows = schemaIdOf(found) === rowArtifactSchemaId;
+  const id = isOfRows ? rowArtifactSchemaId : artifactSchemaId;
+  if (schemaIdOf(found) === id && ((value as Partial<Artifact>).seedDigest ?? '') === '') {
     const why = 'so its first weights cannot be checked, and they could hide personal data';
     throw new CommandRefused(
       `${where} has no digest of its seed ("seedDigest"), ${why}: do not release the model with this artifact`,
     );
   }
-  const document = checked<Artifact>(found, artifactSchemaId, Artifact, 'an artifact');
+  const document = checked<Artifact>(found, id, isOfRows ? RowArtifact : Artifact, 'an artifact');
   const contradiction = contradictionIn(document);
   if (contradiction !== undefined) throw new CommandRefused(`${where} is not a valid artifact: ${contradiction}`);
   const bytes = model === undefined ? undefined : readBytes(model, modelMebibytesMax);

@@ -88,7 +88,13 @@ export async function model(
     throw new CommandRefused(`${folder} does not hold the best model: ${why}`);
   }
   // Choosing the best model looks at all rounds, so its artifact counts all.
-  const marks = { [deployedMarks.round]: String(round), [deployedMarks.scenario]: scenario.name };
+  const { mostPaid = 0, unit } = stored.spending?.stated ?? {};
+  const marks = {
+    [deployedMarks.round]: String(round),
+    [deployedMarks.scenario]: scenario.name,
+    ...(mostPaid > 0 && { [deployedMarks.paid]: String(mostPaid) }),
+    ...(unit === 'person' && { [deployedMarks.unit]: unit }),
+  };
   createFile(flags.out, addVersion(storedModelFile(stored, newest.blob, found.blobs.get(chosen.model), marks)));
   surroundings.terminal.result(`${flags.out} has the model of round ${chosen.round}.`);
   return exitCodes.pass;

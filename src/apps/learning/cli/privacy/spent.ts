@@ -68,16 +68,17 @@ function rowOf({ subject, dataProduct, consent, until, hasKey, budget, limit, sp
 }
 
 /** Undefined for a worker that has not trained on data of its own. */
-function ofSite({ limit, charges, hasUnnoised }: SiteAccount): Told | undefined {
+function ofSite({ limit, charges, hasUnnoised, isByPerson }: SiteAccount): Told | undefined {
   if (charges.length === 0 && !hasUnnoised) return undefined;
   const delta = limit?.delta ?? siteDelta;
   const epsilon = epsilonOf(charges, delta);
+  const unit = isByPerson ? 'person' : 'row';
   const lines = [
-    charges.length > 0 && `All trainings with noise have spent ${boundWords(epsilon)} at δ = ${delta} for one row.`,
+    charges.length > 0 && `All trainings with noise have spent ${boundWords(epsilon)} at δ = ${delta} for one ${unit}.`,
     hasUnnoised && "A training without noise has used this site's data. No ε bounds what it revealed.",
     limit === null ? 'Its last round had no limit.' : `Its last round had the limit ε = ${limit.epsilon}.`,
   ].filter((line) => line !== false);
-  return { json: { unit: 'row', spent: epsilon, delta, limit, charges, hasUnnoised }, lines };
+  return { json: { unit, spent: epsilon, delta, limit, charges, hasUnnoised }, lines };
 }
 
 function ofWorker(given: string, id: string | undefined): Told {

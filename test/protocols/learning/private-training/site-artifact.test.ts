@@ -1,0 +1,41 @@
+/** The unit and the ε that an artifact states of sites. */
+import { hash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { Ajv2020 } from 'ajv/dist/2020.js';
+import { expect, test } from 'vitest';
+import { verifyArtifact } from '../../../../src/apps/learning/cli/privacy/artifacts.ts';
+import type { Spent } from '../../../../src/protocols/artifacts.ts';
+import { artifactOf } from '../../../../src/protocols/learning/private-training/artifact.ts';
+import { epsilonOf } from '../../../../src/protocols/personal-data/budget.ts';
+
+const charge = { noiseMultiplier: 4, samplingRate: 1, steps: 1 };
+const privacy = { mechanism: 'dp-sgd', epsilon: 2, delta: 1e-5, clip: 1, ...charge };
+const options = { privacy, dataset: 'sites', model: { name: 'softmax' }, seed: 7, start: null, train: null };
+const finished = { job: 'wards', modelDigest: 'a'.repeat(64), round: 2, isSimulated: false, atUs: 0 };
+const make = (spent: Spent) =>
+  artifactOf(options as unknown as Parameters<typeof artifactOf>[0], { ...finished, spent });
+const verify = (value: unknown): string => verifyArtifact({ where: 'artifact.json', value }, {}).join('\n');
+const readSchema = (version: number): string => readFileSync(`schemas/artifact.v${version}.json`, 'utf8');
+
+test.each([
+  ['person', 'person', 1, 'for a person'],
+  ['row', 'row', 2, 'for one row'],
+  [null, 'row', 2, 'for one row'],
+] as const)('sites with the unit %s give an artifact for a %s, of version %d', (heard, unit, version, words) => {
+  const artifact = make({ mostPaid: 0, unit: heard });
+  expect(artifact.guarantees).toMatchObject([{ unit }]);
+  expect(new Ajv2020({ strict: true }).validate(JSON.parse(readSchema(version)), artifact)).toBe(true);
+  expect(verify(artifact)).toContain(words);
+});
+
+test('version 2 is frozen, and its stored artifact is read', () => {
+  expect(hash('sha256', readSchema(2))).toBe('f59e38f4873c6c65a83eafd4ebc6a8e2ac2840715f3880d2ff0b473a3d548c4f');
+  expect(verify(JSON.parse(readFileSync('test/compatibility/stored/row-artifact.json', 'utf8')))).toContain('one row');
+});
+
+test.each([3, 9])('ε is that of the %d rounds that a site paid for, also beyond the budget', (mostPaid) => {
+  const artifact = make({ mostPaid, unit: 'person' });
+  expect(artifact.epsilon).toBe(epsilonOf([{ ...charge, steps: mostPaid }], 1e-5));
+  expect(artifact.budget > 2).toBe(mostPaid === 9);
+  expect(verify(artifact)).toContain(`Recomputed from its ${mostPaid} steps`);
+});
