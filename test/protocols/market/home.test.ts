@@ -14,6 +14,7 @@ import { sha256Node } from '../../../src/platform/sha256.ts';
 import { openRound, surveyPersons, undoRound, type Cohort } from '../../../src/protocols/market/home/acts.ts';
 import { enrolPersons, type Enrolled } from '../../../src/protocols/market/home/enrolment.ts';
 import { planLeaseTask, type Plan } from '../../../src/protocols/market/home/planning.ts';
+import { whyLeaseIsDeclined } from '../../../src/protocols/market/home/policy.ts';
 import { trainRoundTask, type RoundResult } from '../../../src/protocols/market/home/round.ts';
 import { possessionOf, trainingDefaults } from '../../../src/protocols/market/home/terms.ts';
 import { epsilonOf, withCharge, type Charge } from '../../../src/protocols/personal-data/budget.ts';
@@ -289,4 +290,14 @@ describe('a round', () => {
       request().head['call'] === 'train' ? { fault: 'saw 60' } : sound(request);
     expect(() => trainBy(telling)).toThrow(/^trainingFailed\D*$/u);
   });
+});
+
+test.each([
+  ['svm.ts', true],
+  ['./svm.ts', true],
+  ['vm.ts', false],
+])('a policy that lists %s allows the installed ../svm.ts: %s', (listed, isAllowed) => {
+  const policy = { personsMin: 5, groupMin: 3, trainers: [listed] };
+  const options = { models: { svm: '../svm.ts#0' }, roundGflopMax: 1, policy };
+  expect(whyLeaseIsDeclined(options, { ...trainingDefaults, model: 'svm' }) === undefined).toBe(isAllowed);
 });

@@ -34,13 +34,19 @@ export function whyProductIsWithheld(
 export const limitOfPolicy = (policy: SitePolicy | undefined): Limit | undefined =>
   typeof policy?.epsilonMax === 'number' ? { epsilon: policy.epsilonMax, delta: siteDelta } : undefined;
 
+/** `market join` stores a model's path from the node's folder, so a policy may list only the end of it. */
+function spellAsListed({ trainers = [] }: SitePolicy, module: string): string {
+  const path = pathOfModule(module);
+  return trainers.find((listed) => `/${path}`.endsWith(`/${listed.replace(/^\.\//u, '')}`)) ?? path;
+}
+
 /** Why an owner's policy declines the model of a lease; undefined if it does not. */
 export function whyLeaseIsDeclined(options: OwnerOptions, { model }: LeaseTraining): string | undefined {
   const { policy } = options;
   if (policy === undefined || !hasModel(options, model)) return undefined;
 
   const code = findCode(options, model);
-  const named = code !== null && { trainer: model === trainerModel ? code : pathOfModule(code) };
+  const named = code !== null && { trainer: model === trainerModel ? code : spellAsListed(policy, code) };
   return whyPolicyDeclines(policy, { model, ...named, privacy: { mechanism: 'dp-sgd' } });
 }
 

@@ -100,6 +100,16 @@ test.each([
   expect(() => network.ask('ann', 'training.start', choice)).toThrow(why);
 });
 
+test('a worker whose model has other tensors is left out', () => {
+  const network = started(['bob'], 1);
+  network.run(1);
+  network.ask('ann', 'training.start', { layers: ['dense 2'] });
+  const { value } = network.disks['ann']!['training'] as unknown as { value: { settings: { named: object } } };
+  Object.assign(value.settings.named, { layout: '0'.repeat(64) });
+  network.start('ann');
+  expect(statusAfter(network, 1)).toMatchObject({ round: 0, problem: expect.stringContaining('other tensors') });
+});
+
 test('the model of a table names its classes and features', () => {
   const network = started(['bob'], 5);
   expect(statusAfter(network, 1).curve.at(-1)).toMatchObject({ round: 5, accuracy: 1, updates: 2 });
