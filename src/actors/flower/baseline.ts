@@ -135,7 +135,7 @@ function learnRules(run: ObservedBaseline): Adjustment {
   const notes = describeRules(baseline, learned.method, options);
   // An app may only evaluate or query, so this is no failure.
   if (options.rules?.movement !== false && !listData(run, 'flower-judged').some(({ rule }) => rule === 'movement')) {
-    notes.push('Warning: no floating-point weights were sent for training. If some should be, every round has halted.');
+    notes.push('Warning: no training of floating-point weights was seen, so it is unknown whether a model moves.');
   }
   return { settings: { 'flower.baseline': baseline }, notes };
 }

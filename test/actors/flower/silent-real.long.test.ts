@@ -25,5 +25,7 @@ test('real Flower ends without an error, and has each kind of silent bug', async
   expect(zipped.error > 0.1).toBe(zipped.sites[0] === 1);
 
   // Two of four nodes are online, whose mean needs noise of 0.5.
-  expect((await runToLastRound({ api: 'private', weights: 20_000 })).error).toBeCloseTo(0.25, 1);
+  for (const api of ['private', 'legacy-private']) {
+    expect((await runToLastRound({ api, weights: 20_000 })).error).toBeCloseTo(0.25, 1);
+  }
 });

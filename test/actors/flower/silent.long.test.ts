@@ -6,6 +6,7 @@ import { huntProject, type Config } from './default-hunt.ts';
 import { useFlower } from './planted-runs.ts';
 
 const project = join(import.meta.dirname, 'silent');
+const masked = join(import.meta.dirname, 'projects/secure-aggregation');
 const seedsMin = Number(process.env['ORRERY_SILENT_SEEDS'] ?? 1);
 const untilFound = { seeds: 60, isSought: () => true };
 
@@ -73,17 +74,32 @@ test.for(['messages', 'legacy'])(
   },
 );
 
-test('secure aggregation with a short time-out trains, and with too few nodes gets a warning', async () => {
-  const masked = join(import.meta.dirname, 'projects/secure-aggregation');
-  const fitted = await huntProject(masked, { timeout: 5.5 }, { seeds: 0 });
-  expect(fitted.notes).toContain('flower.clientTime=');
-  expect(fitted.notes).not.toContain('every round has halted');
-
-  const halted = await huntProject(masked, { 'fit-clients': 1, 'fit-fraction': 0.1 }, { seeds: 0 });
-  expect(halted.notes).toContain('every round has halted');
+test('secure aggregation with a short time-out trains', async () => {
+  const { notes, failures } = await huntProject(masked, { timeout: 5.5 }, { seeds: 0 });
+  expect(notes).toContain('flower.clientTime=');
+  expect(notes).not.toContain('Warning');
+  expect([...failures]).toEqual([]);
 });
 
-test("Flower's fixed clipping adds too little noise while nodes are offline", async () => {
-  const { failures } = await huntProject(project, { api: 'private', weights: 2_000 }, untilFound);
-  expect(failures.get(ruleNames.aggregation)?.message).toMatch(/noise has the scale 0\.2.*dp_fixed_clipping/su);
+test.for<[string, Config]>([
+  ['halted in every round: it needs 2 nodes at each stage, and sampled 1', { 'fit-clients': 1, 'fit-fraction': 0.1 }],
+  ['halted in every round: it needs 5 nodes', { shares: 7, threshold: 5 }],
+  ['could not sample 9 of 3 nodes', { 'fit-clients': 9 }],
+])('rounds that send no model are the result: %s', async ([words, config]) => {
+  const { failures } = await huntProject(masked, config, { seeds: 0, overrides: ['nodes.supernode=3'] });
+  expect([...failures]).toEqual([[ruleNames.movement, { seed: 0, message: expect.stringContaining(words) }]]);
 });
+
+test('an app that only evaluates need not move its model', async () => {
+  const { notes, failures } = await huntProject(masked, { 'fit-clients': 0, 'fit-fraction': 1e-9 }, { seeds: 0 });
+  expect(notes).toContain('no training of floating-point weights was seen');
+  expect([...failures]).toEqual([]);
+});
+
+test.for(['private', 'legacy-private'])(
+  "Flower's fixed clipping lacks noise while nodes are offline: %s",
+  async (api) => {
+    const { failures } = await huntProject(project, { api, weights: 2_000 }, untilFound);
+    expect(failures.get(ruleNames.aggregation)?.message).toMatch(/noise has the scale 0\.2.*dp_fixed_clipping/su);
+  },
+);

@@ -13,6 +13,7 @@ import numpy as np
 
 from .patches import replace
 from .rule_aggregation import COMBINATION, check_law, learn_law
+from .rule_movement import check_movement
 from .rule_noise import Shifted, check_noise, learn_noise
 from .rule_order import Reordered, check_order
 from .rule_recovery import check_frozen, check_rejoin, check_rest, has_fading_updates, learn_rejoin, learn_rest, locate
@@ -56,19 +57,6 @@ def _muted() -> Iterator[None]:
 
 def _judge(rule: str, step: Step, breach: "str | None") -> dict:
     return {"rule": rule, "round": step.batches[-1].round, "method": step.method, "breach": breach}
-
-
-def _check_movement(steps: "list[Step]") -> "str | None":
-    """Why the model of a training has never changed, if that is so."""
-    if not all(step.is_training and step.is_shared for step in steps):
-        return None
-    first = steps[0]
-    # The mean of equal replies differs from them by rounding, so the models alone do not show this.
-    if all(step.replies and all(reply.is_unchanged for reply in step.replies) for step in steps):
-        return "the clients return the weights that they get"
-    # Without a final model, only a second round of replies to the first model shows that it has stayed.
-    has_stayed = first.model.equals(first.following) if first.following else len(first.replies) > len(first.batches[0].online)
-    return "the model is still the first one: the server takes nothing from the replies" if has_stayed else None
 
 
 class Audit:
@@ -145,9 +133,8 @@ class Audit:
                 laws["recovery"] = {"rest": rest} if (rest := learn_rest(steps)) else {}
                 if self._may_restart and not noise:  # Noise may be added after the save.
                     laws["resume"] = {"rounds": len(self._list_round_models()), "arrays": len(steps[0].model.layout)}
-        if traffic.steps and "movement" not in self._off:
-            breach = None if traffic.has_unsampled_move else _check_movement(traffic.steps)
-            judged.append(_judge("movement", traffic.steps[-1], breach))
+        if "movement" not in self._off and (movement := check_movement(traffic)):
+            judged.append(movement)
 
         kept = {rule: law for rule, law in laws.items() if law is not None and rule not in self._off}
         method, is_fading = (steps[0].method, has_fading_updates(steps)) if is_readable else ("", False)

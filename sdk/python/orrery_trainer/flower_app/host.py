@@ -26,6 +26,7 @@ from .process import VirtualProcess
 from .project import Project
 from .results import watch_results
 from .reuse import OTHER_TIME_US, Answer, Answers, watch_ids
+from .rule_movement import watch_halts
 from .server import ServerRun, digest
 from .shortcuts import install_shortcuts
 
@@ -76,6 +77,7 @@ class Host:
         number_torch_storages()
         watch_results()
         watch_fit_results()
+        watch_halts()
         seed_hashes(ClientProxy)
 
     def answer(self, request: dict, body: bytes) -> Answer:

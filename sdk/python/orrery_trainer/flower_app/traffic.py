@@ -167,6 +167,9 @@ class Traffic:
         self.steps: list[Step] = []
         self.is_cut = False
         self.has_unsampled_move = False  # Whether the server has changed only arrays that the steps leave out.
+        self.failed_samples: list[str] = []  # In words, for each round that found too few nodes to train.
+        self.secure_rounds: list[str] = []  # In words, for each round that began secure aggregation.
+        self.has_unmasked = False
         self._samples_whole = False
         self._batch_of: dict[str, Batch] = {}
         self._online: frozenset = frozenset()

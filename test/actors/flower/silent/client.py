@@ -4,6 +4,7 @@ import time
 import numpy as np
 from flwr.app import ArrayRecord, Context, Error, Message, MetricRecord, RecordDict
 from flwr.client import NumPyClient
+from flwr.client.mod import fixedclipping_mod
 from flwr.clientapp import ClientApp
 
 import methods
@@ -38,6 +39,8 @@ def choose_api(message: Message, context: Context, call_next) -> Message:
         return Message(Error(0, "the node has failed"), reply_to=message)
     if context.node_config["partition-id"] < context.run_config["late"]:
         time.sleep(10)
+    if context.run_config["api"] == "legacy-private":
+        return fixedclipping_mod(message, context, call_next)
     if context.run_config["api"] == "legacy":
         return call_next(message, context)
 

@@ -61,6 +61,15 @@ def main(grid: Grid, context: Context) -> None:
         strategy = stock.DifferentialPrivacyServerSideFixedClipping(stock.FedAvg(fraction_evaluate=0), 1.0, 1.0, 4)
         for result in strategy.start(grid, ArrayRecord([model]), config["rounds"]).arrays.to_numpy_ndarrays():
             print(f'ROUND {{"error": {result.std()}}}', flush=True)
+    elif config["api"] == "legacy-private":
+        mean = flwr.server.strategy.FedAvg(
+            fraction_evaluate=0,
+            initial_parameters=ndarrays_to_parameters([model]),
+            on_fit_config_fn=lambda number: {"server-round": number},
+            evaluate_fn=lambda _, arrays, __: print(f'ROUND {{"error": {arrays[0].std()}}}', flush=True),
+        )
+        strategy = flwr.server.strategy.DifferentialPrivacyClientSideFixedClipping(mean, 1.0, 1.0, 4)
+        ServerApp(server_fn=lambda _: ServerAppComponents(strategy=strategy, config=ServerConfig(config["rounds"])))(grid, context)
     elif config["api"] == "messages":
         strategy = Strategy(fraction_evaluate=0)
         strategy.method = method

@@ -29,7 +29,7 @@ def main(grid: Grid, context: Context) -> None:
     )
     # Clients round at random. These ranges are finer than the defaults, so that two runs agree within 1e-5.
     secure_fit = SecAggPlusWorkflow(
-        num_shares=3, reconstruction_threshold=2, max_weight=128, quantization_range=2**27, timeout=config["timeout"]
+        config["shares"], config["threshold"], max_weight=128, quantization_range=2**27, timeout=config["timeout"]
     )
     legacy = LegacyContext(context, ServerConfig(config["num-server-rounds"]), strategy)
     DefaultWorkflow(fit_workflow=secure_fit)(grid, legacy)
