@@ -1,6 +1,6 @@
 /** How a protocol states what its work has delivered, for a run's summary, its report and its metrics.json. */
 import type { ValueMap } from '../kernel/codec.ts';
-import type { Observation } from '../kernel/properties.ts';
+import type { Observation, Property } from '../kernel/properties.ts';
 import type { Table } from '../kernel/table.ts';
 
 /** A result for a reader. All texts are safe to print. */
@@ -57,6 +57,6 @@ export interface OrderedWorkWatch extends Pick<ResultWatch, 'observe'> {
 export interface OrderedWork extends Pick<ResultDefinition, 'describe'> {
   /** Takes all prepared sections. Undefined if no node can order work. */
   readonly watch: (sections: Readonly<Record<string, ValueMap>>) => OrderedWorkWatch | undefined;
-  /** Matches the phrases by which a scenario expects an order to fail. */
-  readonly failurePhrases?: RegExp;
+  /** The phrases by which a scenario expects an order to fail. */
+  readonly failures?: readonly Pick<Property, 'name'>[];
 }

@@ -75,9 +75,9 @@ function isAboutFailure(line: Expectation, vocabulary: Registry, outcome: Protoc
 }
 
 /** Whether a line of `expect` says that an order fails, or breaks a promise of progress. */
-function isAboutFailedOrder(line: Expectation, vocabulary: Registry, { failurePhrases }: OrderedWork): boolean {
+function isAboutFailedOrder(line: Expectation, vocabulary: Registry, { failures = [] }: OrderedWork): boolean {
   if (line.kind === 'breaks') return propertyOfPhrase(vocabulary, line.phrase, 'eventually')?.kind === 'eventually';
-  return 'phrase' in line && failurePhrases?.test(line.phrase) === true;
+  return 'phrase' in line && failures.some(({ name }) => name === line.phrase);
 }
 
 const warningsMax = 20;

@@ -15,11 +15,16 @@ const sometimes = sometimesObserved as <Kind extends keyof MarketEvents>(
   holds?: (data: MarketEvents[Kind]) => boolean,
 ) => Property<null>;
 
-const phrases = [
-  sometimes('a job was settled', 'job-closed', ({ status }) => status === 'settled'),
+/** The phrases that say that a job delivered nothing. */
+export const jobFailures = [
   sometimes('a job expired', 'job-closed', ({ status }) => status === 'expired'),
   sometimes('a job was cancelled', 'job-closed', ({ status }) => status === 'cancelled'),
   sometimes('a job failed', 'job-closed', ({ status }) => status === 'failed'),
+];
+
+const phrases = [
+  sometimes('a job was settled', 'job-closed', ({ status }) => status === 'settled'),
+  ...jobFailures,
   sometimes('a job passed to another lease', 'lease-begun', ({ lease }) => lease > 1),
   sometimes('a lease was paid', 'lease-ended', ({ outcome }) => outcome === 'paid'),
   sometimes('a worker fell silent', 'lease-ended', ({ outcome }) => outcome === 'silent' || outcome === 'unrevealed'),

@@ -13,6 +13,15 @@ const sometimes = sometimesObserved as <Kind extends keyof DataEvents>(
   holds?: (data: DataEvents[Kind]) => boolean,
 ) => Property<null>;
 
+/** The phrases that say that a data lease was cut short. */
+export const leaseFailures = [
+  sometimes('a data lease was refused', 'data-lease-ended', ({ status }) => status === 'refused'),
+  sometimes('a data lease was stopped', 'data-lease-ended', ({ status }) => status === 'stopped'),
+  sometimes('a data lease was cancelled', 'data-lease-ended', ({ status }) => status === 'cancelled'),
+  sometimes('a data lease expired', 'data-lease-ended', ({ status }) => status === 'expired'),
+  sometimes('an owner was convicted', 'data-dispute-resolved', ({ verdict }) => verdict === 'withheld'),
+];
+
 export const dataLeasesProtocol = defineProtocol({
   name: 'data-leases',
   about: 'Requesters pay owners, round by round, for private training on data that stays with its owner.',
@@ -30,11 +39,7 @@ export const dataLeasesProtocol = defineProtocol({
   phrases: [
     ...dataLeaseGoals,
     sometimes('a data lease was settled', 'data-lease-ended', ({ status }) => status === 'settled'),
-    sometimes('a data lease was refused', 'data-lease-ended', ({ status }) => status === 'refused'),
-    sometimes('a data lease was stopped', 'data-lease-ended', ({ status }) => status === 'stopped'),
-    sometimes('a data lease was cancelled', 'data-lease-ended', ({ status }) => status === 'cancelled'),
-    sometimes('a data lease expired', 'data-lease-ended', ({ status }) => status === 'expired'),
-    sometimes('an owner was convicted', 'data-dispute-resolved', ({ verdict }) => verdict === 'withheld'),
+    ...leaseFailures,
     sometimes('a disputed round was available', 'data-dispute-resolved', ({ verdict }) => verdict === 'available'),
     honestOwnersKeepStake,
   ],

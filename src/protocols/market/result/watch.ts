@@ -6,8 +6,10 @@ import { describeDocument, stateResult } from '../../learning/result/file-result
 import { defined } from '../../learning/round-commit/carried.ts';
 import type { DeliveredResult, OrderedWork, OrderedWorkWatch, ReadBlob } from '../../result.ts';
 import type { LeaseInput } from '../data-leases/operations.ts';
+import { leaseFailures } from '../data-leases/protocol.ts';
 import type { RequesterOptions } from '../exchange/options.ts';
 import type { PostInput } from '../posting/operations.ts';
+import { jobFailures } from '../protocol.ts';
 import { ObservedJobs } from './observed-jobs.ts';
 import { ObservedLeases } from './observed-leases.ts';
 
@@ -94,5 +96,5 @@ class MarketWatch implements OrderedWorkWatch {
 export const marketWork: OrderedWork = {
   watch: ({ requesters }) => requesters && new MarketWatch(requesters as RequesterOptions),
   describe: describeDocument,
-  failurePhrases: /(?:lease|job) (?:was refused|was cancelled|expired|failed)$|^an owner was convicted$/u,
+  failures: [...jobFailures, ...leaseFailures],
 };
