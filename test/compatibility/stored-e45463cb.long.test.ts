@@ -50,6 +50,13 @@ describe('with Flower', () => {
     for (const run of ['runs/calm', 'again']) expect(project.read(`${run}/project-output/mean.txt`)).toBe('4.5');
   });
 
+  test('the command that a find printed draws the same faults, and fails at the same event', async () => {
+    const { replay, faultHits, findings, events } = project.readVerdict('runs/find');
+    await project.orrery(`${replay.replace('npx orrery ', '')} --no-report --quiet --out again`);
+    const failure = { at: findings[0]!.at, event: findings[0]!.event, signature: bug };
+    expect(project.readVerdict('again')).toMatchObject({ faultHits, events, findings: [failure] });
+  });
+
   test("`why` alone explains the hunt's failure", async () => {
     const { stdout, stderr } = await project.orrery('why');
     expect(stderr).toContain('Using the failure of the latest hunt: means/pyproject.toml --seed 1');

@@ -23,6 +23,8 @@ import { describeException, observeFailure, type EventOf } from './step.ts';
 
 const summaryLengthMax = 300;
 const callsBeforeLeavingMax = 4;
+/** A hunt takes one of so many chances to let an app count a restarted node twice. */
+const doubleCountOdds = 4;
 
 const linkErrors = {
   messageUnavailable: 'the message has expired, or its node is not registered',
@@ -94,10 +96,11 @@ function showNodes(step: LinkStep): Pick<Resumption, 'nodes' | 'later'> {
   // Scripts do not poll for nodes.
   if (step.state.options.roster !== undefined || before.every((nodeId) => nodes.includes(nodeId))) return { nodes };
 
-  // Flower's own FedAvg hangs if it has then counted a restarted node twice (docs/guides/package-bugs.md). That race
-  // is far rarer than here, and would end the default hunt of nearly every app.
+  // Flower's own FedAvg hangs if it has then counted a restarted node twice (docs/guides/package-bugs.md). Nearly
+  // every app has that race, so a hunt tries it seldom, and meets the app's own bugs first.
   const names = new Set(before.map((nodeId) => findNode(step.state, nodeId)?.node));
-  if (step.state.options.baseline !== undefined && names.size < before.length) return { nodes };
+  const isSeldomTried = step.state.options.baseline !== undefined && names.size < before.length;
+  if (isSeldomTried && choose(step.dice, 'count a node twice', doubleCountOdds) > 0) return { nodes };
 
   const afterCalls = choose(step.dice, 'calls before nodes leave', callsBeforeLeavingMax + 1);
   return afterCalls === 0 ? { nodes } : { nodes: before, later: { afterCalls, nodes } };

@@ -80,6 +80,14 @@ function settle(step: LinkStep): void {
   step.arm(alarmTimer, Math.max(1, dueUs - step.mono));
 }
 
+/** Whether Flower's sampling waits for nodes after a restart, although all are online and have sufficed before. */
+function hasCountedTwice(context: LinkContext, place: string): boolean {
+  const { nodes, round } = context;
+  const count = new Set(nodes.map(({ node }) => node)).size;
+  const isSampling = place.startsWith('flwr/serverapp/strategy/strategy_utils.py');
+  return isSampling && round.number > 0 && nodes.length > count && listOnline(context).length === count;
+}
+
 /** An app that awaits no reply usually waits for nodes. Only its own code knows for how many. */
 function describeWait(context: LinkContext): string | undefined {
   const { wait, round } = context;
@@ -87,6 +95,11 @@ function describeWait(context: LinkContext): string | undefined {
 
   const waits = `waits at ${wait.place} with ${counted(listOnline(context).length, 'SuperNode')} online`;
   if (wait.ids.length > 0) return `the ServerApp ${waits}`;
+
+  if (hasCountedTwice(context, wait.place)) {
+    const cause = "a known, rare race in Flower's own sampling has counted a restarted node twice";
+    return `${cause}; --set flower.ids=kept hunts without it. The ServerApp ${waits}`;
+  }
 
   const remedy = '--set nodes.supernode=N';
   return round.number === 0

@@ -39,6 +39,16 @@ test.for(stockBugs)('the default hunt finds the $error of $subject, and nothing 
   expect(found.filter((signature) => !listed.some((one) => isOfBug(signature, one)))).toEqual([]);
 });
 
+test('the default hunt finds the hang of FedAvg, and names a setting that avoids it', async () => {
+  const config = { subject: 'serverapp.strategy.FedAvg' };
+  const { failures } = await huntProject(project, config, { seeds: 1_000, isSought: () => true });
+  const { seed, message } = [...failures.values()][0]!;
+  expect(message).toContain('counted a restarted node twice; --set flower.ids=kept');
+
+  const kept = await huntProject(project, config, { seeds: seed, overrides: ['flower.ids=kept'] });
+  expect([...kept.failures]).toEqual([]);
+});
+
 const sound = subjects.filter((subject) => !stockBugs.some((bug) => bug.subject === subject && !bug.config));
 
 test.for(sound)('the default hunt finds nothing in %s', async (subject) => {
