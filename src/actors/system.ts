@@ -42,6 +42,8 @@ export interface Narrated {
   readonly words: string;
   /** Whether a run without faults has no such line. These are the last to be left out. */
   readonly isUnusual?: boolean;
+  /** The round that it is about. A failure may be noticed many rounds later. */
+  readonly round?: number;
 }
 
 /** The projects of another framework that a system runs (scenario/subprocesses/projects.ts). */

@@ -7,13 +7,14 @@ import { huntFailure, type HuntFailure } from '../report/hunt/latest-failure.ts'
 import { followLink } from '../run/folder/links.ts';
 import { latestPath, runFiles } from '../run/folder/place.ts';
 import { parseVerdictFile } from '../run/folder/verdict-file.ts';
+import { scenarioArgument } from '../scenario/project-name.ts';
 import { onlyScenario, projectFileIn, scenarioFile } from '../terminal/scenario-names.ts';
 import type { RunFlags } from '../terminal/surroundings.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 /** The arguments that select a failure. */
 export function failureArguments({ file, seed, set }: HuntFailure): string {
-  return [file, '--seed', String(seed), ...listSetFlags(set)].map(shellWord).join(' ');
+  return [scenarioArgument(file), '--seed', String(seed), ...listSetFlags(set)].map(shellWord).join(' ');
 }
 
 function latestRunFailed(): boolean {

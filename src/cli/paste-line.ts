@@ -1,6 +1,7 @@
 /** The command to paste that repeats a run, quoted for a POSIX shell. */
 import { shellWord } from '../kernel/plain-words.ts';
 import { listSetFlags } from '../platform/masking.ts';
+import { scenarioArgument } from '../scenario/project-name.ts';
 
 /** The arguments of a run on the command line. */
 export interface PastedRun {
@@ -30,9 +31,8 @@ export function pasteLine({ verb, scenario, seed, overrides, world, fromJournal,
   const worlds = world === 'sim' ? [] : ['--world', world, ...(webgpu === undefined ? [] : ['--webgpu', webgpu])];
   const journal = fromJournal === undefined ? [] : ['--from-journal', fromJournal];
   const earlier = resume === undefined ? [] : ['--resume', resume];
-  return ['npx', 'orrery', verb, scenario, '--seed', String(seed), ...worlds, ...sets, ...journal, ...earlier]
-    .map(shellWord)
-    .join(' ');
+  const subject = [scenarioArgument(scenario), '--seed', String(seed)];
+  return ['npx', 'orrery', verb, ...subject, ...worlds, ...sets, ...journal, ...earlier].map(shellWord).join(' ');
 }
 
 /** `npx orrery study sims/a.yaml --grid small`, with the flags that affect the results. */

@@ -1,4 +1,4 @@
-/** Commands name a project without a project file as `FOLDER/SECTION.project`. No such file exists. */
+/** The scenario of a project without a project file is `FOLDER/SECTION.project`. No such file exists. */
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { ProjectKind } from '../actors/system.ts';
@@ -13,4 +13,10 @@ export function namesSources(path: string): boolean {
     ({ projectKind }) => projectKind && nameOfSources(projectKind) === basename(path),
   );
   return isKnown && !existsSync(path) && existsSync(dirname(path));
+}
+
+/** A scenario as printed commands name it: such a project by its folder. The slash tells that from a scenario's name. */
+export function scenarioArgument(file: string): string {
+  if (!namesSources(file)) return file;
+  return dirname(file) === '.' ? '.' : `${dirname(file)}/`;
 }

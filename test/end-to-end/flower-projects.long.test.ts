@@ -41,7 +41,7 @@ function listRunning(): string[] {
 }
 
 const printedCommand = (verb: string, output: string): string =>
-  new RegExp(`npx orrery (${verb} .*)`, 'u').exec(output)![1]!;
+  new RegExp(`npx orrery (${verb}.*)`, 'u').exec(output)![1]!;
 
 test('the printed commands lead from a find to a small scenario, and a copied run starts no Python', async () => {
   const hunted = await run('hunt --search guided --first --runs 100 --jobs 1', 20);
@@ -57,6 +57,32 @@ test('the printed commands lead from a find to a small scenario, and a copied ru
   expect(await run(`why ${copy}`, 0)).toContain('in aggregate_train');
   expect(await run(`shrink ${copy}`, 2)).toContain('is not started without permission');
   expect(existsSync(pidFile)).toBe(false);
+});
+
+test('a hunt prints what it has learned in one command, and the short ones take that run', async () => {
+  const hunted = await run('hunt . --first --jobs 1', 20);
+  expect(hunted.match(/flower\.baseline=/gu)).toHaveLength(1);
+  rmSync(join(folder, 'hunts'), { recursive: true });
+
+  expect(await run(`${printedCommand('run', hunted)} --no-report`, 20)).toContain('1 superlink, 3 supernodes, 1 fault');
+  await run(printedCommand('shrink', hunted), 0);
+  expect(await run(printedCommand('why', hunted), 0)).toMatch(/in aggregate_train.*needs 1 of 1 fault/su);
+});
+
+test('a hunt names the rounds that no fault has reached', async () => {
+  mendFlowerProject(folder);
+  expect(await run('hunt . --seeds 1..1 --jobs 1', 0)).toMatch(/never +.*reached by a fault: rounds 2\.\.3/u);
+  expect(await run('hunt . --seeds 1..15 --jobs 1', 0)).not.toContain('reached by a fault');
+});
+
+test('why tells the round that depends on the order of replies, and no later one', async () => {
+  const weighByPlace = 'kept[0].content["metrics"]["num-examples"] *= 7\n        ';
+  insertBefore(folder, 'wards/server_app.py', 'return super()', weighByPlace);
+  await run('hunt . --jobs 1 --seeds 1..1 --set flower.config.num-server-rounds=8', 20);
+
+  const explanation = await run('why', 0);
+  expect(explanation).toMatch(/order of replies.*round 1: sends train.*round 1: reply of/su);
+  expect(explanation).not.toMatch(/round [2-8]: /u);
 });
 
 test('why shows a spare fault that hit, and replay notices a mended project', async () => {

@@ -36,7 +36,7 @@ function narratePush(data: FlowerData['flower-pushed'], online: ReadonlyMap<numb
     count <= nodes && ids === ''
       ? `${type} to ${counted(count, 'node')}`
       : `${counted(count, `${type} message`)}, with ${counted(nodes, 'node')} online${ids}`;
-  return { words: withSummary(`round ${round}: sends ${sent}`, summary) };
+  return { round, words: withSummary(`round ${round}: sends ${sent}`, summary) };
 }
 
 /** See `SystemDefinition.narrate`. `online` has the nodes by Flower's ids. */
@@ -56,7 +56,8 @@ export function narrate(observation: SeenObservation, online = new Map<number, s
     case 'flower-weights':
       return data.isFinite ? undefined : unusual(`round ${data.round}: weights are not finite`);
     case 'flower-judged':
-      return data.breach === null ? undefined : unusual(`round ${data.round}: ${data.breach.split('\n')[0]}`);
+      if (data.breach === null) return undefined;
+      return { ...unusual(`round ${data.round}: ${data.breach.split('\n')[0]}`), round: data.round };
     case 'flower-client-raised':
       return unusual(`the ClientApp raises ${data.type} at ${data.place}`);
     case 'flower-server-raised':

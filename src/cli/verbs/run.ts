@@ -135,10 +135,9 @@ async function execute(
 ): Promise<{ result: RunResult; adjusted: readonly string[] }> {
   const webGpu =
     flags.webgpu === undefined ? [] : (await import('./webgpu-nodes.ts')).webGpuNodes(flags.webgpu, scenario);
-  const count = Object.values(scenario.nodes).reduce((sum, indices) => sum + indices.length, 0);
   const byzantine = scenario.wrap.reduce((sum, { nodes }) => sum + nodes.length, 0);
   const size = [
-    counted(count, 'node'),
+    describeNodes(scenario, registry),
     ...(byzantine === 0 ? [] : [`${byzantine} of them Byzantine`]),
     counted(scenario.faults.length, 'fault'),
     ...(scenario.warm === undefined ? [] : [`the warm start of seed ${scenario.warm.seed}`]),
@@ -190,6 +189,14 @@ async function execute(
   const adjustment = learner?.adjust?.(run);
   for (const note of adjustment?.notes ?? []) terminal.words(note);
   return { result, adjusted: listOverrides(adjustment?.settings ?? {}, isWritten) };
+}
+
+/** A project's nodes are counted by role, since its user does not call the server a node. */
+function describeNodes({ nodes, sections }: ResolvedScenario, { systems }: LoadedScenario['registry']): string {
+  const isProject = systems.some(({ projectKind }) => projectKind && projectKind.section in sections);
+  if (!isProject) return counted(Object.values(nodes).flat().length, 'node');
+  const roles = Object.entries(nodes).map(([role, indices]) => counted(indices.length, role));
+  return roles.join(', ');
 }
 
 /** Reports the roles whose charts run more slowly than others, with the reason. */

@@ -55,8 +55,8 @@ export function abortLines({ origin, message, commands }: DigestAbort): string[]
 }
 
 function failureLines(failure: DigestFailure): string[] {
-  const { origin, message, commands } = failure;
-  const details = [abridged(messageLine(message), messageLengthMax), ...commands];
+  const { origin, message, commands, briefCommands = commands } = failure;
+  const details = [abridged(messageLine(message), messageLengthMax), ...briefCommands];
   return [`  ${withTimerNames(failureTitle(failure))} (${origin})`, ...details.map((line) => `    ${line}`)];
 }
 

@@ -3,6 +3,7 @@ import type { SearchTally } from '../../analysis/search/types.ts';
 import { builtInInvariants } from '../../judge/built-in-invariants.ts';
 import { grouped, shellWord } from '../../kernel/plain-words.ts';
 import { listSetFlags } from '../../platform/masking.ts';
+import { scenarioArgument } from '../../scenario/project-name.ts';
 import type { SourceNode } from '../../scenario/text/source.ts';
 
 export interface ScenarioDigest {
@@ -44,6 +45,8 @@ export interface DigestFailure {
   /** How it was met, such as `3 runs, first with seed 7`. */
   readonly origin: string;
   readonly commands: readonly string[];
+  /** What a terminal shows in their place, if they are long. */
+  readonly briefCommands?: readonly string[];
 }
 
 /** The aborted runs of one cause. */
@@ -77,7 +80,7 @@ export function amount(count: number, noun: string): string {
 
 /** A command to paste into a POSIX shell. */
 export function commandLine(words: readonly string[], overrides: readonly string[] = []): string {
-  return ['npx', 'orrery', ...words, ...listSetFlags(overrides)].map(shellWord).join(' ');
+  return ['npx', 'orrery', ...words.map(scenarioArgument), ...listSetFlags(overrides)].map(shellWord).join(' ');
 }
 
 /** The built-in invariants check the simulator, so it is no gap of a protocol's test if they never applied. */

@@ -23,6 +23,9 @@ import {
 import { listEvidenceFacts, listEvidenceTables, listGapFacts } from './evidence.ts';
 import { huntClass, huntCounts, listAborts, type HuntResults } from './results.ts';
 
+/** They take the run that was made last, and so need not repeat what a baseline run has learned. */
+const commandsAfterRun = ['then: npx orrery shrink', 'then: npx orrery why'];
+
 /** `folder` is that of `--out`. */
 export function seedsDigest(results: HuntResults, folder: string | undefined): ScenarioDigest[] {
   const { plan, tallies, pasteLines, wallSeconds } = results;
@@ -37,6 +40,7 @@ export function seedsDigest(results: HuntResults, folder: string | undefined): S
       ({ role }) => tallies.length === 1 || nodeAt(opened.root, ['nodes', role]) !== undefined,
     );
     const guided = commandLine(['hunt', file, '--search', 'guided'], scenario.givenOverrides ?? overrides);
+    const hasLongFlags = scenario.isProject === true && (scenario.baseline?.criteria.length ?? 0) > 0;
     return {
       name,
       source: { file, root: opened.root, roleFiles: roleFiles.map(({ path }) => path) },
@@ -47,6 +51,7 @@ export function seedsDigest(results: HuntResults, folder: string | undefined): S
         ...(scenario.isProject && { message: describeProjectFailure(failure) }),
         origin: `${amount(failure.runs, 'run')}, first with seed ${failure.firstSeed}`,
         commands: Object.values(pasteLines(scenario, failure.firstSeed)),
+        ...(hasLongFlags && { briefCommands: [pasteLines(scenario, failure.firstSeed).replay, ...commandsAfterRun] }),
       })),
       aborted: listAborts(scenario, tally, pasteLines),
       unmet: tally.never,

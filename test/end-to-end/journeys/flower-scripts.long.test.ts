@@ -50,11 +50,12 @@ test('flower scripts: the commands are guessed, and a hunt finds what a restarte
   expect(calm).toContain('flower.clients: "python src/client.py --site {number}"');
   expect(calm).toMatch(/metrics.evaluate.loss 1(?:\.0+)?\s/u);
 
-  expect(await user.run('hunt . --first --jobs 1', 20)).toContain("no attribute 'weights'");
+  expect(await user.run('hunt . --first --jobs 1', 20)).toMatch(/no attribute 'weights'.*npx orrery run \. --seed/su);
   expect(await user.run('why')).toContain('File "src/client.py", line 13, in evaluate');
 
   user.write('src/client.py', client.replace('self.weights.mean', 'parameters[0].mean'));
   const clean = await readOutput('hunt . --seeds 1..20 --jobs 1');
   expect(clean).toContain('next model =');
+  expect(clean).toContain('npx orrery hunt . --search guided');
   expect(clean).toContain('hunt=clean');
 });

@@ -15,6 +15,13 @@ const toldLinesMax = 300;
 /** So many lines before the failure are shown although nothing in them is unusual. */
 const lastLines = 16;
 
+/** Leaves out the rounds after the one that a failure is about. */
+function omitLaterRounds(lines: readonly Line[], isFact: (line: Line) => boolean): readonly Line[] {
+  const failedRound = lines.find(isFact)?.round ?? Infinity;
+  const end = lines.findIndex(({ round = 0 }) => round > failedRound);
+  return end < 0 ? lines : lines.filter((line, index) => index < end || isFact(line));
+}
+
 /** Collects the lines of one run. */
 export class Narration {
   readonly #narrate: Narrate;
@@ -43,10 +50,12 @@ export class Narration {
 
   /** The faults of a story, with these lines in place of its steps. `facts` are the steps that the failure names. */
   retell(story: Story, facts: readonly number[], endAt: Micros): Story {
-    const lines = this.#lines.filter(({ at }) => at <= endAt).slice(-toldLinesMax);
+    const isFact = ({ isUnusual, sequence }: Line): boolean => isUnusual === true && facts.includes(sequence);
+    const past = this.#lines.filter(({ at }) => at <= endAt);
+    const lines = omitLaterRounds(past, isFact).slice(-toldLinesMax);
     const told = lines.map(({ at, node, sequence, words, isUnusual }, index): Moment => {
       const line = { at, node, event: sequence, words, effects: [] };
-      if (isUnusual === true && facts.includes(sequence)) return { ...line, mark: '*', reason: 'fact' };
+      if (isFact(lines[index]!)) return { ...line, mark: '*', reason: 'fact' };
       if (index >= lines.length - lastLines) return { ...line, mark: ' ', reason: 'value' };
       return { ...line, mark: ' ', reason: isUnusual === true ? 'cause' : 'background' };
     });
