@@ -54,7 +54,7 @@ export function takeRefusal(turn: Turn, { reason, isFinal }: Refusal): void {
 export function takeFailedTraining(turn: Turn, reason: string): void {
   const { options, site, steps, held } = turn.peer;
   const isCounted = costsBudget(options) || (hasFullResult(options) && reason !== deviceFailed);
-  if (!isCounted) return rest(turn, reason);
+  if (!isCounted || turn.peer.local?.unfinished?.isInterrupted === true) return rest(turn, reason);
 
   const chargedFailures = site!.chargedFailures + 1;
   changeSite(turn, { chargedFailures });

@@ -15,9 +15,10 @@ import type { ArmCommand, CancelCommand, Command, HostEvent } from '../../../ker
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
+import type { Revoked } from '../../personal-data/revocation.ts';
 import { personalRowsKey } from '../../personal-data/store.ts';
 import { countSteps } from '../private-training/site-budget.ts';
-import { refusalWords, sealShard } from '../private-training/worker-acts.ts';
+import { refusalWords, sealShard, type Paid } from '../private-training/worker-acts.ts';
 import type { SiteReport } from '../training/site-figures.ts';
 import { policyOf, siteDataOf } from '../training/site-options.ts';
 import { evaluateCommand, trainCommand, type LocalSteps, type OwnShard, type Trained } from './commands.ts';
@@ -43,6 +44,8 @@ export type LocalState = Pick<Site, 'host' | 'sealedRows'> & {
   readonly round: number;
   /** The noisy steps that this site has paid for in this training, also before a restart. */
   readonly stepsCharged: number;
+  /** The persons' training that has given no result yet. After an erasure it is repeated at no cost. */
+  readonly unfinished?: { readonly paid: Paid; readonly steps: number; readonly isInterrupted: boolean } | null;
 };
 
 /** The part of a role's step that the learner uses. It replaces `state.local`, and appends to `commands`. */
@@ -125,6 +128,12 @@ export function requestTraining(step: LocalStep, key: string, order: Order): voi
   assert(options.privacy?.mechanism !== 'dp-fedavg', 'only federated rounds add the noise of dp-fedavg');
   changeState(step, { round: order.round });
   const pending = { key, round: order.round, steps: options.localSteps, input };
+  if (local.unfinished?.isInterrupted === true && local.unfinished.steps === pending.steps) {
+    const access = { ...accessOf(step, pending), callsWithCharge: [countingCall(step, 0)] };
+    return void step.commands.push(
+      beginAccess(access, { round: order.round, rows: null, paid: local.unfinished.paid }),
+    );
+  }
   const needsSealing = options.consent?.rows === 'dealt' && local.sealedRows === null;
   if (!needsSealing) return void step.commands.push(beginAccess(accessOf(step, pending)));
 
@@ -178,10 +187,17 @@ export type LearnerEvent = Extract<HostEvent, { type: 'restored' | 'operation' }
 export function handleLearnerEvent(step: LocalStep, event: LearnerEvent): Refusal | undefined {
   if (event.type === 'restored') restore(step, event.records);
   else if (event.type === 'operation') step.commands.push(beginRevocation(localOf(step).sealedRows, event, step.at));
-  else if (endsRevocation(event)) step.commands.push(...finishRevocation(localOf(step).round, event));
+  else if (endsRevocation(event)) takeRevocation(step, event);
   else if (event.type === 'vaultDone') takeVaultResults(step, event.ticket, event.results);
   else if (event.ticket !== restoringTicket) return takeVaultRefusal(step, event);
   return undefined;
+}
+
+function takeRevocation(step: LocalStep, event: VaultEvent): void {
+  const { round, unfinished } = localOf(step);
+  const isErased = event.type === 'vaultDone' && (event.results[0] as Revoked).isErased === true;
+  if (isErased && unfinished) changeState(step, { unfinished: { ...unfinished, isInterrupted: true } });
+  step.commands.push(...finishRevocation(round, event));
 }
 
 function restore(step: LocalStep, records: ValueMap): void {
@@ -200,6 +216,10 @@ function takeVaultResults(step: LocalStep, ticket: Value, results: readonly Valu
     return void step.commands.push(beginAccess(accessOf(step, pending)));
   }
   if (awaits === 'opening') changeState(step, { stepsCharged: results[0] as number });
+  if (awaits === 'opening' && step.state.options.consent !== undefined) {
+    const { persons, epsilon } = results.at(-1) as Paid;
+    changeState(step, { unfinished: { paid: { persons, epsilon }, steps: pending.steps, isInterrupted: false } });
+  }
   step.commands.push(...continueAccess(accessOf(step, pending), awaits, results.at(-1)!).commands);
 }
 
@@ -213,6 +233,7 @@ function takeVaultRefusal(step: LocalStep, event: Extract<VaultEvent, { type: 'v
 
 /** Checks a training's count of rows against the site's policy. With a refusal, the update must be dropped. */
 export function checkUpdate(step: LocalStep, { samples }: Pick<Trained, 'samples'>): Refusal | undefined {
+  if (step.state.local?.unfinished) changeState(step, { unfinished: null });
   step.commands.push(...warnOfSmallCount(step.state, samples));
   const reason = whyNoUpdate(step.state.options, samples);
   return reason === undefined ? undefined : leaveFor(step, reason);

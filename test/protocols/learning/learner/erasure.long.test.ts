@@ -1,0 +1,86 @@
+/** A deletion in mid-training, in each way of training and in a lease, with kills around it. */
+import { expect, test } from 'vitest';
+import { worker } from '../../../../src/actors/learning/worker.ts';
+import { runScenario, type RunOptions } from '../../../../src/testing/run-scenario.ts';
+import { afterEnd, clinicRun, inRound, lease, offering } from '../../../actors/market/owner-stories.ts';
+import { buffered, gossiping } from '../../../support/learning/learner-sites.ts';
+
+const inRounds = { key: 'training', role: 'worker', servers: { bootstrap: 1, aggregator: 1, client: 1 }, own: {} };
+const ways = [inRounds, { key: 'swarm', role: 'swarm-peer', servers: {}, own: {} }, buffered, gossiping];
+const privacy = { mechanism: 'dp-sgd', epsilon: 1_000, noiseMultiplier: 2, samplingRate: '50%' };
+/** By then both learners train. */
+const opening = { observe: 'rows-opened', occurrence: 2 };
+const deletion = (subject: string) => ({ name: 'privacy.revoke', input: { subject, delete: true } });
+
+async function erase(way: (typeof ways)[number], faults: readonly object[] = [], options: RunOptions = {}) {
+  const node = `${way.role}-00`;
+  const run = await runScenario(
+    {
+      name: 'erasing',
+      draws: 4,
+      nodes: { ...way.servers, [way.role]: 2 },
+      [way.key]: { model: 'quadratic', rounds: 8, privacy, consent: { rowsPerPerson: 10 }, ...way.own },
+      network: { latency: '100ms' },
+      disk: { save: '20ms' },
+      device: { speed: '5 MFLOP/s' },
+      operate: [{ at: opening, node, ...deletion(`${node}.person-0`) }],
+      faults,
+    },
+    options,
+  );
+  const own = run.observations.filter((one) => one.node === node);
+  const deletedAt = own.findIndex(({ kind }) => kind === 'rows-deleted');
+  const later = (kind: string) => own.slice(deletedAt).filter((one) => one.kind === kind);
+  const next = own.slice(deletedAt).find(({ kind }) => /^(?:rows-opened|update-sent|update-released)$/u.test(kind));
+  return { findings: run.findings, own, isDeleted: deletedAt >= 0, later, next: next?.kind };
+}
+
+test.each(ways)('$key drops the training under way, and goes on without the person', async (way) => {
+  const { findings, next, later } = await erase(way);
+  expect([findings, next]).toEqual([[], 'rows-opened']);
+  expect(later('rows-opened').length).toBeGreaterThan(3);
+  expect(later('rows-opened').flatMap(({ data }) => data['persons'])).not.toContain(0);
+});
+
+test('a worker that does not clear its tasks sends what it trained on the erased rows', async () => {
+  const acts = worker.acts!.map((act) => ({ ...act, clearsCompute: () => false }));
+  expect((await erase(inRounds, [], { roles: [{ ...worker, acts }] })).next).toBe('update-sent');
+});
+
+test.each(ways)('$key repeats the training at no cost to the other persons', async (way) => {
+  const [first, again, second] = (await erase(way)).own.filter(({ kind }) => kind === 'budget-charged');
+  expect(again!.data['epsilon']).toBe(first!.data['epsilon']);
+  expect(second!.data['epsilon']).toBeGreaterThan(first!.data['epsilon'] as number);
+});
+
+test.each(ways)('$key keeps a confirmed deletion through a kill or power cut around it', async (way) => {
+  const id = `${way.role}-00`;
+  const moments = [
+    ...['1ms', '10ms', '30ms', '90ms'].map((after) => ({ ...opening, after })),
+    ...['consent-revoked', 'rows-deleted'].map((observe) => ({ observe })),
+  ];
+  const outcomes = new Set<boolean>();
+  for (const fault of ['kill', 'powerOff']) {
+    for (const at of moments) {
+      const { findings, isDeleted, later } = await erase(way, [{ id: 'stop', at, [fault]: { id }, restart: '10ms' }]);
+      // The stop may leave the only call without an answer.
+      expect(findings.filter(({ property }) => property !== 'a call of the scenario is answered')).toEqual([]);
+      outcomes.add(isDeleted);
+      const persons = new Set(later('rows-opened').flatMap(({ data }) => data['persons']));
+      if (!isDeleted) continue;
+      expect([persons.has(0), persons.has(1)]).toEqual([false, true]);
+    }
+  }
+  expect(outcomes.size).toBe(2);
+});
+
+test.each([undefined, 'kill', 'powerOff'])('a lease ends, and the next lacks the person (fault: %s)', async (fault) => {
+  const faults = fault
+    ? [{ id: 'stop', at: { observe: 'persons-revoked' }, [fault]: { owner: 1 }, restart: '10ms' }]
+    : [];
+  const calls = [lease(), { at: inRound(2), ...deletion('adalind') }, lease({}, afterEnd, { name: 'again' })];
+  const run = await clinicRun([...offering(), ...calls], { faults });
+  expect([run.findings, run.seen('persons-revoked')]).toEqual([[], [{ persons: [0], isErased: true }]]);
+  expect(run.ends.map(([reason]) => reason)).toEqual(['consentRevoked', 'allRounds']);
+  expect(run.seen('lease-rows-opened').at(-1)!['persons']).toEqual([1, 2, 3]);
+});
