@@ -160,8 +160,9 @@ export class Vocabulary {
   constructor(role: RoleDefinition) {
     this.#role = role.name;
     for (const protocol of role.protocols) {
-      for (const definition of protocol.messages)
+      for (const definition of protocol.messages) {
         this.#words.set(definition.kind, new MessageType(definition, protocol));
+      }
     }
   }
 
