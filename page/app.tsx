@@ -7,7 +7,7 @@ import { HelpDialog } from './dialogs/help-dialog.tsx';
 import { StartDialog } from './dialogs/start-dialog.tsx';
 import { EventView } from './inspector/event-view.tsx';
 import { LogView } from './inspector/log-view.tsx';
-import { RunView } from './inspector/run-view.tsx';
+import { RunStory, RunView } from './inspector/run-view.tsx';
 import { Overview } from './overview/overview.tsx';
 import { Transport } from './overview/transport.tsx';
 import { DifferenceWords } from './parts/difference-words.tsx';
@@ -16,6 +16,7 @@ import { Head } from './parts/head.tsx';
 import { HuntView } from './parts/hunt-view.tsx';
 import { JobView } from './parts/job-view.tsx';
 import { SearchView } from './parts/search-view.tsx';
+import { StoryStrip } from './parts/story-strip.tsx';
 import type { EventLoader } from './state/event-on-page.ts';
 import type { Explorer } from './state/explorer.ts';
 import type { Hunts } from './state/hunts.ts';
@@ -45,7 +46,10 @@ export function App({ explorer, loader, jobs, hunts, branches, search }: AppProp
       const { detail, selected } = loader.event.value ?? {};
       if (selected !== undefined && typeof detail?.cause === 'number') explorer.select(selected.run, detail.cause);
     };
-    const branch = (): void => open(loader.event.value?.selected.run.hasEnded === true ? 'branch' : undefined);
+    const branch = (): void => {
+      const { detail, selected } = loader.event.value ?? {};
+      if (selected?.run.hasEnded === true && detail?.branchRefusal === undefined) open('branch');
+    };
     const onKeyDown = (pressed: KeyboardEvent): void =>
       pressKey(pressed, explorer, { branch, toCause, help: () => open('help'), runs: () => open('runs') });
     document.addEventListener('keydown', onKeyDown);
@@ -76,6 +80,7 @@ export function App({ explorer, loader, jobs, hunts, branches, search }: AppProp
         <JobView jobs={jobs} />
         <DifferenceWords explorer={explorer} />
         <SearchView explorer={explorer} search={search} />
+        {run !== undefined && explorer.selected.value === undefined ? <RunStory explorer={explorer} run={run} /> : null}
         {run?.summary.hasPrograms === true ? <LogView key={run.summary.run} explorer={explorer} run={run} /> : null}
         {event === undefined ? (
           <OpenRun explorer={explorer} />
@@ -115,6 +120,7 @@ function Runs({ explorer, openRuns }: { readonly explorer: Explorer; readonly op
   }
   return (
     <>
+      {beside === undefined ? <StoryStrip explorer={explorer} run={run} /> : null}
       <Diagram key={run.summary.run} explorer={explorer} run={run} label={`Space-time diagram of ${run.summary.run}`} />
       {beside === undefined ? null : (
         <Diagram

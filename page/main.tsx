@@ -1,6 +1,7 @@
 /** The page's entry point: opens what the URL names, and keeps the URL up to date. */
 import { effect } from '@preact/signals';
 import { render } from 'preact';
+import { storyStyle } from '../src/report/story/view.ts';
 import { App } from './app.tsx';
 import { PageSimulator } from './simulator/simulator.ts';
 import { readPlace, writePlace } from './state/address.ts';
@@ -19,6 +20,9 @@ const addressDelayMs = 250;
 
 followTheme();
 installTextHook();
+const storySheet = new CSSStyleSheet();
+storySheet.replaceSync(storyStyle);
+document.adoptedStyleSheets.push(storySheet);
 const client = new Client(new URL(location.href).searchParams.get('token') ?? '');
 const explorer = new Explorer(client, new PageSimulator());
 const loader = new EventLoader(explorer);

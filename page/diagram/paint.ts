@@ -6,6 +6,7 @@ import { paintFaultBands, paintFaultMarks } from './paint-faults.ts';
 import { paintLives, paintNames, paintScrollBar } from './paint-lives.ts';
 import { paintChain, paintCone, paintRing } from './paint-selection.ts';
 import { paintSpans } from './paint-spans.ts';
+import { paintStory } from './paint-story.ts';
 import type { Scene } from './scene.ts';
 
 /** Paints a scene; `scratch` is an offscreen canvas. Returns a note on what was omitted. */
@@ -21,6 +22,7 @@ export function paintScene(context: CanvasRenderingContext2D, scene: Scene, scra
   paintSpans(context, scene);
   paintFaultMarks(context, scene);
   paintMoments(context, scene);
+  paintStory(context, scene);
   if (selection !== undefined) paintChain(context, scene, selection);
   if (hovered !== none) paintRing(context, scene, hovered, 'quiet');
   paintNames(context, scene);

@@ -67,12 +67,13 @@ export function EventView({ explorer, event: shown, isStale, branchHere }: Event
               Go to its cause
             </button>
           )}
-          {selected.run.hasEnded ? (
+          {selected.run.hasEnded && detail.branchRefusal === undefined ? (
             <button type="button" class="strong" onClick={branchHere}>
               Branch from here…
             </button>
           ) : null}
         </div>
+        {detail.branchRefusal === undefined ? null : <p class="quiet">{detail.branchRefusal}</p>}
       </header>
       <StateView detail={detail} />
       {detail.stateRefusal === null ? null : <p class="quiet">{detail.stateRefusal}</p>}

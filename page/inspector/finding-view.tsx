@@ -1,7 +1,8 @@
-/** A finding: the promise, how it was broken, and the facts that show it, each a link to its event. */
-import type { JSX } from 'preact';
+/** A finding: the expectation, how it was broken, and the facts that show it, each a link to its event. */
+import type { ComponentChildren, JSX } from 'preact';
 import type { RunFinding } from '../../src/explorer/api.ts';
 import { CallPicture } from '../../src/report/call-picture.ts';
+import { FailureMessage } from '../../src/report/story/view.ts';
 import { momentWords } from '../diagram/time-scale.ts';
 import { verdictTone } from '../parts/verdict.tsx';
 import type { Explorer } from '../state/explorer.ts';
@@ -13,10 +14,12 @@ interface FindingViewProps {
   readonly finding: RunFinding;
   /** The event beside which the finding is shown. */
   readonly event?: number;
+  /** Shown between the message and the facts. */
+  readonly children?: ComponentChildren;
 }
 
-export function FindingView({ explorer, run, finding, event }: FindingViewProps): JSX.Element {
-  const label = finding.class === 'fail' ? 'Broken promise' : `Finding (${finding.class})`;
+export function FindingView({ explorer, run, finding, event, children }: FindingViewProps): JSX.Element {
+  const label = finding.class === 'fail' ? 'Broken expectation' : `Finding (${finding.class})`;
   const place = `${momentWords(finding.atUs, 1e3)}${finding.node === '' ? '' : ` on ${finding.node}`}`;
   return (
     <div class={`finding ${verdictTone(finding.class)}`} role="group" aria-label={label}>
@@ -26,7 +29,8 @@ export function FindingView({ explorer, run, finding, event }: FindingViewProps)
       <button type="button" class="what" onClick={() => explorer.select(run, finding.event, finding.atUs)}>
         {finding.property === '' ? finding.class : finding.property}
       </button>
-      <p>{finding.message}</p>
+      <FailureMessage text={finding.message} />
+      {children}
       {finding.timeline && <CallPicture timeline={finding.timeline} />}
       <ul>
         {finding.facts.map((fact, index) => (

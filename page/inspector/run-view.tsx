@@ -1,6 +1,7 @@
 /** The summary of a run, shown while no event is selected: description, findings and injected faults. */
 import type { JSX } from 'preact';
 import type { RunSummary } from '../../src/explorer/api.ts';
+import { StoryNeeds, StorySteps } from '../../src/report/story/view.ts';
 import { durationWords, momentWords, viewAround } from '../diagram/time-scale.ts';
 import { PasteLine } from '../parts/paste-line.tsx';
 import { RepeatHere } from '../parts/repeat-here.tsx';
@@ -11,6 +12,20 @@ import { FindingView } from './finding-view.tsx';
 interface RunViewProps {
   readonly explorer: Explorer;
   readonly run: RunOnPage;
+}
+
+/** What broke, the faults that it needs, and its steps. */
+export function RunStory({ explorer, run }: RunViewProps): JSX.Element | null {
+  const { story, findings } = run.summary;
+  if (story === undefined || findings[0] === undefined) return null;
+  return (
+    <div class="story">
+      <FindingView explorer={explorer} run={run} finding={findings[0]}>
+        <StoryNeeds story={story} />
+        <StorySteps story={story} onSelect={(step) => explorer.selectStep(run, step)} />
+      </FindingView>
+    </div>
+  );
 }
 
 export function RunView({ explorer, run }: RunViewProps): JSX.Element {
@@ -66,12 +81,14 @@ export function RunView({ explorer, run }: RunViewProps): JSX.Element {
   );
 }
 
-function Findings({ explorer, run }: RunViewProps): JSX.Element {
-  const { findings } = run.summary;
+function Findings({ explorer, run }: RunViewProps): JSX.Element | null {
+  const hasStory = run.summary.story !== undefined;
+  const findings = run.summary.findings.slice(hasStory ? 1 : 0);
+  if (hasStory && findings.length === 0) return null;
   return (
     <section>
       <h3>
-        Findings <small>{findings.length === 0 ? 'none' : findings.length}</small>
+        {hasStory ? 'Other findings' : 'Findings'} <small>{findings.length === 0 ? 'none' : findings.length}</small>
       </h3>
       {findings.map((finding, index) => (
         <FindingView key={index} explorer={explorer} run={run} finding={finding} />

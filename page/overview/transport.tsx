@@ -18,20 +18,16 @@ export function Transport({ explorer }: { readonly explorer: Explorer }): JSX.El
       <output class="now" aria-label="Moment">
         {at === undefined ? rangeWords(Math.max(from, 0), Math.min(to, explorer.endUs.value)) : momentWords(at)}
       </output>
-      <button
-        type="button"
-        disabled={findings.length === 0}
-        title="Next finding (N)"
-        onClick={() => explorer.toFinding(1)}
-      >
-        {findings.length === 0 ? (
-          'No findings'
-        ) : (
-          <>
-            Next finding<small>{findings.length}</small>
-          </>
-        )}
-      </button>
+      {explorer.run.value?.summary.story === undefined ? null : (
+        <button type="button" onClick={explorer.showStory}>
+          Show the story
+        </button>
+      )}
+      {findings.length === 0 ? null : (
+        <button type="button" title="Next finding (N)" onClick={() => explorer.toFinding(1)}>
+          Next finding<small>{findings.length}</small>
+        </button>
+      )}
       <span class="space" />
       <Press name="Zoom out" keys="−" press={() => explorer.zoom(1.6)}>
         −

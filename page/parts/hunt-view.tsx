@@ -1,6 +1,6 @@
 /**
- * A hunt's progress and its distinct failures. A click on a failure runs its first seed and opens the run at the
- * finding.
+ * A hunt's progress and its distinct failures. A click on a failure runs its first seed and opens the run at its
+ * story.
  */
 import type { JSX } from 'preact';
 import type { Hunt } from '../../src/explorer/api.ts';

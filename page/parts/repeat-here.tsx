@@ -17,7 +17,29 @@ type Repetition =
   | { readonly kind: 'running'; readonly words: string }
   | (SimulationEnd & { readonly expected: string | null });
 
-export function RepeatHere({ explorer, run }: { readonly explorer: Explorer; readonly run: RunOnPage }): JSX.Element {
+/** What this browser can do with a run: nothing, until its simulator has answered. */
+function useAbility({ simulator }: Explorer, run: RunOnPage): 'none' | 'repeat' | 'webgpu' {
+  const [ability, setAbility] = useState<'none' | 'repeat' | 'webgpu'>('none');
+  useEffect(() => {
+    const ask = async (): Promise<void> => {
+      const { text } = await run.source.scenario(run.summary.run);
+      if (!(await simulator.canRepeat(text))) return;
+      setAbility('repeat');
+      if (await simulator.canRepeat(text, 'webgpu')) setAbility('webgpu');
+    };
+    ask().catch(() => {}); // What could not be checked is not offered.
+  }, [simulator, run]);
+  return ability;
+}
+
+export function RepeatHere({
+  explorer,
+  run,
+}: {
+  readonly explorer: Explorer;
+  readonly run: RunOnPage;
+}): JSX.Element | null {
+  const ability = useAbility(explorer, run);
   const [repetition, setRepetition] = useState<Repetition>();
   const [usesWebGpu, setUsesWebGpu] = useState(false);
   const ending = useRef<AbortController>(undefined);
@@ -45,6 +67,7 @@ export function RepeatHere({ explorer, run }: { readonly explorer: Explorer; rea
     ending.current?.abort();
     setRepetition(undefined);
   };
+  if (ability === 'none') return null;
   if (repetition?.kind === 'running') {
     return (
       <p class="simulation">
@@ -60,14 +83,16 @@ export function RepeatHere({ explorer, run }: { readonly explorer: Explorer; rea
       <button type="button" onClick={() => void attempt()}>
         Repeat it in this browser
       </button>{' '}
-      <label>
-        <input
-          type="checkbox"
-          checked={usesWebGpu}
-          onChange={({ currentTarget }) => setUsesWebGpu(currentTarget.checked)}
-        />{' '}
-        Train through WebGPU
-      </label>
+      {ability === 'webgpu' && (
+        <label>
+          <input
+            type="checkbox"
+            checked={usesWebGpu}
+            onChange={({ currentTarget }) => setUsesWebGpu(currentTarget.checked)}
+          />{' '}
+          Train through WebGPU
+        </label>
+      )}
       {repetition === undefined ? null : <Outcome end={repetition} expected={repetition.expected} />}
     </div>
   );

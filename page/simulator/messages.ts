@@ -14,6 +14,8 @@ export interface KnownRun {
 export type Wanted =
   /** Answered with why the scenario cannot be run here, or null; from then on nothing has to be fetched for it. */
   | { readonly kind: 'prepare'; readonly text: string }
+  /** Answered with whether the scenario can be run here, with that accelerator if one is named. */
+  | { readonly kind: 'can-repeat'; readonly text: string; readonly accelerator: 'webgpu' | undefined }
   /** Answered with a `SimulationEnd`. */
   | { readonly kind: 'repeat'; readonly text: string; readonly accelerator: 'webgpu' | undefined }
   /** Answered with the name of the branch, for later requests. */

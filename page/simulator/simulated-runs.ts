@@ -46,6 +46,15 @@ export class SimulatedRuns implements NamedRuns {
     return null;
   }
 
+  /** Whether `repeat` would accept the scenario. */
+  async canRepeat(text: string, accelerator?: 'webgpu'): Promise<boolean> {
+    if (this.#simulation.open(text).kind === 'refused') return false;
+    if (accelerator === undefined) return true;
+    if (!('gpu' in navigator) || (await navigator.gpu.requestAdapter()) === null) return false;
+    // A run checks its accelerator before it notices that it was cancelled.
+    return (await this.repeat(text, AbortSignal.abort(), () => {}, accelerator)).kind !== 'refused';
+  }
+
   /** Runs a scenario and keeps only its result. */
   repeat(text: string, signal: AbortSignal, tell: Tell, accelerator?: 'webgpu'): Promise<SimulationEnd> {
     return this.#simulation.run({ ...this.#request(text), accelerator }, signal, (message) => {

@@ -18,6 +18,11 @@ export class PageSimulator {
     return this.#ask({ kind: 'prepare', text });
   }
 
+  /** Whether `repeat` would accept the scenario. */
+  canRepeat(text: string, accelerator?: 'webgpu'): Promise<boolean> {
+    return this.#ask({ kind: 'can-repeat', text, accelerator });
+  }
+
   /** Runs a scenario that was prepared. */
   repeat(text: string, accelerator: 'webgpu' | undefined, asking: Asking): Promise<SimulationEnd> {
     return this.#ask({ kind: 'repeat', text, accelerator }, asking);

@@ -12,6 +12,8 @@ function answerTo(wanted: Exclude<ToWorker, { kind: 'cancel' }>, signal: AbortSi
   switch (wanted.kind) {
     case 'prepare':
       return runs.prepare(wanted.text);
+    case 'can-repeat':
+      return runs.canRepeat(wanted.text, wanted.accelerator);
     case 'ask':
       return runs.answer(wanted.path);
     case 'repeat':

@@ -4,6 +4,7 @@
  */
 import { batch, computed, signal } from '@preact/signals';
 import type { Difference, RunSummary } from '../../src/explorer/api.ts';
+import type { StoryStep } from '../../src/report/story/story.ts';
 import type { ColourName } from '../../src/report/theme.ts';
 import { clampView, panView, revealing, zoomView, type TimeView } from '../diagram/time-scale.ts';
 import type { PageSimulator } from '../simulator/simulator.ts';
@@ -102,6 +103,7 @@ export class Explorer {
         this.tab.value = tab;
         if (!isOpen) this.filter.value = noFilter;
         if (view !== undefined) this.look(view);
+        else if (!isOpen && other === undefined && event === undefined) this.#zoomToStory();
         else if (!isOpen) this.fit();
         const of = isBeside === true ? other : opened;
         if (event !== undefined && of !== undefined) this.select(of, event);
@@ -113,12 +115,31 @@ export class Explorer {
     });
   }
 
-  /** Opens a run and selects the event of its most severe finding. */
-  async openAtFinding(name: string): Promise<void> {
-    await this.open({ run: name }, true);
-    const run = this.run.value;
-    const finding = run?.summary.findings[0];
-    if (run?.summary.run === name && finding !== undefined) this.select(run, finding.event, finding.atUs);
+  /** Returns to what a failed run opens with. */
+  showStory = (): void =>
+    batch(() => {
+      this.selected.value = undefined;
+      this.tab.value = undefined;
+      this.#zoomToStory();
+    });
+
+  /** Shows the whole run if it has no story. */
+  #zoomToStory(): void {
+    const all = this.run.value?.summary.story?.steps ?? [];
+    // A step without a node ends the faults. The final calls come much later, and only reveal the damage.
+    const end = all.findIndex(({ node }) => node === '');
+    const times = (end > 2 ? all.slice(0, end) : all).flatMap(({ atUs, sender }) => [atUs, sender?.atUs ?? atUs]);
+    const [from, to] = [Math.min(...times), Math.max(...times)];
+    if (from >= to) return this.fit();
+    const margin = (to - from) * 0.08;
+    this.look({ from: from - margin, to: to + margin });
+  }
+
+  /** Selects a step of the story. A fault or a call is no event, so the view closes in on its moment. */
+  selectStep(run: RunOnPage, { event, atUs }: StoryStep): void {
+    if (event !== null) return this.select(run, event, atUs);
+    const { from, to } = this.view.value;
+    this.look({ from: atUs - (to - from) / 4, to: atUs + (to - from) / 4 });
   }
 
   /**

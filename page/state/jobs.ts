@@ -4,6 +4,7 @@
  */
 import { batch, computed, signal } from '@preact/signals';
 import type { BranchRequest, Job, LiveMessage, StartRequest } from '../../src/explorer/api.ts';
+import { isOwnFailure } from '../../src/judge/verdict.ts';
 import type { Explorer } from './explorer.ts';
 
 type Observation = Extract<LiveMessage, { type: 'observations' }>['observations'][number];
@@ -55,7 +56,7 @@ export class Jobs {
     return this.#begin(() => this.#explorer.client.start(request));
   }
 
-  /** Runs a failing seed, and opens the finished run at its finding. */
+  /** Runs a failing seed, and opens the finished run at its story. */
   startFailure(request: StartRequest): Promise<boolean> {
     return this.#begin(async () => {
       const job = await this.#explorer.client.start(request);
@@ -127,14 +128,18 @@ export class Jobs {
     this.#openIfAwaited(job);
   }
 
-  #openIfAwaited({ job, state, run, branchOf }: Job): void {
+  #openIfAwaited({ job, state, run, branchOf, verdict }: Job): void {
     const isOver = state === 'ended' || state === 'refused';
     if (isOver && run !== null && this.watched.value === job && this.#begun.has(job)) this.watch(undefined);
+    // The story is stored after the run's folder, which the page may have opened by then.
+    const isViewed = this.#explorer.run.value?.summary.run === run && this.#explorer.selected.value === undefined;
+    if (isOver && isViewed && isOwnFailure(verdict ?? '') && this.#begun.delete(job)) {
+      this.#awaited.add(job);
+    }
     // A scenario can be viewed while it grows; a branch is compared with its original when both have ended.
     const opensEarly = branchOf === null && !this.#failures.has(job);
     if (run === null || !(isOver || opensEarly) || !this.#awaited.delete(job)) return;
-    if (this.#failures.delete(job)) void this.#explorer.openAtFinding(run);
-    else if (branchOf === null) void this.#explorer.open({ run }, true);
+    if (branchOf === null) void this.#explorer.open({ run }, true);
     else void this.#explorer.open({ run: branchOf, beside: run, ...this.#explorer.selectionIn(branchOf) });
   }
 }

@@ -4,6 +4,7 @@
  * Each part is loaded at its first use: an invalid file needs no world, a simulated run needs no libp2p, and
  * neither needs the code that replays runs or draws charts.
  */
+import { isOwnFailure } from '../judge/verdict.ts';
 import type { ReportWriter } from '../run/result.ts';
 import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
 import type { Engine } from '../terminal/engine.ts';
@@ -16,7 +17,9 @@ const writeReport: ReportWriter = async (folder, registry) => {
 const executeScenario: Engine['executeScenario'] = async (scenario, registry, options) => {
   if (scenario.world === 'sim') {
     const { simulateScenario } = await import('../run/simulate.ts');
-    return simulateScenario(scenario, registry, options);
+    const result = await simulateScenario(scenario, registry, options);
+    if (options.writeReport === undefined || !isOwnFailure(result.verdict.verdict)) return result;
+    return (await import('./failure-stories.ts')).addRunStory(result, registry, options);
   }
   const { runLive } = await import('../run/live/run-live.ts');
   return runLive(scenario, registry, options);

@@ -1,5 +1,6 @@
-/** What verbs/hunt gives a hunt of seeds or a guided one, and what it gets back. Types only. */
 import type { SystemDefinition } from '../actors/system.ts';
+/** What verbs/hunt gives a hunt of seeds or a guided one, and what it gets back. Types only. */
+import type { SubjectRequest } from '../analysis/explain/subject.ts';
 import type { HuntSettings } from '../analysis/hunt/conduct.ts';
 import type { Planned } from '../analysis/hunt/plan.ts';
 import type { HuntPlan } from '../analysis/hunt/work.ts';
@@ -30,6 +31,8 @@ export interface HuntSession {
 export interface HuntReport {
   readonly result: 'clean' | 'found' | 'vacuous' | 'nondeterministic' | 'aborted' | 'interrupted';
   readonly digests: readonly ScenarioDigest[];
+  /** For each digest, the runs that show its failures, in their order. */
+  readonly failedRuns: readonly (readonly Pick<SubjectRequest, 'path' | 'seed' | 'overrides'>[])[];
   readonly lines: () => readonly string[];
   readonly json: () => unknown;
 }

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { callMeasures } from '../faults/calls/measures.ts';
 import { accelerationLines } from '../judge/acceleration.ts';
+import { wrapped } from '../judge/failure-report.ts';
 import { headingOf } from '../judge/verdict.ts';
 import { counted, grouped, printable, shellWord } from '../kernel/plain-words.ts';
 import { listSetFlags } from '../platform/masking.ts';
@@ -34,7 +35,8 @@ export function summaryLines(result: RunResult, file: string, flags: RunFlags): 
     folder,
     notes = [],
   } = result;
-  const details = report?.split('\n') ?? [];
+  // The report's heading, which may be wrapped, is printed below in colour.
+  const details = report?.replace(/^.*\n(?: {2}.*\n)?/u, '').split('\n') ?? [];
   const commandsAt = details.findIndex((line) => /^to [a-z ]+:$/u.test(line));
   const commands = commandsAt < 0 ? [] : details.splice(commandsAt);
   const page = folder === null ? undefined : join(folder, runFiles.report);
@@ -47,6 +49,7 @@ export function summaryLines(result: RunResult, file: string, flags: RunFlags): 
       text: `  not explored: ${what}`,
       style: 'yellow',
     })),
+    ...listNeedLines(result).map(plain),
     ...outcomeLines(result, flags).map(plain),
     ...exitLines(result.verdict),
     ...[...commands, ...nextCommands(result, file, flags)].map((text): StyledLine =>
@@ -56,6 +59,11 @@ export function summaryLines(result: RunResult, file: string, flags: RunFlags): 
     ...(folder === null ? [] : [...notes, `The run is in ${folder}.`].map(plain)),
     ...(page !== undefined && existsSync(page) ? [plain(`Report: ${pathToFileURL(page).href}`)] : []),
   ];
+}
+
+function listNeedLines({ needLines = [] }: RunResult): string[] {
+  const lines = needLines.flatMap((line) => wrapped(line, '  ', 3)).map((line) => `  ${line}`);
+  return lines.length === 0 ? [] : ['led there by:', ...lines];
 }
 
 function expectationLines({ expectations = [], verdict }: RunResult): StyledLine[] {

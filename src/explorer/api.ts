@@ -44,6 +44,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { HuntSummary } from '../report/hunt/summary.ts';
+import { FailureStory } from '../report/story/story.ts';
 import { CallOutcome } from '../run/folder/event-format.ts';
 import { TimelineEntry } from '../run/folder/verdict-file.ts';
 import { eventSources } from './event-columns.ts';
@@ -181,6 +182,7 @@ export const RunSummary = Schema.Struct({
   ),
   notes: Schema.Array(Schema.String).annotate(about('What cannot be shown of it and why, a sentence each.')),
   replay: Schema.String.annotate(about('The command that repeats it.')),
+  story: optional(FailureStory).annotate(about('Of the first finding, if the run has failed.')),
   hasPrograms: Schema.optionalKey(Schema.Literal(true)),
   views: optional(Schema.Array(OfferedView)).annotate(about('The views that its systems add, if there are any.')),
 });
@@ -230,6 +232,7 @@ export const EventDetail = Schema.Struct({
   ),
   before: Schema.NullOr(NodeState).annotate(about('Null before a start.')),
   after: Schema.NullOr(NodeState),
+  branchRefusal: optional(Schema.String).annotate(about('Why no branch can begin here, as a sentence.')),
   stateRefusal: Schema.NullOr(Schema.String).annotate(about('Why `before` and `after` are both null.')),
   fate: Schema.NullOr(Schema.String).annotate(about('What became of a message that is lost.')),
 });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
+import { readStory } from '../report/story/story-file.ts';
 import { EventReader } from '../run/folder/event-reader.ts';
 import { openRunFolder } from '../run/folder/open.ts';
 import { runFiles } from '../run/folder/place.ts';
@@ -11,6 +12,7 @@ import { FileSource } from '../run/folder/trace-files.ts';
 import { storedCast } from '../run/stored-cast.ts';
 import { loadAgain, type StoredScenario } from '../run/stored-scenario.ts';
 import { listStoredSecrets } from '../scenario/programs/stored-secrets.ts';
+import { refusalOfVariants } from '../scenario/subprocesses/programs.ts';
 import { ShownRun, type RunCast } from './shown-run.ts';
 
 /** What is needed besides a run's own folder to continue the run. */
@@ -26,7 +28,9 @@ export type OpenedRun = ShownRun<StoredScenario>;
 export function castIn(path: string, { systems, dataFolder }: RunDependencies): RunCast<StoredScenario> {
   let loaded: Promise<StoredScenario> | undefined;
   let cast: ReturnType<RunCast<StoredScenario>['cast']> | undefined;
-  const scenario = (): Promise<StoredScenario> => (loaded ??= loadAgain({ path }, systems, dataFolder));
+  const addRefusal = (stored: StoredScenario) => ({ ...stored, variantRefusal: refusalOfVariants(stored.files) });
+  const scenario = (): Promise<StoredScenario> =>
+    (loaded ??= loadAgain({ path }, systems, dataFolder).then(addRefusal));
   return { systems, scenario, cast: () => (cast ??= scenario().then((stored) => storedCast({ path }, stored))) };
 }
 
@@ -38,7 +42,15 @@ export function openStoredRun(folder: string, dependencies: RunDependencies): Op
     if (trace === null) throw new FolderRefused(`the run in ${folder} has no trace, so it cannot be shown`, folder);
     const events = new EventReader(new FileSource(eventsPath(path)));
     const listSecrets = (): string[] => listStoredSecrets(path, scenarioText);
-    const contents = { standing, scenarioText, listSecrets, trace, observations, events };
+    const contents = {
+      standing,
+      scenarioText,
+      listSecrets,
+      trace,
+      observations,
+      events,
+      readStory: () => readStory(path, standing),
+    };
     return new ShownRun(contents, castIn(path, dependencies), () => stored.close());
   } catch (error) {
     stored.close();

@@ -9,7 +9,7 @@ import type { Causality, Chart, Found, NextEvent } from './api.ts';
 import { densityCountsMax } from './event-columns.ts';
 import { detailOf } from './event-detail.ts';
 import { answerLog } from './program-log.ts';
-import { trafficOfRun } from './program-masking.ts';
+import { maskForRun, trafficOfRun } from './program-masking.ts';
 import { wholeNumber, type Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';
 import { chartOf } from './role-chart.ts';
@@ -33,7 +33,7 @@ export async function answerAboutRun(run: ShownRun, words: readonly string[], qu
     case 'density':
       return answerDensity(run, query);
     case 'events/:it':
-      return detailOf(run, eventNamed(run, which));
+      return { ...(await detailOf(run, eventNamed(run, which))), ...(await refuseBranches(run)) };
     case 'events/:it/causality':
       return answerCausality(run, eventNamed(run, which), query);
     case 'next':
@@ -53,6 +53,12 @@ export async function answerAboutRun(run: ShownRun, words: readonly string[], qu
     default:
       throw new RequestRefused(404, 'there is no such route for a run');
   }
+}
+
+async function refuseBranches(run: ShownRun): Promise<{ branchRefusal?: string }> {
+  if (run.standing.world !== 'sim') return { branchRefusal: 'To branch a live run, re-create it with --from-journal.' };
+  const { variantRefusal } = await run.scenario().catch(() => ({ variantRefusal: 'its scenario cannot be loaded' }));
+  return variantRefusal === undefined ? {} : { branchRefusal: maskForRun(run, `No branches: ${variantRefusal}.`) };
 }
 
 const rangeOf = (query: Query) => {

@@ -9,6 +9,7 @@ import { microsPerSecond, type Micros } from '../kernel/time.ts';
 import { FaultTimes, type FaultTime } from '../report/run-tables/fault-times.ts';
 import { isMap } from '../report/run-tables/reading.ts';
 import { storedScenarioOf, type StoredScenario } from '../report/run-tables/stored-scenario.ts';
+import { sketchStory } from '../report/story/story.ts';
 import { listedCallsMax, livesMax } from '../run/folder/event-format.ts';
 import type { EventReader } from '../run/folder/event-reader.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
@@ -55,8 +56,11 @@ export function summaryOf(run: string, opened: ShownRun, { of, edits }: BranchWo
   const nodes = nodesOf(opened, scenario, entry.endUs);
   const ways = new Ways({ machines: scenario?.machines });
   const times = scenario === undefined ? [] : faultTimesOf(opened, scenario, entry.endUs);
+  const story = opened.readStory() ?? sketchStory(standing, times);
+  const steps = story?.steps.map((step) => ({ ...step, event: step.event && eventUpTo(events, step.event) })) ?? [];
   return {
     ...entry,
+    ...(story && { story: maskForRun(opened, { ...story, steps }) }),
     about: scenario?.about ?? '',
     messages: standing.messages,
     nodes,

@@ -11,6 +11,7 @@ import { NodeStates } from '../analysis/time-travel/node-states.ts';
 import { TraceRecords } from '../analysis/time-travel/trace-records.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import { inIdOrder, type NodeId } from '../kernel/ids.ts';
+import type { FailureStory } from '../report/story/story.ts';
 import type { EventReader } from '../run/folder/event-reader.ts';
 import type { StoredTrace } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
@@ -43,6 +44,8 @@ export interface RunContents {
   readonly scenarioText: string;
   /** Gives the credentials that are not in the scenario. */
   readonly listSecrets?: () => readonly string[];
+  /** Gives the stored story, which may be added while the run is open. */
+  readonly readStory?: () => FailureStory | undefined;
   readonly trace: StoredTrace;
   readonly observations: StoredTrace | null;
   readonly events: EventReader;
@@ -52,6 +55,8 @@ export interface RunContents {
 export interface ScenarioWithRoles {
   readonly scenario: ResolvedScenario;
   readonly registry: Registry;
+  /** Why the scenario cannot be run with changes. */
+  readonly variantRefusal?: string | undefined;
 }
 
 /** The input for folding; both methods reject with `FolderRefused` where some of it is not available. */
@@ -66,6 +71,7 @@ export class ShownRun<Scenario extends ScenarioWithRoles = ScenarioWithRoles> im
   readonly standing: RunStatus;
   readonly scenarioText: string;
   readonly listSecrets: () => readonly string[];
+  readonly readStory: () => FailureStory | undefined;
   readonly trace: StoredTrace;
   readonly observations: StoredTrace | null;
   readonly events: EventReader;
@@ -84,6 +90,7 @@ export class ShownRun<Scenario extends ScenarioWithRoles = ScenarioWithRoles> im
     this.standing = contents.standing;
     this.scenarioText = contents.scenarioText;
     this.listSecrets = contents.listSecrets ?? (() => []);
+    this.readStory = contents.readStory ?? (() => undefined);
     this.trace = contents.trace;
     this.observations = contents.observations;
     this.events = contents.events;

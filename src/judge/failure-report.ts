@@ -72,7 +72,7 @@ export function failureReport(input: FailureReportInput): string {
     ...(first === undefined ? [] : findingLines(first)),
     ...listed('also found', others, othersMax, findingTitle),
     ...listed('faults', input.faults, faultsMax, ({ id, words, hits }) => `${id} (${counted(hits, 'hit')}): ${words}`),
-    ...listed('led there by', input.ancestors, ancestorsMax, ancestorText),
+    ...listed('last steps, newest first', input.ancestors, ancestorsMax, ancestorText),
     `trace ${input.trace}`,
     `id ${input.id}, ${input.events} events${numbers} in ${time}`,
   ];
@@ -95,7 +95,7 @@ function findingLines(finding: Finding): string[] {
   const who = node === '' ? '' : ` ${node},`;
   const saidMax = advicePattern.test(said!) ? adviceLinesMax : 3;
   return [
-    ...(property === '' ? [] : wrapped(`property: ${property}`, '  ', 2)),
+    ...(property === '' ? [] : wrapped(`expectation: ${property}`, '  ', 2)),
     ...wrapped(
       `${said!} (${who.trimStart()} event ${event}, at ${toSecondsText(at)} s)`.replace('( ', '('),
       '  ',

@@ -98,3 +98,6 @@ export function findingTitle({
 }: Pick<Finding, 'class' | 'property' | 'message'>): string {
   return `${found}: ${property || message.split('\n')[0]!}`;
 }
+
+/** Whether a verdict is a failure that the scenario itself causes, and that can therefore be explained and shrunk. */
+export const isOwnFailure = (verdict: string): boolean => ['fail', 'crash', 'stalled'].includes(verdict);

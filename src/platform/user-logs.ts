@@ -39,8 +39,16 @@ let linesLeft = Infinity;
 let isInstalled = false;
 /** Lines of programs that are still to be shown. Unlike those of roles, they are in the trace. */
 let programLinesLeft = 0;
+let hidingCount = 0;
+
+/** Drops what users' code prints while `repeat` is under way, since the first run has shown it. */
+export function hidingUserLogs<Result>(repeat: () => Promise<Result>): Promise<Result> {
+  hidingCount += 1;
+  return repeat().finally(() => (hidingCount -= 1));
+}
 
 function writeLines(text: string): void {
+  if (hidingCount > 0) return;
   const { node, clock } = stepUnderWay();
   outsideOfStep(() => {
     const seed = namesSeeds && clock?.seed !== undefined ? [`seed ${clock.seed}`] : [];
@@ -64,7 +72,7 @@ export function showingProgramLogs<Result>(run: () => Promise<Result>): Promise<
 
 export function showProgramLog(lines: () => readonly string[]): void {
   // A replay takes each step again without a clock, to check the trace.
-  if (programLinesLeft === 0 || stepUnderWay().clock === undefined) return;
+  if (programLinesLeft === 0 || hidingCount > 0 || stepUnderWay().clock === undefined) return;
   const shown = lines().slice(0, programLinesLeft);
   programLinesLeft -= shown.length;
   for (const line of shown) writeLines(withoutColours(line));
@@ -99,7 +107,7 @@ export function labelUserLogs(): void {
     return true;
   };
   readSourcesWith((file) => outsideOfStep(() => readStackSource(file)));
-  writeWarningsTo((line) => outsideOfStep(() => output(`${maskKnown(line)}\n`)));
+  writeWarningsTo((line) => hidingCount === 0 && outsideOfStep(() => output(`${maskKnown(line)}\n`)));
 }
 
 function labellingConsole(): Console {

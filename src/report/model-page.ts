@@ -55,7 +55,7 @@ export function modelPage(view: ModelView): ServedPage {
         <section><h2>State</h2>${stateTable(view)}</section>
       </div>
       <div>
-        <section><h2>Promises</h2>${propertyTable(view)}</section>
+        <section><h2>Expectations</h2>${propertyTable(view)}</section>
         <section><h2>Path to this state</h2>
           <ol class="way">${way.map((step) => html`<li><a href=${`/${step.numbers}`}>${step.text}</a></li>`)}</ol>
         </section>
@@ -135,7 +135,7 @@ function stateTable({ parts }: ModelView): VNode {
 function propertyTable({ properties }: ModelView): VNode {
   const along = { fails: 'fails', met: 'came true', kept: 'holds so far', unmet: 'not yet' };
   return html`
-    <table class="promises"><thead><tr><th></th><th>promise</th><th>true here</th><th>on this path</th></tr></thead>
+    <table class="promises"><thead><tr><th></th><th>expectation</th><th>true here</th><th>on this path</th></tr></thead>
       <tbody>${properties.map(
         ({ kind, property, holdsHere, verdict, step, because }) => html`
         <tr><td class="part">${kind}</td>

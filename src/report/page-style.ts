@@ -4,13 +4,14 @@
  * Colours are the variables of theme.ts. The page loads no fonts, so it uses those of the reader's system. On
  * paper the background is always light, links to data are omitted, and figures are not split.
  */
+import { storyStyle } from './story/view.ts';
 import { themeDeclarations } from './theme.ts';
 
 /** The style sheet as text. */
 export function pageStyle(): string {
   return `:root { color-scheme: light dark; ${themeDeclarations('light')} }
 @media screen and (prefers-color-scheme: dark) { :root { ${themeDeclarations('dark')} } }
-${layout}${verdictParts}${figures}${paper}`;
+${layout}${verdictParts}${storyStyle}${figures}${paper}`;
 }
 
 const layout = `
@@ -71,6 +72,7 @@ summary { cursor: pointer; color: var(--quiet); }
 .finding.bad .what { color: var(--bad); } .finding.alert .what { color: var(--alert); }
 .finding .what { font-weight: 600; overflow-wrap: anywhere; }
 .finding .where { color: var(--quiet); font-size: 13.5px; }
+.finding li { min-width: 0; }
 .finding ul { margin: 6px 0 0; padding: 0; list-style: none; font-size: 13.5px; display: grid; gap: 2px; }
 .finding + .finding { margin-top: 14px; }
 .outcome { white-space: nowrap; font-weight: 500; }

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
 import { alignedLines, type Table } from '../kernel/table.ts';
 import { maskKnown } from '../platform/masking.ts';
-import { writeResults, type OnKept, type OwnFile } from '../platform/own-files.ts';
+import { writeOwnFiles, writeResults, type OnKept, type OwnFile } from '../platform/own-files.ts';
 import { replaceFile } from '../platform/whole-file.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { ReadingWatch } from '../run/folder/trace-files.ts';
@@ -30,6 +30,12 @@ export async function writeRunReport(folder: string, registry: Registry): Promis
   replaceFile(join(folder, runFiles.report), await runReportOf(material));
   const shown = material.tables.listings.filter(({ isInSummary }) => isInSummary === true);
   return shown.flatMap(({ title, table }) => [`${title}:`, ...alignedLines(table).map((line) => `  ${line}`)]);
+}
+
+/** Writes report.html of a run again, after its story was added. Throws `FolderRefused`. */
+export async function renewRunReport(folder: string, registry: Registry): Promise<void> {
+  const content = await runReportOf(await maskMaterial(readRunMaterial(folder, { registry, verifies: false })));
+  writeOwnFiles({ path: join(folder, runFiles.report), kind: pageKind, content });
 }
 
 /** The files to write for a finished run. */

@@ -35,12 +35,16 @@ import {
   findingsOf,
   headOf,
   listingOf,
+  nameExpectation,
   observationsOf,
   renderExpectations,
   renderRunFacts,
 } from './run-words.ts';
 import { statisticsCharts, statisticsSections, statisticsWordsIn } from './statistics-words.ts';
 import { storedRunOf } from './stored-run.ts';
+import { readStory } from './story/story-file.ts';
+import { sketchStory, type FailureStory } from './story/story.ts';
+import { StoryNeeds, StoryView } from './story/view.ts';
 
 /** The data of a run for its report. */
 export interface RunMaterial {
@@ -51,6 +55,7 @@ export interface RunMaterial {
   readonly maskedScenarioText?: string;
   readonly scenario: StoredScenario;
   readonly tables: RunTables;
+  readonly story?: FailureStory | undefined;
   readonly result?: ResultWords | undefined;
   readonly artifact?: ArtifactWords | undefined;
   readonly statistics?: StatisticsSection | undefined;
@@ -94,6 +99,7 @@ function materialOf(run: OpenRun, folder: string, registry: Registry, verifies: 
     tables,
     artifact,
     statistics,
+    story: readStory(folder, verdict) ?? sketchStory(verdict, tables.faults),
     result: readResultWords(folder, registry),
   };
 }
@@ -120,6 +126,7 @@ export async function maskMaterial(material: RunMaterial, further: readonly stri
   return {
     ...material,
     verdict: { ...verdict, ...masker.maskValue({ findings, replay }) },
+    story: material.story && masker.maskValue(material.story),
     maskedScenarioText: masker.maskText(scenarioText),
     tables: { ...tables, ...masker.maskValue({ logs: tables.logs, timeline: tables.timeline }) },
   };
@@ -132,24 +139,33 @@ export async function runReportOf(material: RunMaterial): Promise<string> {
   const page = await pageOf({
     title: `${scenario.name}, seed ${verdict.seed}: ${verdict.verdict}`,
     head: headOf(verdict, scenario),
-    sections: sectionsOf(material, charts).filter(
+    sections: [...listOpeningSections(material, charts), ...sectionsOf(material, charts)].filter(
       ({ body, charts: shown = [] }) => body !== undefined || shown.length > 0,
     ),
   });
   return maskKnown(page);
 }
 
+/** What broke, and the training. A missed bound is better explained by the learning curve than by single steps. */
+function listOpeningSections(
+  { verdict: { findings }, scenario, story, result }: RunMaterial,
+  charts: ReportCharts,
+): PageSection[] {
+  const training = { title: 'Training', charts: charts.training, ...(result && { body: renderResult(result) }) };
+  if (findings.length === 0) return [training];
+  if (story === undefined) return [{ title: 'Findings', body: findingsOf(findings) }, training];
+
+  const whole = html`<${StoryView} story=${story} />` as VNode;
+  const isOfBound = scenario.expect.some((one) => 'measure' in one && nameExpectation(one) === findings[0]!.property);
+  if (!isOfBound || charts.training.length === 0) {
+    return [{ title: 'What broke', body: findingsOf(findings, whole) }, training];
+  }
+  const brief = findingsOf(findings, html`<${StoryNeeds} story=${story} />` as VNode);
+  return [{ title: 'What broke', body: brief }, training, { title: 'Steps to the failure', body: whole }];
+}
+
 function sectionsOf(
-  {
-    verdict,
-    scenario,
-    scenarioText,
-    maskedScenarioText = scenarioText,
-    tables,
-    result,
-    artifact,
-    statistics,
-  }: RunMaterial,
+  { verdict, scenario, scenarioText, maskedScenarioText = scenarioText, tables, artifact, statistics }: RunMaterial,
   charts: ReportCharts,
 ): PageSection[] {
   const { traceReadUntilUs } = tables;
@@ -159,8 +175,6 @@ function sectionsOf(
       ? undefined
       : `The trace is long: frames, hits and lives are shown until ${seconds(traceReadUntilUs)} s of ${clockOf(verdict.world)}.`;
   return [
-    ...(verdict.findings.length === 0 ? [] : [{ title: 'Findings', body: findingsOf(verdict.findings) }]),
-    { title: 'Training', charts: charts.training, ...(result && { body: renderResult(result) }) },
     ...(scenario.expect.length === 0 ? [] : [{ title: 'Expectations', body: renderExpectations(scenario, verdict) }]),
     { title: 'The run', body: renderRunFacts(verdict, scenario, tables) },
     ...(artifact === undefined ? [] : [artifactSection(artifact)]),

@@ -19,6 +19,7 @@ import { clockOf } from './chart.ts';
 import { findRecoveryUs, type FaultTime } from './run-tables/fault-times.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
+import { FailureMessage } from './story/view.ts';
 import { recordsOf } from './table.ts';
 
 type Finding = VerdictFile['findings'][number];
@@ -122,14 +123,15 @@ function factsOf(
   return facts;
 }
 
-/** Every finding with the facts that conflict. */
-export function findingsOf(findings: readonly Finding[]): VNode {
+/** Every finding with the facts that conflict. The story is that of the first. */
+export function findingsOf(findings: readonly Finding[], story?: VNode): VNode {
   return html`<div>${findings.map(
-    (finding) => html`
+    (finding, index) => html`
     <div class=${`finding ${toneOf(finding.class)}`}>
       <p class="what">${finding.class}${finding.property === '' ? '' : `: ${finding.property}`}</p>
-      <p>${withTimerNames(finding.message)}</p>
-      <p class="where">${placeOf(finding)}</p>
+      <${FailureMessage} text=${withTimerNames(finding.message)} />
+      ${index === 0 && story}
+      <p class="where">Found in ${placeOf(finding)}</p>
       ${finding.timeline && html`<${CallPicture} timeline=${finding.timeline} />`}
       ${(finding.facts ?? []).length === 0 ? null : html`<ul>${finding.facts!.map(factItem)}</ul>`}
     </div>`,
@@ -158,7 +160,8 @@ export function renderExpectations({ expect }: StoredScenario, verdict: VerdictF
   );
 }
 
-function nameExpectation(expectation: Expectation): string {
+/** The name by which findings refer to an expectation. */
+export function nameExpectation(expectation: Expectation): string {
   return 'phrase' in expectation ? expectation.phrase : measureWords(expectation.measure, expectation);
 }
 

@@ -23,7 +23,7 @@ const shareOf = ({ growth, tolerated }: JudgedTrend): number => growth / tolerat
 
 export function networksTable({ networks }: SoakVerdict): Table {
   return {
-    columns: ['network', 'nodes', 'faults', 'kills', 'properties', 'work', 'count', 'longest pause (s)'],
+    columns: ['network', 'nodes', 'faults', 'kills', 'expectations', 'work', 'count', 'longest pause (s)'],
     rows: networks.flatMap(({ name, nodes, faults, kills, properties, work }) =>
       work.map(({ kind, count, longestGapSeconds }, index) => [
         ...(index === 0 ? [name, nodes, faults, kills, properties] : ['', null, null, null, null]),

@@ -119,6 +119,8 @@ export interface RunResult {
   readonly abort?: Abort;
   /** The failure report, one screen of text; null when the run passed. */
   readonly report: string | null;
+  /** Which faults the failure needs, if that was examined. */
+  readonly needLines?: readonly string[];
   /** The folder that was written, as the user would name it. */
   readonly folder: string | null;
   readonly expectations?: readonly ExpectationResult[];

@@ -2,7 +2,14 @@
 import type { Fault } from '../faults/faults.ts';
 import { faultWords } from '../faults/naming.ts';
 import { failureReport } from '../judge/failure-report.ts';
-import { inOrderOfWeight, isCausedByItsEvent, verdictOf, type Finding, type VerdictClass } from '../judge/verdict.ts';
+import {
+  inOrderOfWeight,
+  isCausedByItsEvent,
+  isOwnFailure,
+  verdictOf,
+  type Finding,
+  type VerdictClass,
+} from '../judge/verdict.ts';
 import { shellWord } from '../kernel/plain-words.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import { programsAmong } from '../scenario/programs/program-roles.ts';
@@ -106,13 +113,10 @@ export function reportOf(
   });
 }
 
-/** Classes of failures that the scenario itself causes, and that can therefore be explained and shrunk. */
-const ownFailures: ReadonlySet<VerdictClass> = new Set(['fail', 'crash', 'stalled']);
-
 /** What can be done with the folder of a run that did not pass. */
 function folderCommands(verdict: VerdictClass, folder: string): [string, string][] {
   const replay: [string, string] = ['replay', `npx orrery replay ${folder}`];
-  if (!ownFailures.has(verdict)) return [replay];
+  if (!isOwnFailure(verdict)) return [replay];
   return [
     replay,
     ['see what led to it', `npx orrery why ${folder}`],

@@ -77,7 +77,7 @@ it('says of a stored run that passed, without running it again, that there is no
   const ended = await why(folder);
   expect(ended).toMatchObject({ exitCode: 2, words: ['orrery: the run passes: there is no failure to explain.'] });
   expect(endOf(ended)).toMatchObject({ why: 'nothing', scenario: 'lease' });
-  expect((await why(folder, '--property', 'a lease has one borrower')).words[0]).toContain('or any other property');
+  expect((await why(folder, '--property', 'a lease has one borrower')).words[0]).toContain('or any other expectation');
 });
 
 describe('what cannot be told ends with 2', () => {

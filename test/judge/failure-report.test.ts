@@ -46,7 +46,7 @@ describe('a failure report', () => {
     expect(failureReport(input)).toBe(
       [
         'FAIL  kill-five-workers, seed 7, in the world "sim"',
-        'property: one model per round',
+        'expectation: one model per round',
         'round 3 has two models (aggregator-01, event 4711, at 12.345678 s)',
         'facts:',
         '  11.000000 s  event 4000  aggregator-00: committed aa',
@@ -56,7 +56,7 @@ describe('a failure report', () => {
         '  crash: worker thread 2 died',
         'faults:',
         '  massacre (1 hit): kills five workers',
-        'led there by:',
+        'last steps, newest first:',
         '  12.345678 s  event 4711  aggregator-01 was given Vote',
         '  12.300000 s  event 4690  aggregator-00 was given timer lease of granted',
         `trace ${'ab'.repeat(32)}`,

@@ -56,13 +56,14 @@ describe.skipIf(chromiumPath === undefined)('the folder in the explorer (needs C
     folder.end();
   });
 
-  it('opens a failure of `orrery hunt` at the broken promise, and names timers as their author did', async () => {
+  it('opens a failure of `orrery hunt` at its story, and names timers as their author did', async () => {
     await page
       .locator('.hunts > li', { hasText: 'seeds 1..30' })
       .getByRole('button', { name: promise })
       .first()
       .click();
-    const finding = page.locator('article.event').getByRole('group', { name: 'Broken promise' });
+    await page.locator('aside .story .what').click();
+    const finding = page.locator('article.event').getByRole('group', { name: 'Broken expectation' });
     expect(await finding.innerText()).toContain(`at this event\n\n${promise}`);
     await finding.locator('li button').first().click();
     await finding.locator('li:first-child[aria-current]').waitFor();

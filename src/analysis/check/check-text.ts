@@ -120,8 +120,8 @@ function noteLines({ check, reduction, order, properties, notes: own = [] }: Che
   if (hasFailed && (reduction || order === 'dfs')) {
     notes.push('There may be a shorter path: the shortest is found with --order bfs and without --reduction.');
   }
-  if (check === 'bounded') notes.push('A bound was reached: properties marked "open" are undecided.');
-  if (check === 'interrupted') notes.push('Interrupted: properties marked "open" are undecided.');
+  if (check === 'bounded') notes.push('A bound was reached: expectations marked "open" are undecided.');
+  if (check === 'interrupted') notes.push('Interrupted: expectations marked "open" are undecided.');
   notes.push(...own);
   return notes.length === 0 ? [] : ['', ...notes];
 }

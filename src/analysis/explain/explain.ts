@@ -8,6 +8,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { FailureShape } from '../../judge/failure-shape.ts';
+import { measureWords } from '../../judge/measures.ts';
 import type { Finding, VerdictClass } from '../../judge/verdict.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Property } from '../../kernel/properties.ts';
@@ -29,7 +30,7 @@ import { causalPast } from './causal-past.ts';
 import { causalSliceOf, type CausalSlice, type SliceOptions } from './causal-slice.ts';
 import { focusOf, isOfRecovery, predictedFocus, type Focus } from './focus.ts';
 import { maskWitness } from './masked-witness.ts';
-import { needsOf, type Needs, type Reruns } from './needed-faults.ts';
+import { needsOf, type FaultNeed, type Needs, type Reruns } from './needed-faults.ts';
 import { StandstillWatch, type Standstill } from './standstill.ts';
 import { StepDetails } from './step-details.ts';
 import { StepLog } from './step-log.ts';
@@ -65,6 +66,8 @@ export interface Explanation {
   readonly finding: Finding;
   /** The failure's shape where the finding is the most severe of its run, else null. */
   readonly shape: FailureShape | null;
+  /** Whether the finding is that a measure missed its bound. */
+  readonly isOfBound: boolean;
   readonly trace: string;
   /** Steps in the causal past of the facts. */
   readonly ancestors: number;
@@ -127,11 +130,21 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   if (!isPredicted || traffic !== undefined) await watchAgain(request, seen, focus, first);
   if (signal.aborted) return { kind: 'interrupted' };
   const failure = { finding, shape: finding === findings[0] ? shape : null };
-  const needs = await needsOf(request, failure, suspectsOf(seen.hits, endOf(request, seen, finding, focus)));
+  const tested = await needsOf(request, failure, suspectsOf(seen.hits, endOf(request, seen, finding, focus)));
+  const needs = { ...tested, faults: tested.faults.map((fault) => nameObserver(fault, seen.hits)) };
+  const isOfBound = scenario.expect.some(
+    (one) => 'measure' in one && measureWords(one.measure, one) === finding.property,
+  );
   if (signal.aborted) return { kind: 'interrupted' };
-  const about = { verdict, ...failure, trace, forgotten: seen.log.forgotten, needs };
+  const about = { verdict, ...failure, trace, forgotten: seen.log.forgotten, needs, isOfBound };
   const explanation = { ...about, ...tell(request, seen, about, focus) };
   return { kind: 'told', explanation: { ...explanation, finding: maskFinding(finding, traffic) } };
+}
+
+/** Names the node that a fault has struck, where its scenario says only "the observer". */
+function nameObserver(need: FaultNeed, { strikes }: FaultWatch): FaultNeed {
+  const [node, ...others] = new Set(strikes.filter(({ fault }) => fault === need.id).map((strike) => strike.node));
+  return node === undefined || others.length > 0 ? need : { ...need, words: need.words.replace('the observer', node) };
 }
 
 /** The name of the property identifies the failure, and stays. */
@@ -259,12 +272,12 @@ export function chooseFinding(findings: readonly Finding[], property?: string): 
   const found = findings.find((finding) => finding.property === property);
   if (found !== undefined) return found;
   const broken = [...new Set(findings.map((finding) => finding.property).filter((name) => name !== ''))];
-  if (broken.length === 0) return `the run does not break "${property}" or any other property`;
+  if (broken.length === 0) return `the run does not break "${property}" or any other expectation`;
   const nearest = nearestWord(property, broken) ?? broken[0]!;
   return `the run does not break "${property}"; it breaks "${nearest}"`;
 }
 
-type Told = Omit<Explanation, 'verdict' | 'finding' | 'shape' | 'trace' | 'forgotten' | 'needs'>;
+type Told = Omit<Explanation, 'verdict' | 'finding' | 'shape' | 'trace' | 'forgotten' | 'needs' | 'isOfBound'>;
 
 function tell(
   request: WhyRequest,

@@ -18,6 +18,7 @@ import { namesSources } from '../../scenario/project-name.ts';
 import { kindOfPhrase } from '../../scenario/properties/expectations.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import type { OpenOptions } from '../../scenario/subprocesses/programs.ts';
 import type { WhyRequest } from './explain.ts';
 
 export interface SubjectRequest {
@@ -27,6 +28,8 @@ export interface SubjectRequest {
   readonly overrides: readonly string[];
   readonly systems: readonly SystemDefinition[];
   readonly dataFolder: string | undefined;
+  /** How the scenario's program is opened, if it names one. */
+  readonly opening?: OpenOptions;
 }
 
 /** A run that can be explained. */
@@ -111,7 +114,7 @@ async function load(
   if (scenario.world !== 'sim') {
     return refused(`orrery: only simulated runs can be explained; this one ran in "${scenario.world}"`);
   }
-  const data = await readDataFiles(scenario, registry, loaded.place, dataFolder);
+  const data = await readDataFiles(scenario, registry, loaded.place, dataFolder, request.opening);
   if (data.kind === 'refused') return refused(...data.problems.map(problemText));
   const roleFiles = Object.values(scenario.roles).map((role) => resolve(dirname(file), role));
   const told = [...notes, ...data.notes];

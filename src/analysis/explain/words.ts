@@ -53,7 +53,7 @@ function headLines(explanation: Explanation, { scenario, seed }: WhyNames): stri
   const follows = story.disputed.length === 0 ? '' : `; the story${since} follows ${story.disputed.join(', ')}`;
   const title = [
     `WHY  ${finding.class} of ${scenario}, seed ${seed}, at ${toSecondsText(finding.at)} s`,
-    ...(finding.property === '' ? [] : [`property: ${finding.property}`]),
+    ...(finding.property === '' ? [] : [`expectation: ${finding.property}`]),
   ];
   if (story.isNarrated === true) return [...title.map(shortened), ...narratedHeadLines(explanation)];
 
@@ -97,7 +97,7 @@ function needLines({ faults, areEnough, cut }: Needs): string[] {
   const lines: string[] = [];
   if (causes.length > 0) lines.push(`needs ${causes.length} of ${all}, by a run without each: ${idsOf(causes)}`);
   if (otherwise.length > 0) lines.push(`another failure takes its place without: ${idsOf(otherwise)}`);
-  if (shaping.length > 0) lines.push(`the same property still fails, by other steps, without: ${idsOf(shaping)}`);
+  if (shaping.length > 0) lines.push(`the same expectation still fails, by other steps, without: ${idsOf(shaping)}`);
   if (replaceable.length > 0) {
     lines.push(`needs these faults, or others of the run in their place: ${idsOf(replaceable)}`);
   }
@@ -194,7 +194,8 @@ function folded(line: string, indent: string, isKeptWhole: boolean): string[] {
 
 const waitingLinesMax = 12;
 
-function standstillLines({ lastProgress, waiting }: Standstill): string[] {
+/** The last progress, and what each node waits for. */
+export function standstillLines({ lastProgress, waiting }: Standstill): string[] {
   const progress =
     lastProgress === null
       ? 'no node made any observation'

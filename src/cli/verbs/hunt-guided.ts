@@ -79,7 +79,8 @@ function writeResults(outcomes: readonly SearchOutcome[], code: string): HuntRep
   storeFind('.', outcomes.flatMap(({ finds }) => finds)[0]);
 
   const lines = (): string[] => [...digestLines(digests), guidedLastLine(outcomes)];
-  return { result: guidedResult(outcomes), digests, lines, json: () => guidedJson(outcomes, code) };
+  const failedRuns = outcomes.map(({ finds }) => finds.map(({ path }) => ({ path, overrides: [] })));
+  return { result: guidedResult(outcomes), digests, failedRuns, lines, json: () => guidedJson(outcomes, code) };
 }
 
 /** `ids: 3,700 runs · 410 runs/s · 1,250 situations · no failure · 51 s left` */

@@ -103,7 +103,12 @@ async function writeResults(
   const isBrief =
     (result === 'clean' || result === 'aborted' || (areProjects && showsAll)) && flags.coverage === undefined;
   const lines = (): string[] => [...(isBrief ? digestLines(digests) : huntLines(results)), huntLastLine(results)];
-  return { result, digests, lines, json: () => huntJson(results) };
+  const failedRuns = results.plan.scenarios.map(({ file: path, overrides, namesSeed }, index) =>
+    results.tallies[index]!.failures.map(({ firstSeed: seed }) => {
+      return { path, seed, overrides: namesSeed ? [...overrides, `seed=${seed}`] : overrides };
+    }),
+  );
+  return { result, digests, failedRuns, lines, json: () => huntJson(results) };
 }
 
 /** Only the explorer reads the summary, so a failure to write it must not change the hunt's last line or exit code. */

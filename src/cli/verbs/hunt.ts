@@ -50,6 +50,10 @@ export async function hunt(files: readonly string[], flags: HuntFlags, surroundi
     for (const note of await describeCredentialFiles(places)) terminal.words(inertLine(note));
     reportToCi(report.digests, flags.junit, terminal);
     for (const line of flags.json === true ? [inertJson(report.json())] : report.lines()) terminal.result(line);
+    if (report.digests.some(({ page, failures }) => page !== undefined && failures.length > 0)) {
+      const { addHuntStories } = await import('../failure-stories.ts');
+      await addHuntStories(report, flags.first === true && flags.out === undefined, terminal.interrupted);
+    }
     return exitCodeOf[report.result];
   } catch (error) {
     reportInvalidToCi(files, flags.junit);

@@ -95,7 +95,7 @@ export function listGapFacts(
   );
   const isLive = evidence.livenessRuns > 0 && evidence.unrecoveredRuns === 0;
   if (gaps.length + unmet.length === 0 && isFullyJudged && isLive && evidence.unexplored === undefined) {
-    gaps.push('(no gaps: each property applied, and each kind of fault that was tried hit)');
+    gaps.push('(no gaps: each expectation applied, and each kind of fault that was tried hit)');
   }
 
   const facts = [

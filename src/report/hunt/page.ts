@@ -2,19 +2,27 @@
 import { html } from 'htm/preact';
 import type { ComponentChildren } from 'preact';
 import { openWords } from '../../judge/failure-shape.ts';
+import { isOwnFailure } from '../../judge/verdict.ts';
 import { abridged, capitalized, grouped } from '../../kernel/plain-words.ts';
 import { withTimerNames } from '../../kernel/timer-names.ts';
 import { maskerOfSource } from '../../scenario/programs/program-secrets.ts';
 import { behaviourScript } from '../page-behaviour.ts';
 import { documentOf } from '../page-document.ts';
+import type { FailureStory } from '../story/story.ts';
+import { FailureMessage, StoryView } from '../story/view.ts';
 import { curveFigure } from './curve.ts';
 import { failureTitle, type DigestFact, type DigestFailure, type DigestTable, type ScenarioDigest } from './digest.ts';
+
+/** A failure, with its story if there was time to find that. */
+export type ToldFailure = DigestFailure & { readonly story?: FailureStory };
 
 const tones = { found: 'bad', clean: 'good', vacuous: 'alert', unfinished: 'alert', aborted: 'alert' } as const;
 
 /** A longer line is folded, so that a list of hundreds of transitions does not push the failures out of sight. */
 const unfoldedLettersMax = 600;
 const previewLetters = 100;
+
+const untoldNote = 'Its story is not on this page. The first command below repeats it, and writes a report.';
 
 const isLong = (line: string): boolean => line.length > unfoldedLettersMax;
 
@@ -49,16 +57,16 @@ function scenarioPart(digest: ScenarioDigest, number: number): ComponentChildren
   });
   const findings = failures.map((failure, index) => failurePart(failure, `command-${number}-${index}`));
   return html`
-    <header class="head">
+    <header class="head brief">
       <div class="title">
         <span class=${`verdict ${tones[verdict]}`}>${verdict}</span>
         <h1>${name}</h1>
         <span class="quiet">${source.file}</span>
       </div>
       <p>${capitalized(headline)}.</p>
-      <div class="table"><table><tbody>${rows}</tbody></table></div>
     </header>
-    ${findings.length === 0 ? null : html`<section><h2>Failures</h2>${findings}</section>`}
+    ${findings.length === 0 ? null : html`<section><h2>What broke</h2>${findings}</section>`}
+    <section><h2>The hunt</h2><div class="table"><table><tbody>${rows}</tbody></table></div></section>
     ${curveFigure(curve)}
     ${tables.map(tablePart)}`;
 }
@@ -68,7 +76,7 @@ function factLine(line: string): ComponentChildren {
   return html`<details><summary>${abridged(line, previewLetters)}</summary>${line}</details>`;
 }
 
-function failurePart(failure: DigestFailure, id: string): ComponentChildren {
+function failurePart(failure: ToldFailure, id: string): ComponentChildren {
   const commands = failure.commands.map(
     (command, index) => html`
       <li class="paste">
@@ -79,7 +87,8 @@ function failurePart(failure: DigestFailure, id: string): ComponentChildren {
   return html`
     <div class="finding bad">
       <div class="what">${failureTitle(failure)}</div>
-      <p>${withTimerNames(failure.message)}</p>
+      <${FailureMessage} text=${withTimerNames(failure.message)} />
+      ${failure.story ? html`<${StoryView} story=${failure.story} />` : isOwnFailure(failure.verdict) && html`<p class="story-note">${untoldNote}</p>`}
       <div class="where">${failure.origin}: ${withTimerNames(failure.shape)}</div>
       <ul>${commands}</ul>
     </div>`;

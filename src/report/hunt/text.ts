@@ -47,7 +47,7 @@ function scenarioLines(scenario: HuntScenario, tally: HuntTally, pasteLines: Pas
       'never happened in any run',
       tally.never.map((name) => explainUnjudged(tally.evidence, name)),
     ),
-    ...section('properties never applied in any run', tally.unexercised),
+    ...section('expectations never applied in any run', tally.unexercised),
   ];
 }
 

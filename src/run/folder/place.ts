@@ -64,6 +64,8 @@ export const runFiles = Object.freeze({
   /** A compact list of inputs with their receivers and causes. */
   events: 'events',
   report: 'report.html',
+  /** For a failed run: the faults that its failure needs, and its main steps. */
+  story: 'story.json',
   /** For a run in progress: the data needed to read its unfinished files. */
   progress: 'progress',
   /** For a live run: the public keys of its nodes. */

@@ -55,7 +55,7 @@ describe('conducting a check', () => {
       sets: [],
     });
     expect(summary).toMatchObject({ check: 'interrupted', unique: 1_501, properties: [{ verdict: 'open' }] });
-    expect(checkReport(summary)).toContain('Interrupted: properties marked "open" are undecided.');
+    expect(checkReport(summary)).toContain('Interrupted: expectations marked "open" are undecided.');
   });
 
   it('counts the same whether or not it rests', async () => {

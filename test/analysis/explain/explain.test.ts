@@ -120,7 +120,7 @@ describe('what is told', () => {
       message: expect.stringContaining('it breaks "a lease has one borrower"'),
     });
     const holds = await askWhy({ seed: 1, property: 'a lease has one borrower' });
-    expect(holds).toMatchObject({ kind: 'nothing', message: expect.stringContaining('or any other property') });
+    expect(holds).toMatchObject({ kind: 'nothing', message: expect.stringContaining('or any other expectation') });
   });
 
   it('is nothing when it was interrupted', async () => {

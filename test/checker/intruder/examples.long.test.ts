@@ -86,7 +86,7 @@ describe('docs/guides/intruder.md', () => {
     writeFileSync(join(folder, 'login.ts'), /```ts\n(.*?)```/su.exec(page)![1]!);
     expect(orrery(folder, 'orrery check login.ts --out attack').stdout).toContain('agreement: FAILS, after 2 steps');
     expect(orrery(folder, 'orrery run attack/counterexamples/agreement/scenario.yaml').stderr).toContain(
-      'property: agreement',
+      'expectation: agreement',
     );
     expect(orrery(folder, 'orrery check login.ts --set named=true').status).toBe(0);
   });

@@ -79,6 +79,6 @@ test('a fault without which the same property fails is not counted among the nee
   const { needs } = explanation;
   const faults = needs.faults.with(0, { ...needs.faults[0]!, without: 'fails by other steps' });
   expect(whyLines({ ...explanation, needs: { ...needs, faults } }, { scenario: file, seed: 1 }).join('\n')).toContain(
-    'needs 1 of 3 faults, by a run without each: death\nthe same property still fails, by other steps, without: unheard',
+    'needs 1 of 3 faults, by a run without each: death\nthe same expectation still fails, by other steps, without: unheard',
   );
 });

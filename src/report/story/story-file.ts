@@ -1,0 +1,32 @@
+/** story.json of a run folder. It lets pages show the story without executing the run's code. */
+import { readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import * as Schema from 'effect/Schema';
+import { isOwnFailure } from '../../judge/verdict.ts';
+import { writeOwnFiles } from '../../platform/own-files.ts';
+import { runFiles } from '../../run/folder/place.ts';
+import { jsonKind } from '../file-kinds.ts';
+import { FailureStory } from './story.ts';
+
+const fileBytesMax = 4_194_304;
+const StoryFile = Schema.Struct({ format: Schema.Literal(1), trace: Schema.String, story: FailureStory });
+
+/** Stores the story of the run with this trace. Throws `FolderRefused`. */
+export function writeStory(folder: string, trace: string, story: FailureStory): void {
+  const content = `${JSON.stringify({ format: 1, trace, story }, null, 2)}\n`;
+  writeOwnFiles({ path: join(folder, runFiles.story), kind: jsonKind('story', 'format', 'trace', 'story'), content });
+}
+
+/** The stored story; undefined if its file is missing, damaged, of a later format or of another run. */
+export function readStory(folder: string, run: { verdict: string; trace: string }): FailureStory | undefined {
+  if (!isOwnFailure(run.verdict)) return undefined;
+  const path = join(folder, runFiles.story);
+  try {
+    const found = statSync(path);
+    if (!found.isFile() || found.size > fileBytesMax) return undefined;
+    const { trace, story } = Schema.decodeUnknownSync(StoryFile)(JSON.parse(readFileSync(path, 'utf8')));
+    return trace === run.trace ? story : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,88 @@
+/** The story of a failure: what is stored, what pages claim, and what they show where there is none. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { h } from 'preact';
+import { renderToStaticMarkup } from 'preact-render-to-string';
+import { afterEach, expect, test, vi } from 'vitest';
+import { describeNeeds } from '../../src/report/story/need-words.ts';
+import { readStory } from '../../src/report/story/story-file.ts';
+import { StoryView } from '../../src/report/story/view.ts';
+import { orreryHere } from '../support/orrery-here.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
+import { storm } from './recorded-runs.ts';
+
+const lease = [join(repositoryRoot, 'examples/lease/lease.yaml'), '--seed', '5'];
+const hasty = [...lease, '--set', 'lease.answer=beforeSaving'];
+const needed = 'Needed (without it, nothing breaks): kill lease-keeper-00 (crash)';
+
+const readReport = (folder: string): string =>
+  readFileSync(join(folder, 'run/report.html'), 'utf8').replaceAll(/<(script|style)\b.*?<\/\1>|<[^>]*>/gsu, '');
+
+async function run(words: readonly string[], seconds: number, folder = temporaryFolder()) {
+  vi.stubEnv('ORRERY_STORY_SECONDS', String(seconds));
+  return { folder, ...(await orreryHere(['run', ...words, '--out', 'run'], { folder })) };
+}
+
+afterEach(() => void vi.unstubAllEnvs());
+
+test('a failed run names the crash that it needs, on the terminal and in its report', async () => {
+  const { folder, stderr } = await run(hasty, 600);
+  expect(stderr.match(/FAIL/gu)).toHaveLength(1);
+  expect(stderr).toContain(`led there by:\n  ${needed}`);
+  expect(readReport(folder)).toContain(needed);
+  expect(readReport(folder)).toMatch(/stops it 50 ms after step \d;.*LOSES lease=9/u);
+});
+
+test('a run that was not repeated calls no fault needed, until `why` has shown it', async () => {
+  const { folder } = await run(hasty, 0);
+  expect(readReport(folder)).toContain('Not tested whether needed: kill lease-keeper-00 (crash)');
+  expect(readReport(folder)).not.toContain('Needed');
+  await orreryHere(['why', 'run', '--seconds', '600'], { folder });
+  await orreryHere(['why', 'run', '--seconds', '0'], { folder });
+  expect(readReport(folder)).toContain(needed);
+});
+
+test('the sound twin has no story', async () => {
+  const { folder, exitCode } = await run(lease, 600);
+  expect([exitCode, existsSync(join(folder, 'run/story.json'))]).toEqual([0, false]);
+});
+
+test('a missed bound blames no bystander, and shows the learning curve before its steps', async () => {
+  const folder = temporaryFolder();
+  writeFileSync(
+    join(folder, 's.yaml'),
+    storm.replace('>= 0.3', '>= 0.999').replace(/ {2}- \{ id: nap.*?(?= {2}- \{ id: death)/su, ''),
+  );
+  await run(['s.yaml'], 600, folder);
+  expect(readReport(folder)).toMatch(/(?:No fault is|Not) needed.*Learning curve.*Steps to the failure/su);
+  expect(readReport(folder)).not.toMatch(/Needed|CREATES/u);
+});
+
+test.each([
+  ['needed', 'fails otherwise', true, 'Needed (without it, the run fails in another way)'],
+  ['needed', 'fails by other steps', true, 'Not needed, but it shapes the steps'],
+  ['replaceable', 'fails alike', true, 'Needed, or another fault in its place'],
+  ['spare', 'fails alike', true, 'No fault is needed'],
+  ['spare', 'fails alike', false, 'Not needed if the rest stay'],
+  ['untested', null, false, 'Not tested whether needed'],
+] as const)('a fault that is %s, where the run %s', (need, without, areEnough, heading) => {
+  const lines = describeNeeds({ faults: [{ id: 'a', words: 'b', need, without }], areEnough, steps: [], notes: [] });
+  expect(lines.map(([first]) => first)).toEqual([heading]);
+});
+
+test('a stored story opens, its texts stay text, and a spoiled one is ignored', () => {
+  const text = readFileSync(join(repositoryRoot, 'test/compatibility/stored/story.json'), 'utf8');
+  const { trace } = JSON.parse(text) as { trace: string };
+  const folder = temporaryFolder();
+  const read = (content: string) => {
+    writeFileSync(join(folder, 'story.json'), content);
+    return readStory(folder, { verdict: 'fail', trace });
+  };
+  const page = renderToStaticMarkup(h(StoryView, { story: read(text.replaceAll('server-00', '<img src=x>'))! }));
+  expect(page).toContain('kill &lt;img src=x>');
+  expect(page).not.toContain('<img');
+
+  const spoiled = ['', text.slice(0, 500), text.replace(trace, 'other'), text.replace('"format": 1', '"format": 2')];
+  expect(spoiled.map(read)).toEqual(spoiled.map(() => undefined));
+});
