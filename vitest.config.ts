@@ -60,7 +60,8 @@ export default defineConfig({
       find: new RegExp(`^${name}$`, 'u'),
       replacement: fileURLToPath(url),
     })),
-    env: { ORRERY_TEST_SEED: String(testSeed) },
+    // How much of a failure's story is found depends on the machine's speed, so tests of it set their own time.
+    env: { ORRERY_TEST_SEED: String(testSeed), ORRERY_STORY_SECONDS: '0' },
     globalSetup: ['test/tiers/made-once.ts'],
     setupFiles: ['test/tiers/setup.ts'],
     maxWorkers: 2,
