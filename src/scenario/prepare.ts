@@ -74,7 +74,7 @@ export function prepare(
   const pinned = [...Object.values(sections), ...attached.map(([ref]) => ref)];
   const prepared = { specifications, sections, data, pinned };
   if (scenario.invite === undefined) return prepared;
-  return registry.stewardship?.cast?.({ scenario, registry, supplies, prepared }) ?? prepared;
+  return registry.stewardship?.simulation?.addStewards({ scenario, registry, supplies, prepared }) ?? prepared;
 }
 
 /** Every run of a hunt or study is given the same bytes, which may be hundreds of megabytes. */

@@ -233,7 +233,7 @@ class Resolver {
     const unplaced = isRun ? withSiteRules(resolved, words, this.#registry, this.#isSimulated(words)) : resolved;
     const scenario = this.#problems.length > 0 ? unplaced : withPlacedSections(unplaced, this.#registry, this.#report);
     if (this.#problems.length === 0 && scenario.invite) {
-      this.#registry.stewardship?.check(scenario, this.#registry, this.#report);
+      this.#registry.stewardship?.checkScenario(scenario, this.#registry, this.#report);
     }
     if (this.#problems.length > 0) return { kind: 'refused', problems: inOrderOfPlace(this.#problems) };
     return { kind: 'resolved', scenario, root: this.#root, ...(this.#notes.length > 0 && { notes: this.#notes }) };

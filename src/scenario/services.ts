@@ -9,7 +9,7 @@ import type { TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { Placement, TaskDefinition } from '../kernel/tasks.ts';
-import type { QueuedWork } from './invitations/stewardship.ts';
+import type { JobQueue } from './invitations/stewardship.ts';
 import type { Registry } from './registry.ts';
 
 export interface SystemServices {
@@ -20,7 +20,7 @@ export interface SystemServices {
   /** Loads the most used tasks of the system's roles without those roles, if the task `wanted` may be among them. */
   readonly frequentTasks?: (wanted: string) => Promise<readonly TaskDefinition[]>;
   /** Loads the queue in which a scenario with `invite` runs the system's work. */
-  readonly queue?: () => Promise<QueuedWork>;
+  readonly queue?: () => Promise<JobQueue>;
   /** `changed` is called when a device was taken, or has failed. */
   readonly accelerator?: (changed?: (placement: Placement) => void) => Promise<Accelerator>;
 }

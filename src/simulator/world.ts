@@ -128,7 +128,7 @@ export class SimWorld {
       told: playback && { inform: (node, restored, key) => this.#told!.inform(node, restored, key) },
     };
     const { blobs, primitives = standInPrimitives } = options;
-    const later = () => ({ network: this.#network, faults: this.#faults, calls: this.#calls });
+    const later = () => ({ network: this.#network, faults: this.#faults, calls: this.#calls, world: this });
     const supervisor = (this.#supervisor = options.invited?.supervise({ ...ofLifecycle, blobs, primitives, later }));
     this.#lifecycle = supervisor ?? new Lifecycle(ofLifecycle);
     this.#faults = this.#makeFaults();
@@ -146,7 +146,8 @@ export class SimWorld {
     const taps = new Taps(specifications, timeline);
     this.#network = new Network(around, options.environment.network, chance, specifications.length, taps);
     this.#told = playback && new RecordedEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
-    this.#standstill = Standstill.of(options, timeline, () => statesOfRoles(byIndex, options.ownRoles));
+    const states = () => [...statesOfRoles(byIndex, options.ownRoles), ...(supervisor?.work?.listTimedWaits() ?? [])];
+    this.#standstill = Standstill.of(options, timeline, states);
     const forActs = { primitives, blobs: blobsForActs(blobs) };
     const attacked = { ...forActs, timeline, chance, recorder, nodes, network: this.#network };
     this.#attackers = hasAttacker(options.faults) ? new Attackers(attacked) : undefined;

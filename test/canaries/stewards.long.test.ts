@@ -9,6 +9,7 @@ test.each([
   ['unsaved-roster', 'a roster never rolls back'],
   ['invitation-race', 'an invitation admits one key'],
   ['begun-again', 'a training runs once'],
+  ['assumed-approval', 'no site trains without approval'],
 ])('%s breaks "%s", but only under faults', async (name, property) => {
   const file = join(repositoryRoot, `canaries/stewards/${name}.yaml`);
   const { failure, runs } = await searchScenario(file, { runs: 200 });

@@ -35,7 +35,7 @@ function isDeliveredResult(names: readonly string[]): boolean {
 export const services: LiveServices = {
   publishedFiles: knownDataFiles.map(publishedFileOf),
   dataSource: (name) => folderSourceOf(name) ?? policySourceOf(name),
-  queue: async () => (await import('./simulated-queue/queued-work.ts')).queuedWork,
+  queue: async () => (await import('./simulated-queue/job-queue.ts')).jobQueue,
   backend: {
     wideKernels: denseKernels,
     async start(compiled) {

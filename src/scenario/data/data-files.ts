@@ -38,7 +38,7 @@ export type DataFiles =
 /** The sections of a scenario, and those of the scenarios that it submits if they name other files. */
 function sectionsWithFiles(scenario: ResolvedScenario, registry: Registry): [string, ValueMap][] {
   const filesOf = (key: string, section: ValueMap): string => String(registry.sections.get(key)?.files?.(section));
-  const submitted = registry.stewardship?.work?.listSubmitted(scenario, registry) ?? [];
+  const submitted = registry.stewardship?.simulation?.queue?.resolveSubmissions(scenario, registry) ?? [];
   const others = submitted
     .flatMap(({ sections }) => Object.entries(sections))
     .filter(([key, section]) => filesOf(key, section) !== filesOf(key, scenario.sections[key]!));

@@ -40,9 +40,9 @@ const listedIn = ({ founders, invited }: FirstRoster): NodeId[] => [
 
 /** Reports the mistakes of a scenario that is otherwise resolved. */
 export function checkInvitations(scenario: ResolvedScenario, registry: Registry, report: ReportProblem): void {
-  const { roles, work, cast } = registry.stewardship!;
+  const { roles, simulation } = registry.stewardship!;
   const key = youngerKey('invite', registry);
-  if (cast !== undefined && (scenario.world !== 'sim' || scenario.recording !== undefined)) {
+  if (simulation !== undefined && (scenario.world !== 'sim' || scenario.recording !== undefined)) {
     const remedy = 'use the world sim, or start real nodes with orrery deploy';
     report([key], `a live run gives every node its key, and starts no registrar: ${remedy}`);
   }
@@ -65,13 +65,13 @@ export function checkInvitations(scenario: ResolvedScenario, registry: Registry,
   for (const objection of listObjectionsToInviting({ scenario, registry }, invited)) report([key], objection);
 
   const isAsker = registry.systems.some((system) => system.work?.asker.role === roleOf({ id: plan.registrar }));
-  if (work !== undefined && !isAsker && workingRoleOf(plan) === undefined) {
+  if (simulation?.queue !== undefined && !isAsker && workingRoleOf(plan) === undefined) {
     return report([key], `${plan.registrar} cannot ask for the network's work`);
   }
 
   checkNewcomers(scenario, plan, report);
   checkJoins(scenario, plan, (index, message) => report([youngerKey('operate', registry), index], message));
-  work?.listSubmitted(scenario, registry, report);
+  simulation?.queue?.resolveSubmissions(scenario, registry, report);
 }
 
 /** The registrar gives each invitation the next free ids. Those must be the machine that the scenario has for it. */

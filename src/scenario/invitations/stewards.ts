@@ -12,7 +12,7 @@ import { systemServices } from '../system-services.ts';
 import { nodeAt, plainValue, type SourceNode } from '../text/source.ts';
 import { checkInvitations, listStewards } from './check.ts';
 import { foundingOf } from './first-roster.ts';
-import type { Inlined, QueuedWork } from './stewardship.ts';
+import type { JobQueue, OpenedSource, Stewardship } from './stewardship.ts';
 
 /** A scenario names an invitation by its node, and the world hands the secret over. */
 const operationsOfRoster: OperationDefinitions = {
@@ -41,7 +41,7 @@ async function loadQueue(
   registry: Registry,
   roles: readonly string[],
   network: Network,
-): Promise<QueuedWork | undefined> {
+): Promise<JobQueue | undefined> {
   const { systems, own } = registry;
   const asker = systems.find(({ work }) => work !== undefined)?.work!.asker.role;
   const hasAsker = asker !== undefined && !own.has(asker) && roles.includes(asker);
@@ -49,7 +49,12 @@ async function loadQueue(
   return systemServices.find(({ queue }) => queue !== undefined)?.queue!();
 }
 
-/** A scenario's own role with the name of a steward takes its place. */
+async function loadSimulation(queue: JobQueue | undefined): Promise<NonNullable<Stewardship['simulation']>> {
+  const { addStewards } = await import('./add-stewards.ts');
+  return { addStewards, queue: await queue?.loadSimulation() };
+}
+
+/** Adds the stewards' roles and hooks to a registry. A scenario's own role with a steward's name takes its place. */
 export async function withStewards(
   registry: Registry,
   network: Network,
@@ -64,12 +69,12 @@ export async function withStewards(
   const added = stewards.filter(({ name }) => !registry.roles.has(name));
   if (added.length === 0 && registry.stewardship !== undefined) return registry;
 
-  const stewardship = {
+  const stewardship: Stewardship = {
     roles: [...new Set([...(registry.stewardship?.roles ?? []), ...stewards.map(({ name }) => name)])],
     operations: { ...operationsOfRoster, ...queue?.operations },
     listStewards,
-    check: checkInvitations,
-    ...(!isDeployed && { cast: (await import('./cast.ts')).castStewards, work: await queue?.simulate() }),
+    checkScenario: checkInvitations,
+    ...(!isDeployed && { simulation: await loadSimulation(queue) }),
   };
   return withRoles({ ...registry, stewardship }, (roles) => [...roles, ...added]);
 }
@@ -79,13 +84,13 @@ export async function openInvited(
   plain: Registry,
   root: SourceNode,
   request: { readonly file: string; readonly isDeployed?: boolean; readonly isUnjudged?: boolean },
-): Promise<{ readonly registry: Registry; readonly opened: Inlined }> {
+): Promise<{ readonly registry: Registry; readonly opened: OpenedSource }> {
   const nodes = nodeAt(root, ['nodes']);
   const counts = nodes?.kind === 'map' ? (plainValue(nodes) as Record<string, unknown>) : {};
   const sections = plainValue(root) as Network['sections'];
   const invite = [plainValue(nodeAt(root, [youngerKey('invite', plain)])!)].flat() as string[];
   const network = { nodes: counts, invite, sections };
   const registry = await withStewards(plain, network, request.isDeployed === true || request.isUnjudged === true);
-  const opened = await registry.stewardship!.work?.inline(root, request.file, registry);
+  const opened = await registry.stewardship!.simulation?.queue?.inlineSubmissions(root, request.file, registry);
   return { registry, opened: opened ?? { kind: 'opened', root } };
 }

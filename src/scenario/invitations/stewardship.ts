@@ -1,4 +1,19 @@
-/** What the key `invite` adds to a registry. Only types: a scenario without the key loads nothing of this folder. */
+/**
+ * The hooks that a scenario with `invite` adds to its registry, as `registry.stewardship`.
+ *
+ * A *steward* is the actor beside a node that keeps the roster (protocols/roster/supervision.ts). A system may also give
+ * the stewards a queue of *jobs*, each with a scenario of its own. Learning does: its jobs are trainings.
+ *
+ * stewards.ts builds the hooks, and the framework calls them in this order:
+ *
+ *     the file is opened    inlineSubmissions     stewards.ts
+ *     it is resolved        checkScenario         scenario/resolve.ts
+ *     its data is read      resolveSubmissions    scenario/data/data-files.ts
+ *     a run is prepared     addStewards           scenario/prepare.ts
+ *     the run is judged     judgeEachJob          scenario/properties/evaluation-options.ts
+ *
+ * Keep this file to types, so that a scenario without `invite` loads no code of this folder.
+ */
 import type { OperationDefinitions } from '../../actors/define.ts';
 import type { StewardExtension } from '../../actors/roster/steward.ts';
 import type { NodeSpecification } from '../../host/node.ts';
@@ -11,20 +26,26 @@ import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import type { SourceNode } from '../text/source.ts';
 
+/** What the framework knows of a scenario's stewards, in a run and in a deployment. */
 export interface Stewardship {
-  /** The roles of the stewards. They have no entry under `nodes`, and are in every vocabulary. */
+  /** The stewards' roles, such as `registrar` and `worker-follower`. A scenario does not list them under `nodes`. */
   readonly roles: readonly string[];
-  /** What `operate` may call at any node. */
+  /** The operations that `operate` may call at every node, such as `roster.invite`. */
   readonly operations: OperationDefinitions;
-  /** Reports what neither a run nor a deployment could do. */
-  check(scenario: ResolvedScenario, registry: Registry, report: ReportProblem): void;
-  /** By the id of each steward, the node beside it. */
+  /** Reports the mistakes in a scenario's invitations and submissions. */
+  checkScenario(scenario: ResolvedScenario, registry: Registry, report: ReportProblem): void;
+  /** Maps the id of each steward to the id of the node beside it. */
   listStewards(scenario: ResolvedScenario, registry: Registry): ReadonlyMap<NodeId, NodeId>;
-  /** Adds the stewards and their supervisor to a run. A deployed node loads neither this nor `work`. */
-  readonly cast?: (run: PreparedRun) => Prepared;
-  readonly work?: SimulatedWork | undefined;
+  /** Left out where a scenario is only deployed, so that a live node does not load the simulator. */
+  readonly simulation?: {
+    /** Gives the run with a steward beside each node, and their supervisor. Throws `SectionRefused`. */
+    addStewards(run: PreparedRun): Prepared;
+    /** Undefined in a network without jobs, whose nodes run the scenario once. */
+    readonly queue: SimulatedQueue | undefined;
+  };
 }
 
+/** A run whose sections and nodes are prepared, before its stewards are added. */
 export interface PreparedRun {
   readonly scenario: ResolvedScenario;
   readonly registry: Registry;
@@ -32,42 +53,51 @@ export interface PreparedRun {
   readonly prepared: Prepared;
 }
 
-/** A system's queue of work, which a network with invitations runs. */
-export interface QueuedWork {
+/** A system's queue of jobs, which it offers as `queue` in its services.ts. */
+export interface JobQueue {
+  /** The parts that the queue adds to each steward's actor. */
   readonly extension: StewardExtension;
-  /** Its operations, as a scenario writes them. */
+  /** The queue's operations, with their inputs as `operate` writes them. */
   readonly operations: OperationDefinitions;
-  simulate(): Promise<SimulatedWork>;
+  /** Imports the code that only the simulator needs. */
+  loadSimulation(): Promise<SimulatedQueue>;
 }
 
-export type Inlined =
+/** The parsed text of a scenario, or why it cannot be read. */
+export type OpenedSource =
   | { readonly kind: 'opened'; readonly root: SourceNode }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
 
-/** The same in a run. Each piece of work is a *job*, with a scenario of its own. */
-export interface SimulatedWork {
-  /** Writes the text of each submitted scenario into its call. */
-  inline(root: SourceNode, file: string, registry: Registry): Promise<Inlined>;
-  /** The scenarios that the calls submit. */
-  listSubmitted(scenario: ResolvedScenario, registry: Registry, report?: ReportProblem): ResolvedScenario[];
-  /** A property that judges each job by itself, if its role plays in jobs. */
+/** Runs queued jobs in the simulator. All runs of a process share it, so it must keep no state of a run. */
+export interface SimulatedQueue {
+  /** Replaces the path in each submitting call by that file's text, so that a stored run replays without the file. */
+  inlineSubmissions(root: SourceNode, file: string, registry: Registry): Promise<OpenedSource>;
+  /** Gives the valid scenarios that the calls submit. `report` gets the mistakes of the others. */
+  resolveSubmissions(scenario: ResolvedScenario, registry: Registry, report?: ReportProblem): ResolvedScenario[];
+  /** Wraps a property of a role that starts again for each job, to keep one state per job. Others stay as they are. */
   judgeEachJob(property: Property, scenario: ResolvedScenario, vocabulary: Registry): Property;
-  prepare(run: PreparedRun): {
-    /** The nodes that get assignments, in place of those of the same ids. */
-    readonly specifications: readonly NodeSpecification[];
-    readonly superviseWork: InvitedNetwork['superviseWork'];
-    readonly watchJobs: () => JobWatch;
-  };
+  /** Prepares the jobs of a run, for `addStewards`. Throws `SectionRefused`. */
+  prepareJobs(run: PreparedRun): PreparedJobs;
 }
 
-/** Follows the jobs of one run. */
+/** What a queue adds to a prepared run. That may be executed many times, so each function must give a new object. */
+export interface PreparedJobs {
+  /** The nodes that take part in jobs, each with `assign`. They replace the run's nodes of the same ids. */
+  readonly specifications: readonly NodeSpecification[];
+  /** Creates the part of the supervisor that carries out the queue's orders. */
+  readonly superviseWork: InvitedNetwork['superviseWork'];
+  readonly watchJobs: () => JobWatch;
+}
+
+/** Sorts the observations of one run by job, so that run/outcome.ts can state the result of each. */
 export interface JobWatch {
-  /** Gives the job to which an observation belongs. */
+  /** Must get every observation, in order. Gives the job that the observing node began last, if any. */
   observe(observation: Observation): RunningJob | undefined;
-  /** All jobs in their order. `name` is a folder's, and `words` say how the job has ended. */
+  /** All jobs in the queue's order. `name` names the folder of a job's results, and `words` tell the user its state. */
   list(): readonly { readonly id: string; readonly name: string; readonly words: string }[];
 }
 
+/** A job that a node has begun, with its own scenario and that scenario's prepared sections. */
 export interface RunningJob {
   readonly id: string;
   readonly scenario: ResolvedScenario;

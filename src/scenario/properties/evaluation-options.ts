@@ -30,7 +30,10 @@ export function evaluationOptions(scenario: ResolvedScenario, registry: Registry
   const guarded = (property: Property): Property => {
     const bound = property.overStates?.among(honestNodesOf(scenario)) ?? property;
     const checked = own.has(property) ? ownProperty(bound) : bound;
-    return (scenario.invite && vocabulary.stewardship?.work?.judgeEachJob(checked, scenario, vocabulary)) ?? checked;
+    return (
+      (scenario.invite && vocabulary.stewardship?.simulation?.queue?.judgeEachJob(checked, scenario, vocabulary)) ??
+      checked
+    );
   };
   const protocols = [...vocabulary.protocols.values()];
   const spoken = protocols.filter(({ isUsed }) => isUsed?.(scenario.sections) !== false);

@@ -2,6 +2,7 @@
 import type { OperationDefinitions } from '../../actors/define.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
 import type { FaultEngine } from '../../faults/fault-engine.ts';
+import type { Operation, OperationOutcome } from '../../host/operations.ts';
 import type { BlobStore } from '../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { ComputeCommand } from '../../kernel/contract.ts';
@@ -48,7 +49,12 @@ export interface SupervisorParts extends LifecycleParts {
   readonly blobs: BlobStore;
   readonly primitives: Primitives;
   /** The parts of the world that are built after the supervisor. */
-  later(): { readonly network: Network; readonly faults: FaultEngine; readonly calls: SimCalls | undefined };
+  later(): {
+    readonly network: Network;
+    readonly faults: FaultEngine;
+    readonly calls: SimCalls | undefined;
+    readonly world: { recorded(kind: string, data: ValueMap, node: NodeId): void };
+  };
 }
 
 /** The supervisor's side of a `StewardExtension`, such as the queue of trainings. Its ids are those of nodes. */
@@ -63,6 +69,10 @@ export interface SupervisedWork {
   isRepeatable(operation: string): boolean;
   /** Gives the result of an order, or undefined to answer it later. */
   carryOut(node: NodeId, order: ComputeCommand): Value | undefined;
+  /** Answers a call that is meant for a node's owner; undefined if it is meant for the steward. */
+  callOwner(node: NodeId, operation: Operation): OperationOutcome | undefined;
+  /** A new incarnation of the node's steward begins, which has given no orders. */
+  stewardStarts(node: NodeId): void;
   /** What `rosterChanged` tells the node's actor of decliners, if anything. */
   declinersFor(node: NodeId): readonly NodeId[] | undefined;
   /** A node or its steward has observed something. */
@@ -71,6 +81,8 @@ export interface SupervisedWork {
   finished(node: NodeId): void;
   backUp(node: NodeId, fault: string): void;
   restore(node: NodeId, fault: string): void;
+  /** The nodes that are awaited until a deadline, each with a value that keeps changing. Such a run has not stalled. */
+  listTimedWaits(): (readonly [NodeId, ValueMap])[];
   /** What a running member lacks, as the end of a sentence; undefined if nothing. */
   describeLag(node: NodeId): string | undefined;
   save(): Value;

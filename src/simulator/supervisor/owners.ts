@@ -161,7 +161,11 @@ export class Owners {
   }
 
   /** Takes a call of the scenario. */
-  deliver(node: NodeId, { id, name, input }: Operation): void {
+  deliver(node: NodeId, operation: Operation): void {
+    const { id, name, input } = operation;
+    const outcome = this.#supervisor.work?.callOwner(node, operation);
+    if (outcome !== undefined) return this.#supervisor.parts.later().calls!.driver.answered(id, outcome);
+
     this.#add({ id, isCall: true, node, name, input });
     this.advance();
   }

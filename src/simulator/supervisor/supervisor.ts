@@ -125,6 +125,7 @@ export class Supervisor extends Lifecycle {
     if (this.#supervised.has(node.id)) return this.#startNode(node, event);
     if (beside !== undefined && this.stateOf(beside).end === 'removed') return;
 
+    if (beside !== undefined) this.work?.stewardStarts(beside);
     super.start(event);
     if (beside === undefined || !node.up) return;
     this.#watch.noteChange();

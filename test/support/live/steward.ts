@@ -21,22 +21,17 @@ export function startSteward(
   const { registrar } = roster;
   const warnings: string[] = [];
   const errors: unknown[] = [];
-  const orders = new Map<string | symbol, Value>();
+  const orders = new Map<string, Value>();
   const saved: Record<string, Value> = { roster, ...stored };
   const recordOf = (name: string) => ({ value: saved[name]!, save: (value: Value) => void (saved[name] = value) });
   const steward = new LiveSteward({
     config: { node, registrar, upstream: registrar, build: null },
     opening: { secret: secretOf(key), networkKey: networkKeyOf(roster), roster, isNew: false },
     records: Object.fromEntries(Object.keys(saved).map((name) => [name, recordOf(name)])),
-    orders: new Proxy(
-      {},
-      {
-        get: (_, name) => (input: Value) => {
-          orders.set(name, input);
-          return name === 'queue/inspect' ? { round: null, waiting: null, committee: null } : never();
-        },
-      },
-    ),
+    async carryOut({ task, input }) {
+      orders.set(task, input);
+      return task === 'queue/inspect' ? { round: null, waiting: null, committee: null } : undefined;
+    },
     ask: never,
     log: (level, line) => void (level === 'warn' && warnings.push(line)),
     failed: (error) => void errors.push(error),

@@ -14,8 +14,8 @@ import { awaitPeers } from './peer-results.ts';
 import { followsTrainings, type QueuePart, type QueueStep } from './step.ts';
 import { declineTurn, isIndispensable, updateTurn, withinTurn, type Turn } from './turn.ts';
 
-/** A training begins without a node that needs so long to load it. */
-const loadingUsMax = 600_000_000;
+/** A training begins without a node that needs so long to load it, or to get its owner's answer. */
+export const loadingUsMax = 600_000_000;
 
 /** A restored registrar asks its peers so often for the files of an announced training: for about a minute. */
 const downloadsMax = 32;

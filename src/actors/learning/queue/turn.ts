@@ -23,8 +23,8 @@ export type Turn = {
   readonly number: number;
   /** Null until the list has a training of this number. */
   readonly id: string | null;
-  /** A node is `ahead` if its records are those of a later training. */
-  readonly phase: 'entering' | 'ahead' | 'entered' | 'loading' | 'loaded' | 'playing' | 'stopping' | 'over';
+  /** A node is `ahead` if its records are those of a later training, and `asking` until its owner answers. */
+  readonly phase: 'entering' | 'ahead' | 'entered' | 'loading' | 'asking' | 'loaded' | 'playing' | 'stopping' | 'over';
   readonly failedDownloads: number;
   readonly downloadAt: Micros;
   /** The nodes with which the training begins, and when this one loaded it. */
@@ -124,9 +124,7 @@ function download(step: QueueStep, training: TrainingEntry): void {
 }
 
 function downloaded(step: QueueStep, isComplete: boolean): void {
-  if (isComplete) {
-    return step.order('queue/load', { training: currentOf(step.state.list)! }, withinTurn(step, 'loaded'));
-  }
+  if (isComplete) return load(step);
 
   const { failedDownloads } = step.state.turn!;
   updateTurn(step, {
@@ -136,7 +134,23 @@ function downloaded(step: QueueStep, isComplete: boolean): void {
   });
 }
 
+function load(step: QueueStep): void {
+  updateTurn(step, { phase: 'loading' });
+  step.order('queue/load', { training: currentOf(step.state.list)! }, withinTurn(step, 'loaded'));
+}
+
+/** After the answer the node loads again, because its owner may have corrected the data or the policy. */
+function awaitOwner(step: QueueStep): void {
+  const training = currentOf(step.state.list)!;
+  const { number, id, name } = training;
+  step.log('warn', `training ${number} (${name}) waits for this site's owner: run orrery node training approve`);
+  observeOwn(step, 'queue-owner-awaited', { number, id });
+  updateTurn(step, { phase: 'asking' });
+  step.order('queue/await-owner', { training }, withinTurn(step, 'load'));
+}
+
 function loaded(step: QueueStep, result: ResultOf<QueueOrders['queue/load']>): void {
+  if ('needsApproval' in result) return awaitOwner(step);
   if ('refusal' in result) {
     // The registrar still has to begin the training, and does not know its nodes.
     const roster = step.state.roster!;
@@ -191,4 +205,4 @@ function played(step: QueueStep, end: PlayEnd): void {
   else declineTurn(step, 'its actor keeps crashing: see its log');
 }
 
-export const turnPart: QueuePart = { callbacks: { continueTurn, entered, downloaded, loaded, played }, advance };
+export const turnPart: QueuePart = { callbacks: { continueTurn, entered, downloaded, load, loaded, played }, advance };

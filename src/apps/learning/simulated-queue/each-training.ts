@@ -156,6 +156,8 @@ export class TrainingWatch implements JobWatch {
   readonly #listed: Record<number, Listed> = {};
   /** By the number of a training: why nodes have declined it. */
   readonly #declines: Record<number, Record<NodeId, string>> = {};
+  /** By the id of a training: whether the owner of each node that has asked has answered. */
+  readonly #answers: Record<string, Record<NodeId, boolean>> = {};
 
   constructor(trainings: Trainings) {
     this.#trainings = trainings;
@@ -166,6 +168,9 @@ export class TrainingWatch implements JobWatch {
     if (isKind(observation, 'queue-declined')) {
       const { number, node, reason } = observation.data;
       (this.#declines[number] ??= {})[node] = reason;
+    } else if (isKind(observation, 'queue-owner-awaited') || isKind(observation, 'queue-owner-answered')) {
+      const { id, node } = observation.data;
+      (this.#answers[id] ??= {})[node] ||= observation.kind === 'queue-owner-answered';
     } else if (isKind(observation, 'world-assigned')) {
       const assignment = readAssignment(observation.data.assignment);
       this.#playing.set(observation.node, { ...this.#trainings.loaded(assignment), id: assignment.id });
@@ -183,7 +188,9 @@ export class TrainingWatch implements JobWatch {
             .sort()
             .join(', ')} declined: ${reason}`,
       );
-      return { id: listed.id, name: listed.name, words: [describeListed(listed), ...declines].join('; ') };
+      const silent = Object.entries(this.#answers[listed.id] ?? {}).filter(([, hasAnswered]) => !hasAnswered);
+      const waits = silent.map(([node]) => `the owner of ${node} has not answered`).sort();
+      return { id: listed.id, name: listed.name, words: [describeListed(listed), ...declines, ...waits].join('; ') };
     });
   }
 }

@@ -2,8 +2,9 @@
 import { dirname, resolve } from 'node:path';
 import { expectsAnswer } from '../../../faults/calls/plan.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Refusal } from '../../../protocols/learning/queue/supervision.ts';
 import { planOf } from '../../../scenario/invitations/check.ts';
-import type { Inlined } from '../../../scenario/invitations/stewardship.ts';
+import type { OpenedSource } from '../../../scenario/invitations/stewardship.ts';
 import { readText } from '../../../scenario/load.ts';
 import { timeoutPathsOf } from '../../../scenario/machines/carry.ts';
 import { withPlacedSections } from '../../../scenario/machines/placed-sections.ts';
@@ -20,8 +21,6 @@ import { scenarioSchema } from '../../../scenario/words.ts';
 export const submitOperation = 'training.submit';
 
 export type SubmitInput = { readonly scenario?: string; readonly set?: readonly string[] };
-
-type Refusal = { readonly refusal: string };
 
 /** The roles that start again for each training. Carriers, stand-ins and proxies run through all of them. */
 export function playingRolesOf(network: ResolvedScenario, registry: Registry): string[] {
@@ -45,7 +44,7 @@ function wordsWhere(root: SourceNode, isKept: (key: string) => boolean): ValueMa
 }
 
 /** Replaces a path, or a missing `scenario`, by the text. A stored run then needs no other file. */
-export async function inlineSubmissions(written: SourceNode, file: string, registry: Registry): Promise<Inlined> {
+export async function inlineSubmissions(written: SourceNode, file: string, registry: Registry): Promise<OpenedSource> {
   const key = youngerKey('operate', registry);
   const listed = nodeAt(written, [key]);
   const lines = listed === undefined ? [] : plainValue(listed);
@@ -131,7 +130,7 @@ export function resolveSubmission(
 }
 
 /** The sound submissions of a scenario. Any other is reported, unless its call is to be declined. */
-export function listSubmitted(
+export function resolveSubmissions(
   network: ResolvedScenario,
   registry: Registry,
   report?: ReportProblem,

@@ -12,6 +12,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { SectionRefused } from '../../../protocols/define.ts';
 import { isAggregator } from '../../../protocols/learning/queue/rules.ts';
+import type { Refusal } from '../../../protocols/learning/queue/supervision.ts';
 import { workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
 import { planOf } from '../../../scenario/invitations/check.ts';
 import type { PreparedRun } from '../../../scenario/invitations/stewardship.ts';
@@ -29,6 +30,8 @@ export type Assignment = Submitted & {
   readonly decliners: readonly NodeId[];
   readonly firstIncarnation?: number;
   readonly isStopping?: true;
+  /** For the judge: the site may play only with its owner's approval. */
+  readonly needsApproval?: true;
 };
 
 /** The framework passes an assignment on as a plain map, without reading it. */
@@ -39,8 +42,6 @@ interface Training extends Pick<Prepared, 'sections' | 'specifications'> {
   /** Those that its sections name. The deployed training has its blobs in the world. */
   readonly blobs?: BlobStore;
 }
-
-type Refusal = { readonly refusal: string };
 
 /** A search meets many sets of nodes. */
 const preparedMax = 16;
@@ -61,6 +62,10 @@ function withoutNodes(scenario: ResolvedScenario, absent: readonly NodeId[]): Re
 }
 
 export class Trainings {
+  /** The scenario of the run. */
+  readonly network: ResolvedScenario;
+  /** The role of the nodes that have data. */
+  readonly siteRole: string;
   readonly deployed: Submitted;
   /** The nodes that play in trainings. */
   readonly players: readonly NodeId[];
@@ -74,7 +79,10 @@ export class Trainings {
     const { ids, all } = membersOf(run.scenario);
     const roles = playingRolesOf(run.scenario, run.registry);
     const plan = planOf(run.scenario, run.registry);
-    this.hasClient = 'refusal' in plan || workingRoleOf(plan) === undefined;
+    const workingRole = 'refusal' in plan ? undefined : workingRoleOf(plan);
+    this.network = run.scenario;
+    this.siteRole = workingRole ?? 'worker';
+    this.hasClient = workingRole === undefined;
     this.players = roles.flatMap((role) => all[role]!);
     this.deployed = { call: null, nodes: roles.flatMap((role) => ids[role]!) };
   }
@@ -128,7 +136,7 @@ export class Trainings {
 
   /** A node as a live one is configured for a training, in each version of its role. */
   specify(node: NodeId, assignment: Assignment): NodeSpecification {
-    const { call: _, nodes, isStopping, ...run } = assignment;
+    const { call: _call, needsApproval: _needsApproval, nodes, isStopping, ...run } = assignment;
     const { section, stopping } = trainingWork.asker;
     const assign = (specification: NodeSpecification): NodeSpecification => {
       const { config, versions } = specification;

@@ -1,41 +1,39 @@
-/** The live side of the queue of trainings: carries out the orders of a node's steward (actors/learning/queue). */
+/** The live side of the queue of trainings: gives a node's steward its records, and an `OrderExecutor` its ports. */
 import { isDeepStrictEqual } from 'node:util';
 import * as Schema from 'effect/Schema';
 import { trainingQueue } from '../../../actors/learning/queue/queue.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
+import type { ComputeCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { NodeWatcher } from '../../../live/node/host/watcher.ts';
-import type { LoadedNode } from '../../../live/service/load-node.ts';
-import type { LiveSteward, OrderHandlers } from '../../../live/service/membership/live-steward.ts';
+import type { LiveSteward } from '../../../live/service/membership/live-steward.ts';
 import type { StewardService } from '../../../live/service/membership/supervise-steward.ts';
 import type { NodeEnd } from '../../../live/service/node-end.ts';
 import type { MemberHandle } from '../../../live/service/supervisor/member.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
-import type { SignedList, TrainingEntry } from '../../../protocols/learning/queue/list.ts';
-import { isAmongPeers, wantsModels } from '../../../protocols/learning/queue/rules.ts';
+import type { SignedList } from '../../../protocols/learning/queue/list.ts';
+import { isAmongPeers } from '../../../protocols/learning/queue/rules.ts';
 import {
   declinesRecord,
-  leftOperation,
   listRecord,
   resultRecord,
   type OwnResult,
   type Decline,
-  type PlayEnd,
-  type QueueOrders,
+  type OrderResult,
+  type QueueOrder,
 } from '../../../protocols/learning/queue/supervision.ts';
 import { trainingOperations } from '../../../protocols/learning/training-operations.ts';
-import type { InputOf, ResultOf, RosterOrders } from '../../../protocols/roster/supervision.ts';
+import { workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
 import { placingWordsFor } from './network-placing.ts';
+import { OrderExecutor } from './order-executor.ts';
 import type { Participant } from './participant.ts';
 import { readDeclines, readList, readOwnResult, saveDeclines, saveList, saveOwnResult } from './queue-records.ts';
-import { storeDeployed, storeSubmission } from './store-submission.ts';
-import { foundersOf } from './submission.ts';
+import { storeDeployed } from './store-submission.ts';
 import { TrainingFiles } from './training-files.ts';
 import { TrainingLoader } from './training-loader.ts';
 import { TrainingPlayer } from './training-player.ts';
 import { trainingRequests } from './training-requests.ts';
-import { pieceQuestion, TrainingTransfers } from './training-transfers.ts';
+import { openFilePort, pieceQuestion } from './training-transfers.ts';
 
 const isPieceQuestion = Schema.is(trainingOperations['training.read'].input);
 
@@ -47,20 +45,19 @@ export class QueueService implements StewardService {
   readonly #files: TrainingFiles;
   readonly #loader: TrainingLoader;
   readonly #player: TrainingPlayer;
-  readonly #transfers: TrainingTransfers;
+  readonly #executor: OrderExecutor;
+  /** The files of which the log has said that they cannot be stored. */
+  readonly #warned = new Set<string>();
   readonly #stopped = Promise.withResolvers<void>();
   readonly #closing = new AbortController();
   #steward!: LiveSteward;
   /** The list as the steward has last saved it. */
   #list: SignedList;
-  #deployed: ResultOf<QueueOrders['queue/store-deployed']> | undefined;
+  #deployed: OrderResult<'queue/store-deployed'> | undefined;
   /** Interrupts the latest order that prepares a training, which `#preparing` waits for. */
   #interruption = new AbortController();
   #preparing: Promise<unknown> = Promise.resolve();
   #delivering: Promise<unknown> = Promise.resolve();
-  #loaded: LoadedNode | undefined;
-  /** At the registrar: the training whose results its own actor has staged. */
-  #staged: { readonly number: number; readonly files: TrainingEntry['files'] } | undefined;
 
   /** `member.loaded` is the idle node. Throws `NodeRefused`. */
   static async open(member: MemberHandle, participant: Participant): Promise<QueueService> {
@@ -89,32 +86,60 @@ export class QueueService implements StewardService {
       committee: (peer: NodeId, question: Value) => this.#passToSteward(peer, 'committee', question),
       [pieceQuestion]: (_peer: NodeId, question: Value) => this.#answerPiece(question),
     };
-    const isFounder = membership.isRegistrar && isAmongPeers(membership.roster);
-    this.#transfers = new TrainingTransfers(member, files, wantsModels(id), isFounder);
-    this.#loader = new TrainingLoader({ participant, files, folder, log: member.log });
+    this.#loader = new TrainingLoader({
+      participant,
+      files,
+      folder,
+      log: member.log,
+      storeDeployed: () => present(this.#deployed, 'the deployed scenario'),
+      signal: () => this.#interruption.signal,
+      checkAnswer: () => this.#executor.checkAnswer(),
+    });
     this.#player = new TrainingPlayer({
       member,
       files,
       answers,
       membership,
+      executor: () => this.#executor,
+      loaded: () => present(this.#loader.loaded, 'the loaded training'),
+      leaveTraining: () => this.#leaveTraining(),
       failed: this.#stopped.reject,
+    });
+    this.#executor = new OrderExecutor({
+      node: id,
+      hasClient: workingRoleOf(membership.roster) === undefined,
+      files: openFilePort({
+        member,
+        files,
+        wantsListedFiles: membership.isRegistrar && isAmongPeers(membership.roster),
+        signalFor: (kind) => (kind === 'inputs' ? this.#interruption : this.#closing).signal,
+      }),
+      scenarios: this.#loader,
+      owner: this.#loader,
+      actor: this.#player,
+      steward: {
+        answerOrder: (order, result) => this.#steward.answerOrder(order, result),
+        operate: (name, input) => void this.#steward.operate(name, input),
+      },
     });
   }
 
-  readonly orders: OrderHandlers<Omit<QueueOrders, keyof RosterOrders>> = {
-    'queue/store-deployed': () => present(this.#deployed, 'the deployed scenario'),
-    'queue/store': (input) => storeSubmission(input, this.#participant, this.#files),
-    'queue/summarize': ({ training }) => this.#prepare((signal) => this.#loader.summarize(training, signal)),
-    'queue/enter': (input) => this.#enter(input),
-    'queue/download': (input) => this.#prepare((signal) => this.#transfers.download(input, signal)),
-    'queue/load': ({ training }) => this.#prepare((signal) => this.#load(training, signal)),
-    'queue/play': (input) => this.#play(input),
-    'queue/tell-decliners': ({ decliners }) => this.#player.tellDecliners(decliners),
-    'queue/stop': () => this.#player.stopTraining(),
-    'queue/inspect': () => this.#player.inspect(),
-    'queue/deliver': (input) => (this.#delivering = this.#transfers.deliver(input, this.#closing.signal)),
-    'queue/prune': ({ kept }) => this.#files.dropInputsBut(kept),
-  };
+  /** Neither a submission nor a full disk ends the process, which would meet them again after its restart. */
+  carryOut(command: ComputeCommand): Promise<Value | undefined> {
+    const order = command as QueueOrder;
+    const execute = async (): Promise<Value | undefined> => this.#executor.carryOut(order);
+    switch (order.task) {
+      case 'queue/summarize':
+      case 'queue/load':
+        return this.#prepare(() => execute().catch((error) => this.#loader.declineFor(order.input.training, error)));
+      case 'queue/download':
+        return this.#prepare(() => this.#tryToStore('scenario', order.input.training.number, execute()));
+      case 'queue/deliver':
+        return (this.#delivering = this.#tryToStore('model', order.input.training.number, execute()));
+      default:
+        return execute();
+    }
+  }
 
   async run(steward: LiveSteward, signal: AbortSignal): Promise<NodeEnd> {
     const { membership } = this.#participant;
@@ -131,7 +156,7 @@ export class QueueService implements StewardService {
       }),
     );
 
-    this.#player.start();
+    this.#player.open();
     signal.addEventListener('abort', () => this.#stopped.resolve());
     try {
       if (!signal.aborted) await this.#stopped.promise;
@@ -142,6 +167,7 @@ export class QueueService implements StewardService {
       this.#closing.abort();
       const closed = this.#player.close();
       await Promise.allSettled([closed, this.#preparing, this.#delivering]);
+      this.#loader.withdrawRequest();
       await stopIdlePrograms();
       await closed;
     }
@@ -152,43 +178,32 @@ export class QueueService implements StewardService {
     this.#list = list;
   }
 
-  #prepare<Result>(task: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+  #prepare<Result>(task: () => Promise<Result>): Promise<Result> {
     this.#interruption = new AbortController();
-    return (this.#preparing = task(this.#interruption.signal));
+    return (this.#preparing = task());
   }
 
-  #enter(input: InputOf<QueueOrders['queue/enter']>): Promise<number> {
+  /** Gives false after an error, so that the steward orders the transfer again. */
+  #tryToStore<Result>(what: string, number: number, transfer: Promise<Result>): Promise<Result | false> {
+    const subject = `the ${what} of training ${number}`;
+    return transfer.catch(({ message }: Error) => {
+      const line = `cannot store ${subject}, and keeps trying: ${message}`;
+      if (!this.#warned.has(subject)) this.#member.log.say('warn', line);
+      this.#warned.add(subject);
+      return false;
+    });
+  }
+
+  #leaveTraining(): Promise<void> {
     // The registrar's own results appear in the moment in which the list shows their training as ended.
-    const ended = this.#staged && this.#list.trainings[this.#staged.number - 1];
-    if (ended !== undefined && isDeepStrictEqual(ended.files, this.#staged!.files)) this.#transfers.release(ended);
+    const { staged } = this.#player;
+    const ended = staged && this.#list.trainings[staged.number - 1];
+    const areListed = ended !== undefined && ended.files.length > 0 && isDeepStrictEqual(ended.files, staged!.files);
+    if (areListed) this.#executor.ports.files.releaseResults(ended);
 
-    this.#staged = undefined;
-    this.#loaded = undefined;
+    this.#player.staged = undefined;
     this.#interruption.abort();
-    return this.#player.enter(input, this.#preparing);
-  }
-
-  async #load(training: TrainingEntry, signal: AbortSignal): Promise<ResultOf<QueueOrders['queue/load']>> {
-    const loaded = await this.#loader.load(training, signal);
-    if ('refusal' in loaded) return loaded;
-
-    if (!signal.aborted) this.#loaded = loaded;
-    const { role, config } = loaded.specification;
-    return { nodes: foundersOf(loaded.network.scenario), ...(role.absentMax && { absentMax: role.absentMax(config) }) };
-  }
-
-  async #play(input: InputOf<QueueOrders['queue/play']>): Promise<PlayEnd> {
-    const { number } = input.training;
-    const reportLeaving: NodeWatcher['wrote'] = (entry) => {
-      if (entry.entry !== 'observed' || entry.kind !== this.#participant.work.leaving) return;
-      void this.#steward.operate(leftOperation, { number, reason: String(entry.data['reason']) });
-    };
-
-    const loaded = present(this.#loaded, `the loaded training ${number}`);
-    const end = await this.#player.play(input, loaded, { wrote: reportLeaving, settled: () => {} });
-    const { isRegistrar } = this.#participant.membership;
-    if (isRegistrar && 'files' in end && end.files.length > 0) this.#staged = { number, files: end.files };
-    return end;
+    return Promise.allSettled([this.#preparing]).then(() => void (this.#loader.loaded = undefined));
   }
 
   async #passToSteward(id: NodeId, topic: string, question: Value): Promise<Value> {

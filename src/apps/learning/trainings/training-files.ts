@@ -164,25 +164,24 @@ export class TrainingFiles {
     return (await Promise.all(described)).filter((file) => file !== undefined);
   }
 
-  /** Adds the missing results to the staged ones. The node's own files of another model are kept beside them. */
-  async completeStaged(
-    training: TrainingEntry,
-    fetch: (file: TrainingFile, path: string) => Promise<boolean>,
-    wantsListedFiles: boolean = false,
-  ): Promise<boolean> {
-    const { number } = training;
+  /** The listed results that the node lacks. Its own files of the same model count, unless it `wantsListedFiles`. */
+  async listMissingResults(training: TrainingEntry, wantsListedFiles: boolean): Promise<TrainingFile[]> {
+    if (existsSync(this.modelFolder(training))) return [];
+
     const files = this.#resultsOf(training);
-    const staged = await this.describeStaged(number);
+    const staged = await this.describeStaged(training.number);
     const keepsOwn = !wantsListedFiles && staged[0]?.sha256 === files[0]?.sha256;
+    const isStaged = (file: TrainingFile): boolean =>
+      staged.some(({ name, sha256 }) => name === file.name && (keepsOwn || sha256 === file.sha256));
     // The model comes last, because it vouches for the files beside it.
-    for (const file of files.toReversed()) {
-      const path = join(this.#stagingFolder(number), file.name);
-      const own = staged.find(({ name }) => name === file.name);
-      if (own !== undefined && (keepsOwn || own.sha256 === file.sha256)) continue;
-      if (own !== undefined) move(path, join(dirname(path), `own-${file.name}`));
-      if (!(await fetch(file, path))) return false;
-    }
-    return true;
+    return files.filter((file) => !isStaged(file)).toReversed();
+  }
+
+  /** Gives the path for a missing result. The node's own file of that name is kept beside it. */
+  vacateStagedPath(number: number, { name }: TrainingFile): string {
+    const path = join(this.#stagingFolder(number), name);
+    if (existsSync(path)) move(path, join(dirname(path), `own-${name}`));
+    return path;
   }
 
   /** Makes the staged results appear at once. False if there are none, or if their folder exists already. */
@@ -193,7 +192,10 @@ export class TrainingFiles {
     return true;
   }
 
-  dropStaged(number: number): void {
-    rmSync(this.#stagingFolder(number), { recursive: true, force: true });
+  /** Deletes the staged results, unless the list lacks one of them. */
+  async dropStagedIfListed({ number, files }: TrainingEntry): Promise<void> {
+    const staged = await this.describeStaged(number);
+    const areListed = staged.every((own) => files.some(({ name }) => name === own.name));
+    if (areListed) rmSync(this.#stagingFolder(number), { recursive: true, force: true });
   }
 }

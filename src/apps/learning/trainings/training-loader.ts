@@ -1,6 +1,5 @@
-/** Loads a training with a node's own data and code, as far as its owner allows. */
+/** The live `ScenarioPort` and `OwnerPort`: loads a training with a node's own data and code, and asks its owner. */
 import { readFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { summaryFile } from '../../../live/service/data-summary.ts';
 import { loadNodeOf, type LoadedNode } from '../../../live/service/load-node.ts';
@@ -8,8 +7,9 @@ import { type NodeLog, logNotes } from '../../../live/service/node-log.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
 import { nodeIdsOf } from '../../../live/service/roster.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
-import { inputsOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { withoutPlaceWords } from '../../../protocols/learning/queue/rules.ts';
+import type { Refusal } from '../../../protocols/learning/queue/supervision.ts';
 import { workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import type { SiteNode } from '../node/complete-node.ts';
@@ -17,8 +17,9 @@ import { ReleaseLog } from '../node/release-log.ts';
 import { digestOfTraining, readAnswer, removeRequest, saveRequest } from './approval.ts';
 import { admitScenario, withoutPlace } from './installed-code.ts';
 import type { Participant } from './participant.ts';
-import { sha256OfFile } from './pieces.ts';
-import { makeSummary, TrainingRefused, wordsOf } from './submission.ts';
+import type { LoadedTraining, OwnerPort, ScenarioPort } from './queue-ports.ts';
+import { storeSubmission } from './store-submission.ts';
+import { foundersOf, makeSummary, TrainingRefused, wordsOf } from './submission.ts';
 import type { TrainingFiles } from './training-files.ts';
 
 interface LoaderParts {
@@ -27,9 +28,11 @@ interface LoaderParts {
   readonly folder: string;
   readonly files: TrainingFiles;
   readonly log: NodeLog;
+  readonly storeDeployed: ScenarioPort['storeDeployed'];
+  /** The signal that interrupts the present order. */
+  readonly signal: () => AbortSignal;
+  readonly checkAnswer: () => void;
 }
-
-type Refusal = { readonly refusal: string };
 
 /** How often the node looks for its owner's answer. */
 const approvalCheckMs = 250;
@@ -44,45 +47,32 @@ function withoutTrainersWords(problem: Problem): Problem {
 const refusalOfSite = (message: string): TrainingRefused =>
   new TrainingRefused([{ at: { file: 'site' }, path: '', message }]);
 
-export class TrainingLoader {
+/** Its methods may throw anything, which `declineFor` turns into a refusal. */
+export class TrainingLoader implements ScenarioPort, OwnerPort {
+  /** The node in the current training, once that is loaded. */
+  loaded: LoadedNode | undefined;
   readonly #parts: LoaderParts;
+  #answerCheck: NodeJS.Timeout | undefined;
 
   constructor(parts: LoaderParts) {
     this.#parts = parts;
   }
 
-  /** The order `queue/summarize`. */
-  async summarize(training: TrainingEntry, signal: AbortSignal): Promise<Pick<TrainingEntry, 'summary'> | Refusal> {
-    const { participant, files } = this.#parts;
-    try {
-      for (const file of inputsOf(training)) {
-        if ((await sha256OfFile(files.inputPath(file))) === file.sha256) continue;
-        return { refusal: `the registrar has lost its ${file.name}: submit it again` };
-      }
-      if (training.summary !== null) return { summary: training.summary };
+  readonly storeDeployed: ScenarioPort['storeDeployed'] = () => this.#parts.storeDeployed();
+  readonly store: ScenarioPort['store'] = (input) => storeSubmission(input, this.#parts.participant, this.#parts.files);
+  readonly decline: ScenarioPort['decline'] = (training, reason) => this.declineFor(training, refusalOfSite(reason));
 
-      const scenario = await admitScenario(this.#wordsOf(training), false, await participant.installation());
-      const summary = await makeSummary(scenario, participant.dataFolders, signal);
-      return { summary: summary === undefined ? null : files.putInput(summaryFile, summary) };
-    } catch (error) {
-      return this.#decline(training, error, signal);
-    }
+  async summarize(training: TrainingEntry): Promise<TrainingEntry['summary']> {
+    const { participant, files, signal } = this.#parts;
+    const scenario = await admitScenario(this.#wordsOf(training), false, await participant.installation());
+    const summary = await makeSummary(scenario, participant.dataFolders, signal());
+    return summary === undefined ? null : files.putInput(summaryFile, summary);
   }
 
-  /** The order `queue/load`. */
-  async load(training: TrainingEntry, signal: AbortSignal): Promise<LoadedNode | Refusal> {
-    try {
-      const loaded = await this.#loadApproved(training, signal);
-      if (loaded.siteRefusal !== undefined) throw refusalOfSite(loaded.siteRefusal);
-      return loaded;
-    } catch (error) {
-      return this.#decline(training, error, signal);
-    }
-  }
-
-  /** No submission ends the process, which would meet it again after its restart. */
-  async #decline({ number, name }: TrainingEntry, error: unknown, signal: AbortSignal): Promise<Refusal> {
-    if (signal.aborted) return { refusal: 'it was interrupted' };
+  /** Logs why the node declines a training, and gives what the registrar may know of that. */
+  async declineFor({ number, name }: TrainingEntry, error: unknown): Promise<Refusal> {
+    this.loaded = undefined;
+    if (this.#parts.signal().aborted) return { refusal: 'it was interrupted' };
 
     const { participant, folder, log } = this.#parts;
     const [first, ...details] = (error instanceof Error ? error.message : String(error)).split('\n').map(withoutPlace);
@@ -107,32 +97,7 @@ export class TrainingLoader {
     return wordsOf(readFileSync(this.#parts.files.inputPath(scenario), 'utf8'), 'the scenario');
   }
 
-  /** Throws `TrainingRefused`, or the signal's reason if that fires before the owner answers. */
-  async #loadApproved(training: TrainingEntry, signal: AbortSignal): Promise<SiteNode> {
-    const { folder, files, log } = this.#parts;
-    const { number, name } = training;
-    const digest = digestOfTraining(training);
-    // A process that was killed while it waited has left its request.
-    removeRequest(folder);
-    const loaded = await this.#loadNode(training);
-    const { notesForApproval: notes } = loaded;
-    if (notes === undefined || readAnswer(folder, digest) === true) return loaded;
-
-    if (readAnswer(folder, digest, (words) => log.say('warn', words)) === undefined) {
-      const scenario = readFileSync(files.inputPath(training.scenario), 'utf8');
-      saveRequest(folder, { number, name, digest, scenario, notes });
-      log.say('warn', `training ${number} (${name}) waits for this site's owner: run orrery node training approve`);
-      await stopIdlePrograms();
-      while (!signal.aborted && readAnswer(folder, digest) === undefined) await sleep(approvalCheckMs);
-      removeRequest(folder);
-    }
-    signal.throwIfAborted();
-    // The owner may have corrected the data or the policy in the meantime.
-    if (readAnswer(folder, digest) === true) return this.#loadNode(training);
-    throw refusalOfSite('its owner has declined it');
-  }
-
-  async #loadNode(training: TrainingEntry): Promise<SiteNode> {
+  async load(training: TrainingEntry): Promise<LoadedTraining> {
     const { participant, files } = this.#parts;
     const { membership, dataFolders } = participant;
     const summaryPath = training.summary && files.inputPath(training.summary);
@@ -145,6 +110,35 @@ export class TrainingLoader {
     const loading = await loadNodeOf(scenario, installation.configuration, options);
     if (loading.kind === 'refused') throw new TrainingRefused(loading.problems.map(withoutTrainersWords));
     logNotes(this.#parts.log, loading.node.notes.map(withoutPlace));
-    return loading.node;
+    const node: SiteNode = loading.node;
+    this.loaded = node;
+    return { ...node, nodes: foundersOf(node.network.scenario) };
+  }
+
+  readAnswer(training: TrainingEntry): boolean | undefined {
+    return readAnswer(this.#parts.folder, digestOfTraining(training));
+  }
+
+  async postRequest(training: TrainingEntry, notes: readonly string[]): Promise<void> {
+    const { folder, files, log, checkAnswer } = this.#parts;
+    const digest = digestOfTraining(training);
+    const scenario = readFileSync(files.inputPath(training.scenario), 'utf8');
+    // An answer may take days. Until then the node holds neither data nor a trainer, and could not play.
+    this.loaded = undefined;
+    await stopIdlePrograms();
+
+    // This only warns of a damaged answer.
+    readAnswer(folder, digest, (words) => log.say('warn', words));
+    saveRequest(folder, { number: training.number, name: training.name, digest, scenario, notes });
+    this.#answerCheck = setInterval(checkAnswer, approvalCheckMs);
+  }
+
+  withdrawRequest(): void {
+    clearInterval(this.#answerCheck);
+    try {
+      removeRequest(this.#parts.folder);
+    } catch (error) {
+      this.#parts.log.say('warn', `cannot remove its request for approval: ${(error as Error).message}`);
+    }
   }
 }

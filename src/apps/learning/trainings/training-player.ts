@@ -1,4 +1,4 @@
-/** Starts and stops a node's actor as its steward orders. Between trainings an idle role keeps the node connected. */
+/** The live `ActorPort`: starts and stops a node's actor. Between trainings an idle role keeps the node connected. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { NodeWatcher } from '../../../live/node/host/watcher.ts';
@@ -13,11 +13,10 @@ import type { MemberHandle } from '../../../live/service/supervisor/member.ts';
 import type { Play } from '../../../live/service/supervisor/play.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import { isAggregator, isAmongPeers } from '../../../protocols/learning/queue/rules.ts';
-import type { Inspection, PlayEnd, PlayResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
-import { workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
-import type { InputOf } from '../../../protocols/roster/supervision.ts';
-import { endShownBy, withoutModel } from './last-model.ts';
+import type { Inspection, OrderInput, PlayResult } from '../../../protocols/learning/queue/supervision.ts';
 import { LastingLinks } from './lasting-links.ts';
+import type { OrderExecutor } from './order-executor.ts';
+import type { ActorPort, Awaitable } from './queue-ports.ts';
 import { foundersOf } from './submission.ts';
 import { fenceOf } from './training-fence.ts';
 import type { TrainingFiles } from './training-files.ts';
@@ -35,11 +34,18 @@ interface PlayerParts {
   readonly files: TrainingFiles;
   readonly answers: NonNullable<TransportOptions['answers']>;
   readonly membership: Pick<Membership, 'isRegistrar' | 'roster'>;
-  /** Gets the error that ends the idle role. */
+  readonly executor: () => OrderExecutor;
+  /** The node in the current training. */
+  readonly loaded: () => LoadedNode;
+  /** Interrupts the orders that prepare the current training, and resolves when they have ended. */
+  readonly leaveTraining: () => Promise<void>;
+  /** Gets the error that ends a play or the idle role. */
   readonly failed: (error: unknown) => void;
 }
 
-export class TrainingPlayer {
+export class TrainingPlayer implements ActorPort {
+  /** At the registrar: the training whose results its own actor has staged. */
+  staged: { readonly number: number; readonly files: PlayResult['files'] } | undefined;
   readonly #parts: PlayerParts;
   readonly #linkLog: LastingLinks;
   /** Ends what the node does now. */
@@ -68,77 +74,72 @@ export class TrainingPlayer {
   }
 
   /** Starts the idle role, because the steward may need its peers before it gives any order. */
-  start(): void {
+  open(): void {
     void this.#switchTo(async () => {});
   }
 
-  /** The order `queue/enter`. `loading` settles when the interrupted loading has ended. */
-  enter({ number, hasNeverRun }: InputOf<QueueOrders['queue/enter']>, loading: Promise<unknown>): Promise<number> {
-    const { member, files } = this.#parts;
-    return this.#switchTo(async () => {
-      await loading;
-      const recorded = trainingOfRecords(member.configuration.data);
-      if (recorded >= number) return recorded;
-
-      files.stageResults(recorded);
-      await beginRecords(member.configuration.data, number, hasNeverRun);
-      return number;
-    });
+  whileStopped(task: () => Awaitable<number>): Promise<number> {
+    const left = this.#parts.leaveTraining();
+    return this.#switchTo(() => left.then(task));
   }
 
-  /** The order `queue/play`. */
-  play(order: InputOf<QueueOrders['queue/play']>, loaded: LoadedNode, watcher: NodeWatcher): Promise<PlayEnd> {
-    const { member, membership } = this.#parts;
-    const hasClient = workingRoleOf(membership.roster) === undefined;
-    let ofLearner: ReturnType<typeof endShownBy>;
+  trainingOfRecords(): number {
+    return trainingOfRecords(this.#parts.member.configuration.data);
+  }
+
+  async emptyRecords({ number, hasNeverRun }: OrderInput<'queue/enter'>): Promise<void> {
+    this.#parts.files.stageResults(this.trainingOfRecords());
+    await beginRecords(this.#parts.member.configuration.data, number, hasNeverRun);
+  }
+
+  start(order: OrderInput<'queue/play'>): void {
+    const { log } = this.#parts.member;
+    const [executor, loaded] = [this.#parts.executor(), this.#parts.loaded()];
     const wrote: NodeWatcher['wrote'] = (entry) => {
-      if (entry.entry === 'observed') ofLearner = endShownBy(loaded.specification, entry.kind, entry.data) ?? ofLearner;
+      if (entry.entry === 'observed') executor.observe(entry.kind, entry.data);
     };
     const prepared = (play: Play): void => {
       this.#playing = play;
-      if (!hasClient) play.watch({ wrote, settled: () => {} });
+      play.watch({ wrote, settled: () => {} });
       if (this.#isStopOrdered) play.stopWork();
     };
 
     this.#isStopOrdered = false;
     this.#decliners = {};
-    return this.#switchTo(async (signal) => {
-      if (signal.aborted) return { how: 'interrupted' };
+    void this.#switchTo(async (signal) => {
+      if (signal.aborted) return;
 
-      const { how, words } = await this.#run(this.#bind(order, loaded), signal, { watcher, prepared });
-      const { phase, round, reason = null } = this.#playing!.progress.state;
+      const { how, words } = await this.#run(this.#bind(order, loaded), signal, { prepared });
       this.#playing = undefined;
-      if (how === 'crashed') member.log.say('error', `crashed, which is a bug in its role or in Orrery: ${words}`);
-      if (how !== 'finished') return { how: how === 'crashed' ? 'crashed' : 'interrupted' };
-
-      const ofRounds = { how: phase === 'stopped' ? 'stopped' : 'finished', round, reason } as const;
-      const end = hasClient ? ofRounds : ofLearner;
-      return end === undefined ? withoutModel : { ...end, files: await this.#collectResults(order.training.number) };
+      if (how === 'crashed') log.say('error', `crashed, which is a bug in its role or in Orrery: ${words}`);
+      await executor.endPlay(how === 'finished' || how === 'crashed' ? how : 'interrupted');
     });
   }
 
+  specification(): LoadedNode['specification'] {
+    return this.#playing!.loaded.specification;
+  }
+
   /** A peer's files stay where its owner finds them, because the registrar may be down for long. */
-  async #collectResults(number: number): Promise<PlayResult['files']> {
+  async collectResults(number: number): Promise<PlayResult['files']> {
     const { files, membership } = this.#parts;
     if (!membership.isRegistrar) return isAmongPeers(membership.roster) ? files.describeResults() : [];
 
     files.stageResults(number);
-    return files.describeStaged(number);
+    this.staged = { number, files: await files.describeStaged(number) };
+    return this.staged.files;
   }
 
-  /** The order `queue/tell-decliners`. */
   tellDecliners(nodes: readonly NodeId[]): void {
     this.#decliners.nodes = nodes;
     this.#decliners.onChange?.();
   }
 
-  /** The order `queue/stop`. */
-  stopTraining(): void {
+  stopAfterRound(): void {
     this.#isStopOrdered = true;
     this.#playing?.stopWork();
   }
 
-  /** The order `queue/inspect`. */
   inspect(): Inspection {
     const play = this.#playing;
     const context = play?.node?.context;
@@ -152,7 +153,7 @@ export class TrainingPlayer {
   }
 
   /** Tells the actor and its host which training this is. */
-  #bind({ training, hasNeverRun }: InputOf<QueueOrders['queue/play']>, loaded: LoadedNode): LoadedNode {
+  #bind({ training, hasNeverRun }: OrderInput<'queue/play'>, loaded: LoadedNode): LoadedNode {
     const { number, id, decliners } = training;
     const { network, specification } = loaded;
     const committee = foundersOf(network.scenario).filter(isAggregator);

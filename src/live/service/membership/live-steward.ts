@@ -29,24 +29,11 @@ import {
 } from '../../../protocols/roster/messages.ts';
 import type { RosterData } from '../../../protocols/roster/observations.ts';
 import { roleOf } from '../../../protocols/roster/signed-roster.ts';
-import {
-  openOperation,
-  type InputOf,
-  type OpenInput,
-  type ResultOf,
-  type StewardConfig,
-} from '../../../protocols/roster/supervision.ts';
+import { openOperation, type OpenInput, type StewardConfig } from '../../../protocols/roster/supervision.ts';
 import { Mailbox } from '../../node/host/mailbox.ts';
 import { NodeOperations } from '../../node/host/node-vault.ts';
 import { newLiveBlobStore } from '../incarnation.ts';
 import { runClock } from '../live-network.ts';
-
-type Returned<Result> = [Result] extends [null] ? void : Result | Promise<Result>;
-
-/** The functions that carry out a set of orders. */
-export type OrderHandlers<Orders> = {
-  readonly [Name in keyof Orders]: (input: InputOf<Orders[Name]>) => Returned<ResultOf<Orders[Name]>>;
-};
 
 export type AnswerOfPeer = Pick<Answer, 'body' | 'failure'>;
 
@@ -56,7 +43,8 @@ export interface StewardParts {
   readonly opening: OpenInput;
   /** What each record holds at the start, and how it is saved. `save` throws `FolderRefused`. */
   readonly records: Readonly<Record<string, { readonly value: Value; save(value: never): void }>>;
-  readonly orders: Readonly<Record<string, (input: never) => unknown>>;
+  /** Gives the result of an order, or undefined to call `answerOrder` later. */
+  readonly carryOut: (order: ComputeCommand) => Promise<Value | undefined>;
   readonly ask: (peer: NodeId, topic: string, question: Question) => Promise<AnswerOfPeer>;
   readonly log: (level: RosterData['steward-logged']['level'], line: string) => void;
   /** Gets the error of a step or of an order, after which the steward does nothing more. */
@@ -203,9 +191,14 @@ export class LiveSteward {
     this.#receive(peer, { kind: answerKindOf(topic), serial: message.serial, ...answer });
   }
 
-  async #obey({ task, key, input }: ComputeCommand): Promise<void> {
-    const result = await this.#parts.orders[task]!(input as never);
-    this.#inform({ type: 'computed', task, key, result: (result ?? null) as Value });
+  async #obey(order: ComputeCommand): Promise<void> {
+    const result = await this.#parts.carryOut(order);
+    if (result !== undefined) this.answerOrder(order, result);
+  }
+
+  /** Gives the steward the result of its order. */
+  answerOrder({ task, key }: Pick<ComputeCommand, 'task' | 'key'>, result: Value): void {
+    this.#inform({ type: 'computed', task, key, result });
   }
 
   #save({ key, value, ticket }: SaveCommand): void {

@@ -59,7 +59,7 @@ async function callFollower(
     config: { node, registrar: registrar.id, upstream: registrar.id, build: buildName() },
     opening: { secret: applicant.secret, networkKey: registrar.publicKey, roster: null, isNew: true },
     records: { [rosterRecord]: { value: null, save: (saved: SignedRoster) => void (roster = saved) } },
-    orders: { 'roster/admit': ignore, 'roster/leave': ignore },
+    carryOut: async () => null,
     // A follower that has joined would go on to compare rosters.
     ask: async (_peer, _topic, question) =>
       roster === undefined ? askRegistrar(question, invitation, applicant) : { body: null, failure: 'unreachable' },

@@ -5,8 +5,8 @@ import { FolderRefused } from '../../../platform/refused.ts';
 import { rosterOperations } from '../../../protocols/roster/operations.ts';
 import { upstreamOf } from '../../../protocols/roster/placing.ts';
 import { withContacts } from '../../../protocols/roster/route.ts';
-import { entryOf } from '../../../protocols/roster/signed-roster.ts';
-import { rosterRecord, type RosterOrders } from '../../../protocols/roster/supervision.ts';
+import { entryOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
+import { rosterRecord } from '../../../protocols/roster/supervision.ts';
 import { buildName } from '../../../scenario/identity.ts';
 import { readRoute } from '../../../scenario/machines/route-scenario.ts';
 import { problemText } from '../../../scenario/problems.ts';
@@ -17,11 +17,11 @@ import { rosterQuestion } from '../../node/transport/changing-roster.ts';
 import type { NodeEnd } from '../node-end.ts';
 import { NodeRefused, refusalOf } from '../node-refused.ts';
 import type { LoadedMember, MemberHandle } from '../supervisor/member.ts';
-import { LiveSteward, type OrderHandlers, type StewardParts } from './live-steward.ts';
+import { LiveSteward, type StewardParts } from './live-steward.ts';
 import { removalWords, type Membership } from './membership.ts';
 
 /** The live side of a `StewardExtension`. Its orders decide which scenarios the node plays. */
-export interface StewardService extends Pick<StewardParts, 'extension' | 'records' | 'orders'> {
+export interface StewardService extends Pick<StewardParts, 'extension' | 'records' | 'carryOut'> {
   /** Resolves when the node has stopped after the signal. Rejects with what ends the node earlier. */
   run(steward: LiveSteward, signal: AbortSignal): Promise<NodeEnd>;
 }
@@ -98,17 +98,18 @@ function startSteward(
 ): LiveSteward {
   const { id: node } = member.configuration;
   const membership = membershipOf(member);
-  const orders: OrderHandlers<RosterOrders> = {
-    'roster/admit': ({ roster }) => membership.admit(roster),
-    'roster/leave': () => failed(new NodeRefused(removalWords(entryOf(membership.roster, node)!.beside ?? node))),
-  };
-
+  const site = entryOf(membership.roster, node)!.beside ?? node;
   const steward = new LiveSteward({
     config,
     extension: service?.extension,
     opening,
     records: { [rosterRecord]: { value: null, save: membership.store }, ...service?.records },
-    orders: { ...orders, ...service?.orders },
+    async carryOut(order) {
+      if (order.task === 'roster/admit') membership.admit((order.input as { roster: SignedRoster }).roster);
+      else if (order.task === 'roster/leave') failed(new NodeRefused(removalWords(site)));
+      else return service!.carryOut(order);
+      return null;
+    },
     async ask(peer, topic, question) {
       const body = await member.ask(peer, topic, question.body);
       return body === undefined ? { body: null, failure: 'broken' } : { body };

@@ -135,13 +135,13 @@ function handleOf(
   const operations: ServedOperations[] = [];
   let playing: Play | undefined;
 
-  const play: MemberHandle['play'] = async (loaded, signal, { watcher, linkLog, prepared } = {}) => {
+  const play: MemberHandle['play'] = async (loaded, signal, { linkLog, prepared } = {}) => {
     assert(playing === undefined, 'a member plays one scenario at a time');
     const current = new Play({ ...parts, loaded, linkLog });
     playing = current;
     try {
       await current.open();
-      current.watch(named?.watcher, watcher);
+      current.watch(named?.watcher);
       prepared?.(current);
       named?.embedding?.prepared(current);
       await control.register(current, operations);

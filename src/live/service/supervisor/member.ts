@@ -4,7 +4,6 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import type { ServedOperations } from '../../node/control/operation-requests.ts';
-import type { NodeWatcher } from '../../node/host/watcher.ts';
 import type { LoadedNode } from '../load-node.ts';
 import type { LinkLog } from '../log-watcher.ts';
 import type { StewardService } from '../membership/supervise-steward.ts';
@@ -56,7 +55,6 @@ export type LoadMember = (
 
 /** What a `StewardService` adds to one play. */
 export interface PlayOptions {
-  readonly watcher?: NodeWatcher | undefined;
   readonly linkLog?: LinkLog | undefined;
   /** Gets the play before its first incarnation begins. */
   readonly prepared?: (play: Play) => void;

@@ -73,4 +73,30 @@ const spentOnce: Property<Record<NodeId, { steps: number; fact: KeptFact }>> = p
   },
 });
 
-export const queueInvariants: readonly Property[] = [runsOnce, spentOnce];
+/** A site that needs its owner's approval starts its actor only in a training of an approved id. No fault excuses it. */
+const trainsOnlyIfApproved: Property<Record<string, { isApproved: boolean; fact: KeptFact }>> = property({
+  name: 'no site trains without approval',
+  kind: 'always',
+  watches: ['queue-owner-answered', 'world-assigned'],
+  start: () => ({}),
+  observe(answers, observation) {
+    const { node } = observation;
+    if (observation.kind === 'queue-owner-answered') {
+      const { id, number, isApproved } = observation.data;
+      const words = `the owner of ${node} ${isApproved ? 'approved' : 'declined'} training ${number}`;
+      answers[`${node} ${id}`] = { isApproved, fact: factOf(observation, words) };
+      return irrelevant;
+    }
+
+    const { id, number, needsApproval } = observation.data.assignment;
+    if (needsApproval !== true) return irrelevant;
+
+    const answer = answers[`${node} ${String(id)}`];
+    const began = `${node} began training ${Number(number)}`;
+    const fact = factOf(observation, began);
+    if (answer === undefined) return violated(`${began} before its owner had answered`, fact);
+    return answer.isApproved ? satisfied : violated(`${began}, which its owner had declined`, answer.fact, fact);
+  },
+});
+
+export const queueInvariants: readonly Property[] = [runsOnce, spentOnce, trainsOnlyIfApproved];

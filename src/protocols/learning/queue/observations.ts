@@ -13,6 +13,8 @@ export const queueRecordFields = {
     reason: Schema.NullOr(Schema.String),
     hasResults: Schema.Boolean,
   },
+  'queue-owner-awaited': ofTraining,
+  'queue-owner-answered': { ...ofTraining, isApproved: Schema.Boolean },
   'queue-playing': { ...ofTraining, hasNeverRun: Schema.Boolean },
   'queue-declined': { node: NodeIdSchema, number: CountSchema, reason: Schema.String },
   'queue-account-read': { steps: CountSchema },

@@ -16,6 +16,8 @@ export const queueProtocol = defineProtocol({
   messages: [...defineTopic('trainings'), ...defineTopic('committee')],
   records: {
     'queue-changed': 'a `node` saved a list in which the training of this `number` and `id` has a new `state`',
+    'queue-owner-awaited': 'a `node` has asked its owner to approve a training, and waits for the answer',
+    'queue-owner-answered': 'in the simulator: the owner of a `node` has said whether a training `isApproved`',
     'queue-playing':
       'a `node` starts its actor for a training; `hasNeverRun` if it is certain that it never did before',
     'queue-declined': 'a `node` takes no part, or no further part, in a training, for a `reason`',

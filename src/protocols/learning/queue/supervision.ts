@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Declined } from '../../roster/acts.ts';
-import type { RosterOrders } from '../../roster/supervision.ts';
+import type { InputOf, ResultOf, RosterOrders } from '../../roster/supervision.ts';
 import { TrainingFile, trainingFields, type trainingOperations } from '../training-operations.ts';
 import type { TrainingEntry } from './list.ts';
 import type { CommitteeView } from './rules.ts';
@@ -20,7 +20,7 @@ export const leftOperation = 'training.left';
 export type Submission = Pick<TrainingEntry, 'name' | 'scenario' | 'summary'>;
 
 /** Why a node cannot load a training, in words for the registrar. */
-type Refusal = { readonly refusal: string };
+export type Refusal = { readonly refusal: string };
 
 type OfTraining = { readonly training: TrainingEntry };
 
@@ -70,8 +70,15 @@ export interface QueueOrders extends RosterOrders {
   'queue/enter'(input: { readonly number: number; readonly hasNeverRun: boolean }): number;
   /** Gets the missing inputs from the first of the `peers` that has them. Gives whether all are there. */
   'queue/download'(input: OfTraining & { readonly peers: readonly NodeId[] }): boolean;
-  /** Loads the scenario with the node's data, if its owner allows that. Gives the nodes with which it begins. */
-  'queue/load'(input: OfTraining): { readonly nodes: readonly NodeId[]; readonly absentMax?: number } | Refusal;
+  /**
+   * Loads the scenario with the node's data, and gives the nodes with which it begins. If it `needsApproval`, the owner
+   * has been asked, and the steward must not play before it has loaded the training again.
+   */
+  'queue/load'(
+    input: OfTraining,
+  ): { readonly nodes: readonly NodeId[]; readonly absentMax?: number } | { readonly needsApproval: true } | Refusal;
+  /** Waits until the owner has approved or declined the training. */
+  'queue/await-owner'(input: OfTraining): null;
   /** Runs the node's actor in the loaded training, until that ends. Its frames count in no other training. */
   'queue/play'(input: OfTraining & { readonly hasNeverRun: boolean }): PlayEnd;
   /** Gives the playing actor `rosterChanged` with the nodes that now decline its training, also after its restarts. */
@@ -88,3 +95,15 @@ export interface QueueOrders extends RosterOrders {
   /** Deletes all inputs but these. */
   'queue/prune'(input: { readonly kept: readonly TrainingFile[] }): null;
 }
+
+type QueueTask = Exclude<keyof QueueOrders, keyof RosterOrders>;
+
+/** The input of an order about trainings. */
+export type OrderInput<Task extends QueueTask> = InputOf<QueueOrders[Task]>;
+/** The result of an order about trainings. */
+export type OrderResult<Task extends QueueTask> = ResultOf<QueueOrders[Task]>;
+
+/** An order about trainings, as the command `compute` brings it. */
+export type QueueOrder = {
+  [Task in QueueTask]: { readonly task: Task; readonly key: string; readonly input: OrderInput<Task> };
+}[QueueTask];

@@ -382,7 +382,8 @@ function notesOnSite(
   if (index >= notedSitesMax) return warnings;
   const applied = ifDeployed === undefined ? policy : openPolicy;
   const ofParts = parts === undefined ? [] : [`${who} has ${describeParts(parts, words, applied)}`];
-  const ofApproval = policy.approval === 'required' ? [`${path}: A run assumes its owner's approval.`] : [];
+  const ofApproval =
+    policy.approval === 'required' ? [`${path}: Its owner approves, unless a line of operate says otherwise.`] : [];
   return [...ofParts, ...ofApproval, ...warnings];
 }
 

@@ -111,7 +111,9 @@ test('a list can neither read nor place other files beside a model', async () =>
   const files = new TrainingFiles(temporaryFolder(), ['model', 'metrics']);
   const listed = ['model', 'metrics', 'predict.py'].map((name) => ({ name, sha256: hash('sha256', 'ours'), bytes: 4 }));
   const training = { ...listIn(stored).trainings[0]!, files: listed };
-  await files.completeStaged(training, (file, path) => receiveFile(path, file, async () => Buffer.from('ours')));
+  for (const file of await files.listMissingResults(training, false)) {
+    await receiveFile(files.vacateStagedPath(1, file), file, async () => Buffer.from('ours'));
+  }
   files.releaseStaged(training);
   const folder = files.modelFolder(training);
   expect(readdirSync(folder)).toEqual(['metrics', 'model']);

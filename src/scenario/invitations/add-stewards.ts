@@ -19,7 +19,7 @@ import { sitesOf } from './first-roster.ts';
 import type { PreparedRun } from './stewardship.ts';
 
 /** The prepared run with its stewards and their supervisor. Throws `SectionRefused`. */
-export function castStewards(run: PreparedRun): Prepared {
+export function addStewards(run: PreparedRun): Prepared {
   const { scenario, registry, prepared } = run;
   // The shrinker makes scenarios that no file has resolved to.
   checkInvitations(scenario, registry, (path, message) => {
@@ -31,7 +31,7 @@ export function castStewards(run: PreparedRun): Prepared {
   const sites = [...plan.invited, ...sitesOf(lateInviteesOf(scenario), scenario)];
   const ids = [...listStewards(scenario, registry).values()];
   const joins = scenario.calls?.written.filter(({ name }) => name === 'roster.join') ?? [];
-  const work = registry.stewardship!.work?.prepare(run);
+  const jobs = registry.stewardship!.simulation?.queue?.prepareJobs(run);
   const deployed = { scenario: withoutStandIns(scenario, registry), registry };
   const network: InvitedNetwork = {
     ...plan,
@@ -41,15 +41,15 @@ export function castStewards(run: PreparedRun): Prepared {
     joinsOnCall: joins.flatMap(({ who }) => (who.kind === 'nodes' ? who.nodes : [])),
     relays: relaysOf(run),
     operations: registry.stewardship!.operations,
-    superviseWork: work?.superviseWork,
+    superviseWork: jobs?.superviseWork,
   };
 
-  const nodes = prepared.specifications.map((node) => work?.specifications.find(({ id }) => id === node.id) ?? node);
+  const nodes = prepared.specifications.map((node) => jobs?.specifications.find(({ id }) => id === node.id) ?? node);
   return {
     ...prepared,
     specifications: [...nodes, ...specifyStewards(ids, plan.registrar, run)],
     invited: { placing: network.placing, supervise: (parts) => new Supervisor(parts, network) },
-    ...(work && { watchJobs: work.watchJobs }),
+    ...(jobs && { watchJobs: jobs.watchJobs }),
   };
 }
 

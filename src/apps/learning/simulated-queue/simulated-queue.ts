@@ -1,16 +1,18 @@
 /** Joins the parts with which a simulated network runs one training after another. */
-import type { SimulatedWork } from '../../../scenario/invitations/stewardship.ts';
+import type { SimulatedQueue } from '../../../scenario/invitations/stewardship.ts';
 import { judgeEachTraining, TrainingWatch } from './each-training.ts';
 import { QueueSupervisor } from './queue-supervisor.ts';
-import { inlineSubmissions, listSubmitted } from './submissions.ts';
+import { checkOwnerCalls } from './simulated-owner.ts';
+import { inlineSubmissions, resolveSubmissions } from './submissions.ts';
 import { readAssignment, Trainings } from './trainings.ts';
 
-export const simulatedWork: SimulatedWork = {
-  inline: inlineSubmissions,
-  listSubmitted,
+export const simulatedQueue: SimulatedQueue = {
+  inlineSubmissions,
+  resolveSubmissions,
   judgeEachJob: judgeEachTraining,
-  prepare(run) {
+  prepareJobs(run) {
     const trainings = new Trainings(run);
+    checkOwnerCalls(run, trainings.siteRole);
     const players = run.prepared.specifications.filter(({ id }) => trainings.players.includes(id));
     return {
       specifications: players.map((node) => ({
