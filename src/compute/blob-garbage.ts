@@ -6,6 +6,7 @@
  */
 import { getHeapStatistics } from 'node:v8';
 import { limits } from '../kernel/limits.ts';
+import { countReusedBytes, reusedBlobBytesMax } from '../kernel/reused-buffers.ts';
 import { collectGarbage, collectYoungGarbage } from '../platform/memory.ts';
 import type { NamedBlob } from './thread-messages.ts';
 
@@ -21,16 +22,20 @@ const mebibyte = 1024 * 1024;
 export const computeThreadIntervals: Intervals = { youngBytes: 3 * mebibyte, fullBytes: 256 * mebibyte };
 
 /** Results stay in a blob store until they are old. */
-export const eventLoopIntervals: Intervals = { youngBytes: Infinity, fullBytes: 64 * mebibyte };
+export const eventLoopIntervals: Intervals = { youngBytes: Infinity, fullBytes: 160 * mebibyte };
 
 let isCollectionPlanned = false;
 
 /**
  * If one of these blobs is large, collects once the caller has returned and so holds nothing of its task any more.
- * Returns whether it will.
+ * Returns whether it will. A simulation reuses or counts all but the largest blobs.
  */
-export function collectSoonAfter(blobs: readonly (readonly [name: unknown, bytes: Uint8Array])[]): boolean {
-  if (blobs.every(([, { length }]) => length < limits.largeBlobBytes)) return false;
+export function collectSoonAfter(
+  blobs: readonly (readonly [name: unknown, bytes: Uint8Array])[],
+  isSimulated = false,
+): boolean {
+  const largeBytes = isSimulated ? reusedBlobBytesMax : limits.largeBlobBytes;
+  if (blobs.every(([, { length }]) => length < largeBytes)) return false;
   if (isCollectionPlanned) return true;
   isCollectionPlanned = true;
   setImmediate(() => {
@@ -44,16 +49,18 @@ export class BlobGarbage {
   readonly #intervals: Intervals;
   #bytesSinceYoung = 0;
   #bytesSinceFull = 0;
+  #reusedBytes = countReusedBytes();
 
   constructor(intervals: Intervals) {
     this.#intervals = intervals;
   }
 
-  /** Counts blobs, and collects if that is due. */
+  /** Counts blobs, less those in reused memory, and collects if that is due. */
   count(blobs: readonly NamedBlob[]): void {
     const bytes = blobs.reduce((sum, [ref]) => sum + ref.bytes, 0);
     this.#bytesSinceYoung += bytes;
-    this.#bytesSinceFull += bytes;
+    this.#bytesSinceFull += bytes - (countReusedBytes() - this.#reusedBytes);
+    this.#reusedBytes = countReusedBytes();
     if (this.#isFullDue()) {
       collectGarbage();
       this.#bytesSinceFull = 0;
@@ -70,3 +77,6 @@ export class BlobGarbage {
     return this.#bytesSinceFull >= getHeapStatistics().used_heap_size / 2;
   }
 }
+
+/** Counts the blobs that simulations have made for this event loop. */
+export const eventLoopGarbage: BlobGarbage = new BlobGarbage(eventLoopIntervals);

@@ -8,6 +8,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { present } from '../kernel/assert.ts';
 import { BlobStore, forEachBlobRef, type BlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
+import { addSpare, dropSpares, isReusable } from '../kernel/reused-buffers.ts';
 import { isSharedBlob, setSharedBytesMin } from '../kernel/shared-bytes.ts';
 import { BackendUnavailable } from '../kernel/tasks.ts';
 import { UserMistake } from '../kernel/user-calls.ts';
@@ -42,7 +43,7 @@ let started: Promise<unknown> = startBackends(modules);
 started.catch(() => {}); // The first task reports the rejection; until then it must not count as unhandled.
 
 /** Answers one task. Its blobs are in a store of their own, which is dropped afterwards. */
-async function serve({ number, task: name, input, blobs }: ToThread): Promise<FromThread> {
+async function serve({ number, task: name, input, blobs, spare }: ToThread): Promise<FromThread> {
   // The chain keeps the tasks in their order.
   const found = started.then(() => tasks.find(name));
   started = found;
@@ -60,6 +61,7 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
   const ownThread = { availableBytes: availableMemoryBytes, dropped: () => void (hasDropped = true) };
   const demand = (ref: BlobRef): Uint8Array | undefined =>
     namesBlob(input, ref) ? demandBlob(line, ref, () => tell({ kind: 'wants', number, blob: ref.blob })) : undefined;
+  if (spare !== undefined) addSpare(spare);
   const answer = runTask(
     task,
     input,
@@ -67,7 +69,7 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
       sha256: sha256Node,
       get: (ref) => present(given.get(ref.blob) ?? store.find(ref) ?? demand(ref), `the blob ${ref.blob.slice(0, 12)}`),
       put: (bytes) => {
-        const kept = isSharedBlob(bytes) ? bytes : copyForThread(bytes, sharedBytesMin);
+        const kept = isSharedBlob(bytes) || isReusable(bytes) ? bytes : copyForThread(bytes, sharedBytesMin);
         const ref = store.put(kept);
         made.push([ref, kept]);
         return ref;
@@ -75,11 +77,12 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
     },
     servesOneNode ? ownThread : undefined,
   );
+  dropSpares();
   if (hasDropped) {
     collectGarbage();
     tell({ kind: 'dropped', number });
   }
-  return { kind: 'answered', number, answer, blobs: made };
+  return { kind: 'answered', number, answer, blobs: made, reusable: made.findIndex(([, bytes]) => isReusable(bytes)) };
 }
 
 /** A user's code may change what it reads. It gets a copy of each blob that a live node would copy too. */

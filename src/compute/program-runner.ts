@@ -18,16 +18,16 @@ import { TaskRefused, type TaskContext, type TaskDefinition } from '../kernel/ta
 import { warnOnce } from '../kernel/user-calls.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import { AnswersInMemory, type Answers } from '../platform/subprocesses/kept-answers.ts';
+import { AnswersInFolder, AnswersInMemory, type Answers } from '../platform/subprocesses/kept-answers.ts';
 import { stopIdlePrograms, type ProgramPool } from '../platform/subprocesses/program-pool.ts';
 import type { CallOptions } from '../platform/subprocesses/program-process.ts';
 import { dropSpareReply, releaseReply } from '../platform/subprocesses/reply-memory.ts';
 import type { Program } from '../scenario/subprocesses/programs.ts';
 import { startBackends } from './backends.ts';
-import { collectSoonAfter } from './blob-garbage.ts';
+import { collectSoonAfter, eventLoopGarbage } from './blob-garbage.ts';
 import { runTask } from './inline-runner.ts';
 import { NodeProgram } from './node-program.ts';
-import { ThreadFailure } from './thread-messages.ts';
+import { storeMade, ThreadFailure } from './thread-messages.ts';
 
 type RunnerFor = (blobs: BlobStore) => TaskRunner;
 
@@ -176,7 +176,7 @@ export class ProgramRunner {
 
   /** Blobs enter the store at the job's due time, as those of threads do. */
   #deliver({ answer, made }: Computed, blobs: BlobStore): TaskAnswer {
-    for (const [ref, bytes] of made) blobs.putHashed(ref, bytes);
+    storeMade(made, blobs);
     if ('refused' in answer) {
       this.#faults += 1;
       if (this.#named.length < faultsNamedMax) this.#named.push(answer.refused);
@@ -191,13 +191,15 @@ export class ProgramRunner {
     origin: Origin,
   ): Promise<Computed> {
     await (this.#backendsStarted ??= startBackends());
+    const isSingleRun = this.#answers instanceof AnswersInFolder;
     const answers: ProgramAnswer[] = [];
     for (;;) {
       const reached = attempt(task, input, given, answers);
-      collectSoonAfter([...given]);
+      const willCollect = collectSoonAfter([...given], isSingleRun);
       if (typeof reached !== 'function') {
         this.#noteProvider(task, input, given, answers.at(-1));
-        releaseReplies(answers, reached);
+        releaseReplies(answers, reached, !isSingleRun);
+        if (isSingleRun && !willCollect) eventLoopGarbage.count(reached.made);
         return reached;
       }
       const key = this.#keyOf([task.name, task.version, input, answers.length], origin);
@@ -291,9 +293,11 @@ function showWarning(answer: ProgramAnswer): void {
 }
 
 /** Releases the replies of which a finished task has made no blob. */
-function releaseReplies(answers: readonly ProgramAnswer[], { made }: Computed): void {
+function releaseReplies(answers: readonly ProgramAnswer[], { made }: Computed, isKeptInMemory: boolean): void {
   for (const answer of answers) {
-    if ('body' in answer && made.every(([, { buffer }]) => buffer !== answer.body.buffer)) releaseReply(answer.body);
+    if ('body' in answer && made.every(([, { buffer }]) => buffer !== answer.body.buffer)) {
+      releaseReply(answer.body, isKeptInMemory);
+    }
   }
 }
 

@@ -10,6 +10,7 @@ import { forEachBlobRef, type BlobStore, type Sha256 } from '../kernel/blobs.ts'
 import { toHex } from '../kernel/bytes.ts';
 import { encode } from '../kernel/codec.ts';
 import { encodedSize } from '../kernel/encoded-size.ts';
+import { holdBuffer, releaseBuffer } from '../kernel/reused-buffers.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { NamedBlob } from './thread-messages.ts';
 
@@ -23,6 +24,8 @@ interface Remembered {
 interface SharedJob {
   readonly ready: Job['ready'];
   readonly result: () => Remembered | undefined;
+  /** The nodes that have not taken the result yet. Until then the job holds the memory of its blobs. */
+  waiters: number;
 }
 
 /**
@@ -82,9 +85,9 @@ export class TaskCache {
           if (underWay.size === underWayMax) underWay.delete(underWay.keys().next().value!);
           underWay.set(key, shared);
         } else this.hits += 1;
-        const { ready, result } = shared;
+        shared.waiters += 1;
         let answer: TaskAnswer | undefined;
-        return { ready, answer: () => (answer ??= recall(result(), blobs)) };
+        return { ready: shared.ready, answer: () => (answer ??= recall(shared, blobs)) };
       },
     };
   }
@@ -94,17 +97,20 @@ export class TaskCache {
     if (known === undefined) return undefined;
     this.#answers.delete(key);
     this.#answers.set(key, known); // marks it as the most recently used
-    return { result: () => known, ready: () => Promise.resolve() };
+    holdBlobs(known);
+    return { waiters: 0, result: () => known, ready: () => Promise.resolve() };
   }
 
   #keep(key: string, result: Remembered): void {
     if (this.#answers.has(key)) return;
     this.#answers.set(key, result);
+    holdBlobs(result);
     this.#bytes += result.sizeBytes;
-    for (const [oldest, { sizeBytes: freed }] of this.#answers) {
+    for (const [oldest, dropped] of this.#answers) {
       if (this.#bytes <= this.#options.bytesMax) return;
       this.#answers.delete(oldest);
-      this.#bytes -= freed;
+      releaseBlobs(dropped);
+      this.#bytes -= dropped.sizeBytes;
     }
   }
 }
@@ -112,13 +118,14 @@ export class TaskCache {
 function sharedJob(job: Job, blobs: BlobStore, onResult: (result: Remembered) => void): SharedJob {
   let result: Remembered | undefined;
   return {
+    waiters: 0,
     ready: () => job.ready(),
     result() {
       const answer = result === undefined ? job.answer() : undefined;
       if (answer === undefined) return result;
       const made: NamedBlob[] = [];
       forEachBlobRef('result' in answer ? answer.result : null, (ref) => {
-        if (blobs.has(ref)) made.push([ref, blobs.get(ref)]);
+        if (blobs.has(ref)) made.push([ref, blobs.borrow(ref)]);
       });
       result = {
         answer,
@@ -132,7 +139,20 @@ function sharedJob(job: Job, blobs: BlobStore, onResult: (result: Remembered) =>
 }
 
 /** Puts the blobs of an answer into the store, which may have dropped them since another node got it. */
-function recall(known: Remembered | undefined, blobs: BlobStore): TaskAnswer | undefined {
-  for (const [ref, bytes] of known?.blobs ?? []) blobs.putHashed(ref, bytes);
-  return known?.answer;
+function recall(job: SharedJob, blobs: BlobStore): TaskAnswer | undefined {
+  const known = job.result();
+  if (known === undefined) return undefined;
+
+  for (const [ref, bytes] of known.blobs) blobs.putHashed(ref, bytes);
+  job.waiters -= 1;
+  if (job.waiters === 0) releaseBlobs(known);
+  return known.answer;
+}
+
+function holdBlobs({ blobs }: Remembered): void {
+  for (const [, bytes] of blobs) holdBuffer(bytes);
+}
+
+function releaseBlobs({ blobs }: Remembered): void {
+  for (const [, bytes] of blobs) releaseBuffer(bytes);
 }

@@ -4,6 +4,7 @@
  */
 import type { TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
+import { dropSpares } from '../kernel/reused-buffers.ts';
 import { availableMemoryBytes } from '../platform/memory.ts';
 import { ownModule } from '../platform/own-processes.ts';
 import { sha256Node } from '../platform/sha256.ts';
@@ -59,6 +60,7 @@ export function borrowThreads(
     const leaving = pool.isIdle ? kept?.pool : pool;
     if (pool.isIdle) kept = { key, pool };
     pool.keepsProcessAlive(false);
+    dropSpares();
     await leaving?.close();
   };
   return { pool, giveBack };

@@ -1,7 +1,9 @@
 /** Messages between the event loop's thread and a compute thread. */
 import type { TaskAnswer } from '../host/task-runner.ts';
-import type { BlobRef } from '../kernel/blobs.ts';
+import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
+import { releaseBuffer } from '../kernel/reused-buffers.ts';
+import { copyBytes } from '../kernel/shared-bytes.ts';
 import type { OwnRole } from '../scenario/roles/role-files.ts';
 import type { BlobLine } from './blobs-on-demand.ts';
 
@@ -28,12 +30,20 @@ export interface ThreadData extends ThreadSetup {
 /** Bytes with their name, so that they are hashed once. */
 export type NamedBlob = readonly [BlobRef, Uint8Array];
 
+/** Hands the blobs that a job has made over to a store. The job no longer holds their memory. */
+export function storeMade(made: readonly NamedBlob[], blobs: BlobStore): void {
+  for (const [ref, bytes] of made) blobs.putHashed(ref, bytes);
+  for (const bytes of new Map(made.map(([, one]) => [one.buffer, one])).values()) releaseBuffer(bytes);
+}
+
 export interface ToThread {
   readonly number: number;
   readonly task: string;
   readonly input: Value;
   /** The blobs that the input names; for a resident task, the small ones. */
   readonly blobs: readonly NamedBlob[];
+  /** Memory for the task's update (kernel/reused-buffers). */
+  readonly spare?: Uint8Array | undefined;
 }
 
 export type FromThread =
@@ -42,6 +52,8 @@ export type FromThread =
       readonly number: number;
       readonly answer: TaskAnswer;
       readonly blobs: readonly NamedBlob[];
+      /** The index of a blob whose memory the receiver may reuse; -1 for none. */
+      readonly reusable?: number;
     }
   /** The task waits for a blob of its input (compute/blobs-on-demand). */
   | { readonly kind: 'wants'; readonly number: number; readonly blob: string }
@@ -77,7 +89,7 @@ export const sharedBytesMinFor = (servesSimulations: boolean): number => (serves
 export function copyForThread(bytes: Uint8Array, sharedBytesMin: number): Uint8Array {
   if (bytes.length < sharedBytesMin) return new Uint8Array(bytes);
   const copy = new Uint8Array(new SharedArrayBuffer(bytes.length));
-  copy.set(bytes);
+  copyBytes(copy, bytes);
   return copy;
 }
 

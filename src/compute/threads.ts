@@ -9,15 +9,17 @@ import type { Worker } from 'node:worker_threads';
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
+import { adoptBuffer, releaseBuffer, takeSpare } from '../kernel/reused-buffers.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import { startOwnThread } from '../platform/own-processes.ts';
 import { wideModules } from './backends.ts';
-import { BlobGarbage, collectSoonAfter, eventLoopIntervals } from './blob-garbage.ts';
+import { collectSoonAfter, eventLoopGarbage } from './blob-garbage.ts';
 import { openBlobLine, supplyBlob, type BlobLine } from './blobs-on-demand.ts';
 import {
   buffersToMove,
   copyForThread,
   sharedBytesMinFor,
+  storeMade,
   ThreadFailure,
   type FromThread,
   type NamedBlob,
@@ -60,7 +62,8 @@ export class ThreadPool {
   readonly #threads = new Map<Worker, Set<Waiting>>();
   readonly #queue: Waiting[] = [];
   readonly #sharedOf = new WeakMap<Uint8Array, Uint8Array>();
-  readonly #garbage = new BlobGarbage(eventLoopIntervals);
+  /** By task, the length of the reusable blob that it made last. */
+  readonly #reusableLengths = new Map<string, number>();
   #servesSimulations = false;
   #failure: Error | undefined;
   #number = 0;
@@ -109,9 +112,10 @@ export class ThreadPool {
     signal?.addEventListener('abort', this.#dropAborted);
     this.#number += 1;
     const inputBlobs: [BlobRef, Uint8Array][] = [];
+    const mayBorrow = task.keepsNoBlobs === true && this.#servesSimulations && this.#setup.roleFiles.length === 0;
     forEachBlobRef(input, (ref) => {
       // A user's data may look like a reference.
-      if (blobs.has(ref)) inputBlobs.push([ref, blobs.get(ref)]);
+      if (blobs.has(ref)) inputBlobs.push([ref, mayBorrow ? blobs.borrow(ref) : blobs.get(ref)]);
     });
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     promise.catch(() => {}); // The caller gets the rejection when it waits; until then it must not count as unhandled.
@@ -156,7 +160,8 @@ export class ThreadPool {
     this.#threads.get(thread)!.add(waiting);
     const { number, task, input } = waiting;
     const blobs = sentAlong.map(([ref, bytes]) => [ref, this.#share(bytes)] as const);
-    const message: ToThread = { number, task, input, blobs };
+    const spare = takeSpare(this.#reusableLengths.get(task) ?? 0);
+    const message: ToThread = { number, task, input, blobs, spare };
     thread.postMessage(message, buffersToMove(blobs));
   }
 
@@ -212,11 +217,22 @@ export class ThreadPool {
     // The job stays in the list of waiting jobs, so that it is rejected with them.
     if (message.kind === 'threw') return this.#fail(new ThreadFailure('crashed', message.words));
     jobs.delete(waiting);
+    for (const [, bytes] of waiting.inputBlobs) releaseBuffer(bytes);
+    this.#adopt(waiting.task, message.blobs[message.reusable ?? -1]?.[1]);
     waiting.made.push(...message.blobs);
     waiting.answer = message.answer;
     waiting.done();
     this.#spread();
-    if (!collectSoonAfter(message.blobs) && this.#servesSimulations) this.#garbage.count(message.blobs);
+    const isSimulated = this.#servesSimulations;
+    if (!collectSoonAfter(message.blobs, isSimulated) && isSimulated) eventLoopGarbage.count(message.blobs);
+  }
+
+  /** Lets a simulation reuse a blob that `task` has made. A user's model or strategy might keep a view of it. */
+  #adopt(task: string, bytes: Uint8Array | undefined): void {
+    this.#reusableLengths.delete(task);
+    if (bytes === undefined || !this.#servesSimulations || this.#setup.roleFiles.length > 0) return;
+    adoptBuffer(bytes);
+    this.#reusableLengths.set(task, bytes.length);
   }
 
   #fail(error: Error): void {
@@ -252,7 +268,7 @@ export class ThreadPool {
 function settle(waiting: Waiting): TaskAnswer | undefined {
   if (waiting.answer !== undefined && !waiting.stored) {
     waiting.stored = true;
-    for (const [ref, bytes] of waiting.made) waiting.blobs.putHashed(ref, bytes);
+    storeMade(waiting.made, waiting.blobs);
   }
   return waiting.answer;
 }

@@ -17,12 +17,15 @@ const inverseLn2 = 1.442695040888963387;
 const float = new Float64Array(1);
 const words = new Uint32Array(float.buffer);
 
-/** 2^k for −1022 ≤ k ≤ 1023, exactly. */
-function powerOfTwo(k: number): number {
-  words[0] = 0;
-  words[1] = (k + 1023) << 20;
-  return float[0]!;
+/** Indexed by the biased exponent. Reading a double that was just written as two words would stall the processor. */
+const powersOfTwo = new Float64Array(2_047);
+powersOfTwo[1] = 2.2250738585072014e-308;
+for (let exponent = 2; exponent < powersOfTwo.length; exponent += 1) {
+  powersOfTwo[exponent] = 2 * powersOfTwo[exponent - 1]!;
 }
+
+/** 2^k for −1022 ≤ k ≤ 1023, exactly. */
+const powerOfTwo = (k: number): number => powersOfTwo[k + 1023]!;
 
 /** Multiplies a value near 1 by 2^k, −1075 ≤ k ≤ 1024, rounding once at most. */
 function scaleByPowerOfTwo(value: number, k: number): number {
@@ -39,11 +42,11 @@ function polynomial(z: number, coefficients: readonly number[]): number {
   return sum;
 }
 
-// P1 to P5 of e_exp.c.
-const expCoefficients = [
-  1.66666666666666019037e-1, -2.77777777770155933842e-3, 6.61375632143793436117e-5, -1.6533902205465251539e-6,
-  4.13813679705723846039e-8,
-];
+/** P1 to P5 of e_exp.c. It is written out, since a training calls `exp` for every score. */
+function expPolynomial(t: number): number {
+  const tail = 6.61375632143793436117e-5 + t * (-1.6533902205465251539e-6 + t * 4.13813679705723846039e-8);
+  return 1.66666666666666019037e-1 + t * (-2.77777777770155933842e-3 + t * tail);
+}
 
 /**
  * e^x. Unlike `Math.exp`, it gives the same bits on every engine.
@@ -64,7 +67,7 @@ export function exp(x: number): number {
   const low = k * ln2Low;
   const r = high - low;
   const t = r * r;
-  const c = r - t * polynomial(t, expCoefficients);
+  const c = r - t * expPolynomial(t);
   return scaleByPowerOfTwo(1 - (low - (r * c) / (2 - c) - high), k);
 }
 

@@ -10,6 +10,7 @@ import { assert } from './assert.ts';
 import { toHex } from './bytes.ts';
 import type { Value } from './codec.ts';
 import { limits } from './limits.ts';
+import { holdBuffer, releaseBuffer, retireBuffer } from './reused-buffers.ts';
 
 /** SHA-256 of some bytes, as a port: node:crypto in Node, WebAssembly in a browser, the same 32 bytes. */
 export type Sha256 = ((bytes: Uint8Array) => Uint8Array) & {
@@ -111,6 +112,8 @@ export class BlobStore {
   readonly #blobs = new Map<string, Uint8Array>();
   /** For each blob of a live node, the peers that may have it. The least recent comes first. */
   readonly #sharedWith = new Map<string, Set<string>>();
+  /** See `putName`. */
+  #lengthsOfNames: Map<string, number> | undefined;
   #isPrivate = false;
   #residentBytes = 0;
   #residentBytesPeak = 0;
@@ -142,6 +145,11 @@ export class BlobStore {
       'a blob has the size in its name, within the limit',
     );
     this.#keep(ref.blob, bytes);
+  }
+
+  /** Lets actors pass a blob on whose bytes are not here, in a replay that computes no task. */
+  putName({ blob, bytes }: BlobRef): void {
+    (this.#lengthsOfNames ??= new Map()).set(blob, bytes);
   }
 
   /**
@@ -198,6 +206,7 @@ export class BlobStore {
   #keep(blob: string, bytes: Uint8Array): void {
     if (!this.#blobs.has(blob)) {
       this.#blobs.set(blob, bytes);
+      holdBuffer(bytes);
       this.#residentBytes += bytes.length;
       this.#bytesSinceCollection += bytes.length;
       this.#residentBytesPeak = Math.max(this.#residentBytesPeak, this.#residentBytes);
@@ -211,18 +220,27 @@ export class BlobStore {
   }
 
   has(ref: BlobRef): boolean {
-    return this.#blobs.get(ref.blob)?.length === ref.bytes;
+    return (this.#blobs.get(ref.blob)?.length ?? this.#lengthsOfNames?.get(ref.blob)) === ref.bytes;
+  }
+
+  /** As `get`, for a caller that passes the bytes to `releaseBuffer` after its last use, so that they can be reused. */
+  borrow(ref: BlobRef): Uint8Array {
+    const bytes = this.#blobs.get(ref.blob) ?? this.get(ref);
+    holdBuffer(bytes);
+    return bytes;
   }
 
   /** The bytes of a blob; undefined when it is not here. */
   find(ref: BlobRef): Uint8Array | undefined {
-    const bytes = this.#blobs.get(ref.blob);
+    const bytes = this.named(ref.blob);
     return bytes?.length === ref.bytes ? bytes : undefined;
   }
 
   /** The bytes of a name alone; undefined when they are not here. */
   named(blob: string): Uint8Array | undefined {
-    return this.#blobs.get(blob);
+    const bytes = this.#blobs.get(blob);
+    if (bytes !== undefined) retireBuffer(bytes);
+    return bytes;
   }
 
   get(ref: BlobRef): Uint8Array {
@@ -261,6 +279,7 @@ export class BlobStore {
     for (const [blob, bytes] of this.#blobs) {
       if (alive.has(blob)) continue;
       this.#blobs.delete(blob);
+      releaseBuffer(bytes);
       this.#sharedWith.delete(blob);
       this.#residentBytes -= bytes.length;
       if (bytes.length >= limits.largeBlobBytes) this.#largeBlobs -= 1;
@@ -271,7 +290,7 @@ export class BlobStore {
   /** All blobs as plain values in name order, for a checkpoint. */
   save(): Value {
     const names = [...this.#blobs.keys()].sort();
-    const named = names.map((name) => [name, this.#blobs.get(name)!] as const);
+    const named = names.map((name) => [name, this.named(name)!] as const);
     const saved = named.map(([, bytes]) => bytes);
     loadedBlobs.set(saved, named);
     return saved;

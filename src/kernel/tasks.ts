@@ -42,6 +42,8 @@ export interface TaskDefinition {
    * large blob only when it reads it, and their answers are not cached.
    */
   readonly isResident?: boolean;
+  /** Whether it keeps no view of a blob after a call, so that the blob's memory may be reused. */
+  readonly keepsNoBlobs?: boolean;
   /** Whether it calls the scenario's program for this input (kernel/programs). */
   asksProgram?(input: Value): boolean;
   /**

@@ -9,7 +9,7 @@ import type { BlobRef } from '../../kernel/blobs.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { limits } from '../../kernel/limits.ts';
 import { printable } from '../../kernel/plain-words.ts';
-import { allocateBlob } from '../../kernel/shared-bytes.ts';
+import { allocateReusable } from '../../kernel/reused-buffers.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
 import { greatestMagnitudeOf, subtractInto } from '../compression/workspace.ts';
@@ -270,7 +270,7 @@ const hasSimd = kernelsRunHere();
 /** after − before as an update, in float32; refused where a merge would refuse it. */
 function changeSince({ model }: Input, before: Float32Array, after: Float32Array): Float32Array {
   const update = hasSimd
-    ? floatsOfBytes(allocateBlob(after.byteLength))
+    ? floatsOfBytes(allocateReusable(after.byteLength))
     : after.map((value, index) => value - before[index]!);
   // Encoding makes no coordinate larger.
   const isSmall = hasSimd && isMergeable(subtractInto(update, after, before));

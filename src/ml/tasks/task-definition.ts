@@ -68,6 +68,7 @@ function definitionOf<Input extends { readonly model: Model }>(
   return {
     name: `learning/${task.name}`,
     version: task.version,
+    keepsNoBlobs: true,
     work(value) {
       const decoded = decode(value);
       try {

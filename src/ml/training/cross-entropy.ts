@@ -8,6 +8,9 @@
 import { exp, log } from '../../kernel/arithmetic.ts';
 import type { BatchLoss } from './objective.ts';
 
+/** Room for the exponentials of one sample. */
+let scratch = new Float64Array(0);
+
 /**
  * The loss of a batch, in nats; on a tie the first class is the prediction. When `gradient` is given, it receives the
  * gradient of the mean loss with respect to the scores, times `scale`: (probability − 1[right class]) · scale / batch.
@@ -23,7 +26,8 @@ export function crossEntropy(
   divisor = labels.length,
 ): BatchLoss {
   const batch = labels.length;
-  const exponentials = new Float64Array(classes);
+  if (scratch.length < classes) scratch = new Float64Array(classes);
+  const exponentials = scratch;
   let lossSum = 0;
   let lossSquares = 0;
   let correct = 0;

@@ -1,5 +1,6 @@
-/** A network in kernel memory: its parameters and the activations of one batch. */
 import type { Dataset } from '../data/dataset.ts';
+/** A network in kernel memory: its parameters and the activations of one batch. */
+import { copyFloats } from '../floats.ts';
 import { inputsOf } from '../models/models.ts';
 import type { Network } from '../models/network.ts';
 import { ConvolutionStage, type Images } from './convolution-stage.ts';
@@ -48,7 +49,7 @@ export class KernelNetwork {
     const columns = columnsFor(batch);
     const matrix = (rows: number): number => memory.allocate(rows * columns * floatBytes);
     this.parameters = allocateParameters(memory, network);
-    memory.floatsAt(this.parameters, network.parameterCount).set(weights);
+    copyFloats(memory.floatsAt(this.parameters, network.parameterCount), weights);
     this.#samples = new SampleRows(memory, data);
     this.#sampleRows = matrix(inputsOf(network.model));
     this.stages = this.#stagesOf(network, columns);

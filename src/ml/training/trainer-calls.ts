@@ -7,6 +7,7 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { askProgram, type ProgramReply, type ProgramRequest } from '../../kernel/programs.ts';
+import { allocateReusable } from '../../kernel/reused-buffers.ts';
 import { allocateBlob } from '../../kernel/shared-bytes.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import { greatestMagnitudeOf, subtractInto } from '../compression/workspace.ts';
@@ -154,7 +155,7 @@ function checkTrained(
   const untrained = untrainedTensorsOf(model);
   if (wantsUpdate && untrained.length === 0 && suitsKernels(given.length)) {
     // A mergeable difference shows that all given weights are finite, which saves a pass over them.
-    const update = floatsOfBytes(allocateBlob(given.byteLength));
+    const update = floatsOfBytes(allocateReusable(given.byteLength));
     if (isMergeable(subtractInto(update, given, weights))) return { weights: given, update };
   }
 

@@ -4,6 +4,8 @@ import { limits } from '../../kernel/limits.ts';
 /** Above this size, memory is scarcer than time. */
 export const reusedBytesMax = 1_073_741_824;
 
+const reusedBytesMin = 4 * 1024 * 1024;
+
 let spare: Uint8Array | undefined;
 
 /** Bytes of any content, which the caller overwrites. */
@@ -14,9 +16,10 @@ export function allocateReply(bytes: number): Uint8Array {
   return body;
 }
 
-/** Offers a body that its task no longer reads. `AnswersInMemory` may still hold one of up to a blob's size. */
-export function releaseReply(body: Uint8Array): void {
-  if (body.length > limits.blobBytesMax && body.length <= reusedBytesMax) spare = body;
+/** Offers a body that its task no longer reads. If answers are kept in memory, one of up to a blob's size stays. */
+export function releaseReply(body: Uint8Array, isKeptInMemory = true): void {
+  const bytesMin = isKeptInMemory ? limits.blobBytesMax : reusedBytesMin;
+  if (body.length > bytesMin && body.length <= reusedBytesMax) spare = body;
 }
 
 export function dropSpareReply(): void {
