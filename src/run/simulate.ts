@@ -13,7 +13,7 @@ import { ed25519Node } from '../platform/ed25519.ts';
 import { gunzipData } from '../platform/gunzip.ts';
 import { primitivesNode } from '../platform/primitives.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import { AnswersInFolder, AnswersInMemory } from '../platform/subprocesses/kept-answers.ts';
+import { AnswersInFolder, AnswersInMemory, type Answers } from '../platform/subprocesses/kept-answers.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
 import { watched } from '../platform/watchdog.ts';
 import { collectProgramReads } from '../scenario/programs/program-imports.ts';
@@ -24,7 +24,7 @@ import { programOf } from '../scenario/subprocesses/programs.ts';
 import { learnBaseline } from './baseline.ts';
 import { breakingRecorder } from './break-point.ts';
 import { concludeRun, takeFolder } from './conclude.ts';
-import { execute } from './execute.ts';
+import { execute, type ExecutePorts, type Execution } from './execute.ts';
 import type { RunFolder } from './folder.ts';
 import { keepInputs } from './keep-inputs.ts';
 import type { RunRecorder } from './recorder.ts';
@@ -52,7 +52,7 @@ export async function simulateScenario(
   const collector = collectProgramReads();
   try {
     const finishInputs = folder && keepInputs(folder, scenario, registry, options);
-    const execution = await execute(scenario, registry, {
+    const execution = await executeWithAnswers(scenario, registry, options.twice ? undefined : answers, {
       files: options.files,
       memoryBytes: Math.min(totalmem(), process.constrainedMemory() || Infinity),
       gunzip: gunzipData,
@@ -89,6 +89,22 @@ export async function simulateScenario(
     collector.stop();
     await giveBack();
   }
+}
+
+/** Executes a run, which may read or write the results of its tasks in place of a program's `answers`. */
+async function executeWithAnswers(
+  scenario: ResolvedScenario,
+  registry: Registry,
+  answers: Answers | undefined,
+  ports: ExecutePorts,
+): Promise<Execution> {
+  const run = (given: ExecutePorts): Promise<Execution> => execute(scenario, registry, given);
+  const program = ports.files && programOf(ports.files);
+  if (program === undefined) return run(ports);
+
+  const { executeKeepingResults, findReplayRunner, keepsResults } = await import('./kept-results.ts');
+  if (answers instanceof AnswersInFolder && keepsResults(program)) return executeKeepingResults(run, ports, answers);
+  return run({ ...ports, runnerFor: findReplayRunner(program, scenario) ?? ports.runnerFor });
 }
 
 /** The scenario with the values of its baseline run, if it needs one. That run shows no progress and leaves no folder. */

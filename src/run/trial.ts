@@ -100,8 +100,12 @@ export class TrialRunner {
       programOf(files),
       options.asksAgain === true ? new AnswersInMemory() : this.#answers,
     );
+    const opened = programOf(files);
+    const mayReplay = opened?.stored !== undefined && !restores;
+    const runnerFor = mayReplay && (await import('./kept-results.ts')).findReplayRunner(opened, scenario);
     const execution = await execute(scenario, registry, {
       ...this.machineFor(files, program),
+      ...(runnerFor && { runnerFor }),
       taskTrouble: () => program.trouble,
       wallSeconds: () => performance.now() / 1_000,
       sliceSecondsMax,

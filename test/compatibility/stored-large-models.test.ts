@@ -3,6 +3,16 @@ import { DatabaseSync } from 'node:sqlite';
 import { expect, it, onTestFinished } from 'vitest';
 import { joinChunks } from '../../src/live/node/storage/blob-chunks.ts';
 import { AnswersInFolder } from '../../src/platform/subprocesses/kept-answers.ts';
+import { orreryHere } from '../support/orrery-here.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+
+// Its model has four weights, so that the folder is small.
+it('a stored run with results in place of answers is replayed', async () => {
+  const { stdout } = await orreryHere(['replay', join(import.meta.dirname, 'stored/task-results'), '--json'], {
+    folder: temporaryFolder(),
+  });
+  expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass', rounds: 1 });
+});
 
 it('a stored checksum tells its answer from another', () => {
   const answers = new AnswersInFolder(join(import.meta.dirname, 'stored/checksums'));

@@ -3,9 +3,9 @@
  *
  * In a run folder each answer is a file of `answers`, named by its key: a line of JSON, `{ format, fault }` or
  * `{ format, reply, bytes, crc32 }`, and then the body. `opening` is the program's first reply. Of a reply that is
- * not kept whole, `KEY.checksum` has that line alone.
+ * not kept whole, `KEY.checksum` has that line alone. run/kept-results.ts describes `results` and `model`.
  */
-import { appendFileSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { limits } from '../../kernel/limits.ts';
 import { printable } from '../../kernel/plain-words.ts';
@@ -46,13 +46,17 @@ function lineOf(answer: ProgramAnswer): Uint8Array {
 
 /** `get` and `set` throw `FolderRefused`. */
 export class AnswersInFolder implements Answers {
+  readonly runFolder: string;
   readonly #path: string;
-  readonly #wholeBytesMax: number;
+  #wholeBytesMax: number;
+  /** The first lines of the answers with a body that were written whole, by key. */
+  readonly #wholeLines = new Map<string, Uint8Array>();
   #logged = 0;
 
   /** `keeps` is left out to keep replies whole up to the size of a blob of data. */
   constructor(runFolder: string, keeps?: KeptAnswers) {
     this.#wholeBytesMax = keeps === undefined ? limits.blobBytesMax : { whole: Infinity, checksums: 0 }[keeps];
+    this.runFolder = runFolder;
     this.#path = join(runFolder, answersFolder);
   }
 
@@ -83,9 +87,26 @@ export class AnswersInFolder implements Answers {
     const path = isWhole ? join(this.#path, key) : this.#checksumPath(key);
     orRefuse('write', path, () => {
       mkdirSync(this.#path, { recursive: true });
-      writeFileSync(path, lineOf(answer), { mode: 0o600 });
-      if (isWhole && 'body' in answer) appendFileSync(path, answer.body);
+      const line = lineOf(answer);
+      writeFileSync(path, line, { mode: 0o600 });
+      if (!isWhole || 'fault' in answer || answer.body.length === 0) return;
+      appendFileSync(path, answer.body);
+      this.#wholeLines.set(key, line);
     });
+  }
+
+  /** Stores these replies whole, by key. Of all others that `set` has written or will write, checksums stay. */
+  replaceWith(replies: Readonly<Record<string, ProgramReply>>): void {
+    const replaced = [...this.#wholeLines];
+    this.#wholeBytesMax = Infinity;
+    for (const [key, reply] of Object.entries(replies)) this.set(key, reply);
+    this.#wholeBytesMax = 0;
+    for (const [key, line] of replaced) {
+      orRefuse('write', this.#path, () => {
+        writeFileSync(this.#checksumPath(key), line, { mode: 0o600 });
+        rmSync(join(this.#path, key));
+      });
+    }
   }
 
   /** Throws `FolderRefused` if the folder has the checksum of another answer under this key. */

@@ -14,7 +14,7 @@ import { toHex } from '../../kernel/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { headLine, programFileName, type ProgramReply, type ProgramRequest } from '../../kernel/programs.ts';
-import { allocateBlob } from '../../kernel/shared-bytes.ts';
+import { allocateBlob, copyBytes } from '../../kernel/shared-bytes.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { isMasking, maskText } from '../../platform/masking.ts';
 import { FolderRefused } from '../../platform/refused.ts';
@@ -43,6 +43,8 @@ export interface Program {
   readonly opening?: { readonly reply: ProgramReply; readonly output: string };
   /** The answers of the stored run that is repeated. */
   readonly stored?: AnswersInFolder;
+  /** The scenario that named it, of which a run may be a variant. */
+  readonly openedFor?: ResolvedScenario;
   /** Whether that run may come from someone else. */
   readonly isForeign?: boolean;
   /** See `OpenOptions`. */
@@ -192,10 +194,17 @@ export async function openProgram(
     const line = headLine(head);
     const bytes = allocateBlob(line.length + body.length);
     bytes.set(line);
-    bytes.set(body, line.length);
+    if (body.length > 0) copyBytes(bytes.subarray(line.length), body);
     // The first weights stay in memory once.
     const opening = { ...parts.opening, reply: { head, body: bytes.subarray(line.length) } };
-    opened.set(bytes, { ...parts, opening, definition, isHunt, digest: digestOfFile(bytes, sha256Node) });
+    opened.set(bytes, {
+      ...parts,
+      opening,
+      definition,
+      isHunt,
+      openedFor: scenario,
+      digest: digestOfFile(bytes, sha256Node),
+    });
     files.set(programFileName, bytes);
     return undefined;
   } catch (error) {

@@ -51,7 +51,8 @@ export const trainerWords = {
     description: 'The real time that one call of the trainer may take; 120s, or 2h with sites or a bandwidth.',
   }),
   trainerAnswers: Schema.optionalKey(Schema.Literals(['whole', 'checksums'])).annotateKey({
-    description: 'What a simulated run keeps of the trained weights; left out, they are whole up to 256 MiB.',
+    description:
+      'What a simulated run keeps of the trained weights; left out, they are whole up to 256 MiB, or 8 MiB if it passes.',
   }),
   trainerProcesses: Schema.optionalKey(Schema.Union([ProcessCount, Schema.Literal('each')])).annotateKey({
     description:
