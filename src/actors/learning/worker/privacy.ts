@@ -117,8 +117,8 @@ export const revoke = act<WorkerContext, WorkerEvent>(({ context: { enrolled, he
 export const answerRevocation = act<WorkerContext, WorkerEvent>(({ context: { round, opened }, event }) => {
   const commands = isOfVault(event) ? finishRevocation(round, event) : [];
   if (!opened?.rows || !('persons' in opened.rows)) return { commands };
-  const { persons, epsilon } = opened.rows;
-  return { context: { opened: { ...opened, rows: null, paid: { persons, epsilon } } }, commands };
+  const { persons } = opened.rows;
+  return { context: { opened: { ...opened, rows: null, paid: { persons } } }, commands };
 });
 
 // Training.

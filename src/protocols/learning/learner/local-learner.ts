@@ -217,8 +217,8 @@ function takeVaultResults(step: LocalStep, ticket: Value, results: readonly Valu
   }
   if (awaits === 'opening') changeState(step, { stepsCharged: results[0] as number });
   if (awaits === 'opening' && step.state.options.consent !== undefined) {
-    const { persons, epsilon } = results.at(-1) as Paid;
-    changeState(step, { unfinished: { paid: { persons, epsilon }, steps: pending.steps, isInterrupted: false } });
+    const { persons } = results.at(-1) as Paid;
+    changeState(step, { unfinished: { paid: { persons }, steps: pending.steps, isInterrupted: false } });
   }
   step.commands.push(...continueAccess(accessOf(step, pending), awaits, results.at(-1)!).commands);
 }

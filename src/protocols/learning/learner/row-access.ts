@@ -60,7 +60,8 @@ function openingCalls(site: Site, clock: { readonly at: Micros }, paid?: Paid): 
 function observeOpening(options: LocalOptions, round: number, opened: OpenedRows): RecordCommand[] {
   if (opened === null) return [];
   const persons = 'persons' in opened ? opened.persons : [];
-  const observed = [observation('rows-opened', { round, persons, isCharged: costsBudget(options) })];
+  const isCharged = costsBudget(options) && !('isRepeated' in opened);
+  const observed = [observation('rows-opened', { round, persons, isCharged })];
   if (options.privacy !== undefined && opened.epsilon !== null) {
     observed.push(observation('budget-charged', { round, epsilon: opened.epsilon, budget: options.privacy.epsilon }));
   }

@@ -169,8 +169,8 @@ export const applyWithdrawals: typeof withdrawing = {
     (input as Holding).consent.rows === 'enrolled' && (result as Withdrawn).deleted.length > 0,
 };
 
-/** Who has paid for a training, and the most that one of them has spent. */
-export type Paid = Pick<OpenedShard, 'persons' | 'epsilon'>;
+/** Who has paid for a training. */
+export type Paid = Pick<OpenedShard, 'persons'>;
 
 /** With `paid`, a training that gave no result is repeated at no cost, by those of its persons who still consent. */
 type Opening = Holding & { readonly paid?: Paid };
@@ -216,6 +216,8 @@ export type OpenedShard = {
   readonly rowsOfPersons: readonly number[];
   /** The most that one of them has spent, with this charge; null if nothing was charged. */
   readonly epsilon: number | null;
+  /** Set if they had paid already. */
+  readonly isRepeated?: true;
 };
 
 const saltLabel = new TextEncoder().encode('orrery/shard-salt');
@@ -228,9 +230,10 @@ export const openShard = defineAct('privacy/open-shard', (input: Opening, vault)
   const usable = usablePersons(input, vault, Infinity);
   storeCharges(vault, usable);
   const budgets = usable.flatMap(({ budget }) => budget ?? []);
-  const epsilon = budgets.length === 0 ? (input.paid?.epsilon ?? null) : mostSpent(budgets, input.privacy?.delta);
+  const epsilon = budgets.length === 0 ? null : mostSpent(budgets, input.privacy?.delta);
   const entropy = vault.random(keyBytes);
-  const common = { persons: usable.map(({ place }) => place), entropy: vault.blobs.write(entropy), epsilon };
+  const charge = { epsilon, ...(input.paid && ({ isRepeated: true } as const)) };
+  const common = { persons: usable.map(({ place }) => place), entropy: vault.blobs.write(entropy), ...charge };
   // Persons of the quadratic model have no rows.
   if (usable[0]!.rows.length === 0) return { ...common, shard: null, rowsOfPersons: usable.map(() => 1) };
   return refusing('unfitRows', () => {

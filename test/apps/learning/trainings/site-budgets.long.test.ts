@@ -32,7 +32,7 @@ test("each owner's limit decides, charges add up, and the artifact recalls a tra
   await net.modelAt(2, 'study-2');
   const folder = 'site-2/worker-02/models/study-2';
   const verified = await net.done(`privacy verify ${folder}/artifact.json --model ${folder}/model.safetensors`);
-  expect(verified).toMatch(/ε ≤ 1.35\d at δ = 0.00001 for one row in this training/u);
+  expect(verified).toMatch(/ε ≤ 1.35\d at δ = 0.00001 for a person/u);
   expect(verified).toContain('What an earlier training of this network revealed without noise is not protected');
 });
 

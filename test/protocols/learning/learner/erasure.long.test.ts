@@ -32,7 +32,7 @@ async function erase(way: (typeof ways)[number], faults: readonly object[] = [],
   const deletedAt = own.findIndex(({ kind }) => kind === 'rows-deleted');
   const later = (kind: string) => own.slice(deletedAt).filter((one) => one.kind === kind);
   const next = own.slice(deletedAt).find(({ kind }) => /^(?:rows-opened|update-sent|update-released)$/u.test(kind));
-  return { findings: run.findings, own, isDeleted: deletedAt >= 0, later, next: next?.kind };
+  return { findings: run.findings, all: run.observations, own, isDeleted: deletedAt >= 0, later, next: next?.kind };
 }
 
 test.each(ways)('$key drops the training under way, and goes on without the person', async (way) => {
@@ -48,9 +48,11 @@ test('a worker that does not clear its tasks sends what it trained on the erased
 });
 
 test.each(ways)('$key repeats the training at no cost to the other persons', async (way) => {
-  const [first, again, second] = (await erase(way)).own.filter(({ kind }) => kind === 'budget-charged');
-  expect(again!.data['epsilon']).toBe(first!.data['epsilon']);
-  expect(second!.data['epsilon']).toBeGreaterThan(first!.data['epsilon'] as number);
+  const { own, all } = await erase(way);
+  const [opened, charged] = ['rows-opened', 'budget-charged'].map((name) => own.filter(({ kind }) => kind === name));
+  expect(charged).toHaveLength(opened!.length - 1);
+  const ofOther = all.filter(({ node, kind }) => node === `${way.role}-01` && kind === 'budget-charged');
+  expect(charged![1]!.data['epsilon']).toBe(ofOther[1]!.data['epsilon']);
 });
 
 test.each(ways)('$key keeps a confirmed deletion through a kill or power cut around it', async (way) => {
