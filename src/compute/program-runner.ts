@@ -72,9 +72,11 @@ export class ProgramRunner {
 
   beside(runnerFor: RunnerFor): RunnerFor {
     if (this.#program === undefined) return runnerFor;
+    const { pool } = this.#program;
     return (blobs) => {
       const others = runnerFor(blobs);
       return {
+        clear: () => (typeof pool === 'object' && pool.isLive ? pool.killAll() : undefined),
         begin: (task, input, caller) =>
           task.asksProgram?.(input) === true
             ? this.#begin(task, input, blobs, caller)
@@ -139,14 +141,8 @@ export class ProgramRunner {
     return this.#own.set(caller.node, new NodeProgram(caller, pool)).get(caller.node);
   }
 
-  readonly #killProcesses = (): void => {
-    const { pool } = this.#program!;
-    if (typeof pool === 'object' && pool.isLive) pool.killIdle();
-  };
-
   #begin(task: TaskDefinition, input: Value, blobs: BlobStore, caller: Caller | undefined): Job {
     const origin = { own: caller && this.#ownProgramOf(caller), signal: caller?.signal };
-    origin.signal?.addEventListener('abort', this.#killProcesses);
     // The node may die, and the store drop these, before the task is computed.
     const given = new Map<string, Uint8Array>();
     forEachBlobRef(input, (ref) => given.set(ref.blob, blobs.get(ref)));

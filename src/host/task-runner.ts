@@ -31,6 +31,8 @@ export interface Caller {
 /** Runs tasks: in threads, in this thread, or from a cache. */
 export interface TaskRunner {
   begin(task: TaskDefinition, input: Value, caller?: Caller): Job;
+  /** After an erasure at a live node: ends the processes of its program, also those of earlier incarnations. */
+  clear?(): void;
 }
 
 /** Where tasks are listed by name: one that nodes of a role alone know by this name. */

@@ -65,6 +65,7 @@ export class ProgramPool {
   readonly python: string | undefined;
   readonly #options: PoolOptions;
   readonly #queue: (() => void)[] = [];
+  readonly #calling = new Set<ProgramProcess>();
   #busy = 0;
   /** Where the processes of a hunted trainer share their copy of the user's files, so that a restart finds them. */
   #copies: string | undefined;
@@ -93,7 +94,8 @@ export class ProgramPool {
           ? (this.#take(site, false) ?? this.#start(site, false))
           : await this.#takeOwn(own, site, options);
       const head = { ...made.head, ...(site !== undefined && { site }), ...(this.#options.isLive && { live: true }) };
-      const answer = await child.call({ ...made, head }, options);
+      this.#calling.add(child);
+      const answer = await child.call({ ...made, head }, options).finally(() => this.#calling.delete(child));
       if (own === undefined || !child.isUsable) this.#keep(child);
       return answer;
     } finally {
@@ -112,8 +114,9 @@ export class ProgramPool {
     own.clear();
   }
 
-  /** Ends the processes without a call, and lets them run no further code. */
-  killIdle(): void {
+  /** Ends all of its processes, and lets them run no further code. */
+  killAll(): void {
+    for (const child of this.#calling) child.kill();
     for (const child of idle?.pool === this ? idle.processes.splice(0) : []) {
       child.kill();
       retire(child);

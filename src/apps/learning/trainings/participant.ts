@@ -1,10 +1,13 @@
 /** What a node needs to take part in one training after another, and the idle role that it plays in between. */
 import { dirname, resolve } from 'node:path';
 import { roleSetup, type RoleDefinition } from '../../../actors/define.ts';
+import { takingRevocations } from '../../../actors/learning/idle-learner.ts';
 import { followsTrainings } from '../../../actors/learning/queue/step.ts';
 import type { RoleDuties, WorkDefinition } from '../../../actors/system.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/plain-words.ts';
+import { NodeFolderRefused } from '../../../live/node/storage/refused.ts';
+import { peekVaultFile } from '../../../live/node/storage/vault-file.ts';
 import { loadNodeOf, type LoadNodeOptions, type NodeLoaded } from '../../../live/service/load-node.ts';
 import { sharedMachineOf } from '../../../live/service/machine/member-places.ts';
 import type { Membership } from '../../../live/service/membership/membership.ts';
@@ -18,6 +21,7 @@ import type { LoadedScenario } from '../../../live/service/node-needs.ts';
 import type { MemberHandle, MemberLoaded } from '../../../live/service/supervisor/member.ts';
 import { lastingNetworkId, systemAskedBy } from '../../../live/service/work.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
+import { personalHandles } from '../../../protocols/personal-data/store.ts';
 import { deploymentProblems } from '../../../scenario/live-refusals.ts';
 import { loadScenario } from '../../../scenario/load.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
@@ -121,6 +125,16 @@ async function withCurrentSettings(
   };
 }
 
+/** A vault that cannot be read is reported by the training that needs it. */
+function hasPersons(folder: string): boolean {
+  try {
+    return peekVaultFile(folder).some(({ handle }) => handle === personalHandles.format);
+  } catch (error) {
+    if (error instanceof NodeFolderRefused) return false;
+    throw error;
+  }
+}
+
 async function loadIdleNode(configuration: NodeConfiguration, membership: Membership): Promise<NodeLoaded> {
   const { role: name, index } = parseNodeId(configuration.id)!;
   const machine = roleSetup().createMachine({ id: name, context: {}, initial: 'idle', states: { idle: {} } });
@@ -128,7 +142,7 @@ async function loadIdleNode(configuration: NodeConfiguration, membership: Member
   const loaded = await loadScenario({
     file: 'idle',
     text: JSON.stringify({ name: 'idle', nodes: { [name]: [index] } }),
-    givenRoles: [idle],
+    givenRoles: [hasPersons(configuration.data) ? takingRevocations(idle) : idle],
     overrides: [],
     systems: [],
     isUnjudged: true,

@@ -76,6 +76,7 @@ export class WebGpuAccelerator implements Accelerator {
 
   beside(others: TaskRunner, blobs: BlobStore, placed: (placement: Placement) => void = () => {}): TaskRunner {
     return {
+      clear: () => others.clear?.(),
       begin: (task, input, caller) => {
         const onDevice = deviceTaskOf(task, input);
         if (onDevice === undefined) return others.begin(task, input, caller);

@@ -67,6 +67,7 @@ export class NodeTasks {
   /** See `ComputePort.clear`. */
   clear(cause: StepName): void {
     this.#clearing.abort();
+    this.#parts.runner.clear?.();
     this.#clearing = new AbortController();
     this.#caller &&= { ...this.#caller, clears: this.#caller.clears + 1, signal: this.#clearing.signal };
     const ended = [...this.#underWay.values()];
