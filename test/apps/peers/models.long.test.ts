@@ -11,6 +11,11 @@ import { eventually, introduce, livePeer } from './live-peers.ts';
 const svm = resolve('examples/own-model/linear-svm.ts');
 const trainer = `PYTHONPATH=${resolve('sdk/python')} ${python} ${resolve('scenarios/trainers/numpy_softmax.py')}`;
 
+test.each([{ model: 'trainer' }, { model: 'cmn' }, { builtInModels: ['mlp'] }])('%j is refused', async (words) => {
+  const scenario = { name: 'few', nodes: { peer: 2 }, expect: [{ sometimes: 'peer-round-closed' }] };
+  await expect(runScenario({ ...scenario, peerWork: { rounds: 1, ...words } })).rejects.toThrow('do not have this');
+});
+
 test('48 simulated workers share a training by a Python trainer (needs NumPy)', async (context) => {
   needs(context, 'numpy');
   const { findings, execution } = await runScenario({

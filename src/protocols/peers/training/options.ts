@@ -2,12 +2,12 @@
 import * as Schema from 'effect/Schema';
 import { counted, grouped } from '../../../kernel/plain-words.ts';
 import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
-import { between, type SectionDefinition } from '../../define.ts';
+import { between, SectionRefused, type SectionDefinition } from '../../define.ts';
 import { notWith } from '../../idle-keys.ts';
 import { installingHooks, ModelFiles, OrderedModel } from '../../learning/learner/installed-models.ts';
 import { trainerWords } from '../../learning/training/trainer.ts';
 import { described, withDefault } from '../../quantities.ts';
-import { trainingLimits } from './rules.ts';
+import { trainingLimits, whyNotAllowed } from './rules.ts';
 
 /** The built-in models that an owner may allow. */
 export const builtInKinds = ['softmax', 'mlp', 'cnn', 'layers'] as const;
@@ -90,6 +90,13 @@ export const peerWorkSection: SectionDefinition = {
   about: 'Training that one peer gives to others.',
   schema: Workload,
   ...installingHooks,
+  prepare(section, input) {
+    const { rounds, model = 'softmax', ...allowed } = section as Workload;
+    if (rounds > 0 && whyNotAllowed(allowed, model) !== undefined) {
+      throw new SectionRefused('the peers do not have this model: see models, trainer and builtInModels', ['model']);
+    }
+    return installingHooks.prepare(section, input);
+  },
   withDefaults: (section, { draws = 1 }) => (draws >= 5 ? { result: 'full', ...section } : section),
   idleKeys: [notWith('rounds', 0, ['authorizing', 'workers', 'samples', 'model', 'timeoutSeconds', 'control'])],
   timeouts: [

@@ -180,7 +180,12 @@ type Building = { readonly allowed: Allowed; readonly model: OrderedModel; reado
 
 /** Adds a named model to some settings, unless a round on this shard would be too large. */
 function addModel(before: Settings, { allowed, model, shard }: Building, { read }: TaskContext) {
-  const { model: built, weights } = buildModel(allowed, { ...before, model }, decodeDataset(read(shard), 'shard'));
+  const { hidden, seed, batch } = before;
+  const { model: built, weights } = buildModel(
+    allowed,
+    { model, hidden, seed, batch },
+    decodeDataset(read(shard), 'shard'),
+  );
   if (inputsOf(built) !== before.inputs) throw new TaskRefused('the order has other inputs than the shard');
   const tensors = tensorsOf(built).map(({ name, shape }) => [name, shape]);
   const named = { model, layout: toHex(sha256Pure(encode(tensors))) };
