@@ -24,6 +24,8 @@ export const Consent = Schema.Struct({
   hash: described(DigestSchema, 'SHA-256 of all other fields as canonical JSON (RFC 8785).'),
 });
 
+export type Consent = typeof Consent.Type;
+
 export const signedConsentSchemaId = 'urn:orrery:schema:consent:2';
 
 const Signature = Schema.String.check(Schema.isPattern(/^[\da-f]{128}$/u, { expected: '128 hexadecimal digits' }));
@@ -37,7 +39,7 @@ export const SignedConsent = Schema.Struct({
 });
 
 /** A manifest of either version. */
-export type Consent = Omit<typeof SignedConsent.Type, 'schema' | 'signed'> & {
+export type AnyConsent = Omit<typeof SignedConsent.Type, 'schema' | 'signed'> & {
   readonly schema: string;
   readonly signed?: (typeof SignedConsent.Type)['signed'];
 };
@@ -45,11 +47,10 @@ export type Consent = Omit<typeof SignedConsent.Type, 'schema' | 'signed'> & {
 /** What a training does with rows, and when. */
 export type Use = { readonly dataProduct: string; readonly purpose: string; readonly at: string };
 
-export const grantConsent = (
-  fields: Pick<Consent, 'subject' | 'dataProduct' | 'purpose' | 'retention'>,
-): typeof Consent.Type => withHash({ schema: consentSchemaId, ...fields, revocation: null } as const);
+export const grantConsent = (fields: Pick<Consent, 'subject' | 'dataProduct' | 'purpose' | 'retention'>): Consent =>
+  withHash({ schema: consentSchemaId, ...fields, revocation: null } as const);
 
-export const revokeConsent = (consent: Consent, at: string): Consent =>
+export const revokeConsent = <Given extends AnyConsent>(consent: Given, at: string): Given =>
   consent.revocation === null ? withHash({ ...consent, revocation: { at } }) : consent;
 
 export const consentFaults = {
@@ -63,10 +64,10 @@ export const consentFaults = {
 const versions = [acceptanceOf(Consent, 'refused'), acceptanceOf(SignedConsent, 'refused')];
 /** A worker checks every consent in every round. */
 const isIntact = rememberedByIdentity(
-  (consent: object): boolean => versions.some((accepts) => accepts(consent)) && hasOwnHash(consent as Consent),
+  (consent: object): boolean => versions.some((accepts) => accepts(consent)) && hasOwnHash(consent as AnyConsent),
 );
 
-export const isConsent = (value: unknown): value is Consent =>
+export const isConsent = (value: unknown): value is AnyConsent =>
   typeof value === 'object' && value !== null && isIntact(value);
 
 /** Undefined if the consent covers the use. A revocation counts at once, so that no clock can undo it. */

@@ -4,17 +4,17 @@
  */
 import type { Primitives } from '../../crypto/primitives.ts';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
-import { signedConsentSchemaId, type Consent } from './consent.ts';
+import { signedConsentSchemaId, type AnyConsent } from './consent.ts';
 import { hashedBytesOf, withHash } from './documents.ts';
 
 /** Signs a consent for the node with the public key `site`. */
 export function signConsent(
   primitives: Primitives,
   secret: Uint8Array,
-  consent: Consent,
+  consent: AnyConsent,
   site: string,
   at: string,
-): Consent {
+): AnyConsent {
   const signed = { site, key: toHex(primitives.verifyingKey(secret)), at };
   const content = { ...consent, schema: signedConsentSchemaId, signed };
   const signature = toHex(primitives.sign(secret, hashedBytesOf(content)));
@@ -22,13 +22,18 @@ export function signConsent(
 }
 
 /** Signs the withdrawal of a signed consent. */
-export function signWithdrawal(primitives: Primitives, secret: Uint8Array, consent: Consent, at: string): Consent {
+export function signWithdrawal(
+  primitives: Primitives,
+  secret: Uint8Array,
+  consent: AnyConsent,
+  at: string,
+): AnyConsent {
   const signature = toHex(primitives.sign(secret, hashedBytesOf({ ...consent, revocation: { at } })));
   return withHash({ ...consent, revocation: { at, signature } });
 }
 
 /** Whether a manifest has a signature that its own key did not make. */
-export function hasWrongSignature(primitives: Primitives, consent: Consent): boolean {
+export function hasWrongSignature(primitives: Primitives, consent: AnyConsent): boolean {
   if (consent.signed === undefined) return false;
   const { signature, ...signed } = consent.signed;
   const { revocation } = consent;
@@ -39,13 +44,13 @@ export function hasWrongSignature(primitives: Primitives, consent: Consent): boo
 }
 
 /** Whether a consent may replace a stored one. Once a person has signed, only their later signature counts. */
-export function mayReplace({ signed, hash }: Consent, stored: Consent): boolean {
+export function mayReplace({ signed, hash }: AnyConsent, stored: AnyConsent): boolean {
   if (stored.signed === undefined || hash === stored.hash) return true;
   return signed?.key === stored.signed.key && signed.at > stored.signed.at && signed.at > (stored.revocation?.at ?? '');
 }
 
 /** Whether a withdrawal concerns a stored consent: its person signed both for one use at one site, the consent first. */
-export function withdraws({ signed, revocation, subject, purpose }: Consent, stored: Consent): boolean {
+export function withdraws({ signed, revocation, subject, purpose }: AnyConsent, stored: AnyConsent): boolean {
   if (signed === undefined || stored.signed === undefined || revocation?.signature === undefined) return false;
   const isOfPerson = signed.key === stored.signed.key && subject === stored.subject;
   return (

@@ -19,7 +19,7 @@ import {
   type Limit,
 } from './budget.ts';
 import { withBoundedCharge } from './charges.ts';
-import { consentFaults, faultOfConsent, isConsent, revokeConsent, type Consent, type Use } from './consent.ts';
+import { consentFaults, faultOfConsent, isConsent, revokeConsent, type AnyConsent, type Use } from './consent.ts';
 import { mayReplace } from './signatures.ts';
 
 /** The record that names the blob of `SealedRows`, where a worker's owner enrolled them. */
@@ -109,12 +109,12 @@ export function enrolledPersons(vault: ActContext, only?: string): Person[] {
  * revocation. A restored worker has forgotten both revocations and charges: it takes only consents that begin after the
  * restore, and opens no budget.
  */
-export function enrolPerson(vault: ActContext, node: NodeId, consent: Consent, limit: Limit | null): void {
+export function enrolPerson(vault: ActContext, node: NodeId, consent: AnyConsent, limit: Limit | null): void {
   if (!hasPersonalData(vault)) vault.put(personalHandles.format, format, 'disk');
   const restoredAt = vault.get(personalHandles.restored) as string | undefined;
   if (restoredAt !== undefined && consent.retention.from <= restoredAt) throw new ActRefused('revoked');
   const earlier = vault.get(personalHandles.consent(consent));
-  const kept = (vault.get(personalHandles.revoked(consent)) ?? []) as readonly Consent[];
+  const kept = (vault.get(personalHandles.revoked(consent)) ?? []) as readonly AnyConsent[];
   const revoked = isConsent(earlier) && earlier.revocation !== null ? [...kept, earlier] : kept;
   for (const { revocation, hash } of revoked) {
     // A consent may be revoked before it begins.

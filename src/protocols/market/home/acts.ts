@@ -11,7 +11,7 @@ import { fittedTo } from '../../../ml/models/models.ts';
 import { mostSpent, openPerson, storeCharges, type Cost, type OpenedPerson } from '../../learning/learner/persons.ts';
 import { budgetOf, isWithin, withCharge, type Budget, type Charge, type Limit } from '../../personal-data/budget.ts';
 import { withoutCharge } from '../../personal-data/charges.ts';
-import { isConsent, type Consent } from '../../personal-data/consent.ts';
+import { isConsent, type AnyConsent } from '../../personal-data/consent.ts';
 import { withHash } from '../../personal-data/documents.ts';
 import {
   deleteExpired,
@@ -62,7 +62,7 @@ export type Survey = {
 };
 
 type Stored = { readonly sealed: readonly SealedRows[]; readonly encodings: ReadonlyMap<string, string> };
-type Member = OpenedPerson & { readonly consent: Consent; readonly budget: Budget };
+type Member = OpenedPerson & { readonly consent: AnyConsent; readonly budget: Budget };
 
 /** With a `cost`, a member's budget includes it. */
 type Access = Home & { readonly cost?: Cost | null };
@@ -75,7 +75,7 @@ function storedOf({ held }: Home, vault: ActContext): Stored {
   return bytes && sealed ? { sealed, encodings: readRowEncodings(bytes) } : { sealed: [], encodings: new Map() };
 }
 
-function consentOf(person: SealedRows, vault: ActContext): Consent | undefined {
+function consentOf(person: SealedRows, vault: ActContext): AnyConsent | undefined {
   const consent = vault.get(personalHandles.consent(person));
   return isConsent(consent) ? consent : undefined;
 }
@@ -256,7 +256,7 @@ export const openRound = defineAct('home/open-round', (input: RoundOpening, vaul
 });
 
 /** The hash that a consent had before any revocation. */
-const grantedHashOf = (consent: Consent): string =>
+const grantedHashOf = (consent: AnyConsent): string =>
   consent.revocation === null ? consent.hash : withHash({ ...consent, revocation: null }).hash;
 
 /**

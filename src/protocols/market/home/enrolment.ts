@@ -11,7 +11,7 @@ import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import { SectionRefused } from '../../define.ts';
 import { readPersonalRows, type RowForm } from '../../learning/private-training/personal-rows.ts';
-import { faultOfConsent, grantConsent, isConsent, type Consent } from '../../personal-data/consent.ts';
+import { faultOfConsent, grantConsent, isConsent, type AnyConsent } from '../../personal-data/consent.ts';
 import { timestampOf } from '../../personal-data/documents.ts';
 import { privateBytesOf } from '../../personal-data/revocation.ts';
 import { hasWrongSignature } from '../../personal-data/signatures.ts';
@@ -95,7 +95,7 @@ function manifestsOf({ product, consents, madeUp }: Enrolment, rows: RowsBySubje
 }
 
 /** By subject. A consent that begins later is taken, and its person joins the product then. */
-function consentsOf(input: Enrolment, rows: RowsBySubject, vault: ActContext): ReadonlyMap<string, Consent> {
+function consentsOf(input: Enrolment, rows: RowsBySubject, vault: ActContext): ReadonlyMap<string, AnyConsent> {
   const manifests = manifestsOf(input, rows, vault);
   if (!Array.isArray(manifests) || !manifests.every(isConsent)) refuse('invalidConsent');
   for (const consent of manifests) {

@@ -14,6 +14,7 @@ import {
   consentSchemaId,
   SignedConsent,
   signedConsentSchemaId,
+  type AnyConsent,
 } from '../../../../protocols/personal-data/consent.ts';
 import { hasOwnHash, timestampOf } from '../../../../protocols/personal-data/documents.ts';
 import { hasWrongSignature } from '../../../../protocols/personal-data/signatures.ts';
@@ -124,18 +125,18 @@ export function checked<Document extends { readonly hash: string }>(
 }
 
 /** The manifest, if its schema, hash and signatures are right. Throws `CommandRefused`. */
-export function checkedConsent(found: Found): Found<Consent> {
+export function checkedConsent(found: Found): Found<AnyConsent> {
   const { where } = found;
   const value =
     schemaIdOf(found) === signedConsentSchemaId
-      ? checked<Consent>(found, signedConsentSchemaId, SignedConsent, 'a signed consent')
-      : checked<Consent>(found, consentSchemaId, Consent, 'a consent manifest');
+      ? checked<AnyConsent>(found, signedConsentSchemaId, SignedConsent, 'a signed consent')
+      : checked<AnyConsent>(found, consentSchemaId, Consent, 'a consent manifest');
   if (!hasWrongSignature(primitivesNode, value)) return { where, value };
   throw new CommandRefused(`${where} has a wrong signature: get a new manifest from ${value.subject}`);
 }
 
 /** The only manifest of a file, checked. Throws `CommandRefused`. */
-export function readOneConsent(file: string): Consent {
+export function readOneConsent(file: string): AnyConsent {
   const found = readDocuments(file);
   if (found.length > 1) throw new CommandRefused(`${file} has ${found.length} documents: give a file with one`);
   return checkedConsent(found[0]!).value;

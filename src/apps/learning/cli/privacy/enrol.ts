@@ -21,7 +21,7 @@ import {
   consentFaults,
   faultOfConsent,
   signedConsentSchemaId,
-  type Consent,
+  type AnyConsent,
   type Use,
 } from '../../../../protocols/personal-data/consent.ts';
 import {
@@ -59,7 +59,7 @@ interface Enrolment {
   readonly node: NodeId;
   readonly use: Use;
   readonly limit: Limit | null;
-  readonly consents: ReadonlyMap<string, Consent>;
+  readonly consents: ReadonlyMap<string, AnyConsent>;
   /** Encoded data sets, by subject. */
   readonly rows: ReadonlyMap<string, Uint8Array>;
   /** Their `Encoding`, unless the data set is built in. */
@@ -100,10 +100,10 @@ export class Screening {
   }
 
   /** The checked manifest, unless it is signed wrongly or for another site. */
-  check(found: Found): Found<Consent>[] {
+  check(found: Found): Found<AnyConsent>[] {
     if (schemaIdOf(found) !== signedConsentSchemaId) return [checkedConsent(found)];
     this.#site ??= siteKeyOf(this.#folder() ?? refuse("signed consents are enrolled on their node's machine"));
-    const subject = String((found.value as Partial<Consent>).subject);
+    const subject = String((found.value as Partial<AnyConsent>).subject);
     try {
       const checked = checkedConsent(found);
       if (checked.value.signed!.site === this.#site) return [checked];
@@ -120,7 +120,7 @@ export function readConsents(
   path: string,
   wanted: Pick<Use, 'at'> & Partial<Use>,
   screening?: Screening,
-): Map<string, Consent> {
+): Map<string, AnyConsent> {
   const files = orRefuse('read', path, () =>
     statSync(path).isDirectory()
       ? readdirSync(path)
@@ -130,7 +130,7 @@ export function readConsents(
       : [path],
   );
   if (files.length === 0) refuse(`${path} has no .json or .jsonl file: \`orrery privacy consent\` writes manifests`);
-  const consents = new Map<string, Consent>();
+  const consents = new Map<string, AnyConsent>();
   const all = files.flatMap(readDocuments).flatMap((found) => screening?.check(found) ?? checkedConsent(found));
   const signers = new Set(all.flatMap(({ value }) => (value.signed === undefined ? [] : value.subject)));
   for (const { where, value: consent } of all) {

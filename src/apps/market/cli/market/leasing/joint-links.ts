@@ -11,7 +11,7 @@ import { modelFileBytesMax } from '../../../../../protocols/market/home/messages
 import { jointProductsMax, stepsOfRound } from '../../../../../protocols/market/home/terms.ts';
 import { mergeParts, readLineage, type HashedFile } from '../../../../../protocols/market/joint-leases/merge.ts';
 import { boundWords, Charge, epsilonOf, withCharge } from '../../../../../protocols/personal-data/budget.ts';
-import type { Consent } from '../../../../../protocols/personal-data/consent.ts';
+import type { AnyConsent } from '../../../../../protocols/personal-data/consent.ts';
 import { withHash } from '../../../../../protocols/personal-data/documents.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { decimal } from '../../../../chain/cli/flags.ts';
@@ -132,8 +132,8 @@ function privacyLines(members: readonly Member[]): string[] {
 }
 
 /** For each member, the given consents that its lease lists. */
-function sortConsents(members: readonly Member[], given: Given): Found<Consent>[][] {
-  const sorted = members.map((): Found<Consent>[] => []);
+function sortConsents(members: readonly Member[], given: Given): Found<AnyConsent>[][] {
+  const sorted = members.map((): Found<AnyConsent>[] => []);
   for (const consent of readConsents(given)) {
     const { hash, subject } = withHash({ ...consent.value, revocation: null });
     const lists = sorted.filter((_, place) => members[place]!.listed.has(hash));

@@ -14,7 +14,7 @@ import {
   type DataLease,
 } from '../../../../../protocols/market/data-leases/entries.ts';
 import { LeaseTraining, manifestsFile } from '../../../../../protocols/market/home/terms.ts';
-import { consentFaults, faultOfConsent, type Consent } from '../../../../../protocols/personal-data/consent.ts';
+import { consentFaults, faultOfConsent, type AnyConsent } from '../../../../../protocols/personal-data/consent.ts';
 import { withHash } from '../../../../../protocols/personal-data/documents.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { readFile } from '../../../../chain/cli/files.ts';
@@ -80,7 +80,7 @@ function hashesOf(file: string): string[] {
 
 /** Returns the hash that the consent had before any revocation. One after the training does not undo that. */
 function checkConsent(
-  { where, value }: Found<Consent>,
+  { where, value }: Found<AnyConsent>,
   lease: DataLease,
   listed: Linked['listed'],
   at: string,
@@ -96,11 +96,15 @@ function checkConsent(
   throw new CommandRefused(`${where} is not among the consents of lease ${shortId(lease.id)}: ${causes}`);
 }
 
-export const readConsents = ({ consent = [] }: Given): Found<Consent>[] =>
+export const readConsents = ({ consent = [] }: Given): Found<AnyConsent>[] =>
   consent.flatMap((file) => readDocuments(file).map((one) => checkedConsent(one)));
 
 /** Checks that these consents cover a lease, and says how many of its list they are. */
-export function checkConsents(consents: readonly Found<Consent>[], linked: Linked, { consent: files }: Given): string {
+export function checkConsents(
+  consents: readonly Found<AnyConsent>[],
+  linked: Linked,
+  { consent: files }: Given,
+): string {
   const { lease, listed } = linked;
   const named = `it names ${counted(listed.size, 'consent')} to ${lease.purpose} on ${lease.name}`;
   if (files === undefined) return `${named}; none was read, which --consent FILE does`;

@@ -8,7 +8,7 @@ import { largeDelta } from '../../../../../protocols/learning/private-training/d
 import type { RowForm } from '../../../../../protocols/learning/private-training/personal-rows.ts';
 import { budgetDefaults, ownerAdvice, type InputOf } from '../../../../../protocols/market/home/operations.ts';
 import { ProductShape, readingOf } from '../../../../../protocols/market/home/shape.ts';
-import type { Consent } from '../../../../../protocols/personal-data/consent.ts';
+import type { AnyConsent } from '../../../../../protocols/personal-data/consent.ts';
 import { personsMax } from '../../../../../protocols/personal-data/store.ts';
 import { problemText, type KeyPath } from '../../../../../scenario/problems.ts';
 import { decodeStrictly } from '../../../../../scenario/text/schema-problems.ts';
@@ -82,8 +82,8 @@ function readTable(
 }
 
 /** Each group fits into the private fields of one call. */
-function groupsOf(consents: Iterable<Consent>, table: Table | undefined): Consent[][] {
-  const groups: Consent[][] = [];
+function groupsOf(consents: Iterable<AnyConsent>, table: Table | undefined): AnyConsent[][] {
+  const groups: AnyConsent[][] = [];
   let room = 0;
   for (const consent of consents) {
     const bytes = personBytesMax + (table?.rows.get(consent.subject)?.length ?? 0);
@@ -100,7 +100,7 @@ function groupsOf(consents: Iterable<Consent>, table: Table | undefined): Consen
   return groups;
 }
 
-function rowFieldsOf(group: readonly Consent[], { shape, rows }: Table): Partial<InputOf<'market.enrol'>> {
+function rowFieldsOf(group: readonly AnyConsent[], { shape, rows }: Table): Partial<InputOf<'market.enrol'>> {
   const pairs = group.filter(({ subject }) => rows.has(subject)).map(({ subject }) => [subject, rows.get(subject)!]);
   return { shape, encodedRows: encode(pairs) };
 }
