@@ -1,5 +1,5 @@
-import type { SystemDefinition } from '../actors/system.ts';
 /** What verbs/hunt gives a hunt of seeds or a guided one, and what it gets back. Types only. */
+import type { SystemDefinition } from '../actors/system.ts';
 import type { SubjectRequest } from '../analysis/explain/subject.ts';
 import type { HuntSettings } from '../analysis/hunt/conduct.ts';
 import type { Planned } from '../analysis/hunt/plan.ts';

@@ -34,7 +34,8 @@ export async function writeRunReport(folder: string, registry: Registry): Promis
 
 /** Writes report.html of a run again, after its story was added. Throws `FolderRefused`. */
 export async function renewRunReport(folder: string, registry: Registry): Promise<void> {
-  const content = await runReportOf(await maskMaterial(readRunMaterial(folder, { registry, verifies: false })));
+  const material = await maskStoredRun(folder, readRunMaterial(folder, { registry, verifies: false }));
+  const content = await runReportOf(material);
   writeOwnFiles({ path: join(folder, runFiles.report), kind: pageKind, content });
 }
 
@@ -87,6 +88,10 @@ export async function readFinishedRun(
   const registry = createRegistry(await loadSystems(systems));
   const watch = onRead === undefined ? {} : { onRead };
   const material = readRunMaterial(folder, { registry, verifies: true, acceptPartial: wanted === 'any', ...watch });
+  return maskStoredRun(folder, material);
+}
+
+async function maskStoredRun(folder: string, material: RunMaterial): Promise<RunMaterial> {
   const { listStoredSecrets } = await import('../scenario/programs/stored-secrets.ts');
   return maskMaterial(material, listStoredSecrets(folder, material.scenarioText));
 }

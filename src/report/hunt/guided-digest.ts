@@ -236,7 +236,7 @@ function tablesOf(tally: SearchTally): DigestTable[] {
     },
     { title: 'Failed runs', columns: ['failure', 'runs'], rows: Object.entries(tally.failures) },
     ...listEvidenceTables(tally.evidence),
-    { title: 'Sometimes', columns: ['property', 'runs in which it held'], rows: Object.entries(tally.sometimes) },
+    { title: 'Sometimes', columns: ['expectation', 'runs in which it held'], rows: Object.entries(tally.sometimes) },
     {
       title: 'Faults',
       columns: ['kind', 'injected', 'hit'],

@@ -152,7 +152,7 @@ function tablesOf({ verdicts, sometimes, kinds, evidence }: HuntTally, coverage:
     ...listEvidenceTables(evidence),
     {
       title: 'Sometimes',
-      columns: ['property', 'held in', '95 % interval from', 'to'],
+      columns: ['expectation', 'held in', '95 % interval from', 'to'],
       rows: sometimes.map(({ name, rate }) => [name, ...[rate.mean, rate.low, rate.high].map(percentText)]),
     },
     {

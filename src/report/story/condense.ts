@@ -16,11 +16,9 @@ const effectLettersMax = { role: 140, program: 600 };
 const prepareText = (text: string): string => abridged(withTimerNames(maskText(text)), 400);
 
 /** The main moments, the strongest first. The last values that moved say nothing on why a measure missed its bound. */
-function rankMoments({ story: { moments }, finding, isOfBound }: Explanation): Moment[] {
-  const firstUs = finding.timeline === undefined ? (moments.find(({ mark }) => mark !== '>')?.at ?? 0) : 0;
+function rankMoments({ story: { moments }, isOfBound }: Explanation): Moment[] {
   return moments
-    .filter(({ at }) => at >= firstUs)
-    .sort((a, b) => rankOf(a.reason) - rankOf(b.reason) || b.at - a.at)
+    .toSorted((a, b) => rankOf(a.reason) - rankOf(b.reason) || b.at - a.at)
     .filter(
       ({ reason }, place) => rankOf(reason) <= rankOf(isOfBound ? 'effect' : place < stepsMin ? 'cause' : 'value'),
     );

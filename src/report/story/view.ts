@@ -73,8 +73,8 @@ export function StoryDiagram({ story: { steps }, onSelect }: StoryProps): JSX.El
   const arrows = steps.map(({ node, sender }, column) => {
     if (sender === undefined) return null;
     const told = steps.findIndex(({ event }) => event === sender.event);
-    const from = told >= 0 ? told : steps.findIndex(({ atUs }) => atUs >= sender.atUs) - 0.5;
-    return drawArrow(xOf(from), yOf(sender.node), xOf(column), yOf(node));
+    const next = steps.findIndex(({ atUs, event }) => atUs >= sender.atUs || (event ?? -1) > sender.event);
+    return drawArrow(xOf(told >= 0 ? told : next - 0.5), yOf(sender.node), xOf(column), yOf(node));
   });
   const marks = steps.map((step, column) => {
     const { radius } = pixels;

@@ -2,7 +2,7 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { answerAboutRuns } from '../../../src/explorer/named-runs.ts';
 import { openStoredRun } from '../../../src/explorer/opened-run.ts';
 import { Query } from '../../../src/explorer/query.ts';
@@ -62,6 +62,8 @@ async function explore(folder: string): Promise<string> {
 }
 
 test('no story and no page has a credential or a control character', async () => {
+  vi.stubEnv('ORRERY_STORY_SECONDS', '600');
+  onTestFinished(() => void vi.unstubAllEnvs());
   const folder = folderWith(login);
   await outputOf(folder, 'run', 's.yaml', '--out', 'run');
   await outputOf(folder, 'hunt', 's.yaml', '--seeds', '1..1', '--jobs', '1', '--out', 'hunt');
@@ -81,6 +83,8 @@ test('no story and no page has a credential or a control character', async () =>
     // It is also sought in hexadecimal and in Base64.
     expect(shown.match(/.{0,60}(?:hush|48555348|SFVTS|hVU0|IVVNI)/giu)).toBeNull();
   }
+  for (const file of ['run/story.json', 'hunt/report.html']) expect(read(file)).toContain('POST /login?token=***');
+  expect(read('run/story.json')).not.toContain('HUSH');
   expect(read('why/why.svg')).not.toContain('HUSH');
   expect(read('run/scenario.resolved.yaml')).toContain('HUSH');
 });
