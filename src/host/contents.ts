@@ -11,14 +11,16 @@ import { blobsIn } from './reception.ts';
 const noBlobs = { blobBytes: 0, areThere: true };
 const messageWriter = new CanonicalWriter();
 
-export function contentOf(vocabulary: Vocabulary, ports: HostPorts, message: Message): Content {
+/** `isValid` says that the sender has checked the message against its schema, as the handlers of `role` do. */
+export function contentOf(vocabulary: Vocabulary, ports: HostPorts, message: Message, isValid = false): Content {
   const word = vocabulary.requireMessageType(message);
   const key = word.keyOf(message);
   const bytes = messageWriter.begin().value(message).take();
   const blobs = messageWriter.mayNameBlobs ? blobsIn(ports, message) : noBlobs;
   const isData = !blobs.areThere && vocabulary.mayBeData(message.kind);
   const blobBytes = isData ? 0 : blobs.blobBytes;
-  const isSound = blobs.areThere && ports.transport.peerOf !== undefined && word.definition.accepts(message);
+  const isSound =
+    blobs.areThere && ports.transport.peerOf !== undefined && (isValid || word.definition.accepts(message));
   const urgent = blobBytes === 0 && word.definition.isUrgent(message);
   return { message, word, key, bytes, blobBytes, urgent, isSound, isData };
 }

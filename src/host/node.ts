@@ -322,7 +322,7 @@ export class HostedNode implements ChartPosition {
       const { type } = command;
       if (type === 'send') {
         if (content === undefined || content.message !== command.message) {
-          content = contentOf(this.vocabulary, this.#ports, command.message);
+          content = contentOf(this.vocabulary, this.#ports, command.message, this.#runsOnlyHandlers);
         }
         if (command.session === undefined) this.#send(command, content, sequence);
         else this.#sendSealed(command, command.session, content, sequence);

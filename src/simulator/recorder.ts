@@ -331,11 +331,8 @@ export class Recorder {
   fate(frame: Frame, fate: string): void {
     const trace = this.#trace;
     const identity = frameIdentityText(frame);
-    trace
-      .open(trace.kinds.frameFate, this.#clock.now, this.nodeOf(frame.to).index, frame.number)
-      .array(2)
-      .text(fate)
-      .spelledOut(identity);
+    const record = trace.open(trace.kinds.frameFate, this.#clock.now, this.nodeOf(frame.to).index, frame.number);
+    if (!this.#discards) record.array(2).text(fate).spelledOut(identity);
     trace.close();
     this.#witness?.fate(this.#clock.now, frame, fate);
     this.#observeIfWatched(frame.from, 'world-frame-fate', { fate, frame: identity });
@@ -360,11 +357,8 @@ export class Recorder {
     const { faultHits, corruptions } = this.counters;
     if (what === 'corrupt' && !corruptions.has(fault)) corruptions.set(fault, this.#clock.now);
     faultHits.set(fault, (faultHits.get(fault) ?? 0) + 1);
-    this.#trace
-      .open(this.#trace.kinds.faultHit, this.#clock.now, this.nodeOf(node).index)
-      .array(2)
-      .text(fault)
-      .text(what);
+    const record = this.#trace.open(this.#trace.kinds.faultHit, this.#clock.now, this.nodeOf(node).index);
+    if (!this.#discards) record.array(2).text(fault).text(what);
     this.#trace.close();
     this.#witness?.hit(this.#clock.now, node, fault, what, frame);
     this.#observeIfWatched(node, 'world-fault-hit', { fault, what });

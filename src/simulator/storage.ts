@@ -245,7 +245,8 @@ export class Disk {
   recover(key: DrawKey, fault: DiskFault, rotting?: readonly string[]): Recovery & { rotten: readonly string[] } {
     const rotten: string[] = [];
     const named = rotting && new Set(rotting);
-    for (const name of [...this.#records.keys()].sort(compareText)) {
+    const names = [...this.#records.keys()].sort(compareText);
+    for (const name of named !== undefined || (fault.bitRot ?? 0) > 0 ? names : []) {
       if (!this.#isLive(name)) continue; // of a removed record there is nothing left to rot
       const rots = named?.has(name) ?? drawUniform(childKey(key, name), purposes.diskDamage) < (fault.bitRot ?? 0);
       if (rots) {
@@ -256,8 +257,9 @@ export class Disk {
     const records: Record<string, Value> = {};
     const revisions: Record<string, number> = {};
     const removed: Record<string, number> = {};
-    for (const name of [...this.#records.keys()].sort(compareText)) {
-      const record = this.#records.get(name)!;
+    for (const name of names) {
+      const record = this.#records.get(name);
+      if (record === undefined) continue;
       if (record.value === null) {
         removed[name] = record.revision;
       } else {
@@ -317,7 +319,12 @@ export class Disk {
 
   save(): Value {
     return {
-      records: [...this.#records].map(([key, record]) => ({ key, ...record })),
+      records: Array.from(this.#records, ([key, { value, revision, sizeBytes }]) => ({
+        key,
+        value,
+        revision,
+        sizeBytes,
+      })),
       unsettled: Array.from(this.#unsettled.values(), (save) => ({ ...save })),
       settledRevision: this.#settledRevision,
       unreported: [...this.#unreported],

@@ -58,6 +58,8 @@ export class Archive {
   #times: Micros[] = [];
   /** Most keys of `#met`, by their low bits. Unlike `#byKey`, this table fits into the processor's cache. */
   readonly #metKeys = new Int32Array(metKeySlots).fill(noKey);
+  /** The situation of each of `#metKeys`, which earlier runs leave in place. */
+  readonly #cached = Array.from<Situation | undefined>({ length: metKeySlots });
   /** The keys of all situations, also of those that have lost their place. */
   readonly seen = new Set<number>();
 
@@ -86,7 +88,12 @@ export class Archive {
   }
 
   find(family: number, hash: number): Situation | undefined {
-    return this.#byKey.get(mix(hash, family) >> 1);
+    return this.#lookUp(mix(hash, family) >> 1);
+  }
+
+  #lookUp(key: number): Situation | undefined {
+    const cached = this.#cached[key & (metKeySlots - 1)];
+    return cached !== undefined && cached.key === key && !cached.isEvicted ? cached : this.#byKey.get(key);
   }
 
   /** True only if the run under way has met a situation, so that `meet` would change nothing. */
@@ -108,12 +115,13 @@ export class Archive {
     situation.runs += 1;
     this.#met.push(situation);
     this.#metKeys[situation.key & (metKeySlots - 1)] = situation.key;
+    this.#cached[situation.key & (metKeySlots - 1)] = situation;
     this.#times.push(atUs);
     return situation;
   }
 
   situationOf(family: number, key: number): Situation {
-    return this.#byKey.get(key) ?? this.#add(family, key);
+    return this.#lookUp(key) ?? this.#add(family, key);
   }
 
   #add(family: number, key: number): Situation {

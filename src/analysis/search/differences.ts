@@ -110,8 +110,13 @@ export function areAlike(a: Reading, b: Reading, first: number, end: number): bo
   return itemsOf(a, first, end).every((item, index) => {
     const other = others[index];
     if (!isRecord(item) || !isRecord(other)) return false;
-    const differing = Object.keys(item).filter((key) => hashOf(item[key], 2) !== hashOf(other[key], 2));
-    return differing.length <= 1 && differing.every((key) => isCount(item[key]));
+    let differences = 0;
+    for (const key in item) {
+      if (item[key] === other[key] || hashOf(item[key], 2) === hashOf(other[key], 2)) continue;
+      differences += 1;
+      if (differences > 1 || !isCount(item[key])) return false;
+    }
+    return true;
   });
 }
 
@@ -120,8 +125,15 @@ export function areAlike(a: Reading, b: Reading, first: number, end: number): bo
  * `type`.
  */
 export function shapesIn(list: Reading, first: number, end: number): number {
-  const shapes = new Set(itemsOf(list, first, end).map(shapeOf));
-  return [...shapes].reduce((sum, shape) => (sum + shape) | 0, 0);
+  const shapes: number[] = [];
+  let sum = 0;
+  for (const item of itemsOf(list, first, end)) {
+    const shape = shapeOf(item);
+    if (shapes.includes(shape)) continue;
+    shapes.push(shape);
+    sum = (sum + shape) | 0;
+  }
+  return sum;
 }
 
 function shapeOf(item: Value): number {

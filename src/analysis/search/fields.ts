@@ -2,8 +2,8 @@
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { isRecord } from '../../kernel/rich-values.ts';
-import { hashOfText } from '../../kernel/short-hash.ts';
 import { isList, itemsFrom } from '../../kernel/sparse-tree.ts';
+import { rememberedByIdentity, rememberedByText } from '../../protocols/remembered.ts';
 import { hashOfName, mix } from './choices.ts';
 
 /** What one field of one node holds. */
@@ -63,7 +63,17 @@ export const isCount = (value: unknown): value is number =>
   typeof value === 'number' && Number.isInteger(value) && Math.abs(value) < countMax;
 
 /** Ids and values have numbers in them. A phase has at most one digit, as `phase1` does. */
-export const isNumbered = (text: string): boolean => /\d.*\d|\d$/u.test(text) && !/^[a-z]{4,}.?\d$/iu.test(text);
+export const isNumbered: (text: string) => boolean = rememberedByText(
+  4_096,
+  (text) => /\d.*\d|\d$/u.test(text) && !/^[a-z]{4,}.?\d$/iu.test(text),
+);
+
+const isFieldName = rememberedByText(4_096, (key) => /^[a-zA-Z]+$/u.test(key));
+
+function firstKeyOf(record: ValueMap): string {
+  for (const key in record) return key;
+  return '';
+}
 
 /** The fields of one role, in the order in which they were met. */
 export class Fields {
@@ -145,7 +155,7 @@ export class Fields {
         before,
         'count',
         collection.size,
-        items && (collection.isList ? prefixesOf(items, before) : tableOf(items)),
+        items && (collection.isList ? prefixesOf(items, before) : tableOf(items, before)),
       );
     }
     const number = isRecord(raw) && raw['$rich'] === 'BigInt' ? Number(raw['digits']) : raw;
@@ -233,7 +243,7 @@ export function collectionOf(raw: Value | undefined): Collection | undefined {
   if (!isRecord(raw)) return undefined;
   const tag = raw['$rich'];
   if (tag === undefined) {
-    return /^[a-zA-Z]+$/u.test(Object.keys(raw)[0] ?? '') ? undefined : flat(Object.entries(raw), false);
+    return isFieldName(firstKeyOf(raw)) ? undefined : flat(Object.entries(raw), false);
   }
   const { entries } = raw;
   if (isList(entries)) return flat(entries, false);
@@ -249,39 +259,48 @@ export function collectionOf(raw: Value | undefined): Collection | undefined {
 function prefixesOf(items: readonly Value[], { raw, content }: Reading): number[] {
   let shared = 0;
   const isKnown = isList(raw) && Array.isArray(content);
-  if (isKnown) while (shared < items.length && items[shared] === raw[shared]) shared += 1;
+  const sharedMax = isKnown ? Math.min(items.length, raw.length) : 0;
+  if (isKnown) while (shared < sharedMax && items[shared] === raw[shared]) shared += 1;
   const prefixes: number[] = isKnown ? content.slice(0, shared) : [];
+  const isLong = items.length - shared > rehashedItemsMax;
   for (let index = shared; index < items.length; index += 1) {
-    prefixes.push(mix(index === 0 ? 0 : prefixes[index - 1]!, hashOf(items[index], depthMax)));
+    const item = items[index];
+    const hash = isLong && typeof item === 'object' && item !== null ? hashOfItem(item) : hashOf(item, depthMax);
+    prefixes.push(mix(index === 0 ? 0 : prefixes[index - 1]!, hash));
   }
   return prefixes;
 }
 
-function tableOf(entries: readonly Value[]): Table {
+/** Remembering a hash costs more than computing it, and pays only where a long list shifts its items. */
+const rehashedItemsMax = 24;
+const hashOfItem = rememberedByIdentity((item: Value & object) => hashOf(item, depthMax));
+
+function tableOf(entries: readonly Value[], { content }: Reading): Table {
   const table: Table = new Map();
   for (let index = Math.max(0, entries.length - entriesMax); index < entries.length; index += 1) {
     const entry = entries[index];
     if (!isList(entry)) continue;
     const key = hashOf(entry[0], 1);
-    table.set(key, { key, value: entry[1]!, hash: hashOf(entry[1], depthMax) });
+    const value = entry[1]!;
+    const known = content instanceof Map ? content.get(key) : undefined;
+    table.set(
+      key,
+      known !== undefined && known.value === value ? known : { key, value, hash: hashOf(value, depthMax) },
+    );
   }
   return table;
 }
 
-const hashes = new WeakMap<object, number>();
-
 export function hashOf(value: Value | undefined, depth: number): number {
-  if (typeof value === 'string') return hashOfText(value.slice(0, textLengthMax)) | 0;
+  if (typeof value === 'string')
+    return hashOfName(value.length > textLengthMax ? value.slice(0, textLengthMax) : value);
   if (typeof value !== 'object' || value === null) return isCount(value) ? value : Number(value === true);
   if (depth === 0 || value instanceof Uint8Array) return 0;
-  let hash = depth === depthMax ? hashes.get(value) : undefined;
-  if (hash !== undefined) return hash;
-  hash = 0;
+  let hash = 0;
   if (isList(value)) {
     const length = Math.min(value.length, fieldsMax);
     for (let index = 0; index < length; index += 1) hash = mix(hash, hashOf(value[index], depth - 1));
   } else for (const key in value) hash = (hash + mix(hashOfName(key), hashOf(value[key], depth - 1))) | 0;
-  if (depth === depthMax) hashes.set(value, hash);
   return hash;
 }
 
