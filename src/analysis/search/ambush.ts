@@ -182,6 +182,6 @@ export class Ambush implements Mover {
     const victim = choices.pick(receivers);
     strike(this.#parts, { kind, victim, atUs: schedule.soonUs + 1, forUs: 0 }, this.#origin);
     const pair = peersOf(this.#parts, victim).filter((node) => node === victim || node === sender);
-    if (choices.chance(tuning.secludeChance)) cutOff(this.#parts, pair, 2 * timeoutUs, this.#origin);
+    if (choices.chance(tuning.isolateChance)) cutOff(this.#parts, pair, 2 * timeoutUs, this.#origin);
   }
 }

@@ -7,7 +7,7 @@ import type { Micros } from '../../kernel/time.ts';
 import { mix, type Choices } from './choices.ts';
 import { families } from './families.ts';
 import type { Path, Point } from './paths.ts';
-import { tuning } from './tuning.ts';
+import { familyTuning, tuning } from './tuning.ts';
 
 export interface Situation {
   readonly key: number;
@@ -30,6 +30,9 @@ export interface Situation {
   sequels: Situation[] | undefined;
 }
 
+/** By the number of each family. */
+const tuningByFamily = (Object.keys(families) as (keyof typeof families)[]).map((name) => familyTuning[name]);
+
 /** Beyond so many in one family, a new situation takes the place of an old one. */
 const situationsPerFamilyMax = 20_000;
 const sequelsMax = 128;
@@ -46,9 +49,9 @@ export class Archive {
   readonly #choices: Choices;
   readonly #untilUs: Micros;
   readonly #byKey = new Map<number, Situation>();
-  readonly #families: Situation[][] = tuning.families.map(() => []);
-  readonly #chosen: Situation[][] = tuning.families.map(() => []);
-  readonly #turns = tuning.families.flatMap(({ turns }, family) => Array.from({ length: turns }, () => family));
+  readonly #families: Situation[][] = tuningByFamily.map(() => []);
+  readonly #chosen: Situation[][] = tuningByFamily.map(() => []);
+  readonly #turns = tuningByFamily.flatMap(({ weight }, family) => Array.from({ length: weight }, () => family));
   /** Also those of the corpus, which the counts of its situations include. */
   runs = 0;
   /** The latest choice. */
@@ -205,7 +208,7 @@ export class Archive {
       return this.choose();
     }
     situation.tries += 1;
-    while (situation.sequels !== undefined && this.#choices.chance(tuning.families[situation.family]!.sequelChance)) {
+    while (situation.sequels !== undefined && this.#choices.chance(tuningByFamily[situation.family]!.sequelChance)) {
       const [sequel] = this.#sample(situation.sequels);
       if (sequel === undefined) break;
       (situation = sequel).tries += 1;
@@ -234,7 +237,7 @@ export class Archive {
 
   #weightOf({ family, runs, tries, earliest }: Situation): number {
     if (earliest === undefined) return 0;
-    const visits = runs ** tuning.families[family]!.runsPower + tries + 2;
+    const visits = runs ** tuningByFamily[family]!.runsExponent + tries + 2;
     return this.#worthOf(earliest.atUs) / (visits * visits);
   }
 }

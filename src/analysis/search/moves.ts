@@ -41,6 +41,6 @@ export const peersOf = ({ bounds, stage }: MoverParts, node: NodeId): readonly N
 
 /** How long a fault lasts: mostly long enough for a time-out or two, and sometimes much shorter. */
 export function drawSpanUs({ timeoutUs }: MoverParts, choices: Choices): Micros {
-  const longestUs = timeoutUs * choices.pick(tuning.spans);
+  const longestUs = timeoutUs * choices.pick(tuning.faultTimeouts);
   return microsPerMs + choices.between(longestUs / 3, longestUs);
 }

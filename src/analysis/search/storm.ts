@@ -83,7 +83,7 @@ export class Storm implements Mover {
     this.#isFirstStep = from !== undefined;
     const recent = from === undefined || this.#rates.repeat === 0 ? [] : movesBefore(from).slice(-8);
     for (const { origin } of recent) if (choices.chance(0.25)) this.#earlier.set(origin.occasion, origin.salt);
-    const [endChance, redrawChance] = choices.pick(tuning.ends);
+    const { endChance, redrawChance } = choices.pick(tuning.activeFaults);
     for (const move of schedule.inForce()) {
       if (choices.chance(endChance)) schedule.endAt(move, schedule.soonUs);
       else if (choices.chance(redrawChance)) schedule.endAt(move, schedule.soonUs + drawSpanUs(parts, choices));
@@ -140,7 +140,7 @@ export class Storm implements Mover {
   #hinder(frame: Frame, origin: Origin): void {
     let choices = new Choices(origin.salt);
     const scope = choices.pick(tuning.scopes);
-    if (choices.chance(tuning.fatalChance)) this.#fatal = origin;
+    if (choices.chance(tuning.senderCrashChance)) this.#fatal = origin;
     if (scope === 'each') [this.#broadcast, choices] = [origin, this.#parts.choices];
     const hindrance = {
       ...this.#linksOf(frame, scope),

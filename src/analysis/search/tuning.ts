@@ -1,61 +1,74 @@
 /**
- * The constants of the search, as chosen on the bugs in canaries/published and canaries/small. Of a list, each use
- * draws one item. Spans count in the protocol's time-outs.
+ * The constants of the guided search, as chosen on the bugs in canaries/published and canaries/small.
+ *
+ * A list holds alternatives: each use draws one item, so an item that appears twice is twice as likely. A *time-out* is
+ * the usual delay of the protocol's timers (habits.ts), and the unit of most spans.
  */
-export const tuning = {
-  // Where a run begins.
+import type { families } from './families.ts';
 
-  /**
-   * In the order of `families`. `turns`: how often the family supplies the point. `runsPower`: below 1, a situation
-   * that many runs pass is still chosen now and then. `sequelChance`: that a sequel takes the place of the chosen
-   * situation.
-   */
-  families: [
-    { turns: 1, runsPower: 0.5, sequelChance: 0 },
-    { turns: 1, runsPower: 1, sequelChance: 0 },
-    { turns: 1, runsPower: 1, sequelChance: 0 },
-    { turns: 3, runsPower: 1, sequelChance: 0 },
-    { turns: 3, runsPower: 1, sequelChance: 0.3 },
-    { turns: 5, runsPower: 0.7, sequelChance: 0.8 },
-    { turns: 0, runsPower: 0.8, sequelChance: 0.5 },
-  ],
-  /** A situation is seldom chosen once it has had so many tries, and this share of all runs. */
+/** How the archive chooses among the situations of one family. */
+interface FamilyTuning {
+  /** The family's weight when a point to branch from is chosen. */
+  readonly weight: number;
+  /** The exponent of the number of runs that met a situation. Below 1, common situations are chosen more often. */
+  readonly runsExponent: number;
+  /** The chance that one of its sequels replaces the chosen situation. */
+  readonly sequelChance: number;
+}
+
+/** By the name of each family of situations. */
+export const familyTuning: Readonly<Record<keyof typeof families, FamilyTuning>> = {
+  step: { weight: 1, runsExponent: 0.5, sequelChance: 0 },
+  story: { weight: 1, runsExponent: 1, sequelChance: 0 },
+  column: { weight: 1, runsExponent: 1, sequelChance: 0 },
+  contrast: { weight: 3, runsExponent: 1, sequelChance: 0 },
+  fact: { weight: 3, runsExponent: 1, sequelChance: 0.3 },
+  hazard: { weight: 5, runsExponent: 0.7, sequelChance: 0.8 },
+  sequel: { weight: 0, runsExponent: 0.8, sequelChance: 0.5 },
+};
+
+/** Where a branch begins, which faults it gets, and whether it runs to the scenario's end. */
+export const tuning = {
+  /** A situation is mostly skipped once it was chosen more than `triesFree + triesShare × all runs` times. */
   triesFree: 10,
   triesShare: 0.04,
-  /** Of a recent point of the situation, and not its earliest. */
+  /** The chance that a branch begins at a recent point of its situation, and not at the earliest. */
   recentChance: 0.75,
-  /** How much later than the earliest point a recent one may be, as a share of the time of faults. */
+  /** How much later than the earliest point a recent one may be, as a share of `chaos.until`. */
   laterShare: 0.35,
+  /** The chance that a branch begins at the scenario's start. */
   fromStartChance: 0.03,
+  /** The chance that a branch begins up to one time-out before its point. */
   stepBackChance: 0.2,
+  /** The chance that a branch draws new latencies and dice. */
   reseedChance: 0.5,
 
-  // What it does.
-
+  /** How a branch chooses its faults: by storm.ts, ambush.ts or settling.ts. */
   styles: ['storm', 'storm', 'ambush', 'ambush', 'settle'],
+  /** How a branch that begins at a hazard chooses its faults. */
   stylesAtHazard: ['storm', 'ambush', 'ambush', 'ambush', 'settle', 'settle'],
   /** A step is rare if at most this share of all steps are like it. */
   rareShare: 0.01,
-  /** A fault lasts between a third of this span and all of it. */
-  spans: [0.05, 0.5, 1.5, 3, 3, 5],
-  /** A run without faults in force ends after so many common steps. */
+  /** The longest duration of a fault, in time-outs. It lasts at least a third of that. */
+  faultTimeouts: [0.05, 0.5, 1.5, 3, 3, 5],
+  /** A branch without active faults ends after this many steps in a row that are not rare. */
   calmStepsMax: 40,
 
-  // Which branches go on to the end.
-
-  /** The share of the events of branches that this takes; and the same while the mix prefers whole runs. */
+  /** The share of the events of branches that is spent on running some of them to the scenario's end. */
   tailShare: 0.1,
+  /** Replaces `tailShare` while `StrategyMix.prefersWholeRuns` holds. */
   wholeTailShare: 0.75,
-  /** A branch may go on if it has met a new situation, or made no progress for so long. Of the others, one in so many. */
+  /** A branch may run to the end if it met a new situation, or made no progress for this many time-outs. */
   stuckTimeouts: 4,
+  /** Of the other branches, one in this many may run to the end. */
   unstuckEvery: 8,
 } as const;
 
+/** How the strategies share the work of a search (strategies.ts). */
 export const mixTuning = {
   /**
    * Whole runs find shallow bugs soonest, and branches need many situations to choose from. So the weights move from
-   * `early` to `late` during `earlyEvents`, and as the situations grow through `earlySituations`. See
-   * `StrategyMix.prefersWholeRuns` for `whole`.
+   * `early` to `late`. `whole` applies while `StrategyMix.prefersWholeRuns` holds.
    */
   weights: {
     seeds: { early: 4, late: 2, whole: 4 },
@@ -63,143 +76,180 @@ export const mixTuning = {
     sweeps: { early: 44, late: 15, whole: 40 },
     branches: { early: 24, late: 76, whole: 20 },
   },
+  /** The late weights apply after this many events at the latest. */
   earlyEvents: 400_000,
+  /** The weights also move to the late ones as the number of situations grows through this range. */
   earlySituations: { min: 1_000, max: 3_500 },
-  /** New situations multiply or divide a weight by at most this. */
+  /** The largest factor by which recent new situations raise or lower a strategy's weight. */
   meritMax: 1.5,
-  /** About this share of all work so far counts as recent. */
+  /** The share of all work so far that counts as recent. */
   recentShare: 0.25,
-  /** Added to what a strategy has met and to what it should have, so that a few situations decide nothing. */
+  /** Is added to a strategy's actual and expected new situations, so that a few of them decide nothing. */
   priorSituations: 10,
-  /** What a run costs beside its events. */
+  /** The fixed cost of a run, in events. */
   eventsPerRun: 30,
 } as const;
 
+/** The `chaos.strikes` and `chaos.lasting` of a dense seed, unless the scenario states them. */
 export const denseTuning = {
-  /** What takes the place of `chaos.strikes` and `chaos.lasting`, where the file does not write them. */
   strikes: ['12..24', '20..40', '20..40', '40..80'],
   lasting: ['100ms..3s', '100ms..3s', '10ms..600ms'],
 } as const;
 
+/** Runs with aimed faults until `chaos.until` (sweep.ts). */
 export const sweepTuning = {
-  /** That a sweep begins at a rare situation, and not at the start. */
+  /** The chance that a sweep begins at a rare situation, and not at the start. */
   fromPointChance: 0.3,
-  /** The faults of a sweep from the start. */
+  /** The number of node faults in a sweep from the start. */
   strikes: [4, 12, 24, 40],
+  /** The number of link faults in such a sweep. */
   linkFaults: [2, 12, 24, 36],
-  /** Single datagrams that it hinders beside those. */
+  /** The number of single datagrams that it also delays, loses or duplicates. */
   noiseFaults: [0, 0, 24, 64],
-  /** Its kinds: as in a storm; crashes alone; a crash and any two others; or a crash and faults of disks. */
+  /** Its kinds of node faults: all, only crashes, a crash and any two kinds, or a crash and disk faults. */
   kinds: ['usual', 'crashes', 'few', 'disks'],
+  /** The chance that a sweep has no crashes. */
   crashlessChance: 0.1,
+  /** The chance that a node fault hits the node that has just taken a step. */
   actorChance: 0.75,
+  /** The chance that a rare step ends an active fault. */
   healRates: [0, 0, 0.03],
-  /** Multiply the length of its faults. */
+  /** The factor for the durations of its faults. */
   timeScales: [0.3, 1, 1, 1, 3, 3],
-  /** The share of occasions that it prefers, and the weight of the others. */
+  /** The share of the kinds of steps and messages that a sweep prefers as targets. */
   preferredShares: [0.25, 0.5, 1],
+  /** The weight of the other kinds, where a preferred one has 1. */
   otherWeight: 0.03,
-  /** The highest chance of a move at one occasion. */
+  /** The highest chance of a fault at one step or message. */
   chanceMax: 0.6,
 } as const;
 
+/** Branches with many faults (storm.ts). */
 export const stormTuning = {
+  /** The longest duration of a storm, in time-outs. */
   timeoutsMax: 4,
-  /** Crashes can wipe out what a bug of messages needs. */
+  /** The chance that a storm has no crashes, which can erase the state that a bug needs. */
   crashlessChance: 0.35,
-  /** The chances of a move at a rare step or message. */
+  /** The chance of a node fault at a rare step. */
   nodeRates: [0, 0.03, 0.08, 0.2],
+  /** The chance of a link fault at a rare message. */
   linkRates: [0, 0.1, 0.25, 0.5],
+  /** The chance that a rare step ends an active fault. */
   healRates: [0, 0.03, 0.15],
-  /** The same at the step for whose sake the point was chosen. */
+  /** The chances of a node fault and of a link fault at the first step of the branch. */
   firstNodeRate: 0.6,
   firstLinkRate: 0.35,
-  /** Even a heartbeat counts as this rare, because its loss begins an election. */
+  /** The least rarity of a message. Even the loss of a heartbeat matters, because it begins an election. */
   linkRarityMin: 0.3,
-  /** The chance that a recent move is made again when its occasion recurs. */
+  /** The chance that a recent fault is repeated when its kind of step or message recurs. */
   repeatRates: [0, 0, 0.7],
-  /** The chance that a run hinders single datagrams in place of links, and which share of them. */
+  /** The chance that a storm hits single datagrams in place of links. */
   noiseChance: 0.25,
+  /** The share of datagrams that it then hits. */
   noiseShare: 0.3,
-  /** For each fault in force at the point: the chance that it ends now, and else that its end is drawn again. */
-  ends: [
-    [0, 0],
-    [0.3, 0.5],
-    [0, 1],
-    [0.5, 1],
-    [1, 0],
+  /** For each fault that is active when the storm begins: the chance that it ends, or else gets another end. */
+  activeFaults: [
+    { endChance: 0, redrawChance: 0 },
+    { endChance: 0.3, redrawChance: 0.5 },
+    { endChance: 0, redrawChance: 1 },
+    { endChance: 0.5, redrawChance: 1 },
+    { endChance: 1, redrawChance: 0 },
   ],
   /**
-   * What a link fault covers beside its frame. With `each`, every later frame of the step gets a fault of its own. With
-   * `most`, its kind reaches only one node.
+   * Which frames a link fault covers, beside the one that is being sent:
+   *
+   * - `pair`: those of its kind between the same two nodes.
+   * - `sender`, `receiver`: those of its kind from its sender, or to its receiver.
+   * - `each`: as `pair`, and each later frame of the step gets a fault of its own.
+   * - `most`: those of its kind to all nodes of the receiver's role but one.
+   * - `all kinds`: all from its sender to its receiver.
    */
   scopes: ['pair', 'pair', 'sender', 'each', 'each', 'receiver', 'most', 'all kinds', 'all kinds'],
-  /** Of a delay in place of a loss, and of the longest delay. */
+  /** The chance that a link fault delays datagrams. */
   delayChances: [0.1, 0.6, 0.6, 1],
+  /** The chance that a delay is as long as `chaos` allows. */
   longDelayChance: 0.2,
-  /** Of a duplicate in place of a loss. */
+  /** The chance that a link fault which does not delay datagrams duplicates them. Otherwise it loses them. */
   duplicateChances: [0, 0.05, 0.1, 0.6],
-  /** That the sender of a hindered frame crashes after its step. */
-  fatalChance: 0.12,
-  /** That a strike aims at the node that has just acted. */
+  /** The chance that the sender crashes after the step whose frame got a link fault. */
+  senderCrashChance: 0.12,
+  /** The chance that a node fault hits the node that has just taken a step. */
   actorChance: 0.5,
+  /** The chance that a crashed node restarts as soon as `chaos` allows. */
   quickRestartChances: [0.1, 0.4, 0.9],
 } as const;
 
+/** Branches with few faults, which aim at one step and its messages (ambush.ts). */
 export const ambushTuning = {
-  /** What may happen to the messages for each receiver. */
+  /** When the messages arrive. A branch draws one list, and each receiver one item of it. */
   fates: [['late'], ['never'], ['late', 'never'], ['late', 'never'], ['prompt', 'never'], ['prompt', 'late', 'never']],
-  /** Whether that holds for the step alone, or for a while for its kinds of messages, or for the whole link. */
+  /** Whether that applies to this step's messages, to later ones of their kind, or to the link. Drawn like `fates`. */
   covers: [['step'], ['step'], ['step'], ['kind'], ['link'], ['step', 'link']],
+  /** The longest delay of a late message, in time-outs. */
   lateTimeouts: [0.5, 1, 2.5],
-  /** Which further steps are attacked: those that its messages cause, or like steps of other nodes. */
+  /** Which further steps get faults: none, those that the messages cause, or similar steps of other nodes. */
   pursuits: ['none', 'chain', 'chain', 'alike', 'alike'],
+  /** The most steps that get faults. */
   attacksMax: 4,
+  /** The chance that the node of such a step crashes. */
   crashChances: [0, 0, 0.6, 1],
+  /** The chance that it restarts as soon as `chaos` allows. */
   quickRestartChance: 0.75,
+  /** The chance that the node crashes during the save of the first step, whose messages then get no faults. */
   interruptChance: 0.3,
-  /** That a receiver crashes in place of the sender, and that the two then hear no third peer for a while. */
+  /** The chance that a receiver crashes in place of the sender. */
   receiverChance: 0.15,
-  secludeChance: 0.5,
-  /** Of repeating the ambush of one of the path's latest moves. */
+  /** The chance that those two nodes are then cut off from their peers. */
+  isolateChance: 0.5,
+  /** The chance that a branch repeats the plan behind one of the latest `repeatedMovesMax` such faults of its path. */
   repeatChance: 0.35,
   repeatedMovesMax: 6,
-  /** For each fault in force at the point, and for each that only delays what it has caught. */
+  /** The chance that an active fault ends when the branch begins. */
   endChances: [0, 0.5, 1, 1],
+  /** The chance that datagrams which an ended fault still delays arrive within a time-out. */
   releaseChances: [0, 0, 0.5],
 } as const;
 
+/** Ending the faults of a branch and cutting off nodes, so that hidden damage shows (settling.ts). */
 export const settlingTuning = {
-  /** That a storm or an ambush settles at its end, and that it does so at once at a rare hazard. */
+  /** The chance that a branch settles after its faults. */
   chance: 0.33,
+  /** The chance that a branch settles as soon as it meets a rare hazard. */
   chanceAtHazard: 0.5,
   /** A hazard is rare if at most this share of all runs meet it. */
   rareHazardShare: 0.1,
-  /** For each fault in force. */
+  /** The chance that an active fault ends. */
   endChance: 0.9,
-  /** That nodes are cut off; that these are the keepers of a hazard; and otherwise, that they are half of a role. */
+  /** The chance that nodes are cut off. */
   cutChance: 0.8,
+  /** The chance that these are the nodes which hold the data of a hazard. */
   keeperChance: 0.8,
+  /** The chance that half of a role is cut off in place of a single node. */
   halfChance: 0.2,
-  /** That the other nodes restart in turn meanwhile. */
+  /** The chance that the other nodes of the role restart in turn meanwhile. */
   restartChance: 0.15,
-  /** Settling ends when properties have had so many observations. */
+  /** Settling may end once properties have had this many observations. */
   observations: 6,
 } as const;
 
+/** Restarting a node just before a delayed message reaches it (arrival-trap.ts). */
 export const arrivalTuning = {
-  /** That the receiver of a delayed message restarts, and how long before the arrival it is up again. */
+  /** The chance that the receiver of a delayed message restarts. */
   chances: [0, 0.3, 1],
+  /** The longest time from that restart to the arrival, in time-outs. */
   startUpTimeoutsMax: 0.2,
 } as const;
 
+/** A second fault while a node recovers from a crash (restart-trap.ts). */
 export const restartTuning = {
-  /** That a node which restarts is struck again, and how many of its steps that save come before that. */
+  /** The chance that a restarted node gets a second fault. */
   chances: [0, 0, 0, 0.3, 1],
-  sparedSaves: [0, 0, 1, 1, 2, 3],
-  /** That it finds its disk full instead. */
+  /** The chance that this fault is a full disk, from the restart on. */
   fullDiskChance: 0.3,
-  /** That its disk is delayed, in place of a second crash; and that it is then slow, and does not stall. */
+  /** Otherwise, how many of the node's steps may save before the fault. */
+  sparedSaves: [0, 0, 1, 1, 2, 3],
+  /** The chance that it then is a stalled or slow disk, and not a second crash. */
   diskChance: 0.7,
+  /** The chance that such a disk is slow, and does not stall. */
   slowDiskChance: 0.2,
 } as const;
