@@ -11,7 +11,7 @@ import type { RoleDefinition } from '../actors/define.ts';
 import type { ChartAgreement, ChartStates } from '../actors/role-definition.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import { listenToBuggify } from '../kernel/buggify.ts';
-import type { Value } from '../kernel/codec.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, StartInput } from '../kernel/contract.ts';
 import { limits } from '../kernel/limits.ts';
 import { copyOf } from '../kernel/plain-values.ts';
@@ -304,7 +304,10 @@ const revived = new WeakMap<object, Snapshot>();
 export function reviveSnapshot({ machine }: RoleDefinition, persisted: Value): Snapshot {
   const known = revived.get(persisted as object);
   if (known?.machine === machine) return known;
-  const snapshot = machine.restoreSnapshot(persisted as never, scopeOf(output) as never) as Snapshot;
+  // As in `persistSnapshot`, xstate must not search the context.
+  const { context, ...chart } = persisted as ValueMap;
+  const restored = machine.restoreSnapshot({ ...chart, context: {} } as never, scopeOf(output) as never);
+  const snapshot = { ...restored, context } as Snapshot;
   revived.set(persisted as object, snapshot);
   return snapshot;
 }

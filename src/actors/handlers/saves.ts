@@ -14,7 +14,7 @@ import { answerOf } from './operations.ts';
 import type { AnyParts } from './parts.ts';
 import { withoutSave, withSave, type PendingSave } from './pending-saves.ts';
 import type { Kinds } from './protocol.ts';
-import { escapedKey, inKeyOrder, isRecords, prefixOf, unescapedKey } from './records.ts';
+import { escapedKey, inKeyOrder, isFixed, isRecords, prefixOf, unescapedKey } from './records.ts';
 
 export const diskEvents = ['saved', 'saveFailed'];
 
@@ -46,7 +46,6 @@ export function removeRecord(role: RoleFacts, step: HandlerStep, key: unknown): 
   return saveRecords(role, step, key, null);
 }
 
-const isFixed = (disk: object, key: string): boolean => Object.hasOwn(disk, key) && !isRecords(Reflect.get(disk, key));
 const isIterable = (value: object): value is Iterable<unknown> => Symbol.iterator in value;
 const usage = 'save takes a key and a value, or changes as an object, a Map or a list of [key, value]';
 

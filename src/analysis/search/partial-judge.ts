@@ -9,11 +9,11 @@ import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 
 export class PartialJudge {
-  /** The kinds of observations that it reads. */
+  /** The kinds of observations that safety properties read, also the built-in ones. */
   readonly kinds: ReadonlySet<string>;
   /** The properties that it judges. */
   readonly names: ReadonlySet<string>;
-  /** Its `always` properties, without those that every run has. */
+  /** Its `always` properties. */
   readonly #ownInvariants: readonly string[];
   readonly #options: EvaluationOptions;
 
@@ -27,18 +27,18 @@ export class PartialJudge {
         : { ...property, watches: property.watches.filter((kind) => kind !== runEndedKind) };
     const stated = new Set(all.expectations.map(({ property }) => property.name));
     const expected = all.expectations.filter(({ breaks }, index) => !breaks && 'phrase' in scenario.expect[index]!);
-    const invariants = [
+    const safety = [
       ...all.invariants.filter(({ name }) => !stated.has(name)),
       ...expected.map(({ property }) => property),
     ]
       .filter(({ kind }) => kind !== 'eventually')
       .map(unended);
+    // The built-in invariants check the simulator, at each save. Runs to the end judge them.
+    const invariants = safety.filter(({ name }) => builtInInvariants.every((builtIn) => builtIn.name !== name));
     this.#options = { ...all, invariants, expectations: [], faults: [] };
     this.names = new Set(invariants.map(({ name }) => name));
-    this.#ownInvariants = invariants
-      .filter(({ kind, name }) => kind === 'always' && builtInInvariants.every((builtIn) => builtIn.name !== name))
-      .map(({ name }) => name);
-    this.kinds = new Set(invariants.flatMap(({ watches }) => watches));
+    this.#ownInvariants = invariants.filter(({ kind }) => kind === 'always').map(({ name }) => name);
+    this.kinds = new Set(safety.flatMap(({ watches }) => watches));
   }
 
   /** Whether an invariant of the scenario or its roles had something to judge in a run. */
