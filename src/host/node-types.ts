@@ -17,6 +17,8 @@ export interface NodeSpecification {
   readonly wrapping?: Wrapping;
   /** Whether the role is a user's, whose commands are checked and whose data are copied (own-commands.ts). */
   readonly isOwn?: boolean;
+  /** In a branch of a search: the messages and saves of `role`, which has checked and frozen them, are not copied. */
+  readonly trustsHandlers?: boolean;
   /** How the draws about its frames follow from their identities; 1 by default. */
   readonly draws?: DrawsVersion | undefined;
   /** The same node in the other versions of its role, which upgrades bring. */

@@ -89,6 +89,7 @@ export class HostedNode implements ChartPosition {
   /** Whether its code may change data in place, so that it must share none with its world. */
   readonly #isolated: boolean;
   readonly #runsOnlyHandlers: boolean;
+  readonly #trustsHandlers: boolean;
   #sign: SignStatement | undefined;
   /** Its index in its world, as of a `Destination`. */
   #index: number | undefined;
@@ -116,6 +117,7 @@ export class HostedNode implements ChartPosition {
     this.#pure = pure;
     this.#isolated = specification.isOwn === true && this.role.immutable !== true;
     this.#runsOnlyHandlers = this.honest && handlerCharts.has(this.role.machine);
+    this.#trustsHandlers = this.#runsOnlyHandlers && specification.trustsHandlers === true;
   }
 
   get #state(): ActorState | undefined {
@@ -309,7 +311,8 @@ export class HostedNode implements ChartPosition {
 
   #carry(commands: readonly StepCommand[], mono: number, sequence: number): void {
     try {
-      this.#carryAll(this.#isolated ? ownCommands(this.role, commands) : commands, mono, sequence);
+      const own = this.#isolated ? ownCommands(this.role, commands, this.#trustsHandlers) : commands;
+      this.#carryAll(own, mono, sequence);
     } catch (error) {
       throw mistakeInCommands(this.id, commands) ?? error;
     }

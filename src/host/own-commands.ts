@@ -11,12 +11,20 @@ import { changesOf, savesConstants } from '../kernel/saves.ts';
 import { isObject, UserMistake, valueWords, warnOnce } from '../kernel/user-calls.ts';
 import type { StepCommand } from './stepper/stepper.ts';
 
-/** The same commands with data that the role cannot change any more. Warns of fields that no schema declares. */
-export function ownCommands(role: RoleDefinition, commands: readonly StepCommand[]): readonly StepCommand[] {
+/**
+ * The same commands with data that the role cannot change any more. Warns of fields that no schema declares.
+ * `isTrusted` leaves messages and saves as they are.
+ */
+export function ownCommands(
+  role: RoleDefinition,
+  commands: readonly StepCommand[],
+  isTrusted = false,
+): readonly StepCommand[] {
   // A message to many receivers stays one object, so that it is encoded once.
   let sent: { readonly original: Message; readonly copy: Message } | undefined;
   return commands.map((command) => {
     if (command.type === 'arm' || command.type === 'cancel' || command.type === 'vault') return command;
+    if (isTrusted && (command.type === 'send' || command.type === 'save')) return command;
     if (command.type === 'save') return ownSave(command);
     if (command.type === 'record') warnOfUndeclared(role, 'observation', command.kind, fromPlain(command.data));
     if (command.type !== 'send') return copyOf(command);

@@ -53,8 +53,22 @@ export const handlerCharts = new WeakSet<object>();
 export function withOwnParts<Event extends { readonly type: string; readonly message?: unknown }>(event: Event): Event {
   const { message } = event;
   if (!isObject(message)) return withOwnData(event);
-  for (const key in message) if (isObject(message[key])) return { ...event, message: copyOf(message) };
+  for (const key in message) if (isObject(message[key])) return { ...event, message: copyOfEncoded(message) };
   return event;
+}
+
+/** `copyOf` for a value with a canonical encoding. Unlike a spread and `map`, its loops are fast on frozen values. */
+function copyOfEncoded(value: unknown): unknown {
+  if (!isObject(value)) return value;
+  if (value instanceof Uint8Array) return copyOf(value);
+  if (Array.isArray(value)) {
+    const items: unknown[] = [];
+    for (let index = 0; index < value.length; index += 1) items.push(copyOfEncoded(value[index]));
+    return items;
+  }
+  const fields: Record<string, unknown> = {};
+  for (const key in value) fields[key] = copyOfEncoded(value[key]);
+  return fields;
 }
 
 /** Bits for bytes, which cannot be frozen, for BigInts, and for the other rich values (rich-values.ts). */

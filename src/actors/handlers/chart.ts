@@ -19,7 +19,6 @@ import { roleSetup, type RoleAction } from '../define.ts';
 import { stepActions } from '../step-actions.ts';
 import {
   copyContext,
-  without,
   type AnyEvent,
   type Handle,
   type HandlerContext,
@@ -27,6 +26,7 @@ import {
   type RoleFacts,
   type Transition,
 } from './context.ts';
+import { isScalar } from './drafts/object-draft.ts';
 import { settleLabels } from './labels.ts';
 import { asyncHandler, explained } from './mistakes.ts';
 import type { RoleNode, RoleTypes } from './node-types.ts';
@@ -114,11 +114,7 @@ function* transitionsOf(parts: AnyParts, facts: RoleFacts): Generator<Transition
     if (type === 'operation' && isTyped(parts)) continue;
     if (Object.hasOwn(parts.protocol.fields.messages, type)) {
       // Without its kind, a message can be passed on as the fields of another one or of an observation.
-      yield [
-        type,
-        type,
-        (node, { message }) => handler(readOnlyFromPlain(without(message as ValueMap, 'kind'), type), node),
-      ];
+      yield [type, type, (node, { message }) => handler(readFields(message as ValueMap, type), node)];
     } else if (!diskEvents.includes(type)) {
       yield [type, type, (node, event) => handler(withRichData(event), node)];
     }
@@ -128,6 +124,18 @@ function* transitionsOf(parts: AnyParts, facts: RoleFacts): Generator<Transition
   if (leave !== undefined) yield ['leaving', 'leave', (node) => leave(node)];
   yield* saveTransitions(parts, facts);
   yield* timerTransitions(parts, facts);
+}
+
+/** The read-only fields of a message. Most messages hold only scalars, and need no conversion. */
+function readFields(message: ValueMap, kind: string): object {
+  const fields: Record<string, unknown> = {};
+  let isFlat = true;
+  for (const key in message) {
+    if (key === 'kind') continue;
+    const part = (fields[key] = message[key]);
+    isFlat &&= key !== '$rich' && isScalar(part);
+  }
+  return isFlat ? Object.freeze(fields) : readOnlyFromPlain(fields, kind);
 }
 
 /** The result of a task and the ticket of the vault come from the role's own code, and may be rich. */

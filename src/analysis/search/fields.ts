@@ -283,17 +283,14 @@ function tableOf(entries: readonly Value[], { content }: Reading): Table {
     const key = hashOf(entry[0], 1);
     const value = entry[1]!;
     const known = content instanceof Map ? content.get(key) : undefined;
-    table.set(
-      key,
-      known !== undefined && known.value === value ? known : { key, value, hash: hashOf(value, depthMax) },
-    );
+    const isUnchanged = known !== undefined && known.value === value;
+    table.set(key, isUnchanged ? known : { key, value, hash: hashOf(value, depthMax) });
   }
   return table;
 }
 
 export function hashOf(value: Value | undefined, depth: number): number {
-  if (typeof value === 'string')
-    return hashOfName(value.length > textLengthMax ? value.slice(0, textLengthMax) : value);
+  if (typeof value === 'string') return hashOfName(value.slice(0, textLengthMax));
   if (typeof value !== 'object' || value === null) return isCount(value) ? value : Number(value === true);
   if (depth === 0 || value instanceof Uint8Array) return 0;
   let hash = 0;

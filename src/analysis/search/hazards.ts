@@ -239,14 +239,14 @@ function addDisputes(change: Change, field: Field, hazards: Hazard[]): void {
     const end = Math.max(settled, shared + 1);
     const isAlike = areAlike(own, theirs, shared, end);
     const keepers = keepersOf(role, field, own, shared + 1);
+    const shapes = [shapesIn(own, shared, end), shapesIn(theirs, shared, Infinity)];
     const traits = [
       field.hash,
       settled > shared,
       isAlike,
       keepers.length,
       role.orderOfEnds(field, row, other),
-      shapesIn(own, shared, end),
-      shapesIn(theirs, shared, Infinity),
+      ...shapes,
     ];
     hazards.push({ kind: settled > shared && !isAlike ? 'dispute' : 'diverged', traits, keepers });
   }

@@ -98,6 +98,7 @@ export class Stage {
     this.#dataBytes = blobs.residentBytes;
     this.world = new SimWorld({
       ...worldOptionsOf(scenario, registry, prepared, { ...machine, pure: false }),
+      nodes: prepared.specifications.map((node) => ({ ...node, trustsHandlers: true })),
       stalledAfterUs: null,
       calls,
       carriage,
