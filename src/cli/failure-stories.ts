@@ -28,9 +28,9 @@ import type { HuntReport } from './hunt-session.ts';
 
 const usualLimitMs = 30_000;
 /** A hunt with `--first` and without `--out` adds at most this part of its own time, but may take `floorMs`. */
-const hurried = { part: 0.25, floorMs: 2_000 };
+const hurried = { part: 0.25, floorMs: 5_000 };
 /** Runs without faults get this multiple of the time that the steps took, and at least `floorMs`. */
-const rerunning = { factor: 4, floorMs: 2_000 };
+const rerunning = { factor: 4, floorMs: 5_000 };
 const noticeAfterMs = 2_000;
 const storiesPerScenarioMax = 5;
 

@@ -102,7 +102,7 @@ describe.skipIf(chromiumPath === undefined)('the folder in the explorer (needs C
     const panel = page.getByRole('region', { name: 'Hunt' });
     await hunt('1001..100000');
     await panel.getByRole('button', { name: promise }).first().click();
-    await page.locator('article.event .finding').waitFor();
+    await page.locator('aside .story .finding').waitFor();
     expect(await panel.innerText()).toMatch(/running: \d+ of 99,?000 runs/u);
     await openLists();
     await hunt('1..30');
