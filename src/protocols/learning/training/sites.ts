@@ -334,10 +334,8 @@ export function dealSites(
     }
     const { policy, parts, ifDeployed } = site;
     const protection = { ...(policy && { policy }), ...(ifDeployed && { siteRules }) };
-    return [
-      worker,
-      { ...(parts && { site: written(words, parts, input.write, plannedRows) }), ...protection },
-    ] as const;
+    const data = parts && { site: written(words, parts, input.write, plannedRows) };
+    return [worker, { ...data, ...protection }] as const;
   });
   return { ofNodes: Object.fromEntries(entries) };
 }
@@ -475,14 +473,12 @@ function admitTraining(words: Words, prepared: ValueMap, owner: SiteOwner): Site
   const refused = whyDeclined(policy, words) ?? (isBuiltIn ? whyModelIsDeclined(policy, name) : undefined);
   if (refused !== undefined) return { refused, notes: [] };
   // The scenario decides whether rows are grouped by person, and the prepared options what is charged.
-  if (
-    policy.person !== undefined &&
-    (prepared['privacy'] as Words['privacy'])?.mechanism !== words.privacy?.mechanism
-  ) {
+  const charged = prepared['privacy'] as Words['privacy'];
+  if (policy.person !== undefined && charged?.mechanism !== words.privacy?.mechanism) {
     return { refused: 'the training has another privacy mechanism than its scenario', notes: [] };
   }
   const warnings = formatOf(words.sites) === null ? reportUnappliedKeys(policy) : [];
-  const unit = 'privacy' in prepared && { namesPersons: policy.person !== undefined };
+  const unit = charged && { namesPersons: policy.person !== undefined };
   return { options: { policy, ...unit }, notes: warnings.map((warning) => `warning: ${warning}`) };
 }
 
