@@ -10,6 +10,7 @@ const remedies = {
   openFiles: 'This machine allows too few open files: close them in your code, or raise `ulimit -n`',
   killed: 'The system does that when it lacks memory: use fewer --jobs, fewer nodes or less data',
   heap: 'Use fewer --jobs or a smaller scenario, and look for state that grows without end',
+  overloaded: 'This machine is overloaded: use fewer --jobs, or try again when it is less busy',
   slowRun: 'If the run needs that long, raise --run-seconds',
   slowTask: 'Use a smaller model or less data; `orrery run` has no such limit',
   slowTrainer: 'If the work needs that long, raise trainerTimeout',

@@ -44,11 +44,21 @@ export function wasStuck({ findings }: { readonly findings: readonly { readonly 
   return findings[0]?.message.startsWith(stuckWords) === true;
 }
 
+const threadCpuUsage = process.threadCpuUsage.bind(process);
+
+/** Throws `RunAborted` if a stopped slice mostly waited for a processor. One that used next to none was blocked. */
+export function requireProcessorShare(usedSeconds: number, secondsMax: number): void {
+  if (secondsMax < stuckSecondsMax || usedSeconds < secondsMax / 60 || usedSeconds > secondsMax / 5) return;
+  const what = `a step got only ${usedSeconds.toFixed(1)} s of a processor in ${secondsMax} s`;
+  throw new RunAborted(createAbort('overloaded', what));
+}
+
 /** Runs `run` to its end, or throws an `InvariantViolation` that names the step in which it was stuck. */
 export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
   const outerSecondsMax = stuckStep.secondsMax;
   stuckStep.secondsMax = secondsMax;
   Reflect.set(globalThis, slot, run);
+  const usageBefore = threadCpuUsage();
   try {
     return call.runInThisContext({ timeout: secondsMax * 1_000 }) as T;
   } catch (error) {
@@ -63,6 +73,8 @@ export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
     const { explain } = stuckStep;
     stuckStep.explain = undefined;
     const words = `${stuckWords} ${secondsMax} s: ${who}${explain?.() ?? ''}`;
+    const { user, system } = threadCpuUsage(usageBefore);
+    requireProcessorShare((user + system) / 1e6, secondsMax);
     throw new InvariantViolation(words, { node, role, event, limit: 'time' });
   } finally {
     stuckStep.secondsMax = outerSecondsMax;
