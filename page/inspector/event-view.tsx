@@ -29,6 +29,7 @@ export function EventView({ explorer, event: shown, isStale, branchHere }: Event
   const { selected, detail, chart } = shown;
   const { node, kind, atUs, from, cause, words, source, before, after } = detail;
   const goTo = (event: number): void => explorer.select(selected.run, event);
+  const hasState = before !== null || after !== null;
   const isLost = source === 'lost';
   const sentAt = sendingOf(selected);
   return (
@@ -89,10 +90,8 @@ export function EventView({ explorer, event: shown, isStale, branchHere }: Event
       {isLost ? null : (
         <Commands commands={detail.commands as readonly Json[]} effects={effectsOf(selected)} goTo={goTo} />
       )}
-      {chart === undefined || (before === null && after === null) ? null : (
-        <ChartView chart={chart} before={before} after={after} />
-      )}
-      {before === null && after === null ? null : <StateDifference before={before} after={after} />}
+      {hasState && chart !== undefined ? <ChartView chart={chart} before={before} after={after} /> : null}
+      {hasState ? <StateDifference before={before} after={after} /> : null}
     </article>
   );
 }
