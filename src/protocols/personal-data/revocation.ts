@@ -6,7 +6,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { isPrivateRef, type VaultCall } from '../../kernel/vault.ts';
 import { described } from '../quantities.ts';
-import { isConsent } from './consent.ts';
+import { isConsent, type AnyConsent } from './consent.ts';
 import { Name, timestampOf } from './documents.ts';
 import { hasWrongSignature, withdraws } from './signatures.ts';
 import {
@@ -76,7 +76,7 @@ function parseOrNull(json: string): unknown {
 /** The input of `privacy.revoke`. */
 export type RevocationInput = (typeof revocationOperations)['privacy.revoke']['input']['Type'];
 
-/** Revokes the consent that a signed withdrawal concerns, and keeps the withdrawal in its place. */
+/** Revokes the consent that a signed withdrawal concerns, and keeps the withdrawal against all that was signed before. */
 function takeWithdrawal(vault: ActContext, { subject, dataProduct: only }: RevocationInput, json: string): Revocation {
   const given = parseOrNull(json);
   if (!isConsent(given) || hasWrongSignature(vault.primitives, given)) throw new ActRefused('wrongWithdrawal');
@@ -87,8 +87,11 @@ function takeWithdrawal(vault: ActContext, { subject, dataProduct: only }: Revoc
     throw new ActRefused('wrongWithdrawal');
   }
   const isNew = revokePerson(vault, stored, given.revocation!.at);
-  // That of an earlier consent would not show what the rows were used under.
+  const kept = (vault.get(personalHandles.revoked(stored)) ?? []) as readonly AnyConsent[];
+  const isKept = [stored, ...kept].some(({ hash }) => hash === given.hash);
+  // That of another consent would not show what the rows were used under.
   if (isNew && given.signed!.signature === stored.signed!.signature) vault.put(handle, given, 'disk');
+  else if (!isKept) vault.put(personalHandles.revoked(stored), [...kept, given], 'disk');
   return { dataProduct, isNew };
 }
 

@@ -45,8 +45,9 @@ export function hasWrongSignature(primitives: Primitives, consent: AnyConsent): 
 
 /** Whether a consent may replace a stored one. Once a person has signed, only their later signature counts. */
 export function mayReplace({ signed, hash }: AnyConsent, stored: AnyConsent): boolean {
+  if (signed !== undefined && stored.revocation !== null && signed.at <= stored.revocation.at) return false;
   if (stored.signed === undefined || hash === stored.hash) return true;
-  return signed?.key === stored.signed.key && signed.at > stored.signed.at && signed.at > (stored.revocation?.at ?? '');
+  return signed?.key === stored.signed.key && signed.at > stored.signed.at;
 }
 
 /** Whether a withdrawal concerns a stored consent: its person signed both for one use at one site, the consent first. */

@@ -41,7 +41,7 @@ export const personalHandles = {
   restored: 'personal/restored',
   key: ({ subject }: Pick<Person, 'subject'>): string => `personal/key/${subject}`,
   consent: ({ subject, dataProduct }: Person): string => `personal/consent/${subject}/${dataProduct}`,
-  /** The revoked consents that later ones have replaced. */
+  /** The revoked consents that later ones have replaced, and signed withdrawals of others than the stored one. */
   revoked: ({ subject, dataProduct }: Person): string => `personal/revoked/${subject}/${dataProduct}`,
   budget: ({ subject, dataProduct }: Person): string => `personal/budget/${subject}/${dataProduct}`,
 } as const;
@@ -60,7 +60,8 @@ export const exclusions = {
 } as const;
 
 /** What to do if `enrolPerson` refuses with `signedBefore`. */
-export const signedBeforeAdvice = 'a signed consent is replaced only by a later one with the same key';
+export const signedBeforeAdvice =
+  'a signed consent is replaced only by a later one with the same key, and a revoked one by none that was signed before';
 
 export type Exclusion = keyof typeof exclusions;
 
@@ -122,7 +123,8 @@ export function enrolPerson(vault: ActContext, node: NodeId, consent: AnyConsent
       throw new ActRefused('revoked');
     }
   }
-  if (isConsent(earlier) && !mayReplace(consent, earlier)) throw new ActRefused('signedBefore');
+  if ([...kept, earlier].some((one) => isConsent(one) && !mayReplace(consent, one)))
+    throw new ActRefused('signedBefore');
   if (revoked !== kept) vault.put(personalHandles.revoked(consent), revoked, 'disk');
   if (vault.get(personalHandles.key(consent)) === undefined) {
     vault.put(personalHandles.key(consent), vault.random(keyBytes), 'disk');

@@ -69,6 +69,7 @@ interface Enrolment {
 type Enrolled = NonNullable<ReturnType<StoppedWorker['enrolled']>>;
 
 const otherDataRemedy = 'enrol all persons in one command, or use a new data product';
+const staysEnrolled = 'An earlier enrolment stays in use until `orrery privacy revoke`.';
 
 function refuse(message: string): never {
   throw new CommandRefused(`${message}. No person was enrolled.`);
@@ -95,7 +96,7 @@ export class Screening {
 
   leaveOut(subject: string, why: string): [] {
     this.leftOut.add(subject);
-    this.#say(`warning: ${fewOf([subject])} is left out: ${why}.`);
+    this.#say(`warning: ${fewOf([subject])} is left out: ${why}. ${staysEnrolled}`);
     return [];
   }
 
@@ -134,14 +135,10 @@ export function readConsents(
   const all = files.flatMap(readDocuments).flatMap((found) => screening?.check(found) ?? checkedConsent(found));
   const signers = new Set(all.flatMap(({ value }) => (value.signed === undefined ? [] : value.subject)));
   for (const { where, value: consent } of all) {
-    // A person's own manifest replaces the one from a table.
-    if (consent.signed === undefined && signers.has(consent.subject)) continue;
-    const {
-      subject,
-      purpose,
-      dataProduct,
-      retention: { from },
-    } = consent;
+    const { subject, purpose, dataProduct, signed, revocation } = consent;
+    const { from } = consent.retention;
+    // A person's own manifest replaces the one from a table, but hides no revocation.
+    if (signed === undefined && revocation === null && signers.has(subject)) continue;
     const [first = consent] = consents.values();
     const use = { purpose: first.purpose, dataProduct: first.dataProduct, ...wanted };
     const source = wanted.purpose === undefined ? 'the first one covers' : 'the scenario needs';
@@ -203,7 +200,7 @@ export function readRowsOf(
     if (strangers.length > 0) {
       const words = `${name} has rows of ${fewOf(strangers)}, who gave no consent`;
       if (!screening?.skipsUnconsented) refuse(`${words}: add the manifests, or give --skip-unconsented`);
-      say(`${words}: ${counted(strangers.length, 'person')} left out.`);
+      say(`${words}: ${counted(strangers.length, 'person')} left out. ${staysEnrolled}`);
     }
     for (const subject of strangers) rows.delete(subject);
     for (const note of notes) say(`${name}: ${note}`);

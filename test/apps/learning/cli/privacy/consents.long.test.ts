@@ -102,6 +102,34 @@ test('only the person withdraws and consents again, and no old document counts t
   expect((await project.accounts())['ada']!.consent).toBe('valid');
 });
 
+test.each(['2030-02-01', '2031-01-01'])(
+  'a withdrawal ends a consent from %s that is not enrolled yet',
+  async (from) => {
+    const project = await Signing.begin();
+    await project.output(enrol());
+    await project.output(`privacy revoke ada ${site}`);
+    vi.setSystemTime('2030-02-01');
+    await project.sign('ada', `--from ${from} --until 2999-01-01`);
+    vi.setSystemTime('2030-03-01');
+    await project.output('privacy withdraw given/ada.json --key ada.pem --out no.json');
+    await project.output(`privacy revoke ada ${site} --withdrawal no.json`);
+    expect(await project.refusal(enrol())).toContain('revoked');
+  },
+);
+
+test('a signature does not undo a later revocation of the unsigned consent', async () => {
+  const project = await Signing.begin();
+  await project.sign('ada', '--from 2031-01-01 --until 2999-01-01');
+  await project.output(enrol().replace('given', 'given/all.jsonl'));
+  await project.output(`privacy revoke ada ${site}`);
+  expect(await project.refusal(enrol())).toContain('signed before');
+
+  const { dataProducts } = JSON.parse(await project.output(`privacy access ada clinic.yaml ${site}`));
+  project.write('given/revoked.json', JSON.stringify(dataProducts[0].consent));
+  const { stderr } = await project.orrery(`${enrol()} --skip-unconsented`);
+  expect(stderr).toMatch(/"ada" is left out: .* was revoked. An earlier enrolment stays in use/u);
+});
+
 const fromTable = `privacy consent --subjects table.csv ${times}`;
 
 test.each([
