@@ -48,7 +48,8 @@ test('live peers train installed models, and name a worker that does not allow t
   const longest = ['dense 4', ...Array<string>(76).fill('tanh'), 'dense 2'];
   for (const choice of [
     ['--layers', ...longest],
-    ['--model', 'trainer'],
+    ['--epochs', '1', '--layers', 'dense 996', 'dense 996', 'dense 2'],
+    ['--model', 'trainer', '--fresh'],
     ['--model', 'linear-svm'],
   ]) {
     await alice.ask('training start --rounds 2 --timeout-seconds 600', ...choice);

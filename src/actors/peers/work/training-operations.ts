@@ -287,7 +287,7 @@ const gradientSubmit = operation({
     'A worker forwards it to its coordinator.',
   input: {
     gradient: optional(
-      Schema.Array(Schema.Finite).check(Schema.isMaxLength(trainingLimits.parametersMax)),
+      Schema.Array(Schema.Finite).check(Schema.isMaxLength(trainingLimits.listedGradientMax)),
       'One number for each parameter, with the tensors in the order of their names.',
     ),
     safetensors: optional(FileContent, 'The gradient as a file with the tensors of the model.'),

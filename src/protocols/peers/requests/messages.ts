@@ -11,7 +11,6 @@ import {
   type MessageDefinition,
   type TypedMessage,
 } from '../../define.ts';
-import { bundleLimits } from '../bundles/limits.ts';
 
 /** The error codes of the go-p2p network. */
 export const errorCodes = {
@@ -27,6 +26,8 @@ export const logLinesMax = 50;
 export const lineLengthMax = 240;
 /** A shard travels in at most this many bundles. */
 export const piecesMax = 16;
+/** No bundle is larger, and a frame on a WebSocket takes 4 MiB. */
+export const modelBytesMax = 4_000_000;
 
 /** Text from a peer reaches terminals, so it has no control characters. */
 export const lineOf = (text: string): string => text.slice(0, lineLengthMax).replaceAll(/[\p{Cc}\p{Cs}]/gu, ' ');
@@ -116,7 +117,7 @@ export function requestError(code: keyof typeof errorCodes, reason: string): Req
   return { kind: 'RequestError', code: errorCodes[code], reason: lineOf(reason) };
 }
 
-const options = { sealed: true, blobsMax: 1, largestBlob: (): number => bundleLimits.sealedBytesMax };
+const options = { sealed: true, blobsMax: 1, largestBlob: (): number => modelBytesMax };
 
 export const requestMessages: readonly MessageDefinition[] = Object.entries(requestFields).map(([kind, fields]) =>
   defineMessage(kind, { id: Id, ...fields }, ['id'], options),

@@ -65,13 +65,14 @@ export type Workload = typeof Workload.Type;
 /** An image of the built-in digits with its label, and the softmax regression of them. */
 const sampleBytes = 28 * 28 + 1;
 const softmaxBytes = 4 * 10 * sampleBytes;
+/** The size of another model is known only once it is built. */
+const assumedModelBytes = 512 * 1024;
 
 const workloadOf = ({ sections }: TransferInput): Workload => sections['peerWork'] as Workload;
 
 function transferOfRound(input: TransferInput): TimedTransfer {
   const { workers, authorizing, model = 'softmax' } = workloadOf(input);
-  // The size of another model is known only once it is built.
-  const modelBytes = model === 'softmax' ? softmaxBytes : 4 * trainingLimits.parametersMax;
+  const modelBytes = model === 'softmax' ? softmaxBytes : assumedModelBytes;
   const count = Math.min(input.peers, workers, authorizing);
   const what = `a model of ${grouped(modelBytes)} bytes for ${counted(count, 'worker')} and an update`;
   return { what, bytes: (count + 1) * modelBytes, largestBytes: modelBytes };

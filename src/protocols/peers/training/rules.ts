@@ -13,7 +13,7 @@ import {
   type Installed,
 } from '../../learning/learner/installed-models.ts';
 import { pieceBytes } from '../bundles/acts.ts';
-import { piecesMax } from '../requests/messages.ts';
+import { modelBytesMax, piecesMax } from '../requests/messages.ts';
 
 export const trainingLimits = {
   /** A peer has 100 connections. */
@@ -21,7 +21,8 @@ export const trainingLimits = {
   /** An order fits one packet. */
   layersBytesMax: 400,
   /** A model fits one message. */
-  parametersMax: 131_072,
+  parametersMax: modelBytesMax / Float32Array.BYTES_PER_ELEMENT,
+  listedGradientMax: 131_072,
   fileBytesMax: 8 * 1024 * 1024,
   shardBytesMax: piecesMax * pieceBytes,
   /** With the owner's gradients, a round stays below `mergedSamplesMax`. */

@@ -63,7 +63,9 @@ test('two nodes learn the built-in digits from a shard of two bundles', () => {
     bundles: [{}, { name: 'shard-1' }],
   });
   expect(network.ask('bob', 'model.get')).toMatchObject({ round: 9, parameters: 7_850 });
-  expect(() => network.ask('ann', 'training.start', { hidden: 512 })).toThrow('lower `hidden`');
+  expect(() => network.ask('ann', 'training.start', { layers: ['dense 1280', 'dense 10'] })).toThrow(
+    'limit is 1000000',
+  );
 });
 
 test('a model of layers learns, is continued, and gives way to another', () => {
@@ -92,7 +94,7 @@ test.each([
   [{ model: 'trainer' }, 'has not allowed'],
   [{ model: 'other.ts' }, 'has not allowed'],
   [{ model: 'cnn', hidden: 3 }, 'only the model mlp'],
-  [{ layers: ['dense 900', 'dense 900', 'dense 2'] }, 'take a smaller one'],
+  [{ layers: ['dense 1000', 'dense 1000', 'dense 2'] }, 'take a smaller one'],
   [{ layers: ['dence 2'] }, 'dence'],
 ])('a training of %j is declined', (choice, why) => {
   const network = started(['bob'], 1);
