@@ -82,7 +82,8 @@ export function scorePrivately(
   const draws = steps * samplingRate;
   // As for statistics, a large ε does not undo `groupMin`.
   const multiplier = Math.max(noiseMultiplier, (policy.groupMin * draws) / (clip * Math.sqrt(steps)));
-  const sums = new Float64Array(isRegression || allows(policy.metrics, 'trivial') ? vectors[0]!.length : 1);
+  // The further sums describe the labels. Without them, a regression has no score.
+  const sums = new Float64Array(allows(policy.metrics, 'trivial') ? vectors[0]!.length : 1);
   for (let step = 0; step < steps; step += 1) {
     for (const person of poissonSample(vectors.length, samplingRate, entropy)) {
       for (let at = 0; at < sums.length; at += 1) sums[at]! += vectors[person]![at]!;

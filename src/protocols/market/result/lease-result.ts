@@ -103,7 +103,7 @@ function readScores(file: Uint8Array | undefined): NoisedScores[] {
 /** The figures that owners have stated. `remedy` says how to get others. */
 function poolScores({ file, members }: LeaseFacts, round: number, remedy: string): Pick<FileFacts, 'scores' | 'note'> {
   const ofParts = members.flatMap(({ part }) => readScores(part));
-  const all = [...readScores(file), ...ofParts];
+  const all = [...readScores(file), ...ofParts].filter(({ isRegression, sums }) => !isRegression || sums.length > 1);
   if (all.length === 0) return { note: `No owner has scored the model. ${remedy}` };
   const estimated = estimateScores(all, encodingIn(marksIn(file) ?? {})?.outputs ?? []);
   if (estimated === undefined) return { note: `Noise hides the score on so few held-out persons. ${remedy}` };

@@ -41,9 +41,12 @@ test('one person with 50 rows moves the sums by at most the clip, which the nois
   expect(Math.hypot(...noise) / Math.sqrt(noise.length)).toBeCloseTo(4 * 1.25, 0);
 });
 
-test('a policy without the metric trivial keeps the classes', () => {
+test('a policy without the metric trivial keeps the classes and the targets', () => {
   const policy = { ...openPolicy, metrics: ['accuracy'] };
   expect(scoreLabels(persons, { ...protection(1), policy }).sums).toHaveLength(1);
+  const data = { ...empty, targets: Float32Array.of(3), labels: new Uint8Array(1), classes: 1 };
+  const scores = scorePrivately({ data, rowsOfPersons: [1] }, data.targets, { ...protection(1), policy });
+  expect([scores.sums.length, estimateScores([scores], [])]).toEqual([1, undefined]);
 });
 
 test.each([
