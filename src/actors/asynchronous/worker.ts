@@ -172,7 +172,7 @@ function settle(step: WorkerStep, { message: { isCounted } }: EventOf<'ResultJud
 }
 
 function noteFailure(step: WorkerStep, { task, reason }: EventOf<'computeFailed'>): void {
-  step.set({ failures: step.state.failures + 1 });
+  step.set({ failures: step.state.local?.unfinished?.isInterrupted ? 1 : step.state.failures + 1 });
   step.issue(taskFailed(task, reason, step.state.version + 1));
 }
 

@@ -7,30 +7,21 @@ import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
+import type { VaultEvent } from '../../../kernel/vault.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
 import {
   beginAccess,
   beginRevocation,
-  consentTermsOf,
+  checkingCalls,
   continueAccess,
   endsRevocation,
   finishRevocation,
-  holdingAt,
+  sealingCall,
   type Access,
 } from '../../../protocols/learning/learner/row-access.ts';
-import { siteUseOf } from '../../../protocols/learning/learner/site-limit.ts';
-import { isAtSites } from '../../../protocols/learning/private-training/options.ts';
 import { trainPrivatelyTask, zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
-import {
-  checkRows,
-  checkSite,
-  checkSum,
-  maskUpdate,
-  refusalWords,
-  sealShard,
-} from '../../../protocols/learning/private-training/worker-acts.ts';
+import { checkSum, maskUpdate, refusalWords } from '../../../protocols/learning/private-training/worker-acts.ts';
 import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
 import type { Place } from '../../../protocols/learning/secure-sum/messages.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
@@ -89,8 +80,7 @@ export const restoreEnrolled = act<WorkerContext, WorkerEvent>(({ event }) => {
 export function storePrivately(context: WorkerContext, event: WorkerEvent): Effects<WorkerContext> {
   const held = present(context.held, 'the shard to be saved');
   if (context.options.consent?.rows === 'dealt' && held.sealed === undefined) {
-    const terms = consentTermsOf(siteOf(context), stampOf(event).at);
-    return { commands: [vault('seal', sealShard.call({ ...terms, shard: held.shard }))] };
+    return { commands: [vault('seal', sealingCall(siteOf(context), stampOf(event).at, held.shard))] };
   }
   return saving({ ...held, shard: null });
 }
@@ -130,6 +120,7 @@ const accessOf = (context: WorkerContext, event: WorkerEvent): Access => ({
   input: trainingInput(context),
   clock: stampOf(event),
   callsWithCharge: context.options.secureAggregation === undefined ? [] : [checkSum.call(basisOf(context))],
+  paid: context.opened?.round === context.round ? context.opened.paid : undefined,
   ticketOf: (stage) => (stage === 'withdrawals' ? 'withdraw' : 'open'),
 });
 
@@ -212,25 +203,16 @@ export const takeMasked = act<WorkerContext, WorkerEvent>(({ context: { trained,
 export const askVaultForAnswer = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'SumAsked') return {};
   const { from, message: request } = event;
-  const {
-    options,
-    presence: { self },
-    held,
-  } = context;
-  const { secureAggregation, consent } = options;
+  const { secureAggregation } = context.options;
   if (secureAggregation === undefined || parseNodeId(from)?.role !== 'aggregator') {
     return { commands: [reject('foreignSum', { from })] };
   }
   const { round, attempt, step } = request;
   const training = context.trainingNumber !== undefined && { training: context.trainingNumber };
-  const calls: VaultCall[] = [
-    answerRequest.call({ options: secureAggregation, self, length: maskedLengthOf(options), request, ...training }),
-  ];
-  if (step === 'keys' && (consent?.rows === 'enrolled' || held?.sealed !== undefined)) {
-    calls.unshift(checkRows.call(holdingAt(siteOf(context), event.at)));
-  }
-  if (step === 'keys' && isAtSites(options)) calls.unshift(checkSite.call(siteUseOf(siteOf(context))));
-  return { commands: [vault({ from, round, attempt, step }, ...calls)] };
+  const client = { options: secureAggregation, self: context.presence.self, length: maskedLengthOf(context.options) };
+  const checks = step === 'keys' ? checkingCalls(siteOf(context), event) : [];
+  const answering = answerRequest.call({ ...client, request, ...training });
+  return { commands: [vault({ from, round, attempt, step }, ...checks, answering)] };
 });
 
 export const answerSum = act<WorkerContext, WorkerEvent>(({ context, event }) => {

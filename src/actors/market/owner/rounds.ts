@@ -4,26 +4,20 @@ import type { Value } from '../../../kernel/codec.ts';
 import { defaultPolicy } from '../../../ml/data/sites/site-policy.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { findCode } from '../../../protocols/learning/learner/installed-models.ts';
+import { chargeOf } from '../../../protocols/learning/private-training/options.ts';
 import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
 import type { DataLease } from '../../../protocols/market/data-leases/entries.ts';
 import { openRound, undoRound, type OpenedRound } from '../../../protocols/market/home/acts.ts';
-import type { Plan } from '../../../protocols/market/home/planning.ts';
 import { sharesScores, whyLeaseIsDeclined } from '../../../protocols/market/home/policy.ts';
 import { isOwnerReason } from '../../../protocols/market/home/reasons.ts';
 import { trainRoundTask, type RoundInput, type RoundResult } from '../../../protocols/market/home/round.ts';
 import { trainingDigest } from '../../../protocols/market/home/terms.ts';
-import type { Charge } from '../../../protocols/personal-data/budget.ts';
 import { askVault, type Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { askForCommonModel, beginJointRound, lacksCommonModel } from './joint.ts';
 import { beginCheck } from './results.ts';
 import { findResult, giveUp, givingResult, provedLease, storeRun } from './runs.ts';
 import { finish, homeOf, isSaved, mayBegin, postpone, runPrefix, type Run, type State } from './state.ts';
-
-function chargeOf({ terms }: Plan): Charge {
-  const { samplingRate, noiseMultiplier, steps } = terms.privacy;
-  return { samplingRate, noiseMultiplier, steps };
-}
 
 /** Begins the next round of a running lease. Returns its delivery once the result is on the disk. */
 export function runRound(step: Step, own: Own<State>, lease: DataLease): DataCall | void {
@@ -49,7 +43,7 @@ export function runRound(step: Step, own: Own<State>, lease: DataLease): DataCal
   if (lacksCommonModel(run, lease)) return askForCommonModel(step, own, lease);
   if (!mayBegin(step, own, id)) return;
 
-  const opening = { lease: id, round: done + 1, cohort: run.cohort, charge: chargeOf(run.plan) };
+  const opening = { lease: id, round: done + 1, cohort: run.cohort, charge: chargeOf(run.plan.terms.privacy) };
   const split = run.plan.heldOut !== undefined && { heldOut: run.plan.heldOut };
   askVault(step, `open ${id}`, openRound.call({ ...homeOf(step, own.state), ...opening, ...split }));
 }
@@ -68,7 +62,7 @@ export function beginTraining(step: Step, own: Own<State>, lease: Digest, result
   const round = entry.done + 1;
 
   const agreed = { lease, round, height, terms: trainingDigest(training), manifests: cohort.manifests.blob };
-  step.observe('lease-rows-opened', { ...agreed, ...charged, charge: chargeOf(run.plan) });
+  step.observe('lease-rows-opened', { ...agreed, ...charged, charge: chargeOf(run.plan.terms.privacy) });
 
   const { first, ...plan } = run.plan;
   const files = { secrets, before: results.at(-1)?.model ?? first, encoding: cohort.encoding };
@@ -104,6 +98,6 @@ export function refundInterruptedRound(step: Step, { state }: Own<State>, lease:
 
   const round = { lease: id, round: done + 1 };
   step.observe('lease-round-dropped', round);
-  const opening = { ...round, cohort: run.cohort, charge: chargeOf(run.plan) };
+  const opening = { ...round, cohort: run.cohort, charge: chargeOf(run.plan.terms.privacy) };
   askVault(step, `undo ${id}`, undoRound.call({ ...homeOf(step, state), ...opening }));
 }

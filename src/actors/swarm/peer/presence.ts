@@ -1,5 +1,6 @@
 /** Heartbeats: which peers live, and which state each holds. */
 import type { NodeId } from '../../../kernel/ids.ts';
+import { silenceRule, silentBeatsMax } from '../../../protocols/learning/learner/attendance.ts';
 import type { Standing } from '../../../protocols/swarm/messages.ts';
 import { compareRanks, missesMax } from '../../../protocols/swarm/rules.ts';
 import { send } from '../../define.ts';
@@ -7,8 +8,7 @@ import { activeGroupOf } from './grace.ts';
 import { isLeftOut, noteSiteStanding, owesFigures, siteStandingOf } from './site.ts';
 import { isLast, rankOf, type Heard, type Peer, type Turn } from './turn.ts';
 
-/** Heartbeats that a peer may miss before it counts as gone. */
-const silentBeatsMax = 3;
+const silence = silenceRule(silentBeatsMax, ({ heartbeatEvery }: Peer['options']) => heartbeatEvery);
 
 export const othersOf = ({ self, setup }: Peer): NodeId[] => setup.peers.filter((other) => other !== self);
 
@@ -56,11 +56,9 @@ export function noteStanding(turn: Turn, from: NodeId, standing: Standing, wants
 }
 
 export function silentPeers({ peer: { heard, unheard, options }, now }: Turn): NodeId[] {
-  const heardBy = now - silentBeatsMax * options.heartbeatEvery;
-  return [
-    ...heard.filter(({ heardAt }) => heardAt < heardBy).map(({ peer }) => peer),
-    ...(heardBy >= 0 ? unheard : []),
-  ];
+  const silent = heard.filter(({ heardAt }) => silence.isSilent((now - heardAt) / options.heartbeatEvery));
+  const isStartOverdue = now >= silentBeatsMax * options.heartbeatEvery;
+  return [...silent.map(({ peer }) => peer), ...(isStartOverdue ? unheard : [])];
 }
 
 export function forget({ peer }: Turn, gone: NodeId): void {

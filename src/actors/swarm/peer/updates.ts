@@ -52,9 +52,10 @@ export function takeRefusal(turn: Turn, { reason, isFinal }: Refusal): void {
 
 /** A site soon gives up and says so. Each attempt of a private training is charged, so it warns of every such failure. */
 export function takeFailedTraining(turn: Turn, reason: string): void {
-  const { options, site, steps, held } = turn.peer;
+  const { options, site, steps, held, local } = turn.peer;
+  if (local?.unfinished?.isInterrupted) return proceed(turn);
   const isCounted = costsBudget(options) || (hasFullResult(options) && reason !== deviceFailed);
-  if (!isCounted || turn.peer.local?.unfinished?.isInterrupted === true) return rest(turn, reason);
+  if (!isCounted) return rest(turn, reason);
 
   const chargedFailures = site!.chargedFailures + 1;
   changeSite(turn, { chargedFailures });

@@ -1,4 +1,4 @@
-/** Which sites FedBuff and gossip wait for and how long, and how any learner says that it trains no more. */
+/** Which sites a training waits for and how long, and how any learner says that it trains no more. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
@@ -41,9 +41,15 @@ function isExpected(config: ValueMap, { learners }: LearnerOptions, site: NodeId
   return known[learners.role]?.includes(site) === true && declinersOf(config).decliners?.includes(site) !== true;
 }
 
+/** How many heartbeats a peer of gossip or of a swarm may miss. */
+export const silentBeatsMax = 3;
+
 /**
  * Judges a site by the periods of a timer since it was last heard. After `periodsMax` it is *silent*, and the others go
  * on if they can. After `awaitSites` it is *absent*, and they stop if they cannot.
+ *
+ * Rounds keep ../membership/suspicion.ts: it learns each worker's line, since a round closes without a suspect. The
+ * queue watches stewards, also between trainings, where no options give a period. Released traces pin both.
  */
 export function silenceRule<Options extends LearnerOptions & { readonly awaitSites?: Micros }>(
   periodsMax: number,

@@ -18,7 +18,7 @@ import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
 import type { Revoked } from '../../personal-data/revocation.ts';
 import { personalRowsKey } from '../../personal-data/store.ts';
 import { countSteps } from '../private-training/site-budget.ts';
-import { refusalWords, sealShard, type Paid } from '../private-training/worker-acts.ts';
+import { refusalWords, type Paid } from '../private-training/worker-acts.ts';
 import type { SiteReport } from '../training/site-figures.ts';
 import { policyOf, siteDataOf } from '../training/site-options.ts';
 import { evaluateCommand, trainCommand, type LocalSteps, type OwnShard, type Trained } from './commands.ts';
@@ -28,10 +28,10 @@ import { logRelease, releasableReport, reportEntry, updateEntry, warnOfSmallCoun
 import {
   beginAccess,
   beginRevocation,
-  consentTermsOf,
   continueAccess,
   endsRevocation,
   finishRevocation,
+  sealingCall,
   type Access,
   type Stage,
 } from './row-access.ts';
@@ -128,17 +128,10 @@ export function requestTraining(step: LocalStep, key: string, order: Order): voi
   assert(options.privacy?.mechanism !== 'dp-fedavg', 'only federated rounds add the noise of dp-fedavg');
   changeState(step, { round: order.round });
   const pending = { key, round: order.round, steps: options.localSteps, input };
-  if (local.unfinished?.isInterrupted === true && local.unfinished.steps === pending.steps) {
-    const access = { ...accessOf(step, pending), callsWithCharge: [countingCall(step, 0)] };
-    return void step.commands.push(
-      beginAccess(access, { round: order.round, rows: null, paid: local.unfinished.paid }),
-    );
-  }
   const needsSealing = options.consent?.rows === 'dealt' && local.sealedRows === null;
   if (!needsSealing) return void step.commands.push(beginAccess(accessOf(step, pending)));
 
-  const sealing = sealShard.call({ ...consentTermsOf(siteOf(step, pending), step.at), shard: order.shard });
-  askVault(step, { ...pending, awaits: 'sealing' }, [sealing]);
+  askVault(step, { ...pending, awaits: 'sealing' }, [sealingCall(siteOf(step, pending), step.at, order.shard)]);
 }
 
 /** At a site, a step has at least the policy's `groupMin` rows, and an update at least `personsMin` persons. */
@@ -172,13 +165,13 @@ function countingCall(step: LocalStep, steps: number): VaultCall {
   return countSteps.call({ training, steps: costsBudget(step.state.options) ? steps : 0 });
 }
 
-const accessOf = (step: LocalStep, pending: Pending): Access => ({
-  ...pending,
-  site: siteOf(step, pending),
-  clock: step,
-  callsWithCharge: [countingCall(step, pending.steps)],
-  ticketOf: (awaits): Ticket => ({ ...pending, awaits }),
-});
+function accessOf(step: LocalStep, pending: Pending): Access {
+  const { unfinished } = localOf(step);
+  const paid = unfinished?.isInterrupted && unfinished.steps === pending.steps ? unfinished.paid : undefined;
+  const callsWithCharge = [countingCall(step, paid ? 0 : pending.steps)];
+  const ticketOf = (awaits: Stage): Ticket => ({ ...pending, awaits });
+  return { ...pending, site: siteOf(step, pending), clock: step, paid, callsWithCharge, ticketOf };
+}
 
 /** The events that a role hands to `handleLearnerEvent`, in each of its states. `restored` goes there first. */
 export type LearnerEvent = Extract<HostEvent, { type: 'restored' | 'operation' }> | VaultEvent;

@@ -3,6 +3,7 @@
  * budget and opens the rows, and a task trains on them. The acts are in ../private-training/worker-acts.ts.
  */
 import { present } from '../../../kernel/assert.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { AnswerCommand, ComputeCommand, DeclineCommand, RecordCommand } from '../../../kernel/contract.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -13,7 +14,10 @@ import { trainPrivatelyTask } from '../private-training/tasks.ts';
 import {
   applyWithdrawals,
   chargeSite,
+  checkRows,
+  checkSite,
   openShard,
+  sealShard,
   type ChargedSite,
   type Holding,
   type OpenedShard,
@@ -28,8 +32,8 @@ import { costsBudget, type LocalOptions, type Site } from './site.ts';
 /** The result of the last of `openingCalls`. It is null without consents and noise. */
 export type OpenedRows = OpenedShard | ChargedSite | null;
 
-/** The input of the act that seals dealt rows, but for those rows. */
-export const consentTermsOf = ({ self, options }: Site, atUs: Micros): Terms => ({
+/** What all acts on persons take. */
+const consentTermsOf = ({ self, options }: Site, atUs: Micros): Terms => ({
   node: self,
   consent: present(options.consent, 'the options of consent'),
   privacy: options.privacy ?? null,
@@ -37,10 +41,20 @@ export const consentTermsOf = ({ self, options }: Site, atUs: Micros): Terms => 
 });
 
 /** The input of the acts that use sealed rows. */
-export const holdingAt = (site: Site, atUs: Micros): Holding => ({
+const holdingAt = (site: Site, atUs: Micros): Holding => ({
   ...consentTermsOf(site, atUs),
   rows: site.sealedRows,
 });
+
+/** The act that divides dealt rows among made-up persons, and seals them. */
+export const sealingCall = (site: Site, atUs: Micros, shard: BlobRef | null): VaultCall =>
+  sealShard.call({ ...consentTermsOf(site, atUs), shard });
+
+/** The acts that refuse if `openingCalls` would, and charge nothing. */
+export const checkingCalls = (site: Site, clock: Access['clock']): VaultCall[] => [
+  ...(isAtSites(site.options) ? [checkSite.call(siteUseOf(site))] : []),
+  ...(site.options.consent?.rows === 'enrolled' || site.sealedRows ? [checkRows.call(holdingAt(site, clock.at))] : []),
+];
 
 /** Observes the consents that ended before a round. */
 const observeWithdrawals = (round: number, { revoked, deleted }: Withdrawn): RecordCommand[] => [
@@ -48,8 +62,8 @@ const observeWithdrawals = (round: number, { revoked, deleted }: Withdrawn): Rec
   ...(deleted.length === 0 ? [] : [observation('rows-deleted', { round, persons: deleted })]),
 ];
 
-/** The acts that pay for one training, and give its rows and the seed of its noise. See `Opening` for `paid`. */
-function openingCalls(site: Site, clock: { readonly at: Micros }, paid?: Paid): VaultCall[] {
+/** The acts that pay for one training, and give its rows and the seed of its noise. */
+function openingCalls({ site, clock, paid }: Access): VaultCall[] {
   if (site.options.consent !== undefined) {
     return [openShard.call({ ...holdingAt(site, clock.at), ...(paid && { paid }) })];
   }
@@ -98,26 +112,23 @@ export interface Access {
   readonly clock: { readonly at: Micros };
   /** Acts that succeed or fail together with the charge. */
   readonly callsWithCharge: readonly VaultCall[];
+  /** Who has paid for this training already, in an attempt that gave no result. */
+  readonly paid: Paid | undefined;
   readonly ticketOf: (stage: Stage) => Value;
 }
 
 /** What the vault has opened for a round. A revocation leaves only who has `paid`. */
 export type Opened = { readonly round: number; readonly rows: OpenedRows; readonly paid?: Paid };
 
-function chargeAndOpen({ site, clock, callsWithCharge, ticketOf }: Access, paid?: Paid): VaultCommand {
-  return {
-    type: 'vault',
-    ticket: ticketOf('opening'),
-    calls: [...callsWithCharge, ...openingCalls(site, clock, paid)],
-  };
+function chargeAndOpen(access: Access): VaultCommand {
+  const calls = [...access.callsWithCharge, ...openingCalls(access)];
+  return { type: 'vault', ticket: access.ticketOf('opening'), calls };
 }
 
 /** Begins a training. With what an `earlier` attempt at the round has opened, it is not charged again. */
 export function beginAccess(access: Access, earlier?: Opened | null): VaultCommand | ComputeCommand {
   const { site, round, key, input, clock } = access;
-  if (earlier?.round === round) {
-    return earlier.paid ? chargeAndOpen(access, earlier.paid) : trainingOn(site.options, earlier.rows, key, input);
-  }
+  if (earlier?.round === round && !access.paid) return trainingOn(site.options, earlier.rows, key, input);
   if (site.options.consent === undefined) return chargeAndOpen(access);
 
   // A command of its own, because a refusal to open the rows must not undo a revocation.

@@ -27,6 +27,7 @@ import { readVector } from '../../../ml/tasks/task-blobs.ts';
 import { defineLearningTask } from '../../../ml/tasks/task-definition.ts';
 import { Blob, integer, MergeInput, TrainInput } from '../../../ml/tasks/task-inputs.ts';
 import { samplesOf } from '../../../ml/tasks/training-tasks.ts';
+import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { trainLocally } from '../../../ml/training/local-training.ts';
 import type { TrainingResult } from '../../../ml/training/training.ts';
 import { clientsMax, type SecureSumOptions } from '../secure-sum/options.ts';
@@ -59,8 +60,6 @@ type NoisedTraining = {
   readonly privacy: Omit<(typeof PrivateTrainInput.Type)['privacy'], 'entropy'> & Pick<DpSgdOptions, 'skipsUnfit'>;
 };
 
-const sumOf = (counts: readonly number[]): number => counts.reduce((sum, count) => sum + count, 0);
-
 function trainInKernels({ model, privacy }: NoisedTraining, begun: BegunTraining, seed: Uint8Array): TrainingResult {
   const { rowsOfPersons = Array<number>(begun.samples).fill(1) } = privacy;
   const entropy = entropyOf(primitivesPure, seed);
@@ -92,7 +91,7 @@ function trainInProcess({ model, privacy }: NoisedTraining, begun: BegunTraining
 /** DP-SGD with any model. `seed` is secret. Throws `TaskRefused`. */
 export function trainByDpSgd(training: NoisedTraining, begun: BegunTraining, seed: Uint8Array): TrainingResult {
   const { rowsOfPersons } = training.privacy;
-  if (rowsOfPersons !== undefined && begun.data !== null && sumOf(rowsOfPersons) !== begun.data.labels.length) {
+  if (rowsOfPersons !== undefined && begun.data !== null && addUp(rowsOfPersons) !== begun.data.labels.length) {
     throw new TaskRefused("rowsOfPersons: they do not add up to the shard's rows");
   }
   const train = training.model.name === 'process' ? trainInProcess : trainInKernels;
@@ -111,7 +110,7 @@ export const trainPrivatelyTask = defineLearningTask({
   version: 1,
   input: PrivateTrainInput,
   work({ model, shard, privacy: { steps, samplingRate, rowsOfPersons } }) {
-    const rows = rowsOfPersons === undefined ? samplesOf(model, shard) : sumOf(rowsOfPersons);
+    const rows = rowsOfPersons === undefined ? samplesOf(model, shard) : addUp(rowsOfPersons);
     return workOfDpSgd(model, rows, samplingRate, steps);
   },
   run(input, context) {

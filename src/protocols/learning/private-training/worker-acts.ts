@@ -179,11 +179,8 @@ type Usable = OpenedPerson & { readonly place: number };
 
 /** Up to `most` persons that a consent and a budget cover. Without any, it refuses with the most common reason. */
 function usablePersons(input: Opening, vault: ActContext, most: number): readonly Usable[] {
-  const {
-    node,
-    privacy,
-    consent: { purpose, dataProduct },
-  } = input;
+  const { node, privacy } = input;
+  const { purpose, dataProduct } = input.consent;
   const sealed = sealedRowsOf(input, vault);
   const use = { purpose, dataProduct, at: timestampOf(input.atUs) };
   const persons = sealed.filter((one) => one.dataProduct === dataProduct).length;

@@ -11,6 +11,7 @@ import {
   failedTrainingsMax,
   failedTrainingsReason,
   leaveTraining,
+  silentBeatsMax,
   sitesAbsent,
 } from '../../learning/learner/attendance.ts';
 import type { Trained } from '../../learning/learner/commands.ts';
@@ -59,7 +60,6 @@ import {
   isExcluded,
   isSilent,
   membersOf,
-  silentBeatsMax,
   siteFieldsOf,
   siteOf,
   type OtherSite,
@@ -154,6 +154,7 @@ export function takeFailure(
   const isOfDevice = reason === deviceFailed;
   if (state.phase === 'train') {
     step.issue(taskFailed(task, reason, state.round));
+    if (state.local?.unfinished?.isInterrupted) return step.set({ phase: 'rest' });
     if (!isOfDevice) changeSite(step, { failedTrainings: siteOf(state).failedTrainings + 1 });
     restOrLeave(step);
   } else if (state.phase === 'evaluate') {

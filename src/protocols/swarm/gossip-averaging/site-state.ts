@@ -4,7 +4,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Step } from '../../../kernel/step.ts';
-import { silenceRule, type LeftOut } from '../../learning/learner/attendance.ts';
+import { silenceRule, silentBeatsMax, type LeftOut } from '../../learning/learner/attendance.ts';
 import { startLearner } from '../../learning/learner/local-learner.ts';
 import { learnersOf } from '../../learning/learner/options.ts';
 import type { ModelReport, Reports } from '../../learning/learner/pooling.ts';
@@ -65,9 +65,6 @@ export type SiteState = {
 };
 
 export type SiteStep = Step<Learner, GossipAveragingMessage | SiteStatusSent | ScoringMessage>;
-
-/** The graph closes around a site that is silent for more beats. */
-export const silentBeatsMax = 3;
 
 const silence = silenceRule(silentBeatsMax, ({ wait }: GossipOptions) => wait);
 

@@ -55,6 +55,32 @@ test.each(ways)('$key repeats the training at no cost to the other persons', asy
   expect(charged![1]!.data['epsilon']).toBe(ofOther[1]!.data['epsilon']);
 });
 
+test.each(ways)('$key keeps a site at which many deletions follow each other', async (way) => {
+  const node = `${way.role}-00`;
+  const operate = Array.from({ length: 14 }, (_, place) => ({
+    at: place === 0 ? opening : { observe: 'rows-opened', where: { isCharged: false }, occurrence: place },
+    node,
+    ...deletion(`${node}.person-${place}`),
+  }));
+  const { observations } = await runScenario({
+    name: 'erasing',
+    draws: 4,
+    nodes: { ...way.servers, [way.role]: 2 },
+    [way.key]: {
+      model: 'quadratic',
+      rounds: way === buffered ? 200 : 20,
+      privacy,
+      consent: { rowsPerPerson: 2 },
+      ...way.own,
+    },
+    device: { speed: '5 MFLOP/s' },
+    operate,
+  });
+  const kinds = observations.filter((one) => one.node === node).map(({ kind }) => kind);
+  expect(kinds.filter((kind) => kind === 'rows-deleted')).toHaveLength(14);
+  expect(kinds.slice(kinds.lastIndexOf('rows-deleted')).join()).toMatch(/update-(?:sent|released)/u);
+});
+
 test.each(ways)('$key keeps a confirmed deletion through a kill or power cut around it', async (way) => {
   const id = `${way.role}-00`;
   const moments = [

@@ -147,6 +147,23 @@ test('a withdrawn consent holds after a restart, also for an earlier round', () 
   expect(pupil.train({ round: 1 }).samples).toBe(9);
 });
 
+test('only an unfinished training is repeated for free, once, and without those who have withdrawn since', () => {
+  const withdrawals = [{ round: 2, persons: 0.25, delete: false }];
+  const pupil = new Pupil({ consent: { ...withPersons.consent, withdrawals } });
+  const erased = { revocations: [], places: [], isErased: true };
+  const erase = () => learner.handleLearnerEvent(pupil, { type: 'vaultDone', ticket: 'revoke 1', results: [erased] });
+  pupil.train();
+  erase();
+  expect(pupil.train({ round: 2 }).samples).toBe(9);
+  pupil.train({ round: 2 });
+  erase();
+  learner.checkUpdate(pupil, { samples: 9 });
+  erase();
+  pupil.train({ round: 3 });
+  expect(pupil.observed('rows-opened').map(({ isCharged }) => isCharged)).toEqual([true, false, true, true]);
+  expect(pupil.state.local!.stepsCharged).toBe(3);
+});
+
 test('no scenario makes an update of fewer rows than the policy allows', () => {
   const pupil = new Pupil({ ...atSite, privacy: undefined, batch: 1 });
   pupil.train();
