@@ -123,8 +123,8 @@ export function enrolPerson(vault: ActContext, node: NodeId, consent: AnyConsent
       throw new ActRefused('revoked');
     }
   }
-  if ([...kept, earlier].some((one) => isConsent(one) && !mayReplace(consent, one)))
-    throw new ActRefused('signedBefore');
+  const isOutdated = [...kept, earlier].some((one) => isConsent(one) && !mayReplace(consent, one));
+  if (isOutdated) throw new ActRefused('signedBefore');
   if (revoked !== kept) vault.put(personalHandles.revoked(consent), revoked, 'disk');
   if (vault.get(personalHandles.key(consent)) === undefined) {
     vault.put(personalHandles.key(consent), vault.random(keyBytes), 'disk');

@@ -44,7 +44,7 @@ export type LocalState = Pick<Site, 'host' | 'sealedRows'> & {
   readonly round: number;
   /** The noisy steps that this site has paid for in this training, also before a restart. */
   readonly stepsCharged: number;
-  /** The persons' training that has given no result yet. After an erasure it is repeated at no cost. */
+  /** The persons' training that has given no result yet. An erasure is no failure: it is repeated at no cost. */
   readonly unfinished?: { readonly paid: Paid; readonly steps: number; readonly isInterrupted: boolean } | null;
 };
 
