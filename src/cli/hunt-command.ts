@@ -111,47 +111,48 @@ async function runHunt(named: readonly string[], flags: HuntFlags, surroundings:
   return hunt(scenarios, flags, surroundings);
 }
 
-/** Declares `orrery hunt`. */
-export function addHunt(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
-  program
-    .command('hunt')
-    .description('search scenarios for failures, and group them')
-    .argument(
-      '[scenarios...]',
-      'scenario files, names, or folders of Flower projects (default: the only scenario of this folder)',
-    )
+function addHuntFlags(hunt: Command): void {
+  hunt
+    .optionsGroup('What to search:')
     .addOption(searchOption())
     .option('--seeds <seeds>', 'seeds, such as 1..10000', '1..1000')
     .option('--seed <n>', 'the seed of a guided search (default: 1)', parseSeed)
-    .option('--runs <n>', 'end the guided search of each scenario after this many runs', parseRuns)
+    .addOption(
+      new Option('--set <path=value>', 'replace one value of the scenarios; may be repeated')
+        .argParser(collect)
+        .default([], 'none'),
+    )
+    .optionsGroup('When to stop:')
     .option('--first', 'stop at the first failure')
+    .option('--runs <n>', 'end the guided search of each scenario after this many runs', parseRuns)
     .addOption(
       new Option(
         '--minutes <m>',
         'start no new run after this time (default: no limit; a Flower project without --seeds: 5; guided without --runs: 1)',
       ).argParser(parseMinutes),
     )
-    .addOption(new Option('--jobs <n>', 'number of worker processes (default: one per processor)').argParser(parseJobs))
-    .addOption(
-      new Option('--set <path=value>', 'replace one value of the scenarios; may be repeated')
-        .argParser(collect)
-        .default([], 'none'),
-    )
-    .option('--ledger <file>', 'the database of finished runs', 'hunts/ledger.sqlite')
-    .option('--slice <index/count>', 'split the seeds or lanes into count parts and run one, counted from 0')
-    .addOption(queueOption().conflicts('mutate'))
-    .addOption(takeOverOption())
-    .addOption(connectOption())
-    .option(
-      '--again',
-      'repeat runs that are already in the ledger, and compare their traces; guided: ignore the corpus',
-    )
     .addOption(
       new Option('--run-seconds <s>', 'wall time after which a run is aborted; a slow Flower project gets more')
         .argParser(parseRunSeconds)
         .default(120),
     )
+    .optionsGroup('Results:')
     .option('--out <dir>', 'folder for report.html and the results (default: none; guided: hunts/NAME)')
+    .addOption(new Option('--junit <file>', 'write the results as JUnit XML').conflicts('mutate'))
+    .addOption(new Option('--json', 'print the outcome as one line of JSON'))
+    .addOption(new Option('--quiet', 'no progress on standard error'))
+    .option('--ledger <file>', 'the database of finished runs', 'hunts/ledger.sqlite')
+    .option(
+      '--again',
+      'repeat runs that are already in the ledger, and compare their traces; guided: ignore the corpus',
+    )
+    .optionsGroup('Processes and machines:')
+    .addOption(new Option('--jobs <n>', 'number of worker processes (default: one per processor)').argParser(parseJobs))
+    .option('--slice <index/count>', 'split the seeds or lanes into count parts and run one, counted from 0')
+    .addOption(queueOption().conflicts('mutate'))
+    .addOption(takeOverOption())
+    .addOption(connectOption())
+    .optionsGroup('Coverage and mutation testing:')
     .addOption(
       new Option('--coverage <file>', 'write statechart coverage: a .json file, and a table beside it').argParser(
         parseCoverage,
@@ -164,10 +165,18 @@ export function addHunt(program: Command, surroundings: Surroundings, end: (exit
       new Option('--kill-share <share>', 'share of the mutants that must be killed')
         .argParser(parseKillShare)
         .default(0.9, '90%'),
+    );
+}
+
+/** Declares `orrery hunt`. */
+export function addHunt(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
+  const hunt = program
+    .command('hunt')
+    .description('search scenarios for failures, and group them')
+    .argument(
+      '[scenarios...]',
+      'scenario files, names, or folders of Flower projects (default: the only scenario of this folder)',
     )
-    .addOption(new Option('--junit <file>', 'write the results as JUnit XML').conflicts('mutate'))
-    .addOption(new Option('--json', 'print the outcome as one line of JSON'))
-    .addOption(new Option('--quiet', 'no progress on standard error'))
     .addHelpText(
       'after',
       examples(
@@ -181,6 +190,7 @@ export function addHunt(program: Command, surroundings: Surroundings, end: (exit
     .action(async (named: readonly string[], flags: HuntFlags, command: Command) => {
       end(await startHunt(named, await fittedFlags(flags, command, surroundings), surroundings));
     });
+  addHuntFlags(hunt);
 }
 
 /** The first lane loads its modules while this process plans. A hunt of seeds may need no process at all. */

@@ -57,11 +57,35 @@ async function runVerb(argv: readonly string[], terminal: Terminal, engine: () =
       program.outputHelp({ error: true });
       return exitCodes.invalid;
     }
-    await program.parseAsync([...argv], { from: 'user' });
+    await program.parseAsync(rewriteHelp(program, argv), { from: 'user' });
     return exitCode;
   } catch (error) {
     return exitCodeOf(error, argv, terminal);
   }
+}
+
+const findVerb = (parent: Command, word: string | undefined): Command | undefined =>
+  parent.commands.find((verb) => verb.name() === word);
+
+/** Turns `help chain init` and `chain help init` into `chain init --help`. Commander's own `help` takes only one verb. */
+function rewriteHelp(command: Command, argv: readonly string[]): string[] {
+  const [first, ...rest] = argv;
+  const inner = findVerb(command, first);
+  if (inner !== undefined) return [inner.name(), ...rewriteHelp(inner, rest)];
+  if (first !== 'help' || command.commands.length === 0) return [...argv];
+
+  const path: string[] = [];
+  let parent = command;
+  for (const word of rest) {
+    if (parent.commands.length === 0 || word.startsWith('-') || word === 'help') break;
+    const verb = findVerb(parent, word);
+    if (verb === undefined) {
+      throw new CommandRefused(`${parent.name()} has no command "${withoutPasswords(word)}"; its --help lists them`);
+    }
+    path.push(word);
+    parent = verb;
+  }
+  return [...path, '--help'];
 }
 
 /** Makes Commander write to the terminal, and throw where it would end the process; the same for all subcommands. */

@@ -104,7 +104,7 @@ export function createProgram(
     )
     .configureHelp(helpLayout)
     .helpCommand(false)
-    .helpOption('--help', 'show this help')
+    .helpOption('-h, --help', 'show this help')
     .hook('preAction', (_, verb) => warnOfIdleFlags(verb, surroundings.terminal));
 
   program.commandsGroup(helpGroups.simulate);
@@ -146,7 +146,7 @@ export function createProgram(
 function addRun(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('run')
-    .description('run a scenario, or one path of a model, and check its properties')
+    .description('run a scenario, or one path of a model, and check its expectations')
     .argument(
       '[scenario]',
       'a scenario file or name, the folder of a Flower project, or a model file (.ts) (default: the only scenario of this folder)',

@@ -46,6 +46,7 @@ export function addStudy(program: Command, surroundings: Surroundings, end: (exi
     )
     .action(async (files: readonly string[], flags: StudyFlags) => {
       const { study } = await import('./verbs/study.ts');
-      end(await study(files, flags, surroundings));
+      const { orShippedExample } = await import('../terminal/scenario-names.ts');
+      end(await study(files.map(orShippedExample), flags, surroundings));
     });
 }

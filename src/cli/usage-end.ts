@@ -13,6 +13,7 @@ import { invalidVerdict, verdictLine } from './verdict-line.ts';
 
 /** Verbs that print no verdict. */
 const otherVerbs: ReadonlySet<string> = new Set([
+  'help',
   'list',
   'init',
   'report',

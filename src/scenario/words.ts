@@ -108,7 +108,7 @@ function builtInWords(registry: Registry) {
     ),
     expect: described(
       optional(Schema.Array(expectationWords(registry))),
-      'Properties to check, one per entry. At least one is a `sometimes` or an `eventually`, unless the scenario has calls.',
+      'Expectations to check, one per entry. At least one is a `sometimes` or an `eventually`, unless the scenario has calls.',
     ),
     limits: optional(limitWords),
   };
@@ -140,7 +140,7 @@ const dataFolderWord = optional(
 
 const propertiesWord = optional(
   Schema.Union([Schema.String, Schema.Array(Schema.String)]).annotate({
-    description: 'Files that export properties, such as ./invariants.ts. Each `always` among them is checked.',
+    description: 'Files that export expectations, such as ./invariants.ts. Each `always` among them is checked.',
   }),
 );
 

@@ -20,9 +20,9 @@ export function shownPath(path: string): string {
   return near.startsWith('..') ? resolve(path) : near;
 }
 
-/** The shipped example that a missing `examples/FILE` means; any other path stays as it is. */
+/** The shipped example or study that a missing `examples/FILE` or `sims/FILE` means; any other path stays as it is. */
 export function orShippedExample(file: string): string {
-  if (!file.startsWith('examples/') || existsSync(file)) return file;
+  if (!/^(?:examples|sims)\//u.test(file) || existsSync(file)) return file;
   // An installed package has the examples among its code, and the repository has them beside it.
   const shipped = ['..', '../..']
     .map((up) => join(fileURLToPath(new URL(up, import.meta.url)), file))
@@ -115,7 +115,7 @@ export async function onlyScenario(verb: string, terminal: Terminal): Promise<st
 export async function scenarioFile(argument: string, mayBeRun: boolean = false): Promise<string> {
   const isPath =
     !/^(?!\.)[\w.\P{ASCII}-]{1,201}$/u.test(argument) || /\.(?:ya?ml|json|project|[cm]?[jt]s)$/u.test(argument);
-  if (isPath) return (await projectFileIn(argument)) ?? followRunLink(orMovedBenchmark(argument));
+  if (isPath) return (await projectFileIn(argument)) ?? followRunLink(orShippedExample(orMovedBenchmark(argument)));
   const there = statSync(argument, { throwIfNoEntry: false });
   if (there?.isDirectory() === false) return argument;
   for (const find of [ownScenarios, shippedScenarios]) {

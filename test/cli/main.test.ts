@@ -67,6 +67,34 @@ describe('usage', () => {
       expect(ended.results.join('\n')).toContain('Usage: orrery');
     }
   });
+
+  it.each([
+    ['-h', '--help'],
+    ['help', '--help'],
+    ['hunt -h', 'hunt --help'],
+    ['help run', 'run --help'],
+    ['help run calm --seed 2', 'run --help'],
+    ['chain key new -h', 'chain key new --help'],
+    ['help chain key new', 'chain key new --help'],
+    ['chain help key new', 'chain key new --help'],
+    ['node training help', 'node training --help'],
+  ])('%s prints what %s does', async (usual, long) => {
+    const { results } = await orrery(long.split(' '));
+    expect(results[0]).toContain(`Usage: orrery ${long.replace('--help', '')}`);
+    expect(await orrery(usual.split(' '))).toMatchObject({ exitCode: 0, words: [], results });
+  });
+
+  it('help for an unknown verb is refused, and `help` after a verb is its argument', async () => {
+    const words = ['orrery: chain has no command "nit"; its --help lists them'];
+    expect(await orrery(['help', 'chain', 'nit'])).toMatchObject({ exitCode: 2, words, results: [] });
+    expect((await orrery(['run', 'help'])).words.join('')).toContain('help does not exist');
+  });
+
+  it('every flag of hunt stands in a group', async () => {
+    const help = (await orrery(['hunt', '-h'])).results.join('\n');
+    expect(help).toMatch(/^When to stop:\n +--first /mu);
+    expect(help).toMatch(/^Options:\n +-h, --help .*\n(?! )/mu);
+  });
 });
 
 describe('run', () => {

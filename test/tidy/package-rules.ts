@@ -34,8 +34,8 @@ export function checkPins(file: string, text: string): Finding[] {
 export function explainedNames(text: string): Map<string, number> {
   const names = new Map<string, number>();
   for (const [index, line] of text.split('\n').entries()) {
-    const name = /^\| `([^`]+)`/u.exec(line)?.[1];
-    if (name !== undefined) names.set(name, index + 1);
+    const cell = /^\| (`[^|]+)/u.exec(line)?.[1] ?? '';
+    for (const [, name] of cell.matchAll(/`([^`]+)`/gu)) names.set(name!, index + 1);
   }
   return names;
 }

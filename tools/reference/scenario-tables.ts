@@ -84,8 +84,8 @@ export const listings: readonly Listing[] = [
       ]),
   },
   {
-    title: 'Properties',
-    head: ['property', 'protocol or role', 'checked'],
+    title: 'Expectations',
+    head: ['expectation', 'protocol or role', 'checked'],
     rows: ({ properties }) => [
       ...Array.from(properties.values(), ({ property, owner, standing }) => [
         code(`${property.kind}: ${property.name}`),

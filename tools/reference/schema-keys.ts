@@ -29,7 +29,7 @@ interface JsonSchema {
 /** Shared definitions that have a section of their own in the reference. */
 const links: Readonly<Record<string, string>> = {
   Selector: '[selector](#selectors)',
-  Phrase: '[property](#properties)',
+  Phrase: '[expectation](#expectations)',
   BoundedMeasure: '[measure](#measures)',
 };
 

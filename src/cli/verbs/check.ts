@@ -26,7 +26,7 @@ import { jsonKind } from '../../report/file-kinds.ts';
 import { refuseForeignFolder, writeFolder, type ResultsKind } from '../../report/study/files.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
-import { orShippedExample, scenarioFile } from '../../terminal/scenario-names.ts';
+import { scenarioFile } from '../../terminal/scenario-names.ts';
 import type { CheckFlags, Surroundings } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
 import { walkDepthDefault } from '../check-command.ts';
@@ -53,7 +53,7 @@ export async function checkModel(named: string, flags: CheckFlags, surroundings:
   if (flags.out !== undefined) refuseForeignFolder(flags.out, checkResults);
   let file: string;
   try {
-    file = orShippedExample(await scenarioFile(named));
+    file = await scenarioFile(named);
   } catch (error) {
     if (!(error instanceof CommandRefused)) throw error;
     return endInvalid('-', [error.message]);

@@ -28,7 +28,7 @@ export const restore = defineFault({
         optional(Schema.Literals(['rewind', 'plainCopy'])),
         '`rewind` is `orrery restore --rewind`. `plainCopy` copies the old files back without the rule of the role, which is unsafe.',
       ),
-      recoversWithin: described(optional(DurationUs), 'The time after the start that properties of recovery allow.'),
+      recoversWithin: described(optional(DurationUs), 'The time after the start that expectations of recovery allow.'),
     }).annotate({
       description: 'Backs nodes up. After `for` it kills them, empties their disks, and restores the backup.',
     }),

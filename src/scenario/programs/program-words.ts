@@ -72,7 +72,7 @@ export const programWords = Schema.Struct({
     optional(Schema.Record(Schema.String, Schema.String)),
     'Host names that it uses, each with the role or node that answers. `localhost:PORT` forwards that port.',
   ),
-  properties: described(optional(Schema.String), 'The path of a module that exports properties of its observations.'),
+  properties: described(optional(Schema.String), 'The path of a module that exports expectations of its observations.'),
   kinds: described(
     optional(Schema.Array(Schema.String)),
     'Kinds of observations that it puts together, so that its code does not show them.',

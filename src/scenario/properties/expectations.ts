@@ -117,10 +117,10 @@ export function expectationWords(registry: Registry) {
     sometimes: described(Promised, 'Must hold at least once, or the run is vacuous.'),
     eventually: described(Promised, 'Must come true by the end of the run, or `within` its bound.'),
     atEnd: described(Schema.optionalKey(MeasuredAtEnd), 'Bounds the final value of a measure.'),
-    breaks: described(Schema.optionalKey(Phrase), 'A property that this scenario is expected to violate.'),
+    breaks: described(Schema.optionalKey(Phrase), 'An expectation that this scenario is meant to violate.'),
     with: described(
       Schema.optionalKey(Schema.Record(Schema.String, Schema.Unknown)),
-      'The options of a ready property, such as `recovers`.',
+      'The options of a ready expectation, such as `recovers`.',
     ),
   });
 }

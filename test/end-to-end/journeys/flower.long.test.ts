@@ -23,7 +23,9 @@ function newFlowerUser(): ReturnType<typeof newUser> {
 test('flower: a hunt finds the bug of a project, why explains it, and the mended project is clean', async (context) => {
   needs(context, 'flwr');
   const user = newFlowerUser();
-  const commands = blocksOf(readFileSync(join(repositoryRoot, 'README.md'), 'utf8'), 'sh')[1]!;
+  const commands = blocksOf(readFileSync(join(repositoryRoot, 'README.md'), 'utf8'), 'sh').find((block) =>
+    block.includes('hunt .'),
+  )!;
   const [hunt, why] = commands.match(/(?<=^npx orrery ).*?(?= *#|$)/gmu)!;
 
   expect(await user.run(`${hunt} --jobs 1`, 20)).toContain('Message content is None');

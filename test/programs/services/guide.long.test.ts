@@ -34,9 +34,12 @@ test('the scenario of the README judges whether the service recovers', async () 
   installStarter(user, 'fastify');
   addPayments(user.folder);
   const readme = readPages(repositoryRoot).get('README.md')!;
-  user.write('shop.yaml', blocksOf(readme, 'yaml')[0]!);
+  user.write(
+    'shop.yaml',
+    blocksOf(readme, 'yaml').find((block) => block.startsWith('name: shop'))!,
+  );
 
-  const hunt = /hunt .*(?= {2}#)/u.exec(blocksOf(readme, 'sh')[2]!)![0];
+  const hunt = /hunt shop.*(?= {2}#)/u.exec(readme)![0];
   expect(await user.run(`${hunt} --jobs 1`)).toMatch(/in 5 runs: .*eventually recovers/u);
 });
 
