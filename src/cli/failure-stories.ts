@@ -10,8 +10,10 @@ import { findSubject } from '../analysis/explain/subject.ts';
 import { startBackends } from '../compute/backends.ts';
 import { isOwnFailure } from '../judge/verdict.ts';
 import { writeOwnFiles } from '../platform/own-files.ts';
+import { stopIdlePrograms } from '../platform/subprocesses/program-pool.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
 import { hidingUserLogs } from '../platform/user-logs.ts';
+import { wasStuck } from '../platform/watchdog.ts';
 import { pageKind } from '../report/file-kinds.ts';
 import { huntPage, type ToldFailure } from '../report/hunt/page.ts';
 import { condenseExplanation } from '../report/story/condense.ts';
@@ -78,6 +80,7 @@ async function explainWithin(
   } finally {
     clearTimeout(deadline);
     clearTimeout(notice);
+    await stopIdlePrograms();
   }
 }
 
@@ -125,7 +128,9 @@ export async function addHuntStories(
   for (const [scenario, { failures }] of withStories.entries()) {
     for (const [place, run] of failedRuns[scenario]!.slice(0, storiesPerScenarioMax).entries()) {
       const failure = failures[place]!;
-      const found = isOwnFailure(failure.verdict) ? await explainWithin(run, limit) : undefined;
+      // Neither the limit nor Ctrl-C could end a step that is stuck.
+      if (!isOwnFailure(failure.verdict) || wasStuck({ findings: [failure] })) continue;
+      const found = await explainWithin(run, limit);
       if (found?.verdict !== failure.verdict || found.finding.property !== failure.property) continue;
       failures[place] = { ...failure, story: condenseExplanation(found) };
     }

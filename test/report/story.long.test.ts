@@ -4,9 +4,11 @@ import { join } from 'node:path';
 import { h } from 'preact';
 import { renderToStaticMarkup } from 'preact-render-to-string';
 import { afterEach, expect, test, vi } from 'vitest';
+import { addHuntStories } from '../../src/cli/failure-stories.ts';
 import { describeNeeds } from '../../src/report/story/need-words.ts';
 import { readStory } from '../../src/report/story/story-file.ts';
 import { StoryView } from '../../src/report/story/view.ts';
+import { TrainerProject } from '../support/learning/trainer-project.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -57,6 +59,19 @@ test('a missed bound blames no bystander, and shows the learning curve before it
   await run(['s.yaml'], 600, folder);
   expect(readReport(folder)).toMatch(/(?:No fault is|Not) needed.*Learning curve.*Steps to the failure/su);
   expect(readReport(folder)).not.toMatch(/Needed|CREATES/u);
+});
+
+test.each([
+  ['a step did not end within 30 s', false],
+  ['a step threw', true],
+])('whether a hunt repeats "%s" for its story is %s, and no process stays', async (message, isRepeated) => {
+  vi.stubEnv('ORRERY_STORY_SECONDS', '600');
+  const project = new TrainerProject({ rounds: 1 });
+  const digests = [{ failures: [{ verdict: 'crash', property: '', message }] }];
+  const failedRuns = [[{ path: join(project.folder, 'small.yaml'), overrides: [] }]];
+  await addHuntStories({ digests, failedRuns } as never, false, new AbortController().signal);
+  expect(project.starts().length > 0).toBe(isRepeated);
+  expect(project.leftBehind()).toEqual([]);
 });
 
 test.each([
