@@ -83,8 +83,10 @@ function answerFrom(results: Results, model: NamedBlob | undefined): RunnerFor {
 }
 
 /** Whether a run with this program keeps results in place of answers, if it passes. */
-export function keepsResults({ definition, opening, stored }: Program): boolean {
+export function keepsResults({ definition, opening, stored, openedFor }: Program): boolean {
   if (definition.keeps !== undefined || definition.isRepeatable === true || stored !== undefined) return false;
+  // To explain an expected violation, `why` runs a variant, which needs the answers.
+  if (openedFor?.expect.some(({ kind }) => kind === 'breaks') === true) return false;
   const modelBytes = opening?.reply.body.length ?? 0;
   return modelBytes >= modelBytesMin && modelBytes <= limits.blobBytesMax;
 }

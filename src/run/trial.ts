@@ -96,11 +96,8 @@ export class TrialRunner {
   async #execute(scenario: ResolvedScenario, options: TrialOptions): Promise<Execution> {
     const { registry, files, watch, witness, recorder, signal, intent, quick = false, onProgress = () => {} } = options;
     const restores = quick && (watch ?? witness ?? recorder) === undefined;
-    const program = new ProgramRunner(
-      programOf(files),
-      options.asksAgain === true ? new AnswersInMemory() : this.#answers,
-    );
     const opened = programOf(files);
+    const program = new ProgramRunner(opened, options.asksAgain === true ? new AnswersInMemory() : this.#answers);
     const mayReplay = opened?.stored !== undefined && !restores;
     const runnerFor = mayReplay && (await import('./kept-results.ts')).findReplayRunner(opened, scenario);
     const execution = await execute(scenario, registry, {

@@ -41,6 +41,15 @@ test('a run that passed keeps no trained weights, and is replayed without its tr
   expect((await project.orrery('replay', 'run')).stderr).toContain('damaged');
 });
 
+test('`why` explains a violation that a run expected, without its trainer', async () => {
+  const faults = [{ id: 'crash', at: 'round 2', kill: { ids: ['aggregator-00', 'client-00'] } }];
+  const expected = [{ breaks: 'training finished' }, { sometimes: 'round-opened' }];
+  const project = projectWith({}, { faults, limits: { virtualTime: '30s' }, expect: expected });
+  const { verdict, stderr } = await project.run();
+  expect(verdict, stderr).toBe('pass');
+  expect((await project.orrery('why', 'run')).stdout).toContain('expectation: training finished');
+});
+
 test.for([
   ['failed', {}, { expect: [{ eventually: { attendance: '>= 3' } }] }],
   ['asks for whole answers', { trainerAnswers: 'whole' }, {}],

@@ -1,5 +1,5 @@
-import type { Dataset } from '../data/dataset.ts';
 /** A network in kernel memory: its parameters and the activations of one batch. */
+import type { Dataset } from '../data/dataset.ts';
 import { copyFloats } from '../floats.ts';
 import { inputsOf } from '../models/models.ts';
 import type { Network } from '../models/network.ts';

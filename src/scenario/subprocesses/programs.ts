@@ -197,14 +197,8 @@ export async function openProgram(
     if (body.length > 0) copyBytes(bytes.subarray(line.length), body);
     // The first weights stay in memory once.
     const opening = { ...parts.opening, reply: { head, body: bytes.subarray(line.length) } };
-    opened.set(bytes, {
-      ...parts,
-      opening,
-      definition,
-      isHunt,
-      openedFor: scenario,
-      digest: digestOfFile(bytes, sha256Node),
-    });
+    const digest = digestOfFile(bytes, sha256Node);
+    opened.set(bytes, { ...parts, opening, definition, isHunt, openedFor: scenario, digest });
     files.set(programFileName, bytes);
     return undefined;
   } catch (error) {
