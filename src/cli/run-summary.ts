@@ -146,7 +146,7 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
     ...(rounds === null ? [] : [counted(rounds, 'round')]),
     ...learningParts({ round: null, rounds: null, measures: calls === undefined ? measures : withoutCalls(measures) }),
   ];
-  if (calls !== undefined) lines.push(callsLine(calls), ...operationLines(verdict));
+  if (calls !== undefined) lines.push(callsLine(calls), ...operationLines(verdict), ...(result.refusals ?? []));
   if (figures.length > 0) lines.push(figures.join(' · '));
   if (stopReason !== undefined) lines.push(stopReason);
   lines.push(...(result.jobLines ?? []), ...(result.resultLines ?? []));

@@ -45,7 +45,12 @@ function endWords({ outcome, result, reason = '', detail }: CallEnd): string {
 /** An operation is out of service once so many calls in a row have failed. */
 const outageCallsMin = 3;
 
+/** Later refusals often follow from the first ones. */
+const refusalsMax = 3;
+
 export class CallTally {
+  /** The first refusals by running nodes of written calls that have no `expect`, in words. */
+  readonly refusals: Set<string> = new Set();
   /** The calls that did not end as expected. */
   readonly broken: Finding[] = [];
   readonly #written: ReadonlyMap<string, WrittenCall>;
@@ -122,11 +127,17 @@ export class CallTally {
     if (this.#written.has(line)) this.#endedLines.add(line);
     const expected = this.#written.get(line)?.expect;
     if (expected === undefined && end.reason?.endsWith(unroutedWords) === true) this.#unrouted.set(end.name, end);
+    if (expected === undefined && this.#written.has(line)) this.#noteRefusal(node, end);
     if (end.isUnexpected !== true || expected === undefined) return;
     const happened = printable(`${end.name} was ${endWords(end)}`);
     const message = `${happened}, and had to be ${printable(expectedWords(expected))}`;
     const facts = [factOf(observation, happened)];
     this.broken.push({ class: 'fail', property: expectationOfCall(line), at, node, event: sequence, message, facts });
+  }
+
+  #noteRefusal(node: string, end: CallEnd): void {
+    if (end.outcome !== 'declined' || end.reason === 'nodeDown' || this.refusals.size >= refusalsMax) return;
+    this.refusals.add(printable(`${end.name} at ${node} was ${endWords(end)}.`));
   }
 
   #noteService(node: string, end: CallEnd): void {

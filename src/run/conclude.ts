@@ -98,7 +98,7 @@ export async function concludeRun(
     notes: [...inputs.notes, ...(execution.outcome.warnings ?? []), ...outputNotes, ...notes],
     disclosures,
     expectations: expectationResults(scenario, registry, execution),
-    ...(execution.calls && { calls: execution.calls }),
+    ...(execution.calls && { calls: execution.calls, refusals: execution.evidence.refusals }),
     stopReason: execution.stopReason,
     measures: reportLines.length === 0 ? measures : withoutFinal(measures, registry.measures),
     ...(reportLines.length > 0 && { reportLines }),

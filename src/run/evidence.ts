@@ -15,6 +15,8 @@ export interface RunEvidence {
    */
   readonly dueAfterFault: readonly string[] | null;
   readonly operations: OperationCounts;
+  /** Why the first written calls without `expect` were declined, in words. */
+  readonly refusals?: readonly string[] | undefined;
   /** Present if a program has a restart policy. */
   readonly exits?: readonly ExitCounts[];
   /** What the simulation could not show, if anything. */

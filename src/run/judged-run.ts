@@ -371,12 +371,14 @@ export class JudgedRun {
       .filter(({ name, isRequired }) => isRequired || this.#programInvariants.includes(name));
     const unexplored = [...this.#unexplored, ...this.#evaluation.listExcused()];
     const outage = this.#calls?.findOutage((node) => this.#programs.has(node));
+    const refusals = [...(this.#calls?.refusals ?? [])];
     const shortfalls = missing.filter((finding) => finding.class === 'vacuous');
     return {
       expectations: [...ofProperties, ...(this.#calls?.listJudgements(complete) ?? [])],
       shortfalls: shortfalls.map(({ property, message }) => ({ name: property, because: message })),
       dueAfterFault: this.#dueAfterFault,
       operations: this.#callOutcomes?.count() ?? {},
+      ...(refusals.length > 0 && { refusals }),
       ...(this.#exits && { exits: this.#exits.count() }),
       ...(unexplored.length > 0 && { unexplored }),
       ...(outage && { outage: `with seed ${this.#seed}, ${outage}` }),

@@ -130,6 +130,8 @@ export interface RunResult {
   readonly stopReason?: string | undefined;
   /** How its calls ended, if its scenario has any. */
   readonly calls?: CallCounts;
+  /** Why the first written calls without `expect` were declined, in words. */
+  readonly refusals?: readonly string[] | undefined;
   /** The figures of the delivered model, and what it has learned from. */
   readonly resultLines?: readonly string[];
   /** What the artifact of the model states, a line each. */

@@ -20,7 +20,7 @@ function summarize({ scenario, registry, execution }: ScenarioRun): string {
   expect(parseVerdictFile(JSON.stringify(verdict))).toEqual({ verdict });
   const expectations = expectationResults(scenario, registry, execution);
   const result = { verdict, expectations, report: null, folder: null, calls: execution.calls! };
-  return summaryLines(result, '', {} as RunFlags)
+  return summaryLines({ ...result, refusals: execution.evidence.refusals }, '', {} as RunFlags)
     .map(({ text }) => text)
     .join('\n');
 }
@@ -59,6 +59,16 @@ const unwritable = { nodes: { register: 1 }, register: { flaw: 'full', isInborn:
 
 test('a run without a model tells of an operation that never succeeded', async () => {
   expect(summarize(await runRegisters(unwritable))).toMatch(/PASS.*No call of put succeeded\./su);
+});
+
+test('the summary says once why written calls were declined, unless they expect it', async () => {
+  const listRefusals = async (more: object) => {
+    const put = { at: '1s', name: 'put', input: { key: 'a', value: 'x' }, ...more };
+    const run = await runRegisters({ nodes: unwritable.nodes, register: unwritable.register, operate: [put, put] });
+    return summarize(run).match(/put at .*/gu);
+  };
+  expect(await listRefusals({})).toEqual(['put at register-00 was declined (full).']);
+  expect(await listRefusals({ expect: 'declined' })).toBeNull();
 });
 
 test.for([{ expect: [{ always: 'linearizable' }] }, { linearizable: 'key-value' }])(
