@@ -80,6 +80,8 @@ export function rowFormOf(
 export interface PersonalRows {
   /** By subject; under '' if the file has no column of subjects. */
   readonly persons: ReadonlyMap<string, Dataset>;
+  /** The subjects whose rows were not read, because the caller excludes them. */
+  readonly excluded: ReadonlySet<string>;
   readonly notes: readonly string[];
 }
 
@@ -192,8 +194,20 @@ function datasetOf(name: string, rows: readonly ReadRow[], { empty, scales }: Ro
     : { ...empty, ...common, values: scaled('features', scales?.features) };
 }
 
-/** Throws `DatasetRefused`. Nothing is left out in silence: a row that does not fit refuses the whole file. */
-export function readPersonalRows(file: NamedFile, form: RowForm, subjectColumn: string, gunzip: Gunzip): PersonalRows {
+const noteLines = (words: string, lines: readonly number[]): string[] =>
+  lines.length === 0 ? [] : [`${words}: ${lines.length}, the first in line ${lines[0]}.`];
+
+/**
+ * Throws `DatasetRefused`. Nothing is left out in silence: a row that does not fit refuses the whole file, unless its
+ * subject `isExcluded`. A row without a subject is asked for as ''.
+ */
+export function readPersonalRows(
+  file: NamedFile,
+  form: RowForm,
+  subjectColumn: string,
+  gunzip: Gunzip,
+  isExcluded?: (subject: string) => boolean,
+): PersonalRows {
   const { name } = file;
   const { source = ofScenario } = form;
   const text = openText(file, gunzip);
@@ -206,6 +220,8 @@ export function readPersonalRows(file: NamedFile, form: RowForm, subjectColumn: 
   const bySubject = new Map<string, ReadRow[]>();
   const skipped: number[] = [];
   const filled: number[] = [];
+  const unnamed: number[] = [];
+  const excluded = new Set<string>();
   for (const { line, fields } of rowsOf(name, text.pieces(), layout.separator)) {
     if (line < layout.firstLine || isBlank(fields)) continue;
     const where = `${name}:${line}`;
@@ -216,8 +232,14 @@ export function readPersonalRows(file: NamedFile, form: RowForm, subjectColumn: 
       );
     }
     const person = subject < 0 ? '' : visibleText(fields[subject]!);
+    if (subject >= 0 && isExcluded?.(person) === true) {
+      if (person === '') unnamed.push(line);
+      else excluded.add(person);
+      continue;
+    }
     if (subject >= 0 && person === '') {
-      throw new DatasetRefused(where, `column ${quoted(subjectColumn)} is empty: name the person`);
+      const remedy = isExcluded === undefined ? '' : ', or give --skip-unconsented';
+      throw new DatasetRefused(where, `column ${quoted(subjectColumn)} is empty: name the person${remedy}`);
     }
     const found = read.map((column) => valueOf(where, fields, column, decimal, source.name));
     const values = found.map((value, at) => value ?? features[at - outputs.length]?.fill);
@@ -235,16 +257,16 @@ export function readPersonalRows(file: NamedFile, form: RowForm, subjectColumn: 
       .get(person)!
       .push({ outputs: values.slice(0, outputs.length) as number[], features: Float64Array.from(encoded) });
   }
-  if (bySubject.size === 0) throw new DatasetRefused(name, 'there is no row with all values');
+  if (bySubject.size + excluded.size === 0) throw new DatasetRefused(name, 'there is no row with all values');
   const used = new Set([subject, ...layout.index, ...read.map(({ at }) => at)]);
   const surplus = layout.columns.filter((column, at) => !used.has(at) && !form.unused.includes(column));
   return {
     persons: new Map(Array.from(bySubject, ([person, rows]) => [person, datasetOf(name, rows, form)])),
+    excluded,
     notes: [
-      ...(skipped.length === 0
-        ? []
-        : [`Rows that lack a value are left out: ${skipped.length}, the first in line ${skipped[0]}.`]),
-      ...(filled.length === 0 ? [] : [`Rows whose gaps are filled: ${filled.length}, the first in line ${filled[0]}.`]),
+      ...noteLines('Rows that name no person are left out', unnamed),
+      ...noteLines('Rows that lack a value are left out', skipped),
+      ...noteLines('Rows whose gaps are filled', filled),
       ...(surplus.length === 0
         ? []
         : [`Columns that the model does not learn from are not stored: ${fewOf(surplus)}.`]),

@@ -187,7 +187,10 @@ export function readRowsOf(
   screening?: Screening,
 ): Map<string, Uint8Array> {
   try {
-    const { persons, notes } = readPersonalRows({ name, bytes: readBytes(name, 512) }, form, subjectColumn, gunzipData);
+    const file = { name, bytes: readBytes(name, 512) };
+    const isExcluded = (subject: string): boolean =>
+      subject === '' ? screening?.skipsUnconsented === true : !subjects.has(subject);
+    const { persons, excluded, notes } = readPersonalRows(file, form, subjectColumn, gunzipData, isExcluded);
     if (persons.has('') && (subjects.size + (screening?.leftOut.size ?? 0) > 1 || subjectColumn !== 'subject')) {
       refuse(
         `${name} has no column "${subjectColumn}" that says whose each row is: add it, or name another with --subject-column`,
@@ -195,14 +198,12 @@ export function readRowsOf(
     }
     const [only] = subjects;
     const rows = new Map(Array.from(persons, ([subject, data]) => [subject || only!, encodeDataset(data)]));
-    for (const subject of screening?.leftOut ?? []) rows.delete(subject);
-    const strangers = [...rows.keys()].filter((subject) => !subjects.has(subject));
+    const strangers = [...excluded].filter((subject) => !screening?.leftOut.has(subject));
     if (strangers.length > 0) {
       const words = `${name} has rows of ${fewOf(strangers)}, who gave no consent`;
       if (!screening?.skipsUnconsented) refuse(`${words}: add the manifests, or give --skip-unconsented`);
       say(`${words}: ${counted(strangers.length, 'person')} left out. ${staysEnrolled}`);
     }
-    for (const subject of strangers) rows.delete(subject);
     for (const note of notes) say(`${name}: ${note}`);
     return rows;
   } catch (error) {

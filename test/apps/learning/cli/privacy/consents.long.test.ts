@@ -167,3 +167,19 @@ test('columns give each person their own times, and the rows of the others are l
   expect(await project.refusal(enrol())).toContain('--skip-unconsented');
   expect(await project.output(`${enrol()} --skip-unconsented`)).toContain('1 person with 2 new rows');
 });
+
+test.each([
+  [',31,70,1.7,west,low', 'Rows that name no person are left out: 1, the first in line 3'],
+  ['bo,,,,,', '"bo", who gave no consent'],
+  ['bo,withheld,70,1.7,moon,low', '"bo", who gave no consent'],
+])('the unconsented row %j is left out on request', async (row, words) => {
+  const project = new PrivateProject();
+  project.write('table.csv', 'subject\nada');
+  project.write('given/all.json', await project.output(fromTable));
+  project.write('mixed.csv', `subject,age,pulse,height,site,label\nada,31,70,1.7,west,low\n${row}`);
+  const command = enrol().replace('rows.csv', 'mixed.csv');
+  expect(await project.refusal(command)).toContain('--skip-unconsented');
+  const { stdout, stderr } = await project.orrery(`${command} --skip-unconsented`);
+  expect(stdout).toContain('1 person with 1 new row');
+  expect(stderr).toContain(words);
+});
