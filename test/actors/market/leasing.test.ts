@@ -188,3 +188,12 @@ describe('a repeated lease', () => {
     expect(run.seen('data-lease-requested')).toHaveLength(5);
   });
 });
+
+test('calls for unknown products do not use up the time of a call behind them', async () => {
+  const unknown = [{ product: 'typo' }, { moreProducts: ['typo'] }].map((input) => ({
+    ...lease({}, '1s', input),
+    expect: { declined: 'unknownProduct' },
+  }));
+  const run = await clinicRun([...offering(), ...unknown, { ...lease(), expect: 'answered' }], until('10s'));
+  expect([run.findings, run.ends[0]?.[0]]).toEqual([[], 'allRounds']);
+});

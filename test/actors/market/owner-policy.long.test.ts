@@ -27,6 +27,7 @@ test.each([{ personsMin: 5 }, { columns: ['outcome'] }, { columns: ['pulse'] }])
   async (policy) => {
     const run = await clinicRun([...offering(), lease()], under(policy));
     expect([run.seen('persons-enrolled').length, run.seen('product-offered')]).toEqual([1, []]);
+    expect(run.calls[1]!.reason).toBe('columns' in policy ? 'forbiddenColumns' : undefined);
   },
 );
 

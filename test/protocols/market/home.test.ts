@@ -112,6 +112,8 @@ describe('an enrolment', () => {
     ['madeUpConsents', { consents: undefined, madeUp: { purpose: 'triage', until: year(2030) } }],
     ['badShape', { shape: { columns: shape.columns } }],
     ['badShape', { shape: { ...shape, colour: 1 } }],
+    ['noPersonColumn', { rows: 'resident,pulse,label\nada,60,well\n' }],
+    ['noPersonColumn', { policy: { personsMin: 1, groupMin: 1, person: 'resident' } }],
     ['badRows', { rows: 'subject,pulse,label\nada,60,secret\n' }],
     ['badRows', { rows: undefined, encodedRows: [['ada', new Uint8Array(9)]] }],
   ])('is refused as %s, and stores nothing', (reason, changes) => {

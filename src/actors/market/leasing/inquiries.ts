@@ -115,10 +115,19 @@ export function noteEntry(own: Own<Leasing>, key: string, value: Value): void {
   if (first !== undefined) changeFirst(own, { entries: { ...first.entries, [key]: value } });
 }
 
-/** An offer may be on its way, so a missing product is looked for in each status period, until the call's time is up. */
+/**
+ * An offer may be on its way, so a missing product is looked for in each status period, until the call's time is up.
+ * After half of that time the other calls go first, or theirs would run out too.
+ */
 export function lookAgain(step: Step, own: Own<Leasing>): void {
   const { ticks } = step.context;
-  if ((own.state.inquiries[0]?.missedIn ?? ticks) < ticks) changeFirst(own, { missedIn: ticks, entries: {} });
+  const [first, ...others] = own.state.inquiries;
+  if (first === undefined || (first.missedIn ?? ticks) >= ticks) return;
+
+  const renewed = { ...first, missedIn: ticks, entries: {} };
+  const isOverdue = first.until - step.now < patienceUs / 2;
+  const next = isOverdue ? others.filter(({ missedIn }) => missedIn === null) : [];
+  own.set({ inquiries: [...next, renewed, ...others.filter((one) => !next.includes(one))] });
 }
 
 /** Undefined until a proof has shown it. */

@@ -85,6 +85,8 @@ export function takeOffer(step: Step, own: Own<State>, call: string, input: Inpu
   const id = productIdOf(account, name);
   const price = changes.price ?? offers[id]?.price;
   if ((isWithdrawn ? offers[id] : surveyed(own.state, name)) === undefined) return step.decline(call, 'unknownProduct');
+  const isForbidden = surveyed(own.state, name)?.excluded['forbiddenColumns'] !== undefined;
+  if (isForbidden && !isWithdrawn) return step.decline(call, 'forbiddenColumns');
   if (price === undefined) return step.decline(call, 'noPrice');
   const others = idsOf(offers).filter((other) => other !== id && !offers[other]!.isWithdrawn);
   if (!isWithdrawn && others.length >= productsOfOwnerMax) return step.decline(call, 'tooManyProducts');

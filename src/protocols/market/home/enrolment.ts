@@ -60,6 +60,7 @@ function rowsOf({ rows, encodedRows, policy }: Enrolment, form: RowForm, vault: 
     if (encodedRows !== undefined) refuse('badRows');
     const file = { name: 'rows', bytes: privateBytesOf(vault, rows) };
     const { persons } = readPersonalRows(file, form, policy?.person ?? 'subject', () => refuse('badRows'));
+    if (persons.has('')) refuse('noPersonColumn');
     return new Map(Array.from(persons, ([subject, data]) => [subject, encodeDataset(data)]));
   }
   const pairs = decode(privateBytesOf(vault, encodedRows ?? null));

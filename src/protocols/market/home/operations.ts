@@ -47,7 +47,7 @@ export const ownerOperations = {
     input: Schema.Struct({
       product,
       shape: optional(Schema.String.check(Schema.isMaxLength(500_000)), 'With rows: their shape as JSON.'),
-      rows: optional(Schema.String, 'CSV with the column `subject`.'),
+      rows: optional(Schema.String, "CSV with the column `subject`, or the policy's `person`."),
       encodedRows: optional(Schema.Uint8Array, 'In place of rows: as `orrery market offer` has read them.'),
       consents: optional(Schema.String, 'A JSON list of manifests.'),
       madeUp: optional(
@@ -111,6 +111,8 @@ export const ownerAdvice = {
   badShape: 'rows need a valid shape',
   otherShape: 'the product has rows of another shape: give the same shape, or use a new data product',
   badRows: 'the rows do not fit the shape: `orrery market offer` says where',
+  noPersonColumn: "the rows need the column `subject`, or the one that the policy's `person` names",
+  forbiddenColumns: 'the shape has a column that the policy does not allow: enrol the rows with a shape without it',
   rowsWithoutConsent: 'a person with rows has no consent: add the manifest, or remove the rows',
   consentWithoutRows: 'a person with a consent has no rows: give them, or leave the manifest out',
   tooManyPersons: `an owner holds ${personsMax} persons and 256 MiB of rows: enrol the others at another owner`,
