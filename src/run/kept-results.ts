@@ -18,7 +18,7 @@ import { encode, type Value } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
 import { jsonToValue, valueToJson } from '../platform/json-value.ts';
 import { sha256Node } from '../platform/sha256.ts';
-import type { AnswersInFolder } from '../platform/subprocesses/kept-answers.ts';
+import { resultsKey, type AnswersInFolder } from '../platform/subprocesses/kept-answers.ts';
 import { scenarioId } from '../scenario/identity.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Program } from '../scenario/subprocesses/programs.ts';
@@ -30,10 +30,9 @@ type RunnerFor = ExecutePorts['runnerFor'];
 /** What each task of a run returned, by the digest of its number, name and input. */
 type Results = Map<string, TaskAnswer>;
 
-/** The answers of a smaller model stay whole, so that its runs can be branched with any trainer. */
+/** The answers of a smaller model stay whole, so that a branch has the same earlier weights with any trainer. */
 const modelBytesMin = 8 * 1024 * 1024;
 
-const resultsKey = 'results';
 const modelKey = 'model';
 
 // Unlike canonical bytes, JSON keeps the order of keys, which a journal shows.

@@ -3,14 +3,16 @@ import { appendFileSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { countReusedBytes } from '../../src/kernel/reused-buffers.ts';
+import { ExplorerClient } from '../support/explorer/explorer-client.ts';
 import { planted, TrainerProject } from '../support/learning/trainer-project.ts';
 
 const weights = 2 * 1024 * 1024;
 
-const projectWith = (training = {}, words = {}) =>
+const projectWith = (training = {}, words = {}, folder?: string) =>
   new TrainerProject(
     { trainer: planted(String(weights)), bandwidth: '100 Mbit/s', ...training },
     { network: { profile: 'lan' }, ...words },
+    folder,
   );
 
 function listWholeAnswers({ folder }: TrainerProject) {
@@ -48,6 +50,20 @@ test('`why` explains a violation that a run expected, without its trainer', asyn
   const { verdict, stderr } = await project.run();
   expect(verdict, stderr).toBe('pass');
   expect((await project.orrery('why', 'run')).stdout).toContain('expectation: training finished');
+});
+
+test('a branch of such a run trains again', async () => {
+  const client = new ExplorerClient();
+  onTestFinished(() => client.close());
+  await projectWith({ rounds: 1 }, {}, client.root).orrery('run', 'small.yaml', '--no-report');
+  expect(readdirSync(join(client.root, 'runs/small/1/answers'))).toContain('results');
+
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv('ORRERY_TRUST_RUN', '1');
+  await client.serve();
+  const body = { event: 0, edits: [{ kind: 'reseed', salt: 1 }] };
+  const branch = await client.ended(await client.json('runs/small%2F1/branches', { method: 'POST', body }));
+  expect(branch).toMatchObject({ run: 'small/1-branch-1', verdict: 'pass' });
 });
 
 test.for([

@@ -5,7 +5,7 @@
  * `{ format, reply, bytes, crc32 }`, and then the body. `opening` is the program's first reply. Of a reply that is
  * not kept whole, `KEY.checksum` has that line alone. run/kept-results.ts describes `results` and `model`.
  */
-import { appendFileSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { limits } from '../../kernel/limits.ts';
 import { printable } from '../../kernel/plain-words.ts';
@@ -16,6 +16,7 @@ import {
   type ProgramAnswer,
   type ProgramReply,
 } from '../../kernel/programs.ts';
+import { warnOnce } from '../../kernel/user-calls.ts';
 import { maskText } from '../masking.ts';
 import { readHead } from '../own-files.ts';
 import { FolderRefused, orRefuse } from '../refused.ts';
@@ -23,6 +24,7 @@ import { crc32 } from './crc32.ts';
 
 export const answersFolder = 'answers';
 export const openingKey = 'opening';
+export const resultsKey = 'results';
 const answersFormat = 1;
 const fileBytesMax = 2_147_483_647;
 const outputBytesMax = 16 * 1024 * 1024;
@@ -109,7 +111,7 @@ export class AnswersInFolder implements Answers {
     }
   }
 
-  /** Throws `FolderRefused` if the folder has the checksum of another answer under this key. */
+  /** Throws `FolderRefused` if the folder has the checksum of another answer under this key. With `results`, it warns. */
   requireSame(key: string, answer: ProgramAnswer): void {
     const path = this.#checksumPath(key);
     const stats = orRefuse('read', path, () => statSync(path, { throwIfNoEntry: false }));
@@ -118,6 +120,10 @@ export class AnswersInFolder implements Answers {
     if (stats.size === line.length && orRefuse('read', path, () => readFileSync(path)).equals(line)) return;
     const what = 'fault' in answer ? answer.fault : 'gave another answer';
     const remedy = 'seed the program, or keep whole answers (docs/learning/trainers.md)';
+    // Only a branch of such a run asks again.
+    if (existsSync(join(this.#path, resultsKey))) {
+      return warnOnce(`the weights of this branch differ from its run's even before the change: ${remedy}`);
+    }
     throw new FolderRefused(
       `the run cannot be repeated: asked again for ${path}, its program ${what}; ${remedy}`,
       path,
