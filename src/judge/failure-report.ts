@@ -93,7 +93,7 @@ function findingLines(finding: Finding): string[] {
   // The lines after the first are the stack and the last output of a process.
   const [said, ...last] = message.split('\n');
   const who = node === '' ? '' : ` ${node},`;
-  const saidMax = advicePattern.test(said!) ? adviceLinesMax : 3;
+  const saidMax = finding.class === 'invalid' || advicePattern.test(said!) ? adviceLinesMax : 3;
   return [
     ...(property === '' ? [] : wrapped(`expectation: ${property}`, '  ', 2)),
     ...wrapped(

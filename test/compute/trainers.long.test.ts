@@ -48,6 +48,25 @@ test('a run that keeps checksums is repeated by its trainer, if that is allowed 
   expect(await project.run('--twice')).toMatchObject({ verdict: 'pass' });
 });
 
+test('a moved run says how to find its trainer, and that advice works', async () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const project = new TrainerProject({ trainerAnswers: 'checksums', rounds: 1 });
+  const printed = async (...words: string[]) => (await project.orrery(...words)).stderr.replaceAll(/\s+/gu, ' ');
+  const [advice, file] = ['If the run was moved, set programFolder', 'far/run/scenario.resolved.yaml'];
+  project.write('trainer.mjs', project.read('trainer.mjs').replace(/weight \+ [\w.]+\(\)/u, 'weight + round'));
+  await project.run();
+  expect(await printed('replay', 'run')).not.toContain(advice);
+
+  cpSync(join(project.folder, 'run'), join(project.folder, 'far/run'), { recursive: true });
+  expect(await printed('run', file)).toContain(advice);
+  expect(await printed('replay', 'far/run')).toContain(advice);
+  vi.stubEnv('ORRERY_TRUST_RUN', '1');
+  expect(await printed('replay', 'far/run')).toContain(advice);
+
+  project.write(file, project.read(file).replace('programFolder: ..', 'programFolder: ../..'));
+  expect(await printed('replay', 'far/run')).toContain('The replay agreed');
+});
+
 test('a model above 256 MiB is trained, and its answers take no disk', async () => {
   const nodes = { bootstrap: 1, aggregator: 1, worker: 1, client: 1 };
   const project = new TrainerProject({ trainer: planted('68000000'), bandwidth: '100 Mbit/s' }, { nodes });

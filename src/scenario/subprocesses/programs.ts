@@ -7,7 +7,7 @@
  *
  * A command in a run folder is untrusted until the user says otherwise: such a run is served by its kept answers.
  */
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, relative, resolve, sep } from 'node:path';
 import { createAbort, RunAborted } from '../../kernel/aborts.ts';
 import { toHex } from '../../kernel/bytes.ts';
@@ -130,6 +130,10 @@ const countsOf = ({ nodes }: ResolvedScenario): Record<string, number> =>
 const folderOf = ({ programFolder = '.' }: ResolvedScenario, file: string): string =>
   resolve(dirname(file), programFolder);
 
+/** A sentence to append: a run names its program's folder by a relative path, which a move makes wrong. */
+const adviseOnMove = (key: string): string =>
+  `. If the run was moved, set programFolder in its scenario.resolved.yaml to the folder of the ${key}`;
+
 /**
  * The SHA-256 of each file of the program that was opened with these data files, by its path from the program's folder.
  */
@@ -203,9 +207,10 @@ export async function openProgram(
     return undefined;
   } catch (error) {
     if (error instanceof StartFailed) {
+      const advice = isStoredScenario(file) ? adviseOnMove(definition.key) : '';
       return {
         path: [definition.section, definition.key],
-        message: maskText(error.message),
+        message: maskText(error.message) + advice,
         output: error.output.map(maskText),
       };
     }
@@ -312,21 +317,20 @@ async function fromRunFolder(
   }
   const isOwn = definition.isRepeatable === true && (await import('./own-runs.ts')).isOwnRun(file, folder);
   const parts = { stored, opening: { reply, output: '' }, isForeign: !isOwn };
+  const before = Object.entries(reply.head['files'] ?? {});
+  const advice = before.every(([name]) => existsSync(resolve(folder, name))) ? '' : adviseOnMove(key);
   if (process.env[trustVariable] !== '1' && !isOwn) {
     const allowed = printable(`${trustVariable}=1 allows "${command}" in ${folder}`);
-    return { ...parts, pool: `The command of a run folder is not started without permission: ${allowed}` };
+    return { ...parts, pool: `The command of a run folder is not started without permission: ${allowed}${advice}` };
   }
-  const before = Object.entries(reply.head['files'] ?? {});
   const now = digestsOf(
     before.map(([name]) => name),
     folder,
   );
   const changed = before.find(([name, digest]) => now[name] !== digest)?.[0];
   if (changed === undefined) return { ...parts, pool: new ProgramPool({ ...definition, folder, sites: findSites() }) };
-  return {
-    ...parts,
-    pool: printable(`${resolve(folder, changed)} has changed or gone since the run, so the ${key} is not started`),
-  };
+  const refusal = `${resolve(folder, changed)} has changed or gone since the run, so the ${key} is not started`;
+  return { ...parts, pool: printable(refusal) + advice };
 }
 
 /**
