@@ -18,7 +18,7 @@ import { promptNode } from './fleet.ts';
 import { findNode, listOnline, type LinkStep } from './link-context.ts';
 import { advanceRound, closeRound, observePatience, observeResult, observeRules } from './rounds.ts';
 import { beginSave, retryTimer, retryAfterUs } from './server-disk.ts';
-import { isOrderFree, nameTurns, sortReplies } from './shared-calls.ts';
+import { nameTurns, rankReply, sortReplies } from './shared-calls.ts';
 import { describeException, observeFailure, type EventOf } from './step.ts';
 
 const summaryLengthMax = 300;
@@ -54,8 +54,8 @@ function queueResult(step: LinkStep, message: StoredMessage, result: PullResult)
   const { content, error, createdUs, ttlUs, summary } = present(message.reply, 'the stored reply');
   const shown = abridged(error?.reason ?? summary, summaryLengthMax);
   step.observe('flower-replied', { ...about, code: error?.code ?? null, summary: shown });
-  const sender = isOrderFree(step) && error === null && { sender: about.node };
-  queue({ to: id, content, ...sender, ...(error && { error }), ...(ttlUs !== null && { createdUs, ttlUs }) });
+  const rank = error === null && rankReply(step, round, about.node);
+  queue({ to: id, content, ...rank, ...(error && { error }), ...(ttlUs !== null && { createdUs, ttlUs }) });
   if (error === null) step.set({ round: { ...step.state.round, replies: step.state.round.replies + 1 } });
 }
 

@@ -1,5 +1,5 @@
 /** Keeps the runs of a hunt alike where their differences do not matter, so that they share the calls of their clients. */
-import { compareText } from '../../kernel/ids.ts';
+import { childKey, seedKey } from '../../kernel/draws.ts';
 import type { ToldReply } from '../../protocols/flower/history.ts';
 import type { Pushed } from '../../protocols/flower/tasks.ts';
 import type { LinkStep } from './link-context.ts';
@@ -19,18 +19,22 @@ export function nameTurns(step: LinkStep, pushed: readonly Pushed[]): string[] |
   });
 }
 
-/** Whether the baseline run has shown that the order of replies changes only the rounding. */
-export function isOrderFree({ state: { options } }: LinkStep): boolean {
+/**
+ * The `rank` of a node's reply in the baseline run, and in later runs if that has shown that the order changes only the
+ * rounding. Ranks are drawn for each round, since the order of partitions would hide weights that are paired by position.
+ */
+export function rankReply({ state: { options } }: LinkStep, round: number, node: string): { rank?: number } {
   const { baseline, rules } = options;
-  return typeof baseline === 'object' && baseline.order === true && rules?.order !== false;
+  const isRanked = typeof baseline === 'object' ? baseline.order === true : baseline === true;
+  return isRanked && rules?.order !== false ? { rank: childKey(seedKey(0, 0), `${round} ${node}`).low } : {};
 }
 
-/** Sorts the replies that name a `sender`, since another rounding would change all later calls. Errors keep their places. */
+/** Sorts the replies that have a `rank`, since another rounding would change all later calls. Errors keep their places. */
 export function sortReplies(replies: readonly ToldReply[]): readonly ToldReply[] {
   // A later result for the same message replaces an earlier one.
   if (new Set(replies.map(({ to }) => to)).size < replies.length) return replies;
 
-  const sorted = replies.filter((reply) => 'sender' in reply);
-  sorted.sort((a, b) => compareText(String(a['sender']), String(b['sender'])));
-  return replies.map((reply) => ('sender' in reply ? sorted.shift()! : reply));
+  const sorted = replies.filter((reply) => 'rank' in reply);
+  sorted.sort((a, b) => Number(a['rank']) - Number(b['rank']));
+  return replies.map((reply) => ('rank' in reply ? sorted.shift()! : reply));
 }

@@ -6,6 +6,7 @@
  * depend on the order of execution or the number of processes.
  */
 import { programFileName } from '../../kernel/programs.ts';
+import { stopSharingAnswers } from '../../platform/subprocesses/shared-answers.ts';
 import { wasStuck } from '../../platform/watchdog.ts';
 import { abortShape, isAborted } from '../processes/lost.ts';
 import type { LedgerEntry } from '../results/entry.ts';
@@ -111,6 +112,7 @@ class SeedRuns {
     // A failed run was repeated when it was made.
     this.#repeats = this.#control.stop === 'first' ? 0 : again.flat().length;
     if (!signal.aborted && this.#repeats > 0) {
+      stopSharingAnswers(); // A repeat checks them too.
       const works = again.map((seeds, scenario) => ({ scenario, seeds })).toReversed();
       const phaseOfRepeats = { repeats: true, isTimeUp: () => false };
       await this.#make(works.values(), (_, entry) => this.#endedAgain(entry), {

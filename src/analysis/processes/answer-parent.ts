@@ -6,6 +6,7 @@
  */
 import { findAbort } from '../../kernel/aborts.ts';
 import { maskText, startMasking } from '../../platform/masking.ts';
+import { joinSharedAnswers } from '../../platform/subprocesses/shared-answers.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { logToParent } from '../../platform/user-logs.ts';
 import type { AbortedAnswer } from './worker-process.ts';
@@ -18,6 +19,7 @@ export function answerParent<Question>(answer: (message: Question) => Promise<ob
 
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
   process.on('disconnect', () => process.exit(0));
+  process.once('message', joinSharedAnswers);
   process.on('message', (message: Question) => void answer(message).catch(answerAborted).then(reply).catch(exitWith));
 }
 

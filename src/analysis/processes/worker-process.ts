@@ -4,6 +4,7 @@ import { finished } from 'node:stream';
 import { createAbort, findTroubleInOutput, type Abort, type AbortCode } from '../../kernel/aborts.ts';
 import { guardProcess } from '../../platform/guard.ts';
 import { forkOwn, wasmFlags } from '../../platform/own-processes.ts';
+import { findSharedAnswers } from '../../platform/subprocesses/shared-answers.ts';
 import { forwardLogs } from '../../platform/user-logs.ts';
 
 /** A run without a result, and why, as the end of a sentence that begins with "its process". */
@@ -115,7 +116,7 @@ export class WorkerProcess<Question extends WorkerMessage, Answer extends Worker
     if (child === undefined) {
       child = this.#start();
       this.#process = child;
-      const ready = await this.ask(this.#options.setup, startMsMax);
+      const ready = await this.ask({ ...this.#options.setup, sharedAnswers: findSharedAnswers() }, startMsMax);
       if (ready === 'aborted' || 'lost' in ready) return ready;
     }
 

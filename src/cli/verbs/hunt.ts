@@ -10,6 +10,7 @@ import { availableParallelism } from 'node:os';
 import { fitRunSeconds, planHunt } from '../../analysis/hunt/plan.ts';
 import { describeCredentialFiles } from '../../platform/credential-files.ts';
 import { stopIdlePrograms } from '../../platform/subprocesses/program-pool.ts';
+import { startSharingAnswers, stopSharingAnswers } from '../../platform/subprocesses/shared-answers.ts';
 import { inertJson, inertLine } from '../../report/hunt/digest-text.ts';
 import type { RunProgress } from '../../run/result.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
@@ -38,6 +39,7 @@ export async function hunt(files: readonly string[], flags: HuntFlags, surroundi
   const { createHunt } = await (flags.search === 'guided' ? import('./hunt-guided.ts') : import('./hunt-seeds.ts'));
   refuseJunit(flags.junit);
 
+  startSharingAnswers();
   try {
     const report = await planAndConduct(createHunt(flags, terminal), files, flags, surroundings);
     if (report === undefined) {
@@ -58,6 +60,8 @@ export async function hunt(files: readonly string[], flags: HuntFlags, surroundi
   } catch (error) {
     reportInvalidToCi(files, flags.junit);
     throw error;
+  } finally {
+    stopSharingAnswers();
   }
 }
 

@@ -24,6 +24,7 @@ import { guardProcess } from '../guard.ts';
 import { programEnvironment } from './program-environment.ts';
 import { adviceOnModule, linesOf, splitAtCrash } from './program-output.ts';
 import { allocateReply } from './reply-memory.ts';
+import { openSharedAnswers } from './shared-answers.ts';
 import { pipedBytesMax, SharedFiles } from './shared-files.ts';
 import { launchAt } from './site-command.ts';
 
@@ -94,6 +95,7 @@ export class ProgramProcess {
       ...variables,
       ...(python && { ORRERY_PYTHON: python }),
       ...(protectsFiles && { ORRERY_PROTECT_FILES: this.#isProject ? 'project' : 'trainer' }),
+      ORRERY_SHARED_ANSWERS: isHunt && this.#isProject ? openSharedAnswers() : undefined,
       PYTHONPATH,
       ORRERY_TRAINER_SHARED: this.#files.folder,
     };

@@ -1,6 +1,10 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { flower } from '../../../src/actors/flower/system.ts';
 import { assumeNodeCount, readProjectFile } from '../../../src/protocols/flower/project-file.ts';
+import { findProjectFile } from '../../../src/scenario/subprocesses/projects.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const table = '[tool.flwr.federations';
 
@@ -79,4 +83,19 @@ test("the number of nodes is found after `flwr run` has moved it to the user's c
   const count = (project: string, config: string) =>
     flower.projectDefaults!.read(project, [], config).nodes['supernode'];
   expect([count(stated, user), count(moved, user), count(moved, ''), count('', '')]).toEqual([7, 9, 7, 4]);
+});
+
+test.each([
+  [['code/app'], 'code/app'],
+  [['app', '.old', 'lib/site-packages/flwr'], 'app'],
+  [['.', 'app'], '.'],
+  [['a', 'b'], undefined],
+])('of apps in the subfolders %j, the project is %s', async (apps, found) => {
+  const folder = temporaryFolder();
+  writeFileSync(join(folder, 'pyproject.toml'), '[tool.ruff]');
+  for (const app of apps) {
+    mkdirSync(join(folder, app), { recursive: true });
+    writeFileSync(join(folder, app, 'pyproject.toml'), '[tool.flwr.app.components]');
+  }
+  expect(await findProjectFile(folder)).toBe(found && join(folder, found, 'pyproject.toml'));
 });

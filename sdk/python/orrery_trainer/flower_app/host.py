@@ -28,6 +28,7 @@ from .results import watch_results
 from .reuse import OTHER_TIME_US, Answer, Answers, watch_ids
 from .rule_movement import watch_halts
 from .server import ServerRun, digest
+from .shared_answers import SharedAnswers
 from .shortcuts import install_shortcuts
 
 LIMIT_MS = 60_000
@@ -55,6 +56,7 @@ def _read_disk(disk: dict, body: io.BytesIO) -> dict:
 class Host:
     def __init__(self, folder: str, toml: dict, scripts: "dict | None" = None):
         self._folder = os.path.relpath(folder)
+        identity = [os.path.abspath(folder), scripts]
         if scripts:
             from .scripts.clients import ClientScripts, ScriptProject, Snapshots
 
@@ -69,6 +71,7 @@ class Host:
         self._runs = 0
         self._answers: dict[str, str] = {}
         self._reusable = Answers()
+        self._shared = SharedAnswers(self.project, identity)
         self._clock_effects: dict[tuple, bool] = {}
         watch_ids()
         install_shortcuts()
@@ -145,8 +148,9 @@ class Host:
         general = digest({**request, "nowUs": 0, "node": 0, "message": {**message, "createdUs": 0, "id": ""}}, body)
         with_ids = f"{general} {request['node']} {message['id']}"
         with_times = f"{with_ids} {request['nowUs']} {message['createdUs']}"
-        known = self._reusable.find(general, with_ids, with_times)
-        if known and not self._repeats_run():
+        known = self._reusable.find(general, with_ids, with_times) or self._shared.find(general, with_ids, with_times)
+        is_checked = self._repeats_run() and self._shared.claim(f"check run {self._runs}")
+        if known and not is_checked:
             return known
 
         def compute(delay_us: int = 0) -> "tuple[Answer, VirtualProcess]":
@@ -164,9 +168,10 @@ class Host:
 
         question = with_times if depends_on_time else with_ids if process.has_seen_ids else general
         self._require_same(question, digest(answer), what)
-        if self._repeats_run() and not known:
+        if is_checked and digest(known) != digest(answer):
             self._require_same(question, digest(compute()[0]), what)
         self._reusable.keep(question, answer)
+        self._shared.keep(question, answer)
         return answer
 
     def _call_script(self, request: dict, body: io.BytesIO, limit_s: float) -> Answer:

@@ -62,6 +62,7 @@ class Workspace(Overlay):
         self._restored: set[str] = set()
         self._opened_beside: set[str] = set()  # The paths in ../ that the current call may have written.
         self._has_warned = False
+        self.has_lasting_files = False  # Downloads and writes to ../ stay for all nodes and runs.
         self.append_offsets: dict[str, "int | None"] = {}  # By written file, its former size if it has only grown.
         self.before_write: "Callable[[str | None], None] | None" = None  # Hears of each write, and of a file that it empties.
 
@@ -172,9 +173,11 @@ class Workspace(Overlay):
         inner = real.removeprefix(self.root + "/")
         if inner.startswith(f"{self.top}/up/") and "__pycache__" not in inner:
             self._opened_beside.add(os.path.relpath(real, self.root))
+            self.has_lasting_files |= real != self.root
         self._watched.update(one for one in (inner, os.path.dirname(inner)) if one in self._listings)
         if self._downloader is not None and self._downloader in _stack():
             self._downloaded.update([inner, *map(str, Path(inner).parents)])
+            self.has_lasting_files = True
 
     def _note_replaced(self, link: str, folders: "list[str]") -> None:
         """Updates the listings, so a replaced link does not look like a write."""

@@ -29,11 +29,16 @@ class Calls(unittest.TestCase):
     def setUp(self) -> None:
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
-        Path(folder.name, "pyproject.toml").write_text(PROJECT)
-        Path(folder.name, "app.py").write_text(APP)
+        self.project, self.shared = Path(folder.name, "project"), tempfile.mkdtemp(dir=folder.name)
+        self.project.mkdir()
+        Path(self.project, "pyproject.toml").write_text(PROJECT)
+        Path(self.project, "app.py").write_text(APP)
         self.log = tempfile.NamedTemporaryFile()
         self.addCleanup(self.log.close)
-        self.host = Host(folder.name, stderr=self.log)
+        self.start_host()
+
+    def start_host(self) -> None:
+        self.host = Host(self.project, stderr=self.log, ORRERY_SHARED_ANSWERS=self.shared)
         self.addCleanup(self.host.close)
 
     def ask(self, value: str, run: int, turn: str = "1") -> bytes:
@@ -64,6 +69,17 @@ class Reuse(Calls):
                 self.assertEqual(len({self.ask(value, run) for run in range(4)}), answers)
                 self.assertEqual(Path(self.log.name).read_text().count("computed") - before, computations)
         self.assertNotEqual(self.ask("random.random()", 0), self.ask("random.random()", 0, turn="2"))
+
+    def test_hosts_share_calls_of_the_same_code_that_leave_no_file(self) -> None:
+        own = "__import__('os').getpid()"
+        values = [own, f"{own}, context.node_id > 0", f"{own}, open('../kept', 'w').close()"]
+        first = [self.ask(value, 0) for value in values]
+        self.start_host()
+        self.assertEqual([self.ask(value, 1) in first for value in values], [True, False, False])
+
+        Path(self.project, "app.py").write_text(f"{APP}# Changed.")
+        self.start_host()
+        self.assertNotIn(self.ask(own, 0), first)
 
 
 class Tensors(Calls):

@@ -143,8 +143,9 @@ class SimulationGrid(VirtualGrid):
         process = {"arguments": sys.argv[:], "folder": os.getcwd(), "variables": dict(os.environ), "path": sys.path[:]}
         setting = {**self._setting, **process}
         if (app, files, setting) != last[:3]:
-            hashes = [hashlib.sha256(data or b"").digest() for data in (app, *files.values())]
-            digest = hashlib.sha256(repr((hashes, list(files), setting)).encode()).hexdigest()
+            top = self._workspace.top.encode()  # It differs between the processes of a hunt.
+            hashes = [hashlib.sha256(data or b"").digest() for data in (app.replace(top, b""), *files.values())]
+            digest = hashlib.sha256(repr((hashes, list(files), setting)).encode().replace(top, b"")).hexdigest()
             self._last = Snapshot(last.app if app == last.app else app, files, setting, digest)
         return self._last
 
