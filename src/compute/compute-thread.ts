@@ -103,7 +103,7 @@ port.on('message', (message: ToThread) => {
       const made = answer.kind === 'answered' ? answer.blobs : [];
       port.postMessage(answer, buffersToMove(made));
       const passed = [...message.blobs, ...made];
-      if (!collectSoonAfter(passed) && servesSimulations) garbage.count(passed);
+      if (!collectSoonAfter(passed, servesSimulations) && servesSimulations) garbage.count(passed);
     },
     (error: unknown) => {
       const thrown = error instanceof Error ? (error.stack ?? error.message) : String(error);

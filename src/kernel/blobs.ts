@@ -10,7 +10,7 @@ import { assert } from './assert.ts';
 import { toHex } from './bytes.ts';
 import type { Value } from './codec.ts';
 import { limits } from './limits.ts';
-import { holdBuffer, releaseBuffer, retireBuffer } from './reused-buffers.ts';
+import { holdBuffer, isReusable, releaseBuffer, retireBuffer } from './reused-buffers.ts';
 
 /** SHA-256 of some bytes, as a port: node:crypto in Node, WebAssembly in a browser, the same 32 bytes. */
 export type Sha256 = ((bytes: Uint8Array) => Uint8Array) & {
@@ -104,6 +104,9 @@ export function largestBlobBytesIn(value: Value): number {
 
 /** More than a roster and its strangers have at one time. Strangers come and go, so the least recent is forgotten. */
 const peersOfBlobMax = 2_048;
+
+/** Reusable bytes make a collection due sooner: it frees them at once, so fewer of them need to exist. */
+const reusableWeight = 4;
 
 /** One world's blobs. */
 export class BlobStore {
@@ -208,7 +211,7 @@ export class BlobStore {
       this.#blobs.set(blob, bytes);
       holdBuffer(bytes);
       this.#residentBytes += bytes.length;
-      this.#bytesSinceCollection += bytes.length;
+      this.#bytesSinceCollection += bytes.length * (isReusable(bytes) ? reusableWeight : 1);
       this.#residentBytesPeak = Math.max(this.#residentBytesPeak, this.#residentBytes);
       if (bytes.length >= limits.largeBlobBytes) this.#largeBlobs += 1;
       this.#residentBytesMax = Math.max(this.#residentBytesMax, limits.largestBlobsResident * bytes.length);

@@ -54,5 +54,5 @@ test('every code has its meaning in tools/reference/refusals.yaml', () => {
 
 test('every explained code is in the source', () => {
   const words = new Set(sources.flatMap(({ text }) => text.match(/(?<=')[\w-]+(?=')|(?<=^ {2})\w+(?=:)/gmu) ?? []));
-  expect([...explained.difference(words)]).toEqual([]);
+  expect([...explained].filter((code) => !words.has(code))).toEqual([]);
 });
