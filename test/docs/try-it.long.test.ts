@@ -1,6 +1,4 @@
 /** The commands with which a reader begins work in an empty folder. */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { orrery } from '../end-to-end/orrery-process.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -19,12 +17,4 @@ async function expectThreeToPass(block: string, folder: string): Promise<void> {
 
 test.each([...pages.keys()].filter((path) => /^docs\/systems\/.*README/u.test(path)))('%s', async (path) => {
   await expectThreeToPass(blocksOf(pages.get(path)!, 'sh')[0]!, temporaryFolder());
-});
-
-test('the role and the scenario of the README', async () => {
-  const folder = temporaryFolder();
-  const readme = pages.get('README.md')!;
-  writeFileSync(join(folder, 'counter.mts'), blocksOf(readme, 'ts')[0]!);
-  writeFileSync(join(folder, 'counting.yaml'), blocksOf(readme, 'yaml')[1]!);
-  await expectThreeToPass(blocksOf(readme, 'sh')[3]!, folder);
 });

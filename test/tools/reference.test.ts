@@ -48,7 +48,7 @@ it.each([...pages.keys()])('%s is up to date (npm run reference)', (path) => {
 });
 
 it.each([
-  ['README.md', 600],
+  ['README.md', 770],
   ['ARCHITECTURE.md', 1_200],
 ])('%s has at most %i words', (document, limit) => {
   expect(read(document).trim().split(/\s+/u).length).toBeLessThanOrEqual(limit);

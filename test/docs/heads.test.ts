@@ -1,0 +1,26 @@
+/** No guide begins with an untested command, and a wrong output would be noticed. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { repositoryRoot } from '../tidy/sources.ts';
+import { findMissingLines, readFiles, readHead } from './examples.ts';
+import { followedGuides, otherGuides } from './heads.ts';
+import { readPages } from './pages.ts';
+
+test('heads.ts names a test for each guide that has commands', () => {
+  const guides = [...readPages(repositoryRoot)]
+    .filter(([, text]) => readHead(text).commands.length > 0)
+    .flatMap(([path]) => /^docs\/((?:start|guides|learning|operate)\/.*)\.md$/u.exec(path)?.[1] ?? []);
+  expect([...Object.keys(followedGuides), ...Object.keys(otherGuides)].toSorted()).toEqual(guides.toSorted());
+  const files = Object.values(otherGuides).map((name) => join(repositoryRoot, 'test', `${name}.test.ts`));
+  expect(files.filter((file) => !existsSync(file))).toEqual([]);
+});
+
+test('files, commands and output are read, and other output does not pass', () => {
+  const page = '```yaml\nname: a\n```\n\n```sh\nnpx orrery run a  # PASS\n```\n\n```text\n3 rounds … loss 0.1\n```\n';
+  const { commands, shown } = readHead(page);
+  expect(readFiles(page)).toEqual([['a.yaml', 'name: a\n']]);
+  expect(commands).toEqual([{ line: 'npx orrery run a', shown: ['PASS'] }]);
+  expect(findMissingLines(shown, '3 rounds, loss\n  0.1')).toEqual([]);
+  expect(findMissingLines(shown, '3 rounds, loss 0.2')).toEqual(['3 rounds … loss 0.1']);
+});
