@@ -31,6 +31,7 @@ const withoutNotice = [
   'docs/reference',
   ':!docs/reference/programs.md',
   ':!docs/reference/callers.md',
+  ':!docs/reference/consents.md',
   ':!docs/reference/htx.md',
   ':!docs/reference/flower-scripts.md',
 ];

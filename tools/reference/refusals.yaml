@@ -240,6 +240,7 @@ Data leases:
   badRows badShape otherShape: the rows or their shape are invalid, or the shape differs from that of the stored rows
   consentWithoutRows rowsWithoutConsent: a person has only one of the two
   epsilonTooLarge tooFewRounds: the terms are outside what the product offers
+  noPersonColumn: the rows lack the column that names the person
   forbiddenColumns tooFewPersons: the owner's policy does not allow the product
   invalidArtifact: the artifact is altered, or contradicts itself
   leaseEnded wrongLeaseState roundDisputed: the lease has ended, is in another phase, or its round is disputed

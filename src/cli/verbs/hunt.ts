@@ -52,9 +52,12 @@ export async function hunt(files: readonly string[], flags: HuntFlags, surroundi
     for (const note of await describeCredentialFiles(places)) terminal.words(inertLine(note));
     reportToCi(report.digests, flags.junit, terminal);
     for (const line of flags.json === true ? [inertJson(report.json())] : report.lines()) terminal.result(line);
-    if (report.digests.some(({ page, failures }) => page !== undefined && failures.length > 0)) {
+    const isHurried = flags.first === true && flags.out === undefined;
+    // A person can read the results meanwhile, but a script would wait for a page that it has not asked for.
+    const wantsStories = !isHurried || process.stderr.isTTY || process.env['ORRERY_STORY_SECONDS'] !== undefined;
+    if (wantsStories && report.digests.some(({ page, failures }) => page !== undefined && failures.length > 0)) {
       const { addHuntStories } = await import('../failure-stories.ts');
-      await addHuntStories(report, flags.first === true && flags.out === undefined, terminal.interrupted);
+      await addHuntStories(report, isHurried, terminal.interrupted);
     }
     return exitCodeOf[report.result];
   } catch (error) {

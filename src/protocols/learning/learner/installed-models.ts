@@ -12,6 +12,7 @@ import { initializedModel, initializeRequest } from '../../../ml/training/traine
 import { unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { SectionRefused, type SectionDefinition } from '../../define.ts';
 import { Name } from '../../personal-data/documents.ts';
+import { described } from '../../quantities.ts';
 import { modelFor } from '../training/model.ts';
 import { askingForNoise } from '../training/trainer.ts';
 
@@ -25,7 +26,10 @@ const trainerTimeoutMs = 7_200_000;
 export type OrderedModel = typeof OrderedModel.Type;
 export const OrderedModel = Schema.Union([
   Name,
-  Schema.Struct({ layers: LayersModel.fields.layers, loss: Schema.optionalKey(LayersModel.fields.loss) }),
+  Schema.Struct({
+    layers: described(LayersModel.fields.layers, 'The layers, as in `training.model`.'),
+    loss: described(Schema.optionalKey(LayersModel.fields.loss), 'The loss, as in `training.model`.'),
+  }),
 ]);
 
 /** TypeScript files by their names. A prepared section has the ids of modules in place of the paths. */

@@ -267,9 +267,10 @@ export function readPersonalRows(
       ...noteLines('Rows that name no person are left out', unnamed),
       ...noteLines('Rows that lack a value are left out', skipped),
       ...noteLines('Rows whose gaps are filled', filled),
-      ...(surplus.length === 0
-        ? []
-        : [`Columns that the model does not learn from are not stored: ${fewOf(surplus)}.`]),
+      ...noteSurplus(surplus),
     ],
   };
 }
+
+const noteSurplus = (columns: readonly string[]): string[] =>
+  columns.length === 0 ? [] : [`Columns that the model does not learn from are not stored: ${fewOf(columns)}.`];

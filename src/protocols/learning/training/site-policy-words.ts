@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import { isModulePath } from '../../../kernel/modules.ts';
 import { allows, defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { between } from '../../define.ts';
-import { Share, withDefault } from '../../quantities.ts';
+import { described, Share, withDefault } from '../../quantities.ts';
 import { flowerStrategyName, type FlowerWords } from './flower.ts';
 
 const optional = Schema.optionalKey;
@@ -13,23 +13,38 @@ const Demand = Schema.Literals(['required', 'optional']);
 
 /** Decodes to a `SitePolicy`. */
 export const PolicyWords = Schema.Struct({
-  personsMin: withDefault(between(1, 1_000_000_000), defaultPolicy.personsMin),
-  groupMin: withDefault(between(1, 10_000), defaultPolicy.groupMin),
-  person: optional(Name),
-  heldOut: optional(Share.check(Schema.isLessThan(1, { expected: 'less than 100%' }))),
-  files: optional(Names),
-  columns: optional(Names),
-  models: optional(Schema.Array(Schema.Literals(['softmax', 'mlp', 'cnn', 'layers', 'statistics']))),
-  trainers: optional(Names),
-  metrics: optional(Names),
-  masks: optional(Demand),
-  epsilonMax: optional(
-    Schema.Union([
-      Schema.Finite.check(Schema.isBetween({ minimum: 0.001, maximum: 1_000_000 })),
-      Schema.Literal('off'),
-    ]),
+  personsMin: described(
+    withDefault(between(1, 1_000_000_000), defaultPolicy.personsMin),
+    'The fewest persons behind an update, a metric or a count.',
   ),
-  approval: optional(Demand),
+  groupMin: described(
+    withDefault(between(1, 10_000), defaultPolicy.groupMin),
+    'The fewest persons in a category, a class or a bin.',
+  ),
+  person: described(optional(Name), 'The column that names the person of a row.'),
+  heldOut: described(
+    optional(Share.check(Schema.isLessThan(1, { expected: 'less than 100%' }))),
+    'The share of persons for evaluation.',
+  ),
+  files: described(optional(Names), 'The files and folders of a site that may be read.'),
+  columns: described(optional(Names), 'The columns that may be features or be learned.'),
+  models: described(
+    optional(Schema.Array(Schema.Literals(['softmax', 'mlp', 'cnn', 'layers', 'statistics']))),
+    'The built-in models that are allowed.',
+  ),
+  trainers: described(optional(Names), 'The commands and modules that are allowed.'),
+  metrics: described(optional(Names), 'The figures that may leave.'),
+  masks: described(optional(Demand), 'Whether updates must be masked.'),
+  epsilonMax: described(
+    optional(
+      Schema.Union([
+        Schema.Finite.check(Schema.isBetween({ minimum: 0.001, maximum: 1_000_000 })),
+        Schema.Literal('off'),
+      ]),
+    ),
+    'The most ε that all trainings together may spend.',
+  ),
+  approval: described(optional(Demand), 'Whether each training waits for the owner.'),
 });
 
 /** An owner who names a trainer has allowed that command, and no built-in model. */
