@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input 0b76e01d1ec4001816989f628b929074a9cc33dd15ebca23cf9938d02f7ccf0e.
+// Written by `npm run freeze` from the input 15507a0d0f3489545f1f0bc45e10c1c77894a367e171d091df1a99c88e74f43a.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -1961,30 +1961,6 @@ func (e InferenceRead200JSONResponseBodyResultEnd) Valid() bool {
 	}
 }
 
-// Defines values for MarketLeaseJSONBodyTrainingModel1Loss.
-const (
-	MarketLeaseJSONBodyTrainingModel1LossCrossEntropy MarketLeaseJSONBodyTrainingModel1Loss = "cross-entropy"
-	MarketLeaseJSONBodyTrainingModel1LossHuber        MarketLeaseJSONBodyTrainingModel1Loss = "huber"
-	MarketLeaseJSONBodyTrainingModel1LossMae          MarketLeaseJSONBodyTrainingModel1Loss = "mae"
-	MarketLeaseJSONBodyTrainingModel1LossMse          MarketLeaseJSONBodyTrainingModel1Loss = "mse"
-)
-
-// Valid indicates whether the value is a known member of the MarketLeaseJSONBodyTrainingModel1Loss enum.
-func (e MarketLeaseJSONBodyTrainingModel1Loss) Valid() bool {
-	switch e {
-	case MarketLeaseJSONBodyTrainingModel1LossCrossEntropy:
-		return true
-	case MarketLeaseJSONBodyTrainingModel1LossHuber:
-		return true
-	case MarketLeaseJSONBodyTrainingModel1LossMae:
-		return true
-	case MarketLeaseJSONBodyTrainingModel1LossMse:
-		return true
-	default:
-		return false
-	}
-}
-
 // Defines values for MarketModel200JSONResponseBodyResultResultFormat.
 const (
 	MarketModel200JSONResponseBodyResultResultFormatN1 MarketModel200JSONResponseBodyResultResultFormat = 1
@@ -3775,12 +3751,9 @@ type MarketLeaseJSONBodyTrainingModel0 = string
 
 // MarketLeaseJSONBodyTrainingModel1 defines model for MarketLeaseJSONBody.Training.Model.1.
 type MarketLeaseJSONBodyTrainingModel1 struct {
-	Layers []string                               `json:"layers"`
-	Loss   *MarketLeaseJSONBodyTrainingModel1Loss `json:"loss,omitempty"`
+	Layers any `json:"layers"`
+	Loss   any `json:"loss,omitempty"`
 }
-
-// MarketLeaseJSONBodyTrainingModel1Loss defines model for MarketLeaseJSONBody.Training.Model.1.Loss.
-type MarketLeaseJSONBodyTrainingModel1Loss string
 
 // MarketLeaseJSONBody_Training_Model defines model for MarketLeaseJSONBody.Training.Model.
 type MarketLeaseJSONBody_Training_Model struct {

@@ -37,6 +37,10 @@ const understood = new Set([
 const missingFrom = <Item>(list: readonly Item[], items: readonly Item[] = []): Item[] =>
   items.filter((item) => !list.some((other) => isSame(item, other)));
 
+/** The parts of an `allOf` without their descriptions, which Effect puts there. */
+const constraintsOf = (allOf: unknown = []): JsonSchema[] =>
+  (allOf as JsonSchema[]).map(({ description: _, ...rest }) => rest).filter((part) => Object.keys(part).length > 0);
+
 /** The keywords by which `wide` refuses a value that `narrow` takes, without those of its parts. */
 function stricterKeywords(wide: JsonSchema, narrow: JsonSchema): string[] {
   const isStricter = (keyword: string): boolean => {
@@ -44,6 +48,7 @@ function stricterKeywords(wide: JsonSchema, narrow: JsonSchema): string[] {
     if (keyword === 'type') return own !== other && !(own === 'number' && other === 'integer');
     if (keyword === 'enum') return narrow.enum === undefined || missingFrom(wide.enum!, narrow.enum).length > 0;
     if (keyword === 'additionalProperties') return own === false && other !== false;
+    if (keyword === 'allOf') return !isSame(constraintsOf(own), constraintsOf(other));
     if (lowerBounds.includes(keyword)) return Number(other ?? -Infinity) < Number(own);
     if (upperBounds.includes(keyword)) return Number(other ?? Infinity) > Number(own);
     return !understood.has(keyword) && !isSame(own, other);

@@ -47,7 +47,7 @@ export const ownerOperations = {
     input: Schema.Struct({
       product,
       shape: optional(Schema.String.check(Schema.isMaxLength(500_000)), 'With rows: their shape as JSON.'),
-      rows: optional(Schema.String, 'CSV with the column `subject`.'),
+      rows: optional(Schema.String, "CSV with the column `subject`, or the policy's `person`."),
       encodedRows: optional(Schema.Uint8Array, 'In place of rows: as `orrery market offer` has read them.'),
       consents: optional(Schema.String, 'A JSON list of manifests.'),
       madeUp: optional(
