@@ -14,7 +14,7 @@ export type { RoleNode } from './actors/handlers/node.ts';
 export type { InputOf, NodeOf, ObservationOf, OperationNameOf, ResultOf, Role } from './actors/handlers/role-types.ts';
 export { records, type Records } from './actors/handlers/records.ts';
 export { replica } from './actors/handlers/replica.ts';
-export type { TaskDefinition } from './kernel/tasks.ts';
+export type { TaskDefinition } from './kernel/node/tasks.ts';
 
 // Fields of messages, observations and options
 export { Count, Duration, NodeId, Schema, Share, withDefault } from './actors/handlers/fields.ts';
@@ -39,7 +39,7 @@ export { selectorWordsOf } from './faults/selector-words.ts';
 // Roles with their own chart
 export { defineRole, roleSetup, raise, stampOf, type RoleDefinition, type RoleEvent } from './actors/define.ts';
 export type { Message, StartInput } from './kernel/contract.ts';
-export { saveAll } from './kernel/saves.ts';
+export { saveAll } from './kernel/storage/saves.ts';
 export { choose, uniform } from './kernel/draws.ts';
 export { defineMessage, defineProtocol, type TypedMessage } from './protocols/define.ts';
 
@@ -94,7 +94,7 @@ export {
 
 // Order and bytes
 export { compareNodeIds, inIdOrder } from './kernel/ids.ts';
-export { concatBytes, equalBytes, toHex } from './kernel/bytes.ts';
+export { concatBytes, equalBytes, toHex } from './kernel/encoding/bytes.ts';
 export { encode } from './kernel/codec.ts';
 
 // Also in orrery/ml
@@ -105,4 +105,4 @@ export { exp, log } from './kernel/arithmetic.ts';
 
 // Maps, Sets, BigInts and typed arrays in tasks, charts and adversaries
 export { task } from './actors/handlers/task.ts';
-export { fromPlain, toPlain } from './kernel/rich-values.ts';
+export { fromPlain, toPlain } from './kernel/values/rich-values.ts';

@@ -160,7 +160,7 @@ boundaries:
             - cuts off a peer that opens streams without end
           test/live/node/host/hostile-input.test.ts: ['strangers who knock without end do not fill the disk, and are all counted']
           test/live/node/transport/hostile.long.test.ts: ['serves honest peers, old and new, and keeps its memory']
-          test/simulator/floods.test.ts: ['leave honest peers 95 % of their service, and less than half without the guard']
+          test/simulator/faults/floods.test.ts: ['leave honest peers 95 % of their service, and less than half without the guard']
           test/live/node/flooded-listeners.long.test.ts:
             - '%s under %s answers 19 in 20 questions of connected and of dialling clients'
       - id: link-beyond-role
@@ -189,7 +189,7 @@ boundaries:
         control: A dispute finds the first wrong step, and the ledger slashes the provider. A trainer's malformed answer costs it one round.
         remaining: Audits are samples. A plausible poisoned update passes unless the scenario has a robust rule.
         tests:
-          test/protocols/market/disputes.test.ts: ['the referee runs the first wrong step, after a logarithmic number of rounds']
+          test/protocols/market/audits/disputes.test.ts: ['the referee runs the first wrong step, after a logarithmic number of rounds']
           test/compute/trainers.long.test.ts: ['death and nonsense are faults of one worker in one round, and are replayed']
       - id: job-spoiled-unaudited
         category: tampering
@@ -197,7 +197,7 @@ boundaries:
         control: Under rules 2 its conviction in any job undoes its unaudited work in all open jobs, at its cost.
         remaining: A job that ends before the conviction stays spoiled.
         tests:
-          test/protocols/market/redo.test.ts: ['a running last lease is paid but settles nothing, and the convict cannot withdraw before']
+          test/protocols/market/audits/redo.test.ts: ['a running last lease is paid but settles nothing, and the convict cannot withdraw before']
       - id: job-self-dealing
         category: elevation of privilege
         threat: With ledger.turns, a validator posts jobs to its own provider to propose more blocks.
@@ -228,14 +228,14 @@ boundaries:
         threat: A provider replaces its result when it learns what is audited.
         control: It commits on the ledger first, and can reveal only what it committed to.
         tests:
-          test/protocols/market/audits.test.ts: ["a reveal must open the commitment, which must begin with the job's model"]
+          test/protocols/market/audits/audits.test.ts: ["a reveal must open the commitment, which must begin with the job's model"]
       - id: job-unchecked-audit
         category: tampering
         threat: An auditor confirms work without a check, or copies another's finding.
         control: Under rules 2, providers plant errors, findings are sealed, and a wrong one is fined.
         remaining: A provider can tip off a friend. Later panels, and chains of rules 1, have no plants.
         tests:
-          test/protocols/market/trials.test.ts:
+          test/protocols/market/audits/trials.test.ts:
             - an auditor that confirms a plant is fined, whether it concedes, disputes or falls silent
             - nothing is opened before all have sealed, and a copied seal cannot be opened
       - id: job-trainer-reads
@@ -374,7 +374,7 @@ boundaries:
           test/live/node/control/control-server.test.ts:
             - whoever is on the machine may read, and only the token starts and stops
             - a page that the name %s brought here is turned away
-          test/live/service/secret-file.test.ts: ['a token has enough characters, and a file that strangers may not read']
+          test/live/service/configuration/secret-file.test.ts: ['a token has enough characters, and a file that strangers may not read']
       - id: api-on-the-way
         category: tampering
         threat: The network changes a request, or takes its token.
@@ -456,7 +456,7 @@ boundaries:
         remaining: The layer servers can read a prompt and its reply.
         tests:
           test/actors/inference/roles.test.ts: ['streams tokens to its owner, and observes none of them']
-          test/cli/node.test.ts: ['a node logs and journals what its role observes, unless the role is confidential (%s)']
+          test/cli/verbs/node/node.test.ts: ['a node logs and journals what its role observes, unless the role is confidential (%s)']
       - id: endpoint-flood
         category: denial of service
         threat: Callers start too many completions, or flood the endpoint.
@@ -484,7 +484,7 @@ boundaries:
         control: The key must be that of the roster. Keys that follow from names or seeds are refused.
         tests:
           test/live/node/storage/identity.test.ts: [is not made anew where the node is known already]
-          test/live/service/derived-keys.long.test.ts: ['`node` and `deploy` refuse the peers of a scenario']
+          test/live/service/network/derived-keys.long.test.ts: ['`node` and `deploy` refuse the peers of a scenario']
           test/apps/launch/ready.long.test.ts: ['%s fails for %s']
       - id: disk-damage
         category: tampering
@@ -510,7 +510,7 @@ boundaries:
         tests:
           test/live/node/storage/identity.test.ts: ['is refused where others can read it, with the command that mends it']
           test/live/node/storage/vault-file.test.ts: ['only its owner can read it, and a forgotten entry is in no file']
-          test/cli/deploy-network.test.ts: ['makes the keys for their owner alone, and writes no secret beside them']
+          test/cli/verbs/deploy/deploy-network.test.ts: ['makes the keys for their owner alone, and writes no secret beside them']
           test/cli/recovery/backup.test.ts:
             - a backup is private and holds no person, and a restored member has its key and records and knows that it was restored
       - id: disk-full-or-lost
@@ -723,7 +723,7 @@ boundaries:
         control: An owner runs only installed code, counts an overflowing gradient as zero, gives its trainer no foreign weights, and charges all leases to one budget a person.
         remaining: The shape, the counts, the hashes of consents, the time of a round and the failure of a trainer have no noise.
         tests:
-          test/protocols/market/home.test.ts: [does not fail on weights that overflow on a row]
+          test/protocols/market/home/home.test.ts: [does not fail on weights that overflow on a row]
           test/actors/market/owner.test.ts:
             - a lease that the owner will not run is refunded with a reason, and charges no budget
             - budgets count over all leases and through a loss of power, which costs no second charge

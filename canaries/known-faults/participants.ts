@@ -6,12 +6,11 @@
 import { beaconCall, callsAbout, consentCall, secretOf } from '../../src/apps/market/models/market/calls.ts';
 import { committedIn, firstModel, modelOf, stepsMost, terms, work } from '../../src/apps/market/models/market/work.ts';
 import type { Value } from '../../src/kernel/codec.ts';
-import { fromBigInt, type Unsigned } from '../../src/kernel/integers.ts';
+import { fromBigInt, type Unsigned } from '../../src/kernel/numbers/integers.ts';
 import { entryAt, type Key } from '../../src/protocols/chain/ledger/entries.ts';
 import type { StateTree } from '../../src/protocols/chain/ledger/state-tree.ts';
 import type { MarketRules } from '../../src/protocols/market/books.ts';
 import type { Call, CallOf } from '../../src/protocols/market/calls.ts';
-import { owesSecret, type Duty } from '../../src/protocols/market/duties.ts';
 import {
   admissionKey,
   beaconKey,
@@ -21,6 +20,7 @@ import {
   type Lease,
   type MarketJob,
 } from '../../src/protocols/market/entries.ts';
+import { owesSecret, type Duty } from '../../src/protocols/market/jobs/duties.ts';
 import type { MarketParameters } from '../../src/protocols/market/parameters.ts';
 import { openSegment } from '../../src/protocols/market/work-proof/audits.ts';
 import { solveTicket, ticketDigest } from '../../src/protocols/market/work-proof/difficulty.ts';

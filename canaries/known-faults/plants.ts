@@ -6,18 +6,18 @@ import {
   withCalls,
   withParameters,
 } from '../../src/apps/market/models/market/plants.ts';
-import { fromHex } from '../../src/kernel/bytes.ts';
-import { fromBigInt, toBigInt } from '../../src/kernel/integers.ts';
+import { fromHex } from '../../src/kernel/encoding/bytes.ts';
+import { fromBigInt, toBigInt } from '../../src/kernel/numbers/integers.ts';
 import { least, shareOf } from '../../src/protocols/chain/ledger/amounts.ts';
 import { digestOf } from '../../src/protocols/chain/ledger/blocks.ts';
 import { entryAt, reputationKey } from '../../src/protocols/chain/ledger/entries.ts';
 import type { Action } from '../../src/protocols/chain/ledger/transactions.ts';
 import { quorumOf } from '../../src/protocols/chain/simplex/votes.ts';
-import { drawChallenge } from '../../src/protocols/market/beacon.ts';
+import { drawChallenge } from '../../src/protocols/market/audits/beacon.ts';
+import { drawWeighted } from '../../src/protocols/market/audits/draws.ts';
 import type { MarketRules } from '../../src/protocols/market/books.ts';
-import { drawWeighted } from '../../src/protocols/market/draws.ts';
 import { marketJobKey, rosterKey, undrawnKey } from '../../src/protocols/market/entries.ts';
-import { unitsOf } from '../../src/protocols/market/prices.ts';
+import { unitsOf } from '../../src/protocols/market/pricing/prices.ts';
 import { soundRules as sound } from '../../src/protocols/market/rules.ts';
 import { blockUs, soundParts, type Parts } from './parts.ts';
 

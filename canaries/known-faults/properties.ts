@@ -2,7 +2,7 @@
  * What the hunt judges beside the invariants of the ledger and the market. None of these properties knows the switch.
  */
 import type { ValueMap } from '../../src/kernel/codec.ts';
-import { toBigInt as big } from '../../src/kernel/integers.ts';
+import { toBigInt as big } from '../../src/kernel/numbers/integers.ts';
 import { factOf, irrelevant, satisfied, violated, type Property } from '../../src/kernel/properties.ts';
 import { eventWords, type Events } from '../../src/protocols/chain/ledger/events.ts';
 import { leaseWords, short, type ById, type Judgement } from '../../src/protocols/market/invariants/history.ts';

@@ -1,6 +1,6 @@
 /** The state of the chat page. It stays in memory, the key included. */
 import { signal } from '@preact/signals';
-import { counted } from '../../src/kernel/plain-words.ts';
+import { counted } from '../../src/kernel/text/plain-words.ts';
 import { EndpointError, modelCard, streamed, type ModelCard } from './client.ts';
 
 export interface Exchange {

@@ -1,7 +1,7 @@
 /** The chat page of `orrery serve`. What a model writes is shown as text, never as markup. */
 import { render, type JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { grouped, printable, printableLines } from '../../src/kernel/plain-words.ts';
+import { grouped, printable, printableLines } from '../../src/kernel/text/plain-words.ts';
 import { followTheme } from '../state/theme.ts';
 import type { ModelCard } from './client.ts';
 import { clear, connect, exchanges, model, needsKey, problem, running, send } from './conversation.ts';

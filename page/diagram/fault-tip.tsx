@@ -1,7 +1,7 @@
 /** The tooltip of the fault under the pointer. */
 import type { ReadonlySignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { counted } from '../../src/kernel/plain-words.ts';
+import { counted } from '../../src/kernel/text/plain-words.ts';
 import { xOf, type Scene } from './scene.ts';
 import { durationWords, momentWords } from './time-scale.ts';
 

@@ -1,5 +1,5 @@
 /** Paints the area above the rows: the time axis, the labels of faults, and the markers of findings. */
-import { abridged } from '../../src/kernel/plain-words.ts';
+import { abridged } from '../../src/kernel/text/plain-words.ts';
 import { axisHeight, faultBars, isIdle, laneHeight } from './fault-lanes.ts';
 import { xOf, yOf, type Scene } from './scene.ts';
 import { axisMarks, momentWords } from './time-scale.ts';

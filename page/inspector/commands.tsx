@@ -1,8 +1,8 @@
 /** The commands of one step, in order; a sent message links to its arrival. */
 import type { JSX } from 'preact';
-import { abridged } from '../../src/kernel/plain-words.ts';
-import { logKind } from '../../src/kernel/program-lines.ts';
-import { withTimerNames } from '../../src/kernel/timer-names.ts';
+import { withTimerNames } from '../../src/kernel/node/timer-names.ts';
+import { abridged } from '../../src/kernel/text/plain-words.ts';
+import { logKind } from '../../src/kernel/user-code/program-lines.ts';
 import { durationWords } from '../diagram/time-scale.ts';
 import { ValueTree } from './value-tree.tsx';
 import { isBranch, type Json } from './values.ts';

@@ -1,12 +1,13 @@
 /**
  * Formats the JSON values of snapshots and messages. Bytes arrive as `{"$bytes": hex}`, non-finite numbers as
- * `{"$number": "NaN"}`, and large values as digest and length (src/kernel/blobs.ts); all three are shown as leaves. So
- * are BigInts and typed arrays (src/kernel/rich-values.ts), while a Map or Set has its entries as parts.
+ * `{"$number": "NaN"}`, and large values as digest and length (src/kernel/storage/blobs.ts); all three are shown as
+ * leaves. So are BigInts and typed arrays (src/kernel/values/rich-values.ts), while a Map or Set has its entries as
+ * parts.
  */
-import { fromHex } from '../../src/kernel/bytes.ts';
-import { abridged } from '../../src/kernel/plain-words.ts';
-import { typedArrayClasses } from '../../src/kernel/rich-values.ts';
-import { withTimerNames } from '../../src/kernel/timer-names.ts';
+import { fromHex } from '../../src/kernel/encoding/bytes.ts';
+import { withTimerNames } from '../../src/kernel/node/timer-names.ts';
+import { abridged } from '../../src/kernel/text/plain-words.ts';
+import { typedArrayClasses } from '../../src/kernel/values/rich-values.ts';
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
@@ -49,7 +50,7 @@ function richText(value: object): string | undefined {
   const { $$rich: kind, digits, bytes } = Object.fromEntries(Object.entries(value));
   if (kind === 'BigInt') return leafText(`${digits}n`);
   if (collectionOf(value)?.parts.length === 0) return `${kind}(0)`;
-  // A long one arrives as a text with its first digits, its size and a hash (src/kernel/abridged-values.ts).
+  // A long one arrives as a text with its first digits, its size and a hash (src/kernel/text/abridged-values.ts).
   const [hex = '', remark = ''] = String(bytes?.$bytes ?? bytes).split('…');
   const Class = typedArrayClasses.get(kind);
   if (Class === undefined || !/^[0-9a-f]*$/u.test(hex)) return undefined;

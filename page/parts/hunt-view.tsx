@@ -4,8 +4,8 @@
  */
 import type { JSX } from 'preact';
 import type { Hunt } from '../../src/explorer/api.ts';
-import { counted } from '../../src/kernel/plain-words.ts';
-import { withTimerNames } from '../../src/kernel/timer-names.ts';
+import { withTimerNames } from '../../src/kernel/node/timer-names.ts';
+import { counted } from '../../src/kernel/text/plain-words.ts';
 import { isRunning, type Hunts } from '../state/hunts.ts';
 import type { Jobs } from '../state/jobs.ts';
 import { Verdict } from './verdict.tsx';

@@ -3,7 +3,7 @@ import { useSignal } from '@preact/signals';
 import { Fragment, type JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { membersOf, modeWords, shortName, type Chat, type Line } from '../../src/apps/peers/views.ts';
-import { counted, printableLines } from '../../src/kernel/plain-words.ts';
+import { counted, printableLines } from '../../src/kernel/text/plain-words.ts';
 import { useAction } from './controls.tsx';
 import { call, selectedChat, type View } from './state.ts';
 

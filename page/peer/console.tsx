@@ -3,7 +3,7 @@
  */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { escapedIn } from '../../src/kernel/plain-words.ts';
+import { escapedIn } from '../../src/kernel/text/plain-words.ts';
 import { Field, useAction } from './controls.tsx';
 import { base64Of, download } from './files.ts';
 import { call, request } from './state.ts';

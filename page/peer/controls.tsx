@@ -1,7 +1,7 @@
 /** Controls that all panels use. */
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
-import { capitalized } from '../../src/kernel/plain-words.ts';
+import { capitalized } from '../../src/kernel/text/plain-words.ts';
 
 export interface Action {
   readonly isBusy: boolean;

@@ -2,7 +2,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { shortName, type Distribution, type Training } from '../../src/apps/peers/views.ts';
-import { capitalized, counted, grouped } from '../../src/kernel/plain-words.ts';
+import { capitalized, counted, grouped } from '../../src/kernel/text/plain-words.ts';
 import { Field, Panel, useAction } from './controls.tsx';
 import { base64Of, download } from './files.ts';
 import { call, type View } from './state.ts';

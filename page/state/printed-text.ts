@@ -1,10 +1,10 @@
 /**
- * Prepares all text on the page: replaces control and bidirectional characters (kernel/plain-words), and xstate's ids
- * of timers.
+ * Prepares all text on the page: replaces control and bidirectional characters (kernel/text/plain-words), and xstate's
+ * ids of timers.
  */
 import { options, type ComponentChildren } from 'preact';
-import { printableLines } from '../../src/kernel/plain-words.ts';
-import { withTimerNames } from '../../src/kernel/timer-names.ts';
+import { withTimerNames } from '../../src/kernel/node/timer-names.ts';
+import { printableLines } from '../../src/kernel/text/plain-words.ts';
 
 /** Installs a hook that prepares the text of every element. The values of input fields are unchanged. */
 export function installTextHook(): void {

@@ -1,7 +1,7 @@
 /** Cells, tables and their paging in a system's view. */
 import type { JSX } from 'preact';
 import type { ShownCell, ShownTable } from '../../src/explorer/view-api.ts';
-import { grouped } from '../../src/kernel/plain-words.ts';
+import { grouped } from '../../src/kernel/text/plain-words.ts';
 
 /** What the links of a view do. */
 export interface Links {

@@ -1,7 +1,7 @@
 /** Filters events by role, by kind, and by text in a kind or node name. Stepping skips hidden events. */
 import type { RunSummary } from '../../src/explorer/api.ts';
 import type { EventColumns } from '../../src/explorer/event-columns.ts';
-import { withTimerNames } from '../../src/kernel/timer-names.ts';
+import { withTimerNames } from '../../src/kernel/node/timer-names.ts';
 
 export interface EventFilter {
   /** Roles whose nodes have no line. */

@@ -22,8 +22,8 @@ import type {
   StartInput,
 } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { merged } from '../kernel/merging.ts';
-import { anObject, checkedAnswer, warnOnce, type Expected } from '../kernel/user-calls.ts';
+import { anObject, checkedAnswer, warnOnce, type Expected } from '../kernel/user-code/user-calls.ts';
+import { merged } from '../kernel/values/merging.ts';
 import { sealedKind, type VaultCall, type VaultCommand } from '../kernel/vault.ts';
 import type { ProtocolDefinition } from '../protocols/define.ts';
 import type { SignedFrame } from '../protocols/signed-frames.ts';

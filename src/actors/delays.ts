@@ -4,8 +4,8 @@
  * Options hold microseconds or null for what is off; charts count milliseconds. A timer that is off
  * is armed beyond the end of every run rather than left out, so that one chart serves both.
  */
-import { buggify } from '../kernel/buggify.ts';
 import { uniform, type Dice } from '../kernel/draws.ts';
+import { buggify } from '../kernel/node/buggify.ts';
 import { backOff, type Micros } from '../kernel/time.ts';
 
 /**

@@ -4,11 +4,11 @@ import type { AnyStateMachine } from 'xstate';
 import type { AnyAct, SessionCipher } from '../crypto/acts.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { RestartPolicy } from '../kernel/program-chart.ts';
+import type { TaskDefinition } from '../kernel/node/tasks.ts';
 import type { Property } from '../kernel/properties.ts';
-import type { RecoveryRule } from '../kernel/recovery.ts';
-import type { FileDamage } from '../kernel/saves.ts';
-import type { TaskDefinition } from '../kernel/tasks.ts';
+import type { RecoveryRule } from '../kernel/storage/recovery.ts';
+import type { FileDamage } from '../kernel/storage/saves.ts';
+import type { RestartPolicy } from '../kernel/user-code/program-chart.ts';
 import type { Measure, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
 import type { HttpTraits } from '../protocols/http-callers.ts';
 import type { AdversaryDefinition } from './adversaries/define.ts';
@@ -108,7 +108,10 @@ export interface RoleDefinition {
   readonly hostedOperations?: Readonly<Record<string, HostedOperation>>;
   /** Lets a scenario's `carry` send the frames of other nodes on its machine over it. */
   readonly carrier?: CarrierDefinition;
-  /** Makes its node a proxy in the simulator: all connections of the clients lead through it (simulator/proxying). */
+  /**
+   * Makes its node a proxy in the simulator: all connections of the clients lead through it
+   * (simulator/network/proxying).
+   */
   readonly proxies?: (config: ValueMap) => {
     readonly clients: readonly NodeId[];
     readonly fallback: 'none' | 'direct';
@@ -130,7 +133,7 @@ export interface RoleDefinition {
   readonly ticks?: boolean;
   /** Promises that its code changes no message, record or observation in place, which saves copying them. */
   readonly immutable?: boolean;
-  /** Its buggify points (kernel/buggify) by name, each with what the role does there when it fires. */
+  /** Its buggify points (kernel/node/buggify) by name, each with what the role does there when it fires. */
   readonly buggifyPoints?: Readonly<Record<string, string>>;
   /** Invariants between its chart's states and its context; a step that violates one is a crash. */
   readonly agreements?: readonly ChartAgreement[];

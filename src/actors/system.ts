@@ -12,7 +12,7 @@ import type { ValueMap } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { SeenObservation } from '../kernel/properties.ts';
-import type { Table } from '../kernel/table.ts';
+import type { Table } from '../kernel/text/table.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { ProjectGuess } from '../protocols/project-guess.ts';
 import type { AdversaryDefinition } from './adversaries/define.ts';

@@ -1,5 +1,5 @@
 /** Undoes a `sort` or `reverse` of a state's arrays, so that the function which did it has worked on a copy. */
-import { isObject } from '../kernel/user-calls.ts';
+import { isObject } from '../kernel/user-code/user-calls.ts';
 
 /** Arrays, each with the items that it had. */
 export type ArrayOrders = ReadonlyMap<unknown[], readonly unknown[]>;

@@ -5,8 +5,8 @@
  * are found by the explorers, which take a state's fingerprint again when they leave it. A function that only
  * reorders arrays is accepted: from then on every call is compared, and the order is put back.
  */
-import { editDistance } from '../kernel/misspelt.ts';
 import { checkKind, forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
+import { editDistance } from '../kernel/text/misspelt.ts';
 import {
   aBoolean,
   aNumber,
@@ -23,7 +23,7 @@ import {
   warnOnce,
   withCheckedCalls,
   type Expected,
-} from '../kernel/user-calls.ts';
+} from '../kernel/user-code/user-calls.ts';
 import { ordersIn, restoreOrders } from './array-orders.ts';
 import type { Model, ModelProperty, Reduction, Symmetry } from './model.ts';
 import { changedState, contentsOf, writeState } from './state-words.ts';

@@ -3,7 +3,7 @@
  *
  * Properties of kind `eventually` do not depend on single states; liveness.ts judges them.
  */
-import { aBoolean, checkedAnswer } from '../kernel/user-calls.ts';
+import { aBoolean, checkedAnswer } from '../kernel/user-code/user-calls.ts';
 import type { Model, ModelProperty } from './model.ts';
 
 /** The first state that decides about a property of kind `always` or `sometimes`. */

@@ -9,7 +9,7 @@
  * which are many and often stay open, are judged in src/checker/history.
  */
 import { assert, assertInteger } from '../kernel/assert.ts';
-import { aBoolean, aString, isObject, withCheckedCalls } from '../kernel/user-calls.ts';
+import { aBoolean, aString, isObject, withCheckedCalls } from '../kernel/user-code/user-calls.ts';
 import { searchOrder } from './linearization-search.ts';
 import { joinedOrder, orderWithin, topologicalPositions } from './precedence.ts';
 

@@ -6,7 +6,7 @@
  * may come next name it exactly: a memory of (those, state) takes the place of Lowe's bit set, and
  * stays short in long histories. Iterative and bounded by steps; linearizability.ts says what for.
  */
-import { isObject } from '../kernel/user-calls.ts';
+import { isObject } from '../kernel/user-code/user-calls.ts';
 import type { HistoricOperation, LinearizationRequest, SequentialSpecification } from './linearizability.ts';
 import { changedState } from './state-words.ts';
 

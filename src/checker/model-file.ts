@@ -6,7 +6,7 @@
  * nothing and explores nothing.
  */
 import { assert } from '../kernel/assert.ts';
-import { anObject, callUser } from '../kernel/user-calls.ts';
+import { anObject, callUser } from '../kernel/user-code/user-calls.ts';
 import { checkedModel } from './checked-model.ts';
 import type { Model } from './model.ts';
 

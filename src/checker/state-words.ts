@@ -1,7 +1,7 @@
 /** The words by which a model tells its states apart: its own, or those of the canonical bytes. */
 import { encode, type Value } from '../kernel/codec.ts';
-import { namingField } from '../kernel/plain-values.ts';
-import { UserMistake } from '../kernel/user-calls.ts';
+import { UserMistake } from '../kernel/user-code/user-calls.ts';
+import { namingField } from '../kernel/values/plain-values.ts';
 import type { Model } from './model.ts';
 import type { WordWriter } from './words.ts';
 

@@ -82,7 +82,7 @@ export function addCheck(
       ),
     )
     .action(async (file: string, flags: CheckFlags) => {
-      const { checkModel } = await import('./verbs/check.ts');
+      const { checkModel } = await import('./verbs/check/check.ts');
       end(await checkModel(file, flags, surroundings));
     });
 }

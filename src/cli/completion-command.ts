@@ -17,7 +17,7 @@ export function addCompletion(program: Command, { terminal }: Surroundings, end:
       ),
     )
     .action(async (shell: 'bash' | 'zsh' | 'fish') => {
-      const { completionScript } = await import('./verbs/completion.ts');
+      const { completionScript } = await import('./verbs/installation/completion.ts');
       terminal.result(completionScript(program, shell));
       end(exitCodes.pass);
     });

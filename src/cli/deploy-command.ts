@@ -103,11 +103,11 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
     .action(async (scenarios: readonly string[], flags: DeployFlags) => {
       refuseInapplicableFlags(verb, flags);
       if (flags.target === 'kubernetes-job') {
-        const { deployHunt } = await import('./verbs/deploy-hunt.ts');
+        const { deployHunt } = await import('./verbs/deploy/deploy-hunt.ts');
         end(await deployHunt(scenarios, flags, surroundings));
         return;
       }
-      const { deployNetwork } = await import('./verbs/deploy-network.ts');
+      const { deployNetwork } = await import('./verbs/deploy/deploy-network.ts');
       end(await deployNetwork(scenarios, flags, surroundings));
     });
 }

@@ -1,4 +1,4 @@
-/** Declares the verb `export`; verbs/export.ts has the implementation, which is imported when it is needed. */
+/** Declares the verb `export`; verbs/results/export.ts has the implementation, which is imported when it is needed. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { ExportFlags, Surroundings } from '../terminal/surroundings.ts';
@@ -53,7 +53,7 @@ export function addExport(program: Command, surroundings: Surroundings, end: (ex
       if (flags.format !== 'jepsen' && (flags.model ?? flags.with ?? flags.key) !== undefined) {
         command.error('error: --model, --with and --key need --format jepsen');
       }
-      const { exportStoredRun } = await import('./verbs/export.ts');
+      const { exportStoredRun } = await import('./verbs/results/export.ts');
       end(await exportStoredRun(run, flags, surroundings));
     });
 }

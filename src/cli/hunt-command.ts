@@ -1,6 +1,8 @@
-/** Declares the verb `hunt` and its flags; verbs/hunt has the implementation, which is imported when it is needed. */
+/**
+ * Declares the verb `hunt` and its flags; verbs/hunt/hunt has the implementation, which is imported when it is needed.
+ */
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import { readPercentage } from '../kernel/units.ts';
+import { readPercentage } from '../kernel/text/units.ts';
 import { CommandRefused } from '../terminal/command-refused.ts';
 import { examples } from '../terminal/examples.ts';
 import type { HuntFlags, Surroundings } from '../terminal/surroundings.ts';
@@ -104,10 +106,10 @@ async function runHunt(named: readonly string[], flags: HuntFlags, surroundings:
       ? [await onlyScenario('hunt', surroundings.terminal)]
       : await Promise.all(named.map((name) => scenarioFile(name)));
   if (flags.mutate !== undefined) {
-    const { huntMutants } = await import('./verbs/hunt-mutants.ts');
+    const { huntMutants } = await import('./verbs/hunt/hunt-mutants.ts');
     return huntMutants(scenarios, flags, surroundings);
   }
-  const { hunt } = await import('./verbs/hunt.ts');
+  const { hunt } = await import('./verbs/hunt/hunt.ts');
   return hunt(scenarios, flags, surroundings);
 }
 

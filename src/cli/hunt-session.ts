@@ -1,4 +1,4 @@
-/** What verbs/hunt gives a hunt of seeds or a guided one, and what it gets back. Types only. */
+/** What verbs/hunt/hunt gives a hunt of seeds or a guided one, and what it gets back. Types only. */
 import type { SystemDefinition } from '../actors/system.ts';
 import type { SubjectRequest } from '../analysis/explain/subject.ts';
 import type { HuntSettings } from '../analysis/hunt/conduct.ts';

@@ -1,6 +1,6 @@
 /** How long a hunt may take, and how long its baseline runs say that it will. */
 import type { HuntPlan } from '../analysis/hunt/work.ts';
-import { counted } from '../kernel/plain-words.ts';
+import { counted } from '../kernel/text/plain-words.ts';
 import type { HuntFlags } from '../terminal/surroundings.ts';
 import type { HuntKind } from './hunt-session.ts';
 

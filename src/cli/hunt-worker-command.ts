@@ -1,5 +1,5 @@
 /**
- * Declares the verb `hunt-worker` and its flags; verbs/hunt-worker has the implementation, which is imported
+ * Declares the verb `hunt-worker` and its flags; verbs/hunt/hunt-worker has the implementation, which is imported
  * when it is needed.
  */
 import { InvalidArgumentError, Option, type Command } from 'commander';
@@ -63,7 +63,7 @@ export function addHuntWorker(program: Command, surroundings: Surroundings, end:
       ),
     )
     .action(async (flags: HuntWorkerFlags) => {
-      const { huntWorker } = await import('./verbs/hunt-worker.ts');
+      const { huntWorker } = await import('./verbs/hunt/hunt-worker.ts');
       end(await huntWorker(flags, surroundings));
     });
 }

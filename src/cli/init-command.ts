@@ -1,8 +1,10 @@
-/** Declares the verb `init` and its flags; verbs/init has the implementation, which is imported when it is needed. */
+/**
+ * Declares the verb `init` and its flags; verbs/init/init has the implementation, which is imported when it is needed.
+ */
 import { Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { Surroundings } from '../terminal/surroundings.ts';
-import type { InitFlags } from './verbs/init.ts';
+import type { InitFlags } from './verbs/init/init.ts';
 
 /** Folders of `assets/templates`. */
 export const templateNames: readonly string[] = ['protocol', 'learning', 'raft'];
@@ -29,7 +31,7 @@ export function addInit(program: Command, surroundings: Surroundings, end: (exit
       ),
     )
     .action(async (folder: string, flags: InitFlags, command: Command) => {
-      const { init } = await import('./verbs/init.ts');
+      const { init } = await import('./verbs/init/init.ts');
       const isDefault = command.getOptionValueSource('template') === 'default';
       end(init(folder, { ...flags, isDefault }, surroundings));
     });

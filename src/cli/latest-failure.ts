@@ -1,7 +1,7 @@
 /** Chooses the subject of `shrink`, `why` and `replay` when the command names none. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { shellWord } from '../kernel/plain-words.ts';
+import { shellWord } from '../kernel/text/plain-words.ts';
 import { listSetFlags } from '../platform/masking.ts';
 import { huntFailure, type HuntFailure } from '../report/hunt/latest-failure.ts';
 import { followLink } from '../run/folder/links.ts';

@@ -24,7 +24,7 @@ export function addNode(program: Command, surroundings: Surroundings, end: End):
       ),
     )
     .action(async (flags: NodeVerbFlags) => {
-      const { node } = await import('./verbs/node.ts');
+      const { node } = await import('./verbs/node/node.ts');
       end(await node(flags, surroundings));
     });
   addJoin(verb, surroundings.terminal, end);
@@ -49,7 +49,7 @@ function addJoin(node: Command, terminal: Terminal, end: End): void {
       ),
     )
     .action(async (file: string, _flags: object, command: Command) => {
-      const { joinNetwork } = await import('./verbs/node-join.ts');
+      const { joinNetwork } = await import('./verbs/node/node-join.ts');
       end(await joinNetwork(file, command.optsWithGlobals(), terminal));
     });
 }
@@ -69,7 +69,7 @@ function addRequests(node: Command, terminal: Terminal, end: End): void {
       ),
     )
     .action(async (role: string, _flags: object, command: Command) => {
-      const { invite } = await import('./verbs/node-roster.ts');
+      const { invite } = await import('./verbs/node/node-roster.ts');
       end(await invite(role, command.optsWithGlobals(), terminal));
     });
   asksRegistrar(node.command('remove'))
@@ -86,7 +86,7 @@ function addRequests(node: Command, terminal: Terminal, end: End): void {
       ),
     )
     .action(async (id: string, _flags: object, command: Command) => {
-      const { remove } = await import('./verbs/node-roster.ts');
+      const { remove } = await import('./verbs/node/node-roster.ts');
       end(await remove(id, command.optsWithGlobals(), terminal));
     });
   asksRegistrar(node.command('roster'))
@@ -100,7 +100,7 @@ function addRequests(node: Command, terminal: Terminal, end: End): void {
       ),
     )
     .action(async (_flags: object, command: Command) => {
-      const { showRoster } = await import('./verbs/node-roster.ts');
+      const { showRoster } = await import('./verbs/node/node-roster.ts');
       end(await showRoster(command.optsWithGlobals(), terminal));
     });
 }

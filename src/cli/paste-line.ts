@@ -1,5 +1,5 @@
 /** The command to paste that repeats a run, quoted for a POSIX shell. */
-import { shellWord } from '../kernel/plain-words.ts';
+import { shellWord } from '../kernel/text/plain-words.ts';
 import { listSetFlags } from '../platform/masking.ts';
 import { scenarioArgument } from '../scenario/project-name.ts';
 

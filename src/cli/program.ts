@@ -201,7 +201,7 @@ function addRun(program: Command, surroundings: Surroundings, end: (exitCode: nu
       ),
     )
     .action(async (scenario: string | undefined, flags: RunFlags) => {
-      const { startRun } = await import('./verbs/start-run.ts');
+      const { startRun } = await import('./verbs/run/start-run.ts');
       end(await startRun(scenario, flags, surroundings));
     });
 }
@@ -229,7 +229,7 @@ function addReplay(program: Command, surroundings: Surroundings, end: (exitCode:
       ),
     )
     .action(async (run: string | undefined, flags: ReplayFlags) => {
-      const { replay } = await import('./verbs/replay.ts');
+      const { replay } = await import('./verbs/run/replay.ts');
       const { subjectOf } = await import('./latest-failure.ts');
       end(await replay(...(await subjectOf('replay', run, flags, surroundings.terminal)), surroundings));
     });
@@ -249,7 +249,7 @@ function addDoctor(program: Command, surroundings: Surroundings, end: (exitCode:
       ),
     )
     .action(async (flags: DoctorFlags) => {
-      const { doctor } = await import('./verbs/doctor.ts');
+      const { doctor } = await import('./verbs/installation/doctor.ts');
       end(await doctor(flags, surroundings));
     });
 }

@@ -5,7 +5,7 @@
  * It has no effect on the run.
  */
 import { styleText } from 'node:util';
-import { abridged, grouped, printable } from '../kernel/plain-words.ts';
+import { abridged, grouped, printable } from '../kernel/text/plain-words.ts';
 import type { RunProgress } from '../run/result.ts';
 import type { Screen, Terminal } from '../terminal/terminal.ts';
 import { learningParts } from './progress-words.ts';

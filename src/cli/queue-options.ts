@@ -1,6 +1,6 @@
 /** The flags for the queue of a hunt and its time limits; shared by `hunt` and `hunt-worker`. */
 import { InvalidArgumentError, Option } from 'commander';
-import { dimensions, readQuantity } from '../kernel/units.ts';
+import { dimensions, readQuantity } from '../kernel/text/units.ts';
 
 /** Parses a duration such as 20s into milliseconds. */
 export function parseDuration(text: string): number {

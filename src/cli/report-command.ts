@@ -1,4 +1,4 @@
-/** Declares the verb `report`; verbs/report.ts has the implementation, which is imported when it is needed. */
+/** Declares the verb `report`; verbs/results/report.ts has the implementation, which is imported when it is needed. */
 import type { Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { ReportFlags, Surroundings } from '../terminal/surroundings.ts';
@@ -20,7 +20,7 @@ export function addReport(program: Command, surroundings: Surroundings, end: (ex
       ),
     )
     .action(async (runs: readonly string[], flags: ReportFlags) => {
-      const { report } = await import('./verbs/report.ts');
+      const { report } = await import('./verbs/results/report.ts');
       end(await report(runs, flags, surroundings));
     });
 }

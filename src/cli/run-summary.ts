@@ -9,7 +9,7 @@ import { callMeasures } from '../faults/calls/measures.ts';
 import { accelerationLines } from '../judge/acceleration.ts';
 import { wrapped } from '../judge/failure-report.ts';
 import { headingOf } from '../judge/verdict.ts';
-import { counted, grouped, printable, shellWord } from '../kernel/plain-words.ts';
+import { counted, grouped, printable, shellWord } from '../kernel/text/plain-words.ts';
 import { listSetFlags } from '../platform/masking.ts';
 import { describeOperations, findUnanswered } from '../run/call-outcomes.ts';
 import { runFiles } from '../run/folder/place.ts';

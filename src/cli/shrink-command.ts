@@ -1,5 +1,5 @@
 /**
- * Declares the verb `shrink` and its flags; verbs/shrink has the implementation, which is imported when it is
+ * Declares the verb `shrink` and its flags; verbs/results/shrink has the implementation, which is imported when it is
  * needed.
  */
 import { InvalidArgumentError, Option, type Command } from 'commander';
@@ -60,7 +60,7 @@ export function addShrink(program: Command, surroundings: Surroundings, end: (ex
       ),
     )
     .action(async (run: string | undefined, flags: ShrinkFlags) => {
-      const { shrink } = await import('./verbs/shrink.ts');
+      const { shrink } = await import('./verbs/results/shrink.ts');
       const { subjectOf } = await import('./latest-failure.ts');
       end(await shrink(...(await subjectOf('shrink', run, flags, surroundings.terminal)), surroundings));
     });

@@ -3,7 +3,7 @@
  * get a line at once, and further ones at growing intervals.
  */
 import type { ShrinkProgress } from '../analysis/shrink/shrink.ts';
-import { counted } from '../kernel/plain-words.ts';
+import { counted } from '../kernel/text/plain-words.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { StatusBlock } from './progress.ts';
 

@@ -1,7 +1,9 @@
-/** Declares the verb `soak` and its flags; verbs/soak has the implementation, which is imported when it is needed. */
+/**
+ * Declares the verb `soak` and its flags; verbs/run/soak has the implementation, which is imported when it is needed.
+ */
 import { InvalidArgumentError, Option, type Command } from 'commander';
+import { dimensions, readQuantity } from '../kernel/text/units.ts';
 import type { Micros } from '../kernel/time.ts';
-import { dimensions, readQuantity } from '../kernel/units.ts';
 import { examples } from '../terminal/examples.ts';
 import type { Surroundings } from '../terminal/surroundings.ts';
 
@@ -73,7 +75,7 @@ export function addSoak(
       ),
     )
     .action(async (scenarios: readonly string[], flags: SoakFlags) => {
-      const { soak } = await import('./verbs/soak.ts');
+      const { soak } = await import('./verbs/run/soak.ts');
       end(await soak(scenarios, flags, surroundings));
     });
 }

@@ -1,5 +1,5 @@
 /**
- * Declares the verb `status` and its flags; verbs/status has the implementation, which is imported when it is
+ * Declares the verb `status` and its flags; verbs/node/status has the implementation, which is imported when it is
  * needed.
  */
 import { Option, type Command } from 'commander';
@@ -22,7 +22,7 @@ export function addStatus(program: Command, surroundings: Surroundings, end: (ex
       ),
     )
     .action(async (places: readonly string[], flags: StatusFlags) => {
-      const { status } = await import('./verbs/status.ts');
+      const { status } = await import('./verbs/node/status.ts');
       end(await status(places, flags, surroundings));
     });
 }

@@ -14,7 +14,7 @@ import { planStudy, type Planned, type StudyPlan } from '../analysis/study/plan.
 import { readStudy } from '../analysis/study/study-file.ts';
 import { failureText, summarize, type StudySummary } from '../analysis/study/summary.ts';
 import { unreadText } from '../analysis/study/unread.ts';
-import { counted } from '../kernel/plain-words.ts';
+import { counted } from '../kernel/text/plain-words.ts';
 import { dataFoldersOf } from '../scenario/data/data-folders.ts';
 import { problemText } from '../scenario/problems.ts';
 import { CommandRefused } from '../terminal/command-refused.ts';

@@ -4,7 +4,7 @@
  */
 import { styleText } from 'node:util';
 import type { VerdictClass } from '../judge/verdict.ts';
-import { printable } from '../kernel/plain-words.ts';
+import { printable } from '../kernel/text/plain-words.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
 export type Style = Parameters<typeof styleText>[0];

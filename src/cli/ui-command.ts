@@ -34,18 +34,18 @@ export function addUi(program: Command, surroundings: Surroundings, end: (exitCo
       ),
     )
     .action(async (run: string, flags: UiFlags) => {
-      const { offerFor, watchNetwork } = await import('./verbs/ui-live.ts');
+      const { offerFor, watchNetwork } = await import('./verbs/results/ui-live.ts');
       const offer = offerFor(run, flags, liveViewsOf(program));
       if (offer !== undefined) {
         end(await watchNetwork(run, flags, offer, surroundings));
         return;
       }
       if (/\.[cm]?[jt]s$/u.test(run) || flags.budget !== undefined) {
-        const { walkModel } = await import('./verbs/ui-model.ts');
+        const { walkModel } = await import('./verbs/results/ui-model.ts');
         end(await walkModel(run, flags, surroundings));
         return;
       }
-      const { explore } = await import('./verbs/ui.ts');
+      const { explore } = await import('./verbs/results/ui.ts');
       end(await explore(run, flags, surroundings));
     });
 }

@@ -6,7 +6,7 @@
  * `replay`, or a misspelt verb, must not leave it empty. Verbs that normally print no verdict print none
  * here.
  */
-import { printableJson, shellWord } from '../kernel/plain-words.ts';
+import { printableJson, shellWord } from '../kernel/text/plain-words.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 import { systemVerbs } from './system-verbs.ts';
 import { invalidVerdict, verdictLine } from './verdict-line.ts';
@@ -36,13 +36,16 @@ const otherVerbs: ReadonlySet<string> = new Set([
  */
 const invalidCheckLine = 'check=invalid model=- unique=0 states=0 depth=0 wall=0.000';
 
-/** The last line of a shrinking that could not begin, as verbs/shrink writes it. */
+/** The last line of a shrinking that could not begin, as verbs/results/shrink writes it. */
 const invalidShrinkLine = 'shrink=invalid scenario=- faults=0..0 nodes=0..0 tries=0 wall=0.000';
 
-/** The last line of an explanation that could not begin, as verbs/why writes it. */
+/** The last line of an explanation that could not begin, as verbs/results/why writes it. */
 const invalidWhyLine = 'why=invalid scenario=- property=- ancestors=0 shown=0 wall=0.000 certain=-';
 
-/** The last line of a hunt and of a worker that could not begin, as verbs/hunt and verbs/hunt-worker write them. */
+/**
+ * The last line of a hunt and of a worker that could not begin, as verbs/hunt/hunt and verbs/hunt/hunt-worker write
+ * them.
+ */
 export const invalidHuntLine = 'hunt=invalid scenario=- runs=0 known=0 failed=0 distinct=0 virtual=0.000000 wall=0.000';
 const invalidWorkerLine = 'worker=invalid batches=0 runs=0 undelivered=0 wall=0.000';
 

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { Surroundings } from '../terminal/surroundings.ts';
-import type { VerifyFlags } from './verbs/verify.ts';
+import type { VerifyFlags } from './verbs/installation/verify.ts';
 
 export function addVerify(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
   program
@@ -27,6 +27,6 @@ export function addVerify(program: Command, { terminal }: Surroundings, end: (ex
       ),
     )
     .action(async (release: string, flags: VerifyFlags) =>
-      end((await import('./verbs/verify.ts')).verify(release, flags, terminal)),
+      end((await import('./verbs/installation/verify.ts')).verify(release, flags, terminal)),
     );
 }

@@ -1,4 +1,6 @@
-/** Declares the verb `why` and its flags; verbs/why has the implementation, which is imported when it is needed. */
+/**
+ * Declares the verb `why` and its flags; verbs/results/why has the implementation, which is imported when it is needed.
+ */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { Surroundings, WhyFlags } from '../terminal/surroundings.ts';
@@ -62,7 +64,7 @@ export function addWhy(program: Command, surroundings: Surroundings, end: (exitC
       ),
     )
     .action(async (run: string | undefined, flags: WhyFlags) => {
-      const { why } = await import('./verbs/why.ts');
+      const { why } = await import('./verbs/results/why.ts');
       const { subjectOf } = await import('./latest-failure.ts');
       end(await why(...(await subjectOf('why', run, flags, surroundings.terminal)), surroundings));
     });

@@ -1,6 +1,6 @@
 /** Starts the kernels and the accelerator that the systems bring, in a process or thread of Node. */
-import { useByteCopy } from '../kernel/shared-bytes.ts';
-import { BackendUnavailable, type Placement } from '../kernel/tasks.ts';
+import { BackendUnavailable, type Placement } from '../kernel/node/tasks.ts';
+import { useByteCopy } from '../kernel/storage/shared-bytes.ts';
 import { copyNatively } from '../platform/byte-copy.ts';
 import { compileWide, enableWideVectors } from '../platform/wide-vectors.ts';
 import type { Accelerator } from '../scenario/services.ts';

@@ -6,7 +6,7 @@
  */
 import { getHeapStatistics } from 'node:v8';
 import { limits } from '../kernel/limits.ts';
-import { countReusedBytes, reusedBlobBytesMax } from '../kernel/reused-buffers.ts';
+import { countReusedBytes, reusedBlobBytesMax } from '../kernel/storage/reused-buffers.ts';
 import { collectGarbage, collectYoungGarbage } from '../platform/memory.ts';
 import type { NamedBlob } from './thread-messages.ts';
 

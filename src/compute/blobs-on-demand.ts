@@ -6,7 +6,7 @@
  * track what the other has, and no lasting copy lies between the blob and what the task makes of it.
  */
 import { MessageChannel, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
-import type { BlobRef } from '../kernel/blobs.ts';
+import type { BlobRef } from '../kernel/storage/blobs.ts';
 
 /** One end of the line between two threads. `answered[0]` is 1 once the answer is in the port. */
 export interface BlobLine {

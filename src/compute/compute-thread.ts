@@ -6,12 +6,12 @@
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import { present } from '../kernel/assert.ts';
-import { BlobStore, forEachBlobRef, type BlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
-import { addSpare, dropSpares, isReusable } from '../kernel/reused-buffers.ts';
-import { isSharedBlob, setSharedBytesMin } from '../kernel/shared-bytes.ts';
-import { BackendUnavailable } from '../kernel/tasks.ts';
-import { UserMistake } from '../kernel/user-calls.ts';
+import { BackendUnavailable } from '../kernel/node/tasks.ts';
+import { BlobStore, forEachBlobRef, type BlobRef } from '../kernel/storage/blobs.ts';
+import { addSpare, dropSpares, isReusable } from '../kernel/storage/reused-buffers.ts';
+import { isSharedBlob, setSharedBytesMin } from '../kernel/storage/shared-bytes.ts';
+import { UserMistake } from '../kernel/user-code/user-calls.ts';
 import { availableMemoryBytes, collectGarbage } from '../platform/memory.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { startBackends } from './backends.ts';

@@ -6,9 +6,9 @@
  * nothing.
  */
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
-import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
-import { TaskRefused, type OwnThread, type TaskContext, type TaskDefinition } from '../kernel/tasks.ts';
+import { TaskRefused, type OwnThread, type TaskContext, type TaskDefinition } from '../kernel/node/tasks.ts';
+import type { BlobStore } from '../kernel/storage/blobs.ts';
 
 type TaskBlobs = Pick<BlobStore, 'get' | 'put'> & Partial<Pick<BlobStore, 'sha256'>>;
 

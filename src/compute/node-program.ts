@@ -1,8 +1,8 @@
 /** The calls of one simulated node to a process of its own, from a start until the node stops or erases data. */
 import type { Caller } from '../host/task-runner.ts';
-import { toHex } from '../kernel/bytes.ts';
 import { encode } from '../kernel/codec.ts';
-import type { ProgramAnswer, ProgramRequest } from '../kernel/programs.ts';
+import { toHex } from '../kernel/encoding/bytes.ts';
+import type { ProgramAnswer, ProgramRequest } from '../kernel/user-code/programs.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { OwnProcesses, ProgramPool } from '../platform/subprocesses/program-pool.ts';
 import type { CallOptions } from '../platform/subprocesses/program-process.ts';

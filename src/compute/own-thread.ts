@@ -6,7 +6,7 @@
  * while it computes; a training step takes some hundredths of a second. Only large resident tasks get a thread.
  */
 import type { TaskAnswer, TaskRunner } from '../host/task-runner.ts';
-import type { BlobStore } from '../kernel/blobs.ts';
+import type { BlobStore } from '../kernel/storage/blobs.ts';
 import { startBackends } from './backends.ts';
 import { runTask } from './inline-runner.ts';
 import { inlineRunnerOfOneNode } from './task-runners.ts';

@@ -7,15 +7,20 @@
  * The task's own arithmetic around the call is done on this thread.
  */
 import type { Caller, Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
-import { createAbort, findAbort, RunAborted, type Abort } from '../kernel/aborts.ts';
 import { present } from '../kernel/assert.ts';
-import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/blobs.ts';
-import { toHex } from '../kernel/bytes.ts';
 import { encode, type Value } from '../kernel/codec.ts';
-import { counted } from '../kernel/plain-words.ts';
-import { withProgram, type ProgramAnswer, type ProgramCall, type ProgramRequest } from '../kernel/programs.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../kernel/tasks.ts';
-import { warnOnce } from '../kernel/user-calls.ts';
+import { toHex } from '../kernel/encoding/bytes.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../kernel/node/tasks.ts';
+import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/storage/blobs.ts';
+import { counted } from '../kernel/text/plain-words.ts';
+import {
+  withProgram,
+  type ProgramAnswer,
+  type ProgramCall,
+  type ProgramRequest,
+} from '../kernel/user-code/programs.ts';
+import { warnOnce } from '../kernel/user-code/user-calls.ts';
+import { createAbort, findAbort, RunAborted, type Abort } from '../kernel/verdicts/aborts.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { AnswersInFolder, AnswersInMemory, type Answers } from '../platform/subprocesses/kept-answers.ts';

@@ -6,12 +6,12 @@
  */
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import { assert } from '../kernel/assert.ts';
-import { forEachBlobRef, type BlobStore, type Sha256 } from '../kernel/blobs.ts';
-import { toHex } from '../kernel/bytes.ts';
 import { encode } from '../kernel/codec.ts';
-import { encodedSize } from '../kernel/encoded-size.ts';
-import { holdBuffer, releaseBuffer } from '../kernel/reused-buffers.ts';
-import type { TaskDefinition } from '../kernel/tasks.ts';
+import { toHex } from '../kernel/encoding/bytes.ts';
+import { encodedSize } from '../kernel/encoding/encoded-size.ts';
+import type { TaskDefinition } from '../kernel/node/tasks.ts';
+import { forEachBlobRef, type BlobStore, type Sha256 } from '../kernel/storage/blobs.ts';
+import { holdBuffer, releaseBuffer } from '../kernel/storage/reused-buffers.ts';
 import type { NamedBlob } from './thread-messages.ts';
 
 interface Remembered {

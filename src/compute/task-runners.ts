@@ -3,8 +3,8 @@
  * thread for small ones.
  */
 import type { TaskRunner } from '../host/task-runner.ts';
-import type { BlobStore } from '../kernel/blobs.ts';
-import { dropSpares } from '../kernel/reused-buffers.ts';
+import type { BlobStore } from '../kernel/storage/blobs.ts';
+import { dropSpares } from '../kernel/storage/reused-buffers.ts';
 import { availableMemoryBytes } from '../platform/memory.ts';
 import { ownModule } from '../platform/own-processes.ts';
 import { sha256Node } from '../platform/sha256.ts';

@@ -1,9 +1,9 @@
 /** Messages between the event loop's thread and a compute thread. */
 import type { TaskAnswer } from '../host/task-runner.ts';
-import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
-import { releaseBuffer } from '../kernel/reused-buffers.ts';
-import { copyBytes } from '../kernel/shared-bytes.ts';
+import type { BlobRef, BlobStore } from '../kernel/storage/blobs.ts';
+import { releaseBuffer } from '../kernel/storage/reused-buffers.ts';
+import { copyBytes } from '../kernel/storage/shared-bytes.ts';
 import type { OwnRole } from '../scenario/roles/role-files.ts';
 import type { BlobLine } from './blobs-on-demand.ts';
 
@@ -42,7 +42,7 @@ export interface ToThread {
   readonly input: Value;
   /** The blobs that the input names; for a resident task, the small ones. */
   readonly blobs: readonly NamedBlob[];
-  /** Memory for the task's update (kernel/reused-buffers). */
+  /** Memory for the task's update (kernel/storage/reused-buffers). */
   readonly spare?: Uint8Array | undefined;
 }
 

@@ -5,7 +5,7 @@
  * times as many as its tasks.
  */
 import { present } from '../kernel/assert.ts';
-import type { TaskDefinition } from '../kernel/tasks.ts';
+import type { TaskDefinition } from '../kernel/node/tasks.ts';
 import { systemServices } from '../scenario/system-services.ts';
 import type { ThreadSetup } from './thread-messages.ts';
 

@@ -7,10 +7,10 @@
  */
 import type { Worker } from 'node:worker_threads';
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
-import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
-import { adoptBuffer, releaseBuffer, takeSpare } from '../kernel/reused-buffers.ts';
-import type { TaskDefinition } from '../kernel/tasks.ts';
+import type { TaskDefinition } from '../kernel/node/tasks.ts';
+import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/storage/blobs.ts';
+import { adoptBuffer, releaseBuffer, takeSpare } from '../kernel/storage/reused-buffers.ts';
 import { startOwnThread } from '../platform/own-processes.ts';
 import { wideModules } from './backends.ts';
 import { collectSoonAfter, eventLoopGarbage } from './blob-garbage.ts';

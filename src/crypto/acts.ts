@@ -4,7 +4,7 @@
  */
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { TaskContext } from '../kernel/tasks.ts';
+import type { TaskContext } from '../kernel/node/tasks.ts';
 import { privateHandle, type Handle, type PrivateRef, type VaultCall } from '../kernel/vault.ts';
 import type { Primitives } from './primitives.ts';
 

@@ -6,7 +6,7 @@
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { bytesToNumberBE } from '@noble/curves/utils.js';
 import { assert } from '../kernel/assert.ts';
-import { toHex } from '../kernel/bytes.ts';
+import { toHex } from '../kernel/encoding/bytes.ts';
 import { keyBytes, type Primitives } from './primitives.ts';
 import { standInPrimitives } from './stand-in-primitives.ts';
 

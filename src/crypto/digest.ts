@@ -5,8 +5,8 @@
  * src/platform/sha256.ts, which is faster on long inputs and gives the same 32 bytes; a test compares the two.
  */
 import { assert } from '../kernel/assert.ts';
-import type { Sha256 } from '../kernel/blobs.ts';
-import { loadWasm } from '../kernel/web-assembly.ts';
+import { loadWasm } from '../kernel/compiling/web-assembly.ts';
+import type { Sha256 } from '../kernel/storage/blobs.ts';
 import { sha256Code } from './sha256-code.ts';
 
 /** What tools/assembly/sha256.ts exports. */

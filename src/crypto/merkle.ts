@@ -4,8 +4,8 @@
  * root.
  */
 import { assertInteger } from '../kernel/assert.ts';
-import type { Sha256 } from '../kernel/blobs.ts';
-import { concatBytes, equalBytes } from '../kernel/bytes.ts';
+import { concatBytes, equalBytes } from '../kernel/encoding/bytes.ts';
+import type { Sha256 } from '../kernel/storage/blobs.ts';
 
 /**
  * `siblings` lead from the leaf up. The root does not bind `count`, so a verifier must have it from the source of the

@@ -5,7 +5,7 @@
  * are several, each is bound to that nonce and to their number, so that none can be cut off or pass as a message of its
  * own.
  */
-import { concatBytes } from '../kernel/bytes.ts';
+import { concatBytes } from '../kernel/encoding/bytes.ts';
 import { ActRefused } from './acts.ts';
 import { joinCiphertext } from './ciphertext.ts';
 import {

@@ -4,7 +4,7 @@
  * specification's variables.
  */
 import { assert } from '../kernel/assert.ts';
-import { concatBytes, equalBytes } from '../kernel/bytes.ts';
+import { concatBytes, equalBytes } from '../kernel/encoding/bytes.ts';
 import { ActRefused } from './acts.ts';
 import { decrypt, encrypt, noBytes, noiseMessageBytesMax, type CipherKey, type NoiseCipher } from './noise-cipher.ts';
 import { patterns, type MessagePattern, type PatternName, type Token } from './noise-patterns.ts';

@@ -5,7 +5,7 @@
 import { hchacha } from '@noble/ciphers/chacha.js';
 import { equalBytes as equalInConstantTime, u32, u8 } from '@noble/ciphers/utils.js';
 import { assert } from '../kernel/assert.ts';
-import { concatBytes } from '../kernel/bytes.ts';
+import { concatBytes } from '../kernel/encoding/bytes.ts';
 import type { SignatureScheme } from './identity.ts';
 import { keyBytes, nonceBytes, tagBytes, type CipherName, type Primitives } from './primitives.ts';
 import { rsaOf, type RsaEngine } from './rsa.ts';

@@ -2,8 +2,8 @@
  * Recipes: how an intruder computes a value from what it has heard, such as `mac(SHA256, shared, hello.challenge)`. The
  * checker writes them, and the fault `intrude` evaluates them with real cryptography.
  */
-import { concatBytes, fromHex, toHex } from '../kernel/bytes.ts';
 import type { Value } from '../kernel/codec.ts';
+import { concatBytes, fromHex, toHex } from '../kernel/encoding/bytes.ts';
 import { tagBytes, type CipherName, type HashName, type Primitives } from './primitives.ts';
 
 /** A word is a name, a field of a heard message (`hello.key`), a constant (`0x01ff`) or a parameter. */

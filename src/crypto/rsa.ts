@@ -8,7 +8,7 @@ import { invert, pow } from '@noble/curves/abstract/modular.js';
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { assert } from '../kernel/assert.ts';
-import { concatBytes, equalBytes } from '../kernel/bytes.ts';
+import { concatBytes, equalBytes } from '../kernel/encoding/bytes.ts';
 import { keyBytes, type Primitives } from './primitives.ts';
 
 export interface RsaEngine {

@@ -3,8 +3,8 @@
  * security. They compute with the bytes of keys and plaintexts, so they are part of the cipher `SMSG`, below the
  * interface of primitives.
  */
-import type { Sha256 } from '../kernel/blobs.ts';
-import { concatBytes } from '../kernel/bytes.ts';
+import { concatBytes } from '../kernel/encoding/bytes.ts';
+import type { Sha256 } from '../kernel/storage/blobs.ts';
 
 /** XOR with SHA-256(nonce ‖ block number in 64 bits, big-endian). It is its own inverse. */
 export function obfuscate(sha256: Sha256, nonce: Uint8Array, bytes: Uint8Array): Uint8Array {

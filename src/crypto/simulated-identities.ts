@@ -6,9 +6,9 @@
  * first needed and stays in here: it is part of no snapshot, checkpoint, journal, trace or
  * configuration. Live worlds never use this file; their secrets are the operating system's entropy.
  */
-import type { Sha256 } from '../kernel/blobs.ts';
 import { encode } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import type { Sha256 } from '../kernel/storage/blobs.ts';
 import type { SignatureScheme, Signer } from './identity.ts';
 
 /** Domain separator of these digests. */

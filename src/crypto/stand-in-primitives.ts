@@ -6,7 +6,7 @@
  * alone.
  */
 import { assert } from '../kernel/assert.ts';
-import { compareBytes, equalBytes, fromHex } from '../kernel/bytes.ts';
+import { compareBytes, equalBytes, fromHex } from '../kernel/encoding/bytes.ts';
 import { publicBytes } from './ciphertext.ts';
 import { keyBytes, nonceBytes, tagBytes, type CipherName, type Primitives } from './primitives.ts';
 

@@ -3,9 +3,9 @@
  * everywhere. Two different values that one key signed for one domain and slot prove that its owner equivocated.
  */
 import { assert } from '../kernel/assert.ts';
-import { equalBytes, toHex } from '../kernel/bytes.ts';
 import { encode, type Value } from '../kernel/codec.ts';
-import { compareUnsigned, isUnsigned, type Unsigned } from '../kernel/integers.ts';
+import { equalBytes, toHex } from '../kernel/encoding/bytes.ts';
+import { compareUnsigned, isUnsigned, type Unsigned } from '../kernel/numbers/integers.ts';
 import type { Handle } from '../kernel/vault.ts';
 import { ActRefused, type ActContext } from './acts.ts';
 import type { Primitives } from './primitives.ts';

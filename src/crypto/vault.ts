@@ -3,12 +3,12 @@
  * ports: which primitives compute, where entropy comes from, and what a write to the disk is.
  */
 import { assert, InvariantViolation } from '../kernel/assert.ts';
-import { equalBytes } from '../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
+import { equalBytes } from '../kernel/encoding/bytes.ts';
 import { compareText } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
-import type { TaskContext } from '../kernel/tasks.ts';
-import { asyncMistake, isPromise } from '../kernel/user-calls.ts';
+import type { TaskContext } from '../kernel/node/tasks.ts';
+import { asyncMistake, isPromise } from '../kernel/user-code/user-calls.ts';
 import { sessionPrefix, type Handle, type VaultCommand, type VaultEvent } from '../kernel/vault.ts';
 import {
   ActRefused,

@@ -8,11 +8,11 @@
 import { Document, type YAMLMap } from 'yaml';
 import type { NodeId } from '../kernel/ids.ts';
 import { isLoopback } from '../live/node/control/loopback.ts';
-import { peerPortsLabel } from '../live/service/control-addresses.ts';
-import { keyFileOf, tokenFile } from '../live/service/key-files.ts';
+import { nodeEnvironment } from '../live/service/configuration/node-environment.ts';
+import { peerPortsLabel } from '../live/service/control/control-addresses.ts';
 import { membersLabel, mountedKeyOf } from '../live/service/machine/member-places.ts';
-import { nodeEnvironment } from '../live/service/node-environment.ts';
-import { nodeIdsOf } from '../live/service/roster.ts';
+import { keyFileOf, tokenFile } from '../live/service/network/key-files.ts';
+import { nodeIdsOf } from '../live/service/network/roster.ts';
 import { cacheFolder, dataFolder } from './image.ts';
 import {
   configurationFolder,

@@ -1,6 +1,6 @@
 /** The target `compose` of a deployment: all of its files, as names and texts. The keys are made elsewhere. */
 import { parseNodeId } from '../kernel/ids.ts';
-import { shellWord } from '../kernel/plain-words.ts';
+import { shellWord } from '../kernel/text/plain-words.ts';
 import { composeText, controlPorts, peerPorts, type ComposePlan } from './compose-network.ts';
 import { imageWords } from './image.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';

@@ -6,7 +6,7 @@
  * files, so all of them run one image. This file does not build it.
  */
 import { posix } from 'node:path';
-import { shellWord } from '../kernel/plain-words.ts';
+import { shellWord } from '../kernel/text/plain-words.ts';
 
 /** The working folder in the image. */
 export const imageFolder = '/srv/orrery';

@@ -3,7 +3,7 @@
  * replaces. A site that joins again keeps them too.
  */
 import { isMap, parseDocument, stringify } from 'yaml';
-import { counted, printable } from '../kernel/plain-words.ts';
+import { counted, printable } from '../kernel/text/plain-words.ts';
 import { yamlText } from '../scenario/text/yaml-text.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
 

@@ -6,10 +6,10 @@
  */
 import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { shellWord } from '../kernel/plain-words.ts';
+import { shellWord } from '../kernel/text/plain-words.ts';
 import { membersPath } from '../live/node/control/answers.ts';
-import { keyFileOf, tokenFile } from '../live/service/key-files.ts';
-import { nodeIdsOf } from '../live/service/roster.ts';
+import { keyFileOf, tokenFile } from '../live/service/network/key-files.ts';
+import { nodeIdsOf } from '../live/service/network/roster.ts';
 import { imageWords } from './image.ts';
 import { balancedPorts } from './kubernetes-access.ts';
 import {

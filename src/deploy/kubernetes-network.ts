@@ -7,8 +7,8 @@
  * container ever sees the key of another node. Fields as in the API reference of Kubernetes 1.33.
  */
 import type { Value } from '../kernel/codec.ts';
+import { nodeEnvironment } from '../live/service/configuration/node-environment.ts';
 import { mountedKeyOf } from '../live/service/machine/member-places.ts';
-import { nodeEnvironment } from '../live/service/node-environment.ts';
 import { cacheFolder, dataFolder } from './image.ts';
 import { accessObjects } from './kubernetes-access.ts';
 import { hubSettings, type KubernetesFile } from './kubernetes-job.ts';

@@ -3,7 +3,7 @@
  * with the same roles whose first nodes follow each other. Without machines, each role is one set.
  */
 import { parseNodeId, type NodeId } from '../kernel/ids.ts';
-import type { Machine } from '../kernel/machines.ts';
+import type { Machine } from '../kernel/network/machines.ts';
 import { processesOf, processOf, type NetworkPlan } from './network-plan.ts';
 
 export interface PodSet {

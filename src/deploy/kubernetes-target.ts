@@ -4,7 +4,7 @@
  * kubernetes-job.ts defines the Jobs and image.ts the image; this file turns them into text and adds a
  * README.txt with the commands to type. It writes no file, and none of the texts contains a secret.
  */
-import { shellWord } from '../kernel/plain-words.ts';
+import { shellWord } from '../kernel/text/plain-words.ts';
 import { imageFiles, imageWords, type ImageUse } from './image.ts';
 import { kubernetesJobs, type KubernetesHunt } from './kubernetes-job.ts';
 import { portableYaml } from './portable-yaml.ts';

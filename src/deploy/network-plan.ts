@@ -7,13 +7,13 @@
  */
 import type { RoleDuties } from '../actors/system.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { Machine } from '../kernel/machines.ts';
-import { shellWord } from '../kernel/plain-words.ts';
+import type { Machine } from '../kernel/network/machines.ts';
+import { shellWord } from '../kernel/text/plain-words.ts';
 import { addressAt, addressOfPeer, type NodePlace } from '../live/node/node-address.ts';
-import { summaryFile } from '../live/service/data-summary.ts';
+import type { WrittenNodeWords } from '../live/service/configuration/node-words.ts';
+import { summaryFile } from '../live/service/data/data-summary.ts';
 import type { SystemDeployment } from '../live/service/live-services.ts';
-import type { WrittenNodeWords } from '../live/service/node-words.ts';
-import { nodeIdsOf, rosterText } from '../live/service/roster.ts';
+import { nodeIdsOf, rosterText } from '../live/service/network/roster.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { yamlText } from '../scenario/text/yaml-text.ts';
 import { dataFolder, entryOf, imageFiles, type ImageUse } from './image.ts';

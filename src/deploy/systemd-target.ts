@@ -8,11 +8,11 @@
 import { hash } from 'node:crypto';
 import { basename } from 'node:path';
 import type { NodeId } from '../kernel/ids.ts';
-import { shellWord } from '../kernel/plain-words.ts';
+import { shellWord } from '../kernel/text/plain-words.ts';
 import { addressAt, type NodePlace } from '../live/node/node-address.ts';
-import { tokenFile } from '../live/service/key-files.ts';
-import { nodeEnvironment } from '../live/service/node-environment.ts';
-import type { NodeWords } from '../live/service/node-words.ts';
+import { nodeEnvironment } from '../live/service/configuration/node-environment.ts';
+import type { NodeWords } from '../live/service/configuration/node-words.ts';
+import { tokenFile } from '../live/service/network/key-files.ts';
 import { yamlText } from '../scenario/text/yaml-text.ts';
 import { objectName, type DeploymentFiles } from './kubernetes-target.ts';
 import {

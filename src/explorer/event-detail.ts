@@ -4,15 +4,15 @@ import { sentBy, type SentMessage } from '../analysis/time-travel/frame-of-event
 import { activeStates, shownState } from '../analysis/time-travel/node-states.ts';
 import { chartsOf, type ActorState } from '../host/actor.ts';
 import { readFrameIdentity } from '../host/frames.ts';
-import { abridgedValue } from '../kernel/abridged-values.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { InputEvent } from '../kernel/contract.ts';
 import { parseNodeId } from '../kernel/ids.ts';
-import { labelsOf } from '../kernel/labels.ts';
-import { titleOf } from '../kernel/modules.ts';
-import { abridged, counted } from '../kernel/plain-words.ts';
-import { payloadOf } from '../kernel/program-payloads.ts';
-import { isRecord, withoutTrees } from '../kernel/rich-values.ts';
+import { labelsOf } from '../kernel/node/labels.ts';
+import { abridgedValue } from '../kernel/text/abridged-values.ts';
+import { abridged, counted } from '../kernel/text/plain-words.ts';
+import { titleOf } from '../kernel/user-code/modules.ts';
+import { payloadOf } from '../kernel/user-code/program-payloads.ts';
+import { isRecord, withoutTrees } from '../kernel/values/rich-values.ts';
 import { jsonOf } from '../platform/json-value.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import type { Traffic } from '../programs/wire/traffic.ts';
@@ -98,7 +98,7 @@ function withoutRoles(
   };
 }
 
-/** A command in the form that roles use, from its record (simulator/recorder). */
+/** A command in the form that roles use, from its record (simulator/watching/recorder). */
 function commandOf(value: Value): Value {
   if (!Array.isArray(value)) return value;
   const [type = null, first = null, second = null, third = null, fourth = null] = value as readonly Value[];

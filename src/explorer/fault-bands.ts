@@ -4,7 +4,7 @@ import type { FaultEffect, Selection } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { readFrameIdentity } from '../host/frames.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../kernel/ids.ts';
-import type { Ways } from '../kernel/machines.ts';
+import type { Ways } from '../kernel/network/machines.ts';
 import type { FaultTime } from '../report/run-tables/fault-times.ts';
 import type { FaultBand } from './api.ts';
 

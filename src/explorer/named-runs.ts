@@ -1,7 +1,7 @@
 /** Answers requests about runs by name, both for a server with runs in folders and for a page with runs in memory. */
 import { partingOf } from '../analysis/time-travel/parting.ts';
 import { sideText } from '../judge/first-difference.ts';
-import { counted } from '../kernel/plain-words.ts';
+import { counted } from '../kernel/text/plain-words.ts';
 import type { Difference, ScenarioText } from './api.ts';
 import { maskForRun } from './program-masking.ts';
 import type { Query } from './query.ts';

@@ -1,5 +1,5 @@
 /** The lines that the programs of a run have logged. They are read from its observations once. */
-import { logKind, withoutColours } from '../kernel/program-lines.ts';
+import { logKind, withoutColours } from '../kernel/user-code/program-lines.ts';
 import { isMap } from '../report/run-tables/reading.ts';
 import type { ProgramLog } from './api.ts';
 import { maskForRun } from './program-masking.ts';

@@ -1,9 +1,9 @@
 /** What the explorer needs to show programs without their credentials. */
 import { sentBy } from '../analysis/time-travel/frame-of-event.ts';
-import { toHex } from '../kernel/bytes.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
-import { payloadOf, payloadText } from '../kernel/program-payloads.ts';
-import { isRecord } from '../kernel/rich-values.ts';
+import { toHex } from '../kernel/encoding/bytes.ts';
+import { payloadOf, payloadText } from '../kernel/user-code/program-payloads.ts';
+import { isRecord } from '../kernel/values/rich-values.ts';
 import { mask, type Masker } from '../programs/wire/masker.ts';
 import { Traffic } from '../programs/wire/traffic.ts';
 import { maskerOfText } from '../scenario/programs/program-secrets.ts';

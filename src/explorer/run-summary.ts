@@ -4,7 +4,7 @@
  */
 import type { Selection } from '../faults/faults.ts';
 import { parseNodeId, type NodeId } from '../kernel/ids.ts';
-import { Ways } from '../kernel/machines.ts';
+import { Ways } from '../kernel/network/machines.ts';
 import { microsPerSecond, type Micros } from '../kernel/time.ts';
 import { FaultTimes, type FaultTime } from '../report/run-tables/fault-times.ts';
 import { isMap } from '../report/run-tables/reading.ts';

@@ -3,7 +3,7 @@ import { decodeMessage, type Frame } from '../host/frames.ts';
 import { encode } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
 import { drawUniform, purposes } from '../kernel/draws.ts';
-import { payloadOf } from '../kernel/program-payloads.ts';
+import { payloadOf } from '../kernel/user-code/program-payloads.ts';
 
 /** What a receiver finds when the bytes no longer decode. No role knows its kind. */
 const garbage: Message = { kind: '' };

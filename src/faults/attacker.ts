@@ -9,7 +9,7 @@ import type { Frame } from '../host/frames.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { TaskContext } from '../kernel/tasks.ts';
+import type { TaskContext } from '../kernel/node/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
 
 /** What an act gave to `markSecret`. */

@@ -1,5 +1,5 @@
 /** What the simulator and live runs share of the fault `restore`. */
-import { asItWas, restoredFrom, type RecoveryRule, type Stored } from '../kernel/recovery.ts';
+import { asItWas, restoredFrom, type RecoveryRule, type Stored } from '../kernel/storage/recovery.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { RestoreFault } from './faults.ts';
 

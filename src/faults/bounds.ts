@@ -1,6 +1,6 @@
 /** Bounds of single values of faults and of the environment, so that no virtual time leaves the safe integers. */
 import * as Schema from 'effect/Schema';
-import { dimensions, writeQuantity } from '../kernel/units.ts';
+import { dimensions, writeQuantity } from '../kernel/text/units.ts';
 
 /** Longest span of time within a network, and longest delay of a link fault: 1 h. */
 export const networkSpanUsMax = 3_600_000_000;

@@ -4,8 +4,8 @@
  */
 import type * as Schema from 'effect/Schema';
 import type { NodeId } from '../kernel/ids.ts';
-import type { DnsFault } from '../kernel/program-chart.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { DnsFault } from '../kernel/user-code/program-chart.ts';
 import type { ProtocolDefinition } from '../protocols/define.ts';
 import type { Attacker, AttackerWorld } from './attacker.ts';
 import type { DeviceFault } from './device-model.ts';

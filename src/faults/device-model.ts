@@ -1,4 +1,4 @@
-/** The device of a node, as data. The scenario key `devices` sets it, and simulator/devices runs it. */
+/** The device of a node, as data. The scenario key `devices` sets it, and simulator/devices/devices runs it. */
 import * as Schema from 'effect/Schema';
 import type { NodeId } from '../kernel/ids.ts';
 

@@ -1,7 +1,7 @@
 /** How chaos generates faults of one kind. */
 import type { DrawsVersion } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { Ways } from '../kernel/machines.ts';
+import type { Ways } from '../kernel/network/machines.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FieldsOf } from './define.ts';
 import type { Selection } from './faults.ts';

@@ -61,7 +61,7 @@ export interface ClockEnvironment {
   readonly driftMaxPpm: number;
 }
 
-/** A short-range radio (simulator/radio). */
+/** A short-range radio (simulator/devices/radio). */
 export interface RadioEnvironment {
   readonly widthMeters: number;
   readonly heightMeters: number;

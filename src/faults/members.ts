@@ -6,7 +6,7 @@
  */
 import type { RosterState } from '../kernel/contract.ts';
 import { inIdOrder, makeNodeId, type NodeId } from '../kernel/ids.ts';
-import { Ways, type Placing } from '../kernel/machines.ts';
+import { Ways, type Placing } from '../kernel/network/machines.ts';
 import type { Micros } from '../kernel/time.ts';
 import { expectsAnswer, type CallPlan } from './calls/plan.ts';
 import type { MemberFaults } from './define.ts';

@@ -4,8 +4,15 @@
  * Their order is that of the keys in a scenario's schema.
  */
 import { assert } from '../kernel/assert.ts';
-import { copyOf } from '../kernel/plain-values.ts';
-import { aBoolean, anObject, aValue, warnOnce, withCheckedCalls, type Expected } from '../kernel/user-calls.ts';
+import {
+  aBoolean,
+  anObject,
+  aValue,
+  warnOnce,
+  withCheckedCalls,
+  type Expected,
+} from '../kernel/user-code/user-calls.ts';
+import { copyOf } from '../kernel/values/plain-values.ts';
 import type { BasicEffect, FaultKind } from './define.ts';
 import { clock } from './kinds/clock.ts';
 import { compute } from './kinds/compute.ts';

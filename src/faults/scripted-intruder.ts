@@ -4,9 +4,9 @@
  */
 import { keyBytes } from '../crypto/primitives.ts';
 import { RecipeFailed, evaluateRecipe, parseRecipe, type RecipeScope } from '../crypto/recipes.ts';
-import { equalBytes, fromHex, toHex } from '../kernel/bytes.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
+import { equalBytes, fromHex, toHex } from '../kernel/encoding/bytes.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Attacker, AttackerWorld } from './attacker.ts';

@@ -1,7 +1,7 @@
 /** Decides which observation begins a fault, alike for the fault engine and for reports. */
 import type { Value, ValueMap } from '../kernel/codec.ts';
-import { digitsOf } from '../kernel/rich-values.ts';
 import type { Micros } from '../kernel/time.ts';
+import { digitsOf } from '../kernel/values/rich-values.ts';
 import type { Trigger } from './faults.ts';
 
 type ObservationTrigger = Extract<Trigger, { kind: 'record' }>;

@@ -4,8 +4,8 @@ import type { RoleNode, RoleTypes } from '../actors/handlers/node-types.ts';
 import * as nodes from '../actors/handlers/node.ts';
 import type { PendingSave } from '../actors/handlers/pending-saves.ts';
 import * as timers from '../actors/handlers/timers.ts';
-import { frozen } from '../kernel/plain-values.ts';
 import { Step, type StepCommand } from '../kernel/step.ts';
+import { frozen } from '../kernel/values/plain-values.ts';
 
 export interface HandlerContext extends Omit<current.HandlerContext, 'saving'> {
   /** By ticket. */

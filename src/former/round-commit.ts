@@ -1,6 +1,6 @@
 /** The committee's log, with the types and parameters that it had before it used protocols/raft. */
-import type { BlobRef } from '../kernel/blobs.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
+import type { BlobRef } from '../kernel/storage/blobs.ts';
 import type { Micros } from '../kernel/time.ts';
 import * as committee from '../protocols/learning/round-commit/committee.ts';
 import type { HeldEntry, Outcome, RoundCommitState } from '../protocols/learning/round-commit/committee.ts';

@@ -1,8 +1,8 @@
 /** Works out what the frames of a message carry, in the clear or sealed. */
-import { blobBytesIn } from '../kernel/blobs.ts';
-import { CanonicalWriter } from '../kernel/canonical-writer.ts';
 import type { Message } from '../kernel/contract.ts';
+import { CanonicalWriter } from '../kernel/encoding/canonical-writer.ts';
 import { limits } from '../kernel/limits.ts';
+import { blobBytesIn } from '../kernel/storage/blobs.ts';
 import type { Frame, Vocabulary } from './frames.ts';
 import type { Content } from './node-types.ts';
 import type { HostPorts } from './ports.ts';

@@ -3,10 +3,10 @@
  * versions of draws.
  */
 import type { Value } from '../kernel/codec.ts';
+import { NameTable } from '../kernel/collections/name-table.ts';
 import { childKey, numberedKey, type DrawKey, type DrawsVersion } from '../kernel/draws.ts';
+import { hashOfText } from '../kernel/hashing/short-hash.ts';
 import { isStrangerId, parseNodeId, type NodeId } from '../kernel/ids.ts';
-import { NameTable } from '../kernel/name-table.ts';
-import { hashOfText } from '../kernel/short-hash.ts';
 import { rememberedByText } from '../protocols/remembered.ts';
 import type { DeclaredKey } from './frames.ts';
 import { KeyCounts, type SavedCounts } from './occurrences.ts';

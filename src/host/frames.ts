@@ -7,15 +7,15 @@
  */
 import type { RoleDefinition } from '../actors/define.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
-import { namesBlobs } from '../kernel/blobs.ts';
 import { decode, type Value, type ValueMap } from '../kernel/codec.ts';
 import type { InputEvent, Message } from '../kernel/contract.ts';
 import type { DrawKey } from '../kernel/draws.ts';
+import { ShortHash } from '../kernel/hashing/short-hash.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { addLate, makerOf } from '../kernel/late-fields.ts';
 import { limits } from '../kernel/limits.ts';
-import { digitsOf } from '../kernel/rich-values.ts';
-import { ShortHash } from '../kernel/short-hash.ts';
+import { namesBlobs } from '../kernel/storage/blobs.ts';
+import { addLate, makerOf } from '../kernel/values/late-fields.ts';
+import { digitsOf } from '../kernel/values/rich-values.ts';
 import { declaredKey, type MessageDefinition, type ProtocolDefinition } from '../protocols/define.ts';
 import type { FrameStatement, SignedFrame } from '../protocols/signed-frames.ts';
 import type { Plain } from './sealing.ts';

@@ -5,10 +5,10 @@
  * against it. An address answers for failed handshakes. It may be shared, so its greylisting closes no connection, and
  * only moves its handshakes to a smaller budget. A handshake that proves a key of the roster uses up no budget.
  */
-import { Gate, addressPrefixOf, type GateRequest, type GateState } from '../kernel/admission.ts';
-import { mostCrowded, networkOf } from '../kernel/crowding.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { TokenBucket, type BucketState, type Clock, type Rate } from '../kernel/token-bucket.ts';
+import { Gate, addressPrefixOf, type GateRequest, type GateState } from '../kernel/network/admission.ts';
+import { mostCrowded, networkOf } from '../kernel/network/crowding.ts';
+import { TokenBucket, type BucketState, type Clock, type Rate } from '../kernel/network/token-bucket.ts';
 import { PeerAllowance, type AllowanceLimits, type AllowanceState } from './peer-allowance.ts';
 
 /**

@@ -9,8 +9,8 @@
 import type { ChartPlaces } from '../actors/chart/places.ts';
 import { watchedRole, type ChartMarks, type WatchedRole } from '../actors/chart/watched.ts';
 import type { RoleDefinition } from '../actors/define.ts';
-import { fromHex, toHex } from '../kernel/bytes.ts';
-import { titleOf } from '../kernel/modules.ts';
+import { fromHex, toHex } from '../kernel/encoding/bytes.ts';
+import { titleOf } from '../kernel/user-code/modules.ts';
 
 /** What one run took of one role's chart: marks in the order of the chart, in hexadecimal. */
 export interface RoleSeen {

@@ -4,11 +4,11 @@
  * A frame holds such a message whole, so faults, adversaries, traces and the checker treat it as any other. Links carry
  * it as they carry a blob: in pieces, between which the frames of other streams pass.
  */
-import { encodedSize } from '../kernel/encoded-size.ts';
+import { encodedSize } from '../kernel/encoding/encoded-size.ts';
+import { hasMoreItems } from '../kernel/encoding/shared-parts.ts';
 import { limits } from '../kernel/limits.ts';
-import { grouped } from '../kernel/plain-words.ts';
-import { hasMoreItems } from '../kernel/shared-parts.ts';
-import { warnOnce } from '../kernel/user-calls.ts';
+import { grouped } from '../kernel/text/plain-words.ts';
+import { warnOnce } from '../kernel/user-code/user-calls.ts';
 import type { Frame } from './frames.ts';
 
 /** Whether the bytes of a message are past the limits of any kind. */

@@ -11,14 +11,14 @@ import { ActRefused } from '../crypto/acts.ts';
 import { signatureBytes } from '../crypto/identity.ts';
 import { usesVault } from '../crypto/vault.ts';
 import { assert, InvariantViolation, present, unreachable } from '../kernel/assert.ts';
-import { toHex } from '../kernel/bytes.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, InputEvent, Message, SendCommand, Stamp } from '../kernel/contract.ts';
 import type { DrawKey } from '../kernel/draws.ts';
+import { toHex } from '../kernel/encoding/bytes.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
-import { copyOfUnfrozen, handlerCharts, withOwnData, withOwnParts } from '../kernel/plain-values.ts';
-import { hasExitedIn } from '../kernel/program-chart.ts';
+import { hasExitedIn } from '../kernel/user-code/program-chart.ts';
+import { copyOfUnfrozen, handlerCharts, withOwnData, withOwnParts } from '../kernel/values/plain-values.ts';
 import { sealedKind, sessionHandle, type SealedMessage, type VaultCommand, type VaultEvent } from '../kernel/vault.ts';
 import { bytesToSign } from '../protocols/signed-frames.ts';
 import {

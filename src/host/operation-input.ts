@@ -3,11 +3,11 @@ import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import type { OperationDefinition, OperationDefinitions } from '../actors/define.ts';
 import type { ValueMap } from '../kernel/codec.ts';
-import { utf8Length } from '../kernel/encoded-size.ts';
+import { utf8Length } from '../kernel/encoding/encoded-size.ts';
 import { limits } from '../kernel/limits.ts';
-import { abridged, grouped, printable } from '../kernel/plain-words.ts';
-import { isMap, isRecord, isSet, isTypedArray, toPlain } from '../kernel/rich-values.ts';
-import { isObject, valueWords } from '../kernel/user-calls.ts';
+import { abridged, grouped, printable } from '../kernel/text/plain-words.ts';
+import { isObject, valueWords } from '../kernel/user-code/user-calls.ts';
+import { isMap, isRecord, isSet, isTypedArray, toPlain } from '../kernel/values/rich-values.ts';
 import { acceptanceOf } from '../protocols/acceptance.ts';
 import { formatMisfits, fromJsonForm, jsonFormRemedy } from '../protocols/json-form.ts';
 

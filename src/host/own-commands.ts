@@ -2,13 +2,13 @@
 import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
 import type { RoleDefinition } from '../actors/define.ts';
-import { isConstant, knownConstant } from '../kernel/constant-values.ts';
 import type { Message, SaveCommand } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { copyOf, unencodableIn } from '../kernel/plain-values.ts';
-import { fromPlain } from '../kernel/rich-values.ts';
-import { changesOf, savesConstants } from '../kernel/saves.ts';
-import { isObject, UserMistake, valueWords, warnOnce } from '../kernel/user-calls.ts';
+import { changesOf, savesConstants } from '../kernel/storage/saves.ts';
+import { isObject, UserMistake, valueWords, warnOnce } from '../kernel/user-code/user-calls.ts';
+import { isConstant, knownConstant } from '../kernel/values/constant-values.ts';
+import { copyOf, unencodableIn } from '../kernel/values/plain-values.ts';
+import { fromPlain } from '../kernel/values/rich-values.ts';
 import type { StepCommand } from './stepper/stepper.ts';
 
 /**

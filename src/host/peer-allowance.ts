@@ -1,5 +1,5 @@
 /** What one authenticated peer may ask of a node. A peer that asks for more is served more slowly. */
-import { TokenBucket, type BucketState, type Clock, type Rate } from '../kernel/token-bucket.ts';
+import { TokenBucket, type BucketState, type Clock, type Rate } from '../kernel/network/token-bucket.ts';
 
 export interface AllowanceLimits {
   readonly framesOfPeer: Rate;

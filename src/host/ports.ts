@@ -3,10 +3,10 @@
  * sees them.
  */
 import type { Vault } from '../crypto/vault.ts';
-import type { BlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { ComputeCommand, Input, RejectCommand, RecordCommand, SaveCommand } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import type { BlobRef } from '../kernel/storage/blobs.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Frame, Vocabulary } from './frames.ts';
 import type { OperationOutcome } from './operations.ts';

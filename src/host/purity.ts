@@ -7,9 +7,9 @@
  */
 import type { RoleDefinition } from '../actors/define.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
-import { equalBytes } from '../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
-import { withJournalDigest } from '../kernel/program-chart.ts';
+import { equalBytes } from '../kernel/encoding/bytes.ts';
+import { withJournalDigest } from '../kernel/user-code/program-chart.ts';
 import { valuesOf, type Actor, type ActorState, type ActorStep } from './actor.ts';
 
 /** The node that takes the step, for error messages. */

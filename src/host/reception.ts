@@ -2,11 +2,11 @@
 import type { RoleDefinition } from '../actors/define.ts';
 import { ActRefused } from '../crypto/acts.ts';
 import { tagBytes } from '../crypto/primitives.ts';
-import { forEachBlobRef, namesBlobs } from '../kernel/blobs.ts';
-import { fromHex } from '../kernel/bytes.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
+import { fromHex } from '../kernel/encoding/bytes.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { forEachBlobRef, namesBlobs } from '../kernel/storage/blobs.ts';
 import type { SealedMessage } from '../kernel/vault.ts';
 import { bytesToSign, isSignatureText } from '../protocols/signed-frames.ts';
 import { isAsSigned, openedEvent, Vocabulary, type BlobBounds, type Frame, type ReceivedFrame } from './frames.ts';

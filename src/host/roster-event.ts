@@ -1,7 +1,7 @@
 /** Makes the event by which an actor learns who belongs to its network. All worlds use it. */
 import type { RoleDefinition } from '../actors/define.ts';
-import { toHex } from '../kernel/bytes.ts';
 import type { RosterChanged, RosterState } from '../kernel/contract.ts';
+import { toHex } from '../kernel/encoding/bytes.ts';
 import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 
 /** Undefined for a role that does not follow the roster. */

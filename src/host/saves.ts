@@ -3,7 +3,7 @@ import { usesVault } from '../crypto/vault.ts';
 import { assert } from '../kernel/assert.ts';
 import type { SaveCommand } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { admittedSave, changesOf } from '../kernel/saves.ts';
+import { admittedSave, changesOf } from '../kernel/storage/saves.ts';
 import { vaultRecord } from '../kernel/vault.ts';
 import type { HostPorts } from './ports.ts';
 

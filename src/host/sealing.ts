@@ -8,12 +8,12 @@
 import { ActRefused } from '../crypto/acts.ts';
 import { keyBytes, tagBytes } from '../crypto/primitives.ts';
 import type { Vault } from '../crypto/vault.ts';
-import { forEachBlobRef, isBlobRef, namesBlobs, type BlobRef } from '../kernel/blobs.ts';
-import { equalBytes } from '../kernel/bytes.ts';
 import { decode, encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
+import { equalBytes } from '../kernel/encoding/bytes.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
+import { forEachBlobRef, isBlobRef, namesBlobs, type BlobRef } from '../kernel/storage/blobs.ts';
 import {
   isPrivateRef,
   privateHandle,

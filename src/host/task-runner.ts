@@ -5,8 +5,8 @@
  */
 import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { titleOf } from '../kernel/modules.ts';
-import type { TaskDefinition } from '../kernel/tasks.ts';
+import type { TaskDefinition } from '../kernel/node/tasks.ts';
+import { titleOf } from '../kernel/user-code/modules.ts';
 
 /** The answer of a task: its result, or why it was refused. */
 export type TaskAnswer = { readonly result: Value } | { readonly refused: string };

@@ -6,11 +6,11 @@
  */
 import { assert } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
+import { NameTable } from '../kernel/collections/name-table.ts';
 import type { InputEvent } from '../kernel/contract.ts';
 import { limits } from '../kernel/limits.ts';
-import { NameTable } from '../kernel/name-table.ts';
+import { computedTimerOf, generationKeyOf, isComputedTimer } from '../kernel/node/timer-names.ts';
 import type { Micros } from '../kernel/time.ts';
-import { computedTimerOf, generationKeyOf, isComputedTimer } from '../kernel/timer-names.ts';
 
 export interface Timer {
   readonly id: string;

@@ -1,8 +1,8 @@
 /** The parts from which worlds build the ports of a vault. */
 import { ActRefused } from '../crypto/acts.ts';
-import type { BlobStore } from '../kernel/blobs.ts';
 import { drawWord, type DrawKey } from '../kernel/draws.ts';
-import type { TaskContext } from '../kernel/tasks.ts';
+import type { TaskContext } from '../kernel/node/tasks.ts';
+import type { BlobStore } from '../kernel/storage/blobs.ts';
 
 export function blobsForActs(blobs: BlobStore): TaskContext {
   return {

@@ -1,6 +1,6 @@
 /** What the verdict of a run through WebGPU says: its numerics tag, and where each node trained. */
-import { counted, printable } from '../kernel/plain-words.ts';
-import type { Placement } from '../kernel/tasks.ts';
+import type { Placement } from '../kernel/node/tasks.ts';
+import { counted, printable } from '../kernel/text/plain-words.ts';
 
 /** A node's trainings on a device and on WebAssembly, with its last device and its last failure. */
 interface DeviceUse {

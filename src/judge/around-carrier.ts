@@ -1,5 +1,5 @@
 /** The invariant of a scenario with `carry`. It watches which nodes use a link, whichever way their frames came there. */
-import { Ways, type Placing } from '../kernel/machines.ts';
+import { Ways, type Placing } from '../kernel/network/machines.ts';
 import { factOf, observing, satisfied, violated, type Property } from '../kernel/properties.ts';
 
 export const aroundCarrierPhrase = 'nothing goes around the carrier';

@@ -17,7 +17,7 @@ import {
   type Outcome,
   type Property,
 } from '../kernel/properties.ts';
-import type { WorldData } from '../kernel/world-kinds.ts';
+import type { WorldData } from '../kernel/verdicts/world-kinds.ts';
 
 const { property } = observing<WorldData>();
 

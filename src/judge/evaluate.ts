@@ -19,9 +19,9 @@ import {
   type Outcome,
   type Property,
 } from '../kernel/properties.ts';
-import { fromPlain, toPlain } from '../kernel/rich-values.ts';
-import { checkedAnswer, UserMistake } from '../kernel/user-calls.ts';
-import { isWorldKind } from '../kernel/world-kinds.ts';
+import { checkedAnswer, UserMistake } from '../kernel/user-code/user-calls.ts';
+import { fromPlain, toPlain } from '../kernel/values/rich-values.ts';
+import { isWorldKind } from '../kernel/verdicts/world-kinds.ts';
 import { runEndedKind } from './measures.ts';
 import type { DeclaredFault, PropertyTally, RunEnd, Standing } from './tally.ts';
 import { concludedWords, type Finding, type VerdictClass } from './verdict.ts';

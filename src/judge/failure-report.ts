@@ -5,11 +5,11 @@
  * event, and the commands that reproduce it. It is a pure function of data and prints only commands that its
  * caller passes in, because only those exist.
  */
-import { timelineLines } from '../kernel/call-timeline.ts';
-import { abridged, counted, printable } from '../kernel/plain-words.ts';
+import { withTimerNames } from '../kernel/node/timer-names.ts';
 import type { Fact } from '../kernel/properties.ts';
+import { abridged, counted, printable } from '../kernel/text/plain-words.ts';
 import { toSecondsText, type Micros } from '../kernel/time.ts';
-import { withTimerNames } from '../kernel/timer-names.ts';
+import { timelineLines } from '../kernel/verdicts/call-timeline.ts';
 import type { Cause } from './causes.ts';
 import { findingTitle, headingOf, type Finding, type VerdictClass } from './verdict.ts';
 

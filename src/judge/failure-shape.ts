@@ -6,7 +6,7 @@
  * the named nodes are equal. This module does not decide whether a run failed.
  */
 import { compareText, parseNodeId } from '../kernel/ids.ts';
-import { printable, truncated } from '../kernel/plain-words.ts';
+import { printable, truncated } from '../kernel/text/plain-words.ts';
 import type { Cause } from './causes.ts';
 import { isCausedByItsEvent, type Finding, type VerdictClass } from './verdict.ts';
 

@@ -5,11 +5,11 @@
  * compared record by record. A damaged record counts as a difference and is named by its sequence number.
  * This module does not decide which of the two traces is right.
  */
-import { equalBytes } from '../kernel/bytes.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
+import { equalBytes } from '../kernel/encoding/bytes.ts';
 import { compareText } from '../kernel/ids.ts';
-import { truncated } from '../kernel/plain-words.ts';
-import { jsonText } from '../kernel/rich-text.ts';
+import { truncated } from '../kernel/text/plain-words.ts';
+import { jsonText } from '../kernel/text/rich-text.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import { TraceRefused } from './trace-format.ts';
 import type { RawSegment, TraceReader, TraceRecord } from './trace-reader.ts';

@@ -8,6 +8,7 @@
 import { unreachable } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
+import { deviceFailed } from '../kernel/node/tasks.ts';
 import {
   factOf,
   irrelevant,
@@ -21,10 +22,9 @@ import {
   type PropertyKind,
   type Scorer,
 } from '../kernel/properties.ts';
-import { numberOf } from '../kernel/rich-values.ts';
-import { deviceFailed } from '../kernel/tasks.ts';
 import { toSecondsText, type Micros } from '../kernel/time.ts';
-import { warnOnce } from '../kernel/user-calls.ts';
+import { warnOnce } from '../kernel/user-code/user-calls.ts';
+import { numberOf } from '../kernel/values/rich-values.ts';
 
 export type MeasureComparison = '>=' | '>' | '<=' | '<' | '==' | '!=';
 

@@ -1,6 +1,8 @@
-/** Compares the observations of a run that was stored without notes (kernel/notes) with those of its replay. */
+/**
+ * Compares the observations of a run that was stored without notes (kernel/verdicts/notes) with those of its replay.
+ */
 import type { Value } from '../kernel/codec.ts';
-import { notePrefix } from '../kernel/notes.ts';
+import { notePrefix } from '../kernel/verdicts/notes.ts';
 import { firstDifferingPath } from './first-difference.ts';
 import { TraceRefused } from './trace-format.ts';
 import type { TraceReader, TraceRecord } from './trace-reader.ts';

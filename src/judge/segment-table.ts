@@ -5,7 +5,7 @@
  * truncated trace from a whole one and names a segment whose hash has changed. It does not authenticate the
  * writer of the trace.
  */
-import { toHex } from '../kernel/bytes.ts';
+import { toHex } from '../kernel/encoding/bytes.ts';
 import { TraceOfOtherFormat, TraceRefused } from './trace-format.ts';
 import type { SegmentEntry, TraceIndex } from './trace-reader.ts';
 import type { TraceSegment } from './trace.ts';

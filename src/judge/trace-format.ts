@@ -11,11 +11,11 @@
  * Format 3 differs from format 2 in naming things by number. The arrival and the fate of a frame have, in place of
  * their own sequence number, that of the record that sent the frame; and some values are shorter (`expanded`).
  *
- * In both, a value may refer to large parts of earlier records in its segment (kernel/shared-parts), and a record
- * may end its segment early (`endsSegmentBit`). Readers from before these two refuse such a record.
+ * In both, a value may refer to large parts of earlier records in its segment (kernel/encoding/shared-parts), and a
+ * record may end its segment early (`endsSegmentBit`). Readers from before these two refuse such a record.
  */
-import { equalBytes } from '../kernel/bytes.ts';
 import { decode, encode, type Value, type ValueMap } from '../kernel/codec.ts';
+import { equalBytes } from '../kernel/encoding/bytes.ts';
 import type { NodeId } from '../kernel/ids.ts';
 
 /** A run with draws of version 1 is written in format 2, so that it keeps its hash; any other in format 3. */

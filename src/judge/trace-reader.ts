@@ -5,11 +5,11 @@
  * `TraceRefused` that names the sequence number. The reader holds one segment at a time, so a trace may be
  * larger than memory. It recomputes all hashes and never trusts stored ones.
  */
-import type { Sha256 } from '../kernel/blobs.ts';
-import { concatBytes, toHex } from '../kernel/bytes.ts';
 import { decode, decodeToShow, type Value } from '../kernel/codec.ts';
+import { concatBytes, toHex } from '../kernel/encoding/bytes.ts';
+import { withSharedParts } from '../kernel/encoding/shared-parts.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { withSharedParts } from '../kernel/shared-parts.ts';
+import type { Sha256 } from '../kernel/storage/blobs.ts';
 import type { Micros } from '../kernel/time.ts';
 import {
   TraceRefused,

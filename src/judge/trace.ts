@@ -10,12 +10,12 @@
  * that a message is encoded once for both its sending and its arrival.
  */
 import { assert, InvariantViolation } from '../kernel/assert.ts';
-import type { Sha256 } from '../kernel/blobs.ts';
-import { concatBytes, toHex } from '../kernel/bytes.ts';
-import { CanonicalWriter } from '../kernel/canonical-writer.ts';
 import type { Value } from '../kernel/codec.ts';
-import { murmur128 } from '../kernel/murmur.ts';
-import { partBytesMin, shareParts } from '../kernel/shared-parts.ts';
+import { concatBytes, toHex } from '../kernel/encoding/bytes.ts';
+import { CanonicalWriter } from '../kernel/encoding/canonical-writer.ts';
+import { partBytesMin, shareParts } from '../kernel/encoding/shared-parts.ts';
+import { murmur128 } from '../kernel/hashing/murmur.ts';
+import type { Sha256 } from '../kernel/storage/blobs.ts';
 import type { Micros } from '../kernel/time.ts';
 import {
   encodeHeader,

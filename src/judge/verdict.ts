@@ -3,10 +3,10 @@
  *
  * A run has exactly one class: the first of `precedence` that any finding has.
  */
-import type { CallTimeline } from '../kernel/call-timeline.ts';
 import { compareText, type NodeId } from '../kernel/ids.ts';
 import type { Fact } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { CallTimeline } from '../kernel/verdicts/call-timeline.ts';
 
 /** Exit code of each class. Code 1 means that Orrery itself failed; it is not a verdict. */
 export const exitCodes = Object.freeze({

@@ -6,8 +6,8 @@
  * pattern and −0 as 0. Decoding accepts only what is written here, so a value has no second spelling
  * on the wire.
  */
-import { CanonicalReader } from './canonical-reader.ts';
-import { CanonicalWriter } from './canonical-writer.ts';
+import { CanonicalReader } from './encoding/canonical-reader.ts';
+import { CanonicalWriter } from './encoding/canonical-writer.ts';
 
 /** What messages, snapshots, records and task inputs are made of. */
 export type Value =

@@ -7,9 +7,9 @@
  * who carries the commands out.
  */
 import type { Value, ValueMap } from './codec.ts';
-import type { DeviceReading } from './device.ts';
 import type { Dice } from './draws.ts';
 import type { NodeId } from './ids.ts';
+import type { DeviceReading } from './node/device.ts';
 import type { Micros } from './time.ts';
 import type { VaultCommand, VaultEvent } from './vault.ts';
 

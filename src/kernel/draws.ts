@@ -17,8 +17,8 @@
  */
 import { exp, log, inverseNormal } from './arithmetic.ts';
 import { assert } from './assert.ts';
-import { philoxCode } from './philox-code.ts';
-import { loadWasm } from './web-assembly.ts';
+import { loadWasm } from './compiling/web-assembly.ts';
+import { philoxCode } from './numbers/philox-code.ts';
 
 /** Four 32-bit words: the counter or the result of one Philox call. */
 export type Block = [number, number, number, number];
@@ -37,7 +37,7 @@ export interface DrawKey {
  */
 export type DrawsVersion = 1 | 2 | 3 | 4 | 5;
 
-/** The opaque randomness of one input: 53 bits that only the functions below and kernel/buggify may read. */
+/** The opaque randomness of one input: 53 bits that only the functions below and kernel/node/buggify may read. */
 export type Dice = number & { readonly dice?: never };
 
 /** Supplies the outcomes of draws. The model checker uses it to try every outcome (checker/actors). */
@@ -60,7 +60,7 @@ function sourceOf(dice: Dice): DrawSource | undefined {
   return typeof dice === 'number' || Array.isArray(dice) ? undefined : (dice as unknown as DrawSource);
 }
 
-/** What a run with buggify points says beside each roll: see kernel/buggify.ts. */
+/** What a run with buggify points says beside each roll: see kernel/node/buggify.ts. */
 export interface BuggifyRun {
   /** A number that all dice of the run share: from 0 to 2^32 − 1. */
   readonly run: number;

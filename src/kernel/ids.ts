@@ -6,7 +6,7 @@
  * locale.
  */
 import { assert } from './assert.ts';
-import { interned } from './name-table.ts';
+import { interned } from './collections/name-table.ts';
 
 export type NodeId = string;
 

@@ -12,7 +12,7 @@ export const limits = {
   messageItemsMax: 16_000_000,
   /** Large messages that wait in one sender's queue for one peer before `sendRefused`. */
   sendQueueBytesMax: 256 * 1024 * 1024,
-  /** In the built-in protocols, a value larger than this travels as a blob (see kernel/blobs). */
+  /** In the built-in protocols, a value larger than this travels as a blob (see kernel/storage/blobs). */
   inlineValueBytesMax: 1_024,
   /** One blob of data, or of a message that states no `largestBlob`. */
   blobBytesMax: 256 * 1024 * 1024,

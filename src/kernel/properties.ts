@@ -5,13 +5,13 @@
  * (kinds that begin with `world-`). Its state is a plain value that only it changes, so that a
  * checkpoint can carry it. A property never acts on anything.
  */
-import type { CallTimeline } from './call-timeline.ts';
 import type { Value, ValueMap } from './codec.ts';
-import { isLostFailure, watchEvery } from './dropped-violations.ts';
 import type { NodeId } from './ids.ts';
 import type { Micros } from './time.ts';
-import { callUser, isPromise, UserMistake, valueWords, warnOnce } from './user-calls.ts';
-import type { WorldData } from './world-kinds.ts';
+import { isLostFailure, watchEvery } from './user-code/dropped-violations.ts';
+import { callUser, isPromise, UserMistake, valueWords, warnOnce } from './user-code/user-calls.ts';
+import type { CallTimeline } from './verdicts/call-timeline.ts';
+import type { WorldData } from './verdicts/world-kinds.ts';
 
 /** One fact that a node or the world observed. */
 export interface Observation<Kind extends string = string, Data = ValueMap> {

@@ -9,8 +9,8 @@ import type { Value, ValueMap } from './codec.ts';
 import type { ArmCommand, Command, Message, Stamp } from './contract.ts';
 import type { Dice } from './draws.ts';
 import type { NodeId } from './ids.ts';
-import { Merger } from './merging.ts';
 import type { Micros } from './time.ts';
+import { Merger } from './values/merging.ts';
 import type { VaultCall } from './vault.ts';
 
 /** A command as a step issues it. The host adds the generation of a timer. */

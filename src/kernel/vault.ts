@@ -2,9 +2,9 @@
  * How an actor works with secrets without holding them: it asks its node's vault to run named acts (crypto/acts), and
  * receives public values. Snapshots, records, journals and traces therefore contain handles and public bytes only.
  */
-import type { BlobRef } from './blobs.ts';
 import type { Value, ValueMap } from './codec.ts';
 import type { NodeId } from './ids.ts';
+import type { BlobRef } from './storage/blobs.ts';
 
 /** The name of an entry of a node's vault. */
 export type Handle = string;

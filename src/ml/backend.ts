@@ -5,7 +5,7 @@
  * Kernels are single-threaded and use SIMD but not relaxed SIMD, so results are bit-identical on every machine. There
  * is no fallback: without WebAssembly SIMD, starting the backend fails with an explanation.
  */
-import { BackendUnavailable } from '../kernel/tasks.ts';
+import { BackendUnavailable } from '../kernel/node/tasks.ts';
 import { kernelsRunHere, useDenseModule } from './training/kernel-memory.ts';
 
 /**

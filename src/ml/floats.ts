@@ -5,7 +5,7 @@
  * little-endian; on any other the assertion below fails, so that it cannot compute different hashes.
  */
 import { assert } from '../kernel/assert.ts';
-import { copyBytes } from '../kernel/shared-bytes.ts';
+import { copyBytes } from '../kernel/storage/shared-bytes.ts';
 
 const littleEndian = new Uint8Array(new Uint32Array([1]).buffer)[0] === 1;
 

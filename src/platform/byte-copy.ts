@@ -1,5 +1,5 @@
 /** Copying by `memcpy`, also from and to shared memory. */
-import type { ByteCopy } from '../kernel/shared-bytes.ts';
+import type { ByteCopy } from '../kernel/storage/shared-bytes.ts';
 
 /** `fill` copies its pattern natively, whereas `copy` leaves a whole buffer to V8. */
 export const copyNatively: ByteCopy = (target, source) => {

@@ -1,7 +1,7 @@
 /** Searches the files that a command has written for credentials, so that it can name those that hold one. */
 import { createReadStream, existsSync, readdirSync, statSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
-import { counted, printable } from '../kernel/plain-words.ts';
+import { counted, printable } from '../kernel/text/plain-words.ts';
 import { collectCredentials } from './masking.ts';
 
 /** In these results, a short password such as `pass` is a word of Orrery's own. */

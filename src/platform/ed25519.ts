@@ -16,7 +16,7 @@ import {
   type VerifySignature,
 } from '../crypto/identity.ts';
 import { assert } from '../kernel/assert.ts';
-import { concatBytes, fromHex, toHex } from '../kernel/bytes.ts';
+import { concatBytes, fromHex, toHex } from '../kernel/encoding/bytes.ts';
 
 /** The DER bytes before the 32 bytes of a public key, and of a secret (RFC 8410 §4 and §7). */
 const publicKeyHead = fromHex('302a300506032b6570032100');

@@ -5,8 +5,8 @@
  * same snapshots: they become `{"$bytes": hex}` and `{"$number": "NaN"}`. A key that begins with `$` gets a
  * second one, so that no real map is read as one of those. −0 becomes 0, as in canonical bytes.
  */
-import { fromHex, toHex } from '../kernel/bytes.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
+import { fromHex, toHex } from '../kernel/encoding/bytes.ts';
 
 /** One line of JSON, without a line break. */
 export function valueToJson(value: Value): string {

@@ -5,7 +5,7 @@
 import { readFile, readdir } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
-import type { DeviceReading } from '../kernel/device.ts';
+import type { DeviceReading } from '../kernel/node/device.ts';
 
 export type MachineReading = Pick<DeviceReading, 'memoryBytes' | 'batteryPercent' | 'isPlugged' | 'headroomCelsius'>;
 

@@ -4,7 +4,7 @@
  * A command learns them as it loads scenarios (scenario/programs/learn-secrets.ts). Until it has a masker, and outside
  * of a command, every text stays as it is. Nothing that a run computes or a replay compares may pass through here.
  */
-import type { CallTimeline } from '../kernel/call-timeline.ts';
+import type { CallTimeline } from '../kernel/verdicts/call-timeline.ts';
 
 /** What is used of programs/wire/masker.ts, which most commands need not load. */
 export interface TextMasker {

@@ -5,7 +5,7 @@
  * Those are encoded once, as a `Literal`, and copied eight bytes at a time.
  */
 import type { Value, ValueMap } from '../kernel/codec.ts';
-import { printableJson } from '../kernel/plain-words.ts';
+import { printableJson } from '../kernel/text/plain-words.ts';
 
 /** A text as UTF-8, in groups of eight bytes. No eight bytes of UTF-8 are a NaN, so floats carry them unchanged. */
 export interface Literal {

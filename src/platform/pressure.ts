@@ -1,7 +1,7 @@
 /** Measures whether this process is short of processor time or memory. */
 import { performance } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
-import { nextPressure, type Load, type Pressure } from '../kernel/admission.ts';
+import { nextPressure, type Load, type Pressure } from '../kernel/network/admission.ts';
 import { availableMemoryBytes } from './memory.ts';
 
 const measuredEveryMs = 500;

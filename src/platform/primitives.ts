@@ -25,7 +25,7 @@ import { primitivesOf, type Aead, type Engine } from '../crypto/primitives-engin
 import { chaChaPolyPure } from '../crypto/primitives-pure.ts';
 import { keyBytes, tagBytes, type HashName, type Primitives } from '../crypto/primitives.ts';
 import { rsaNumbers, type RsaEngine } from '../crypto/rsa.ts';
-import { equalBytes, fromHex } from '../kernel/bytes.ts';
+import { equalBytes, fromHex } from '../kernel/encoding/bytes.ts';
 import { ed25519Node } from './ed25519.ts';
 
 const hashes = { SHA256: 'sha256', BLAKE2s: 'blake2s256' };

@@ -6,7 +6,7 @@
  * that no caller can depend on Buffer's methods.
  */
 import { createHash, hash } from 'node:crypto';
-import type { Sha256 } from '../kernel/blobs.ts';
+import type { Sha256 } from '../kernel/storage/blobs.ts';
 
 /** Node hashes less than 2 GiB in one call. */
 const callBytesMax = 1024 * 1024 * 1024;

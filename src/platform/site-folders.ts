@@ -1,7 +1,7 @@
 /** The sites of a run: the folders and data files in one folder. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { inNaturalOrder } from '../kernel/natural-order.ts';
+import { inNaturalOrder } from '../kernel/text/natural-order.ts';
 
 export const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 

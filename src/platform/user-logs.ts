@@ -3,11 +3,11 @@ import type { ChildProcess } from 'node:child_process';
 import { Console } from 'node:console';
 import { Writable } from 'node:stream';
 import { outsideOfStep, stepUnderWay } from '../host/tripwires.ts';
-import { readSourcesWith } from '../kernel/dropped-violations.ts';
-import { grouped, printableLines } from '../kernel/plain-words.ts';
-import { withoutColours } from '../kernel/program-lines.ts';
+import { grouped, printableLines } from '../kernel/text/plain-words.ts';
 import { toSecondsText } from '../kernel/time.ts';
-import { writeWarningsTo } from '../kernel/user-calls.ts';
+import { readSourcesWith } from '../kernel/user-code/dropped-violations.ts';
+import { withoutColours } from '../kernel/user-code/program-lines.ts';
+import { writeWarningsTo } from '../kernel/user-code/user-calls.ts';
 import { maskKnown, maskText } from './masking.ts';
 import { readStackSource } from './stack-sources.ts';
 

@@ -6,8 +6,8 @@
  */
 import { Script } from 'node:vm';
 import { takeSubject } from '../host/tripwires.ts';
-import { createAbort, RunAborted } from '../kernel/aborts.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
+import { createAbort, RunAborted } from '../kernel/verdicts/aborts.ts';
 
 /** The time after which a slice of the loop counts as stuck. */
 export const stuckSecondsMax = 30;

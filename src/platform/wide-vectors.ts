@@ -8,7 +8,7 @@
  */
 import { setFlagsFromString } from 'node:v8';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
-import { setWideCompiler } from '../kernel/web-assembly.ts';
+import { setWideCompiler } from '../kernel/compiling/web-assembly.ts';
 import { wasmFlags } from './own-processes.ts';
 
 const testedV8 = '13.6.';

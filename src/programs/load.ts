@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { RoleDefinition } from '../actors/define.ts';
 import { encode, type ValueMap } from '../kernel/codec.ts';
 import type { Property } from '../kernel/properties.ts';
-import { warnOnce } from '../kernel/user-calls.ts';
+import { warnOnce } from '../kernel/user-code/user-calls.ts';
 import { debuggedBundle } from './bundle/debugging.ts';
 import { findCode, type ProgramCode } from './bundle/find.ts';
 import { isFile } from './bundle/image/project-files.ts';

@@ -1,5 +1,5 @@
 /** The arguments and variables of one node: `{node}`, `{index}`, `{nodes.ROLE}` and `{others.ROLE}` filled in. */
-import { resemblesPlaceholder } from '../kernel/program-placeholders.ts';
+import { resemblesPlaceholder } from '../kernel/user-code/program-placeholders.ts';
 import type { MachineIdentity } from './machine/machine.ts';
 import type { ProgramOptions } from './program.ts';
 

@@ -1,8 +1,8 @@
 /** One incarnation of a node: a simulated machine, and on it one process of Node at a time. */
 import { InvariantViolation } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
-import { fullTicket } from '../kernel/saves.ts';
 import type { StepCommand } from '../kernel/step.ts';
+import { fullTicket } from '../kernel/storage/saves.ts';
 import { Calls } from './calls/calls.ts';
 import { programLimits } from './limits.ts';
 import { Blocking, type MachineCommand } from './machine/blocking.ts';

@@ -5,7 +5,7 @@ import { byStanding } from '../actors/handlers/property.ts';
 import type { InputEvent, Stamp, StartInput } from '../kernel/contract.ts';
 import type { DrawsVersion } from '../kernel/draws.ts';
 import type { Property } from '../kernel/properties.ts';
-import { asItWas } from '../kernel/recovery.ts';
+import { asItWas } from '../kernel/storage/recovery.ts';
 import { showProgramLog } from '../platform/user-logs.ts';
 import { compiled } from './bundle/compiled.ts';
 import { Stop } from './bundle/debugging.ts';

@@ -1,9 +1,9 @@
 /** What can be said of a process from outside. People and guided searches read this in place of the journal. */
 import type { ValueMap } from '../kernel/codec.ts';
 import type { RecordCommand } from '../kernel/contract.ts';
-import { logKind } from '../kernel/program-lines.ts';
-import { cachedTicket } from '../kernel/saves.ts';
 import type { StepCommand } from '../kernel/step.ts';
+import { cachedTicket } from '../kernel/storage/saves.ts';
+import { logKind } from '../kernel/user-code/program-lines.ts';
 import { programLimits } from './limits.ts';
 import type { MachineInput } from './machine/machine.ts';
 

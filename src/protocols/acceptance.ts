@@ -8,8 +8,8 @@
  */
 import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
-import { digestPattern, isDigest } from '../kernel/blobs.ts';
-import { usesBeforeGeneration } from '../kernel/generated-code.ts';
+import { usesBeforeGeneration } from '../kernel/compiling/generated-code.ts';
+import { digestPattern, isDigest } from '../kernel/storage/blobs.ts';
 import { generatedCheck, type Accepts, type Bounds, type PartRules } from './generated-checks.ts';
 
 /** What happens to fields that a struct does not declare. */

@@ -8,15 +8,15 @@
  */
 import * as Schema from 'effect/Schema';
 import { assert, InvariantViolation } from '../kernel/assert.ts';
-import type { BlobRef } from '../kernel/blobs.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
-import { utf8Length } from '../kernel/encoded-size.ts';
+import { utf8Length } from '../kernel/encoding/encoded-size.ts';
+import { hashOfText } from '../kernel/hashing/short-hash.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
-import type { OwnModule } from '../kernel/modules.ts';
 import type { Property, Scorer } from '../kernel/properties.ts';
-import { digitsOf } from '../kernel/rich-values.ts';
-import { hashOfText } from '../kernel/short-hash.ts';
+import type { BlobRef } from '../kernel/storage/blobs.ts';
+import type { OwnModule } from '../kernel/user-code/modules.ts';
+import { digitsOf } from '../kernel/values/rich-values.ts';
 import { acceptanceOf } from './acceptance.ts';
 import type { ArtifactDefinition } from './artifacts.ts';
 import type { CarriedTimeout } from './carried-timeouts.ts';
@@ -267,7 +267,7 @@ export interface SectionDefinition {
   readonly followPolicy?: (policy: ValueMap) => SiteRead;
   /** Whether the scenario's `siteRules` concern this section. */
   readonly takesSiteRules?: (section: ValueMap) => boolean;
-  /** The blobs, of those attached to the files (kernel/attached-blobs), that a live node has at every start. */
+  /** The blobs, of those attached to the files (kernel/storage/attached-blobs), that a live node has at every start. */
   readonly startsWith?: (prepared: ValueMap, node: NodeId) => readonly BlobRef[];
   /** The names in `files` that may be missing; `prepare` reports any resulting error. */
   readonly optionalFiles?: (section: ValueMap) => readonly string[];
@@ -346,7 +346,7 @@ export interface PrepareInput {
   readonly siteRules?: SiteRules | undefined;
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
   write(bytes: Uint8Array): BlobRef;
-  /** A module that `modules` named. Tasks find it by its id: `moduleOf` of kernel/modules. */
+  /** A module that `modules` named. Tasks find it by its id: `moduleOf` of kernel/user-code/modules. */
   module(path: string): OwnModule;
 }
 

@@ -1,11 +1,11 @@
 /**
- * A check of a struct that is generated from its schema (see kernel/generated-code).
+ * A check of a struct that is generated from its schema (see kernel/compiling/generated-code).
  *
  * It accepts only valid values, but not all of them: acceptance.ts decides about the rest. A training takes 0.93 of the
  * time.
  */
 import * as SchemaAST from 'effect/SchemaAST';
-import { generated, isFieldName } from '../kernel/generated-code.ts';
+import { generated, isFieldName } from '../kernel/compiling/generated-code.ts';
 
 export type Accepts = (value: unknown) => boolean;
 export type Bounds = readonly [low: number, high: number];

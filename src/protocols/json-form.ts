@@ -10,7 +10,7 @@ import * as SchemaAST from 'effect/SchemaAST';
 import * as SchemaIssue from 'effect/SchemaIssue';
 import type { Value } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
-import { bigIntOf, isRecord, isTypedArray, type TypedArrayClass } from '../kernel/rich-values.ts';
+import { bigIntOf, isRecord, isTypedArray, type TypedArrayClass } from '../kernel/values/rich-values.ts';
 import { collectionOf, type Collection } from './rich-schemas.ts';
 
 type AST = SchemaAST.AST;

@@ -3,9 +3,9 @@
  *
  * A protocol decides what it records and which changes it allows. A deployed node keeps it among its records.
  */
-import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import type { BlobStore } from '../kernel/storage/blobs.ts';
 
 export interface NodeAtStart {
   readonly role: string;

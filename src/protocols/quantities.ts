@@ -19,7 +19,7 @@ import {
   writePercentage,
   writeQuantity,
   type Dimension,
-} from '../kernel/units.ts';
+} from '../kernel/text/units.ts';
 
 /**
  * A schema from text to number by an exact pair of functions; `unreadable` is the error for a text that `read` rejects.

@@ -12,7 +12,7 @@ import {
   type Property,
 } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { WorldData } from '../kernel/world-kinds.ts';
+import type { WorldData } from '../kernel/verdicts/world-kinds.ts';
 
 const { isKind } = observing<WorldData>();
 

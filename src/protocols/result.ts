@@ -1,7 +1,7 @@
 /** How a protocol states what its work has delivered, for a run's summary, its report and its metrics.json. */
 import type { ValueMap } from '../kernel/codec.ts';
 import type { Observation, Property } from '../kernel/properties.ts';
-import type { Table } from '../kernel/table.ts';
+import type { Table } from '../kernel/text/table.ts';
 
 /** A result for a reader. All texts are safe to print. */
 export interface ResultWords {

@@ -1,7 +1,7 @@
 /** Recognizes the schemas of Maps, Sets, BigInts and typed arrays, and validates their plain forms. */
 import * as Schema from 'effect/Schema';
 import * as SchemaAST from 'effect/SchemaAST';
-import { fromPlain, treeFields, typedArrayClasses, type TypedArrayClass } from '../kernel/rich-values.ts';
+import { fromPlain, treeFields, typedArrayClasses, type TypedArrayClass } from '../kernel/values/rich-values.ts';
 import { declarationId } from './acceptance.ts';
 import type { Accepts } from './generated-checks.ts';
 

@@ -1,6 +1,6 @@
 /** What a section takes from outside beside its files: a program, the summary of a deployment, or strangers. */
 import type { Value, ValueMap } from '../kernel/codec.ts';
-import type { KeptAnswers, ProgramRequest } from '../kernel/programs.ts';
+import type { KeptAnswers, ProgramRequest } from '../kernel/user-code/programs.ts';
 
 interface DataFiles {
   readonly files: ReadonlyMap<string, Uint8Array>;
@@ -18,7 +18,7 @@ export interface SummaryUse {
   readonly contradictedKey?: (prepared: ValueMap, counts: Readonly<Record<string, number>>) => string | undefined;
 }
 
-/** A user's process (kernel/programs). */
+/** A user's process (kernel/user-code/programs). */
 export interface ProgramDefinition {
   /** The key of the section that holds the command. */
   readonly key: string;

@@ -7,9 +7,9 @@
  */
 import * as Schema from 'effect/Schema';
 import type { VerifySignature } from '../crypto/identity.ts';
-import { fromHex } from '../kernel/bytes.ts';
 import { encode } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
+import { fromHex } from '../kernel/encoding/bytes.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { AnyValueSchema, CountSchema, NodeIdSchema } from './define.ts';
 

@@ -1,6 +1,6 @@
 /** How a section uses a site: the file or folder that only one deployed node reads, and that its key `site` names. */
-import type { BlobRef } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import type { BlobRef } from '../kernel/storage/blobs.ts';
 
 /**
  * How a run treats sites of which none has a policy. With `protected` they follow the default one, as deployed sites

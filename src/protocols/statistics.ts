@@ -1,6 +1,6 @@
 /** How a protocol whose rounds compute statistics, and train no model, presents them in files and reports. */
 import type { ValueMap } from '../kernel/codec.ts';
-import type { Table } from '../kernel/table.ts';
+import type { Table } from '../kernel/text/table.ts';
 
 /** Statistics as a section of a run's report. */
 export interface StatisticsSection {

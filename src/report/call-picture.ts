@@ -1,13 +1,13 @@
 /** The calls that break linearizability as a picture, for the report of a run and for the explorer. */
 import { h, type JSX } from 'preact';
+import { printable } from '../kernel/text/plain-words.ts';
 import {
   omittedWords,
   outcomeRemarks,
   spanWords,
   type CallTimeline,
   type TimelineCall,
-} from '../kernel/call-timeline.ts';
-import { printable } from '../kernel/plain-words.ts';
+} from '../kernel/verdicts/call-timeline.ts';
 
 const barStyles = {
   answered: { background: 'var(--link)' },

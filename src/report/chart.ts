@@ -8,7 +8,7 @@
 import { readFile } from 'node:fs/promises';
 import type { LoggerInterface, Spec } from 'vega';
 import type { TopLevelSpec } from 'vega-lite';
-import type { Table } from '../kernel/table.ts';
+import type { Table } from '../kernel/text/table.ts';
 import { recordsOf } from './table.ts';
 import { chartConfiguration, withColours, type ThemeName } from './theme.ts';
 import { vega, vegaLite } from './vega.ts';

@@ -1,6 +1,6 @@
 /** The charts of two runs, either overlaid with one colour for each run, or one below the other. */
-import { capitalized } from '../kernel/plain-words.ts';
-import { tableOf, type Cell, type Table } from '../kernel/table.ts';
+import { capitalized } from '../kernel/text/plain-words.ts';
+import { tableOf, type Cell, type Table } from '../kernel/text/table.ts';
 import { hasData, readChart, withClock, withTimeAxis, type ChartTables } from './chart.ts';
 import { slugOf, type PageChart } from './figure.ts';
 import type { PageSection } from './page.ts';

@@ -8,7 +8,7 @@
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import type { Spec } from 'vega';
-import { printableJson } from '../kernel/plain-words.ts';
+import { printableJson } from '../kernel/text/plain-words.ts';
 import {
   ChartRefused,
   checkTables,

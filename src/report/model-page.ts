@@ -8,8 +8,8 @@ import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { renderToStaticMarkup } from 'preact-render-to-string';
 import type { FirstState, ModelView, PossibleAction } from '../analysis/check/model-view.ts';
-import { reasonAndTimeline } from '../kernel/call-timeline.ts';
-import { printable, printableLines } from '../kernel/plain-words.ts';
+import { printable, printableLines } from '../kernel/text/plain-words.ts';
+import { reasonAndTimeline } from '../kernel/verdicts/call-timeline.ts';
 import { digestForPolicy } from './page-scripts.ts';
 import { pageStyle } from './page-style.ts';
 

@@ -1,7 +1,7 @@
 /** The table of a report with the last numbers of each node. Of many nodes it shows both ends, and links to all. */
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
-import { grouped } from '../kernel/plain-words.ts';
+import { grouped } from '../kernel/text/plain-words.ts';
 import { csvLink, slugOf } from './figure.ts';
 import type { LatestOfNode, NodeMetrics } from './run-tables/node-metrics.ts';
 import { numberIn } from './run-tables/reading.ts';

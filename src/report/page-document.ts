@@ -2,7 +2,7 @@
 import { html } from 'htm/preact';
 import { Fragment, h, type ComponentChildren, type VNode } from 'preact';
 import { renderToStaticMarkup } from 'preact-render-to-string';
-import { printable, printableLines } from '../kernel/plain-words.ts';
+import { printable, printableLines } from '../kernel/text/plain-words.ts';
 import { digestForPolicy, inlineScript } from './page-scripts.ts';
 import { pageStyle } from './page-style.ts';
 

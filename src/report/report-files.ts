@@ -6,7 +6,7 @@
  */
 import { join } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
-import { alignedLines, type Table } from '../kernel/table.ts';
+import { alignedLines, type Table } from '../kernel/text/table.ts';
 import { maskKnown } from '../platform/masking.ts';
 import { writeOwnFiles, writeResults, type OnKept, type OwnFile } from '../platform/own-files.ts';
 import { replaceFile } from '../platform/whole-file.ts';

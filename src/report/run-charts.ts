@@ -6,8 +6,8 @@
  */
 import { limitOf } from '../judge/end-bounds.ts';
 import { comparisonWords, measureWords, type MeasureBound } from '../judge/measures.ts';
-import { capitalized } from '../kernel/plain-words.ts';
-import { tableOf, type Table } from '../kernel/table.ts';
+import { capitalized } from '../kernel/text/plain-words.ts';
+import { tableOf, type Table } from '../kernel/text/table.ts';
 import type { ResultWords } from '../protocols/result.ts';
 import { hasData, readChart, withClock, withTimeAxis, type Clock } from './chart.ts';
 import { slugOf, type PageChart } from './figure.ts';

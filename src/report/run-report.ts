@@ -7,7 +7,7 @@
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { TraceRefused } from '../judge/trace-format.ts';
-import { capitalized, counted } from '../kernel/plain-words.ts';
+import { capitalized, counted } from '../kernel/text/plain-words.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import { addMasker, maskKnown, mayHoldCredentials } from '../platform/masking.ts';
 import { FolderRefused } from '../platform/refused.ts';

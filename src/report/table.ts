@@ -5,9 +5,9 @@
  * files, so that a chart and its numbers always agree.
  */
 import { assert } from '../kernel/assert.ts';
-import { formatCsvRow } from '../kernel/csv.ts';
-import { printableLines } from '../kernel/plain-words.ts';
-import type { Cell, Table } from '../kernel/table.ts';
+import { formatCsvRow } from '../kernel/text/csv.ts';
+import { printableLines } from '../kernel/text/plain-words.ts';
+import type { Cell, Table } from '../kernel/text/table.ts';
 
 /**
  * The table as comma-separated values with a line of names (RFC 4180, CRLF); null is an empty field, and a text

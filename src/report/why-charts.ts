@@ -13,8 +13,8 @@ import type { BasicEffect } from '../faults/define.ts';
 import type { Fault } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { compareNodeIds, type NodeId } from '../kernel/ids.ts';
-import { abridged } from '../kernel/plain-words.ts';
-import { tableOf } from '../kernel/table.ts';
+import { abridged } from '../kernel/text/plain-words.ts';
+import { tableOf } from '../kernel/text/table.ts';
 import { microsPerSecond, type Micros } from '../kernel/time.ts';
 import { drawSvg, readChart, withParameters, type ChartTables } from './chart.ts';
 

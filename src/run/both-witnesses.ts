@@ -1,5 +1,5 @@
 /** Combines two witnesses of one run: every call goes to `first`, then to `second`. */
-import type { Witness } from '../simulator/recorder.ts';
+import type { Witness } from '../simulator/watching/recorder.ts';
 
 export function bothWitnesses(first: Witness, second: Witness): Witness {
   return {

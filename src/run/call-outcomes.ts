@@ -5,10 +5,10 @@ import { isOverAtOnce } from '../faults/effects.ts';
 import type { Fault } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { compareText, type NodeId } from '../kernel/ids.ts';
-import { grouped } from '../kernel/plain-words.ts';
 import { observing, type Observation } from '../kernel/properties.ts';
+import { grouped } from '../kernel/text/plain-words.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { WorldData } from '../kernel/world-kinds.ts';
+import type { WorldData } from '../kernel/verdicts/world-kinds.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 /** A call is `during` the faults if it overlaps the time from the start of the first to the end of the last. */

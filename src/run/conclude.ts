@@ -1,8 +1,8 @@
 /** Concludes a run in any world: writes its verdict and moves its folder into place. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { toHex } from '../kernel/bytes.ts';
-import { abridged, counted, printable, shellWord } from '../kernel/plain-words.ts';
+import { toHex } from '../kernel/encoding/bytes.ts';
+import { abridged, counted, printable, shellWord } from '../kernel/text/plain-words.ts';
 import { collectCredentials, maskFinding, maskText } from '../platform/masking.ts';
 import { addVersion, addVersionInPieces } from '../platform/model-version.ts';
 import { sha256Node } from '../platform/sha256.ts';

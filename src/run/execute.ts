@@ -18,24 +18,24 @@ import type { TaskRunner } from '../host/task-runner.ts';
 import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
 import { withRunClock } from '../host/tripwires.ts';
 import { calledWords, concludedWords, type Finding } from '../judge/verdict.ts';
-import { createAbort, findAbort, showsLackOfMemory, type Abort } from '../kernel/aborts.ts';
 import { InvariantViolation, present } from '../kernel/assert.ts';
-import { BlobStore, diskBytesFor, largestBlobBytesIn, type Sha256 } from '../kernel/blobs.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../kernel/ids.ts';
-import { printable } from '../kernel/plain-words.ts';
 import type { Observation } from '../kernel/properties.ts';
+import { BlobStore, diskBytesFor, largestBlobBytesIn, type Sha256 } from '../kernel/storage/blobs.ts';
+import { printable } from '../kernel/text/plain-words.ts';
+import { dimensions, writeQuantity } from '../kernel/text/units.ts';
 import { microsPerSecond } from '../kernel/time.ts';
-import { dimensions, writeQuantity } from '../kernel/units.ts';
+import { createAbort, findAbort, showsLackOfMemory, type Abort } from '../kernel/verdicts/aborts.ts';
 import { figuresOf } from '../scenario/machines/carry.ts';
 import { prepare, type Prepared, type Supplies } from '../scenario/prepare.ts';
 import { listFinalReads, loadJudges } from '../scenario/properties/ready-properties.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { startSeedOf, type ResolvedScenario } from '../scenario/resolved.ts';
-import { hasAttacker } from '../simulator/attackers.ts';
-import type { WaitingNode } from '../simulator/chart-states.ts';
-import type { Witness } from '../simulator/recorder.ts';
-import { decodeRecording, recordingName, type Recording } from '../simulator/recording.ts';
-import { RememberingSigner } from '../simulator/signing.ts';
+import { hasAttacker } from '../simulator/faults/attackers.ts';
+import { RememberingSigner } from '../simulator/node/signing.ts';
+import { decodeRecording, recordingName, type Recording } from '../simulator/playback/recording.ts';
+import type { WaitingNode } from '../simulator/watching/chart-states.ts';
+import type { Witness } from '../simulator/watching/recorder.ts';
 import type { SimWorldOptions, WireForm } from '../simulator/world-options.ts';
 import { SimWorld, type Progress } from '../simulator/world.ts';
 import { withCookieRemark, withCorruptionRemark, withInterruptionRemark } from './fault-remarks.ts';
@@ -119,7 +119,7 @@ export async function ownerFor(
   registry: Registry,
   { pure, witness }: Pick<ExecutePorts, 'pure' | 'witness'>,
 ): Promise<SimWorldOptions['calls']> {
-  const { SimCalls } = await import('../simulator/calls.ts');
+  const { SimCalls } = await import('../simulator/faults/calls.ts');
   await loadJudges(scenario, registry);
   const { stalledAfterUs, virtualTimeMaxUs } = scenario;
   const finalReads = listFinalReads(scenario, registry);
@@ -129,7 +129,7 @@ export async function ownerFor(
 
 /** What makes the carriages of a scenario with `carry` in its world. */
 export async function carriageFor(scenario: ResolvedScenario, registry: Registry): Promise<Owners['carriage']> {
-  const { SimCarriage } = await import('../simulator/carriage.ts');
+  const { SimCarriage } = await import('../simulator/network/carriage.ts');
   const { machines, carry = [] } = scenario;
   const figures = new Map(carry.map((rule) => [rule.over, figuresOf(rule, scenario, registry)]));
   return (parts) => new SimCarriage(parts, { machines, carry, figures });

@@ -2,7 +2,7 @@
 import type { Finding } from '../judge/verdict.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { toSecondsText, type Micros } from '../kernel/time.ts';
-import { warnOnce } from '../kernel/user-calls.ts';
+import { warnOnce } from '../kernel/user-code/user-calls.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 const interruptionsToldMax = 3;

@@ -16,7 +16,7 @@ import type { TraceReader, TraceRecord } from '../judge/trace-reader.ts';
 import type { Finding } from '../judge/verdict.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { Input } from '../kernel/contract.ts';
-import { tracedCommand } from '../simulator/recorder.ts';
+import { tracedCommand } from '../simulator/watching/recorder.ts';
 import { TracedInputs } from './traced-input.ts';
 
 interface FoldedNode {
@@ -89,7 +89,7 @@ function isTraced({ type }: StepCommand): boolean {
   return type !== 'record' && type !== 'act';
 }
 
-/** A command as the trace holds it (see simulator/recorder). */
+/** A command as the trace holds it (see simulator/watching/recorder). */
 function recordOf(timers: TimerTable, command: StepCommand): Value {
   if (command.type === 'arm') {
     const { generation } = timers.arm(command.id, 0, command.event);

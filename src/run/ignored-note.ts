@@ -1,6 +1,6 @@
 /** Names the files that a run has read although git ignores them. */
 import { dirname, relative, sep } from 'node:path';
-import { counted, printable } from '../kernel/plain-words.ts';
+import { counted, printable } from '../kernel/text/plain-words.ts';
 import { IgnoreRules } from '../platform/ignored-files.ts';
 
 /** More files of one ignored folder, such as the output of a build, are only counted. */

@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import { limits } from '../kernel/limits.ts';
-import { programFileName } from '../kernel/programs.ts';
+import { programFileName } from '../kernel/user-code/programs.ts';
 import { IgnoreRules } from '../platform/ignored-files.ts';
 import { AnswersInFolder, openingKey } from '../platform/subprocesses/kept-answers.ts';
 import { findOrigin } from '../scenario/data/data-files.ts';
@@ -18,7 +18,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { copiesOfRoles } from '../scenario/roles/stored-roles.ts';
 import { programOf } from '../scenario/subprocesses/programs.ts';
 import { toYaml } from '../scenario/write.ts';
-import { recordingName } from '../simulator/recording.ts';
+import { recordingName } from '../simulator/playback/recording.ts';
 import type { RunFolder } from './folder.ts';
 import { dataFolder, runFiles } from './folder/place.ts';
 import type { RunOptions } from './result.ts';

@@ -5,8 +5,8 @@
  * That is not a verdict about the run. Its record can still be read, and its scenario can be run again.
  */
 import type { Finding } from '../judge/verdict.ts';
-import { toHex } from '../kernel/bytes.ts';
-import { unnamedVersion } from '../kernel/unnamed-version.ts';
+import { toHex } from '../kernel/encoding/bytes.ts';
+import { unnamedVersion } from '../kernel/verdicts/unnamed-version.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { version } from '../platform/version.ts';
 import { runId } from '../scenario/identity.ts';

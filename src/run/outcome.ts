@@ -1,11 +1,11 @@
 /** Tracks the outcome of a run: rounds, measures, and the final model. */
 import type { ProgressDefinition } from '../actors/system.ts';
-import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
 import { factOf, type Fact, type Observation, type Scorer } from '../kernel/properties.ts';
-import { numberOf } from '../kernel/rich-values.ts';
-import { UserMistake, warnOnce } from '../kernel/user-calls.ts';
+import type { BlobRef, BlobStore } from '../kernel/storage/blobs.ts';
+import { UserMistake, warnOnce } from '../kernel/user-code/user-calls.ts';
+import { numberOf } from '../kernel/values/rich-values.ts';
 import type { CheckpointWatch } from '../protocols/checkpoints.ts';
 import type {
   ArtifactDefinition,

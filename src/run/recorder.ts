@@ -12,7 +12,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { StoredCheckpoint } from '../protocols/checkpoints.ts';
-import type { Counters, Witness } from '../simulator/recorder.ts';
+import type { Counters, Witness } from '../simulator/watching/recorder.ts';
 import type { VerdictFile } from './folder/verdict-file.ts';
 
 /** One input as it is in a journal. */

@@ -7,10 +7,10 @@
 import type { TaskCache } from '../compute/task-cache.ts';
 import type { StepperName } from '../host/stepper/stepper.ts';
 import type { Finding } from '../judge/verdict.ts';
-import type { Abort } from '../kernel/aborts.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { Abort } from '../kernel/verdicts/aborts.ts';
 import type { Supplies } from '../scenario/prepare.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { WireForm } from '../simulator/world-options.ts';

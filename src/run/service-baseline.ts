@@ -10,12 +10,12 @@ import type {
 import type { HostedOperation } from '../actors/role-definition.ts';
 import { withErrorAsDecline } from '../faults/calls/expected-ends.ts';
 import { calledKind, endedKind, isFinalCall, operationsOf, type CallEnd, type CallPlan } from '../faults/calls/plan.ts';
-import { printable } from '../kernel/plain-words.ts';
-import { limitedKind } from '../kernel/program-lines.ts';
 import { observing } from '../kernel/properties.ts';
-import { isRecord } from '../kernel/rich-values.ts';
+import { printable } from '../kernel/text/plain-words.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../kernel/time.ts';
-import type { WorldData } from '../kernel/world-kinds.ts';
+import { limitedKind } from '../kernel/user-code/program-lines.ts';
+import { isRecord } from '../kernel/values/rich-values.ts';
+import type { WorldData } from '../kernel/verdicts/world-kinds.ts';
 import { isClientError, isLoginFailure, isRateLimited, readStatus } from '../protocols/http-callers.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';

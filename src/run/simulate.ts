@@ -8,7 +8,7 @@ import { availableParallelism, totalmem } from 'node:os';
 import { ProgramRunner } from '../compute/program-runner.ts';
 import { borrowThreads, cachedRunners } from '../compute/task-runners.ts';
 import { useStepper } from '../host/step.ts';
-import { RunAborted } from '../kernel/aborts.ts';
+import { RunAborted } from '../kernel/verdicts/aborts.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
 import { gunzipData } from '../platform/gunzip.ts';
 import { primitivesNode } from '../platform/primitives.ts';

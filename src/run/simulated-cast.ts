@@ -2,8 +2,8 @@
 import type { SignatureScheme } from '../crypto/identity.ts';
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
 import type { NodeSpecification } from '../host/node.ts';
-import { BlobStore } from '../kernel/blobs.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { BlobStore } from '../kernel/storage/blobs.ts';
 import { prepare, type Supplies } from '../scenario/prepare.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { startSeedOf, type ResolvedScenario } from '../scenario/resolved.ts';

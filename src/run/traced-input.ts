@@ -1,6 +1,6 @@
 /**
- * Decodes inputs from a trace (simulator/recorder): a stamp, followed by an event or, for a message, its sender and
- * content.
+ * Decodes inputs from a trace (simulator/watching/recorder): a stamp, followed by an event or, for a message, its
+ * sender and content.
  *
  * A sealed message is stored as its actor saw it, with its session.
  * A signed frame also has its sender's incarnation. The signature is stored only for live runs; in a simulated run it
@@ -11,10 +11,10 @@ import { ed25519Pure } from '../crypto/ed25519.ts';
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
 import { signedLate, messageEvent, openedEvent, type SignStatement } from '../host/frames.ts';
 import type { TraceRecord } from '../judge/trace-reader.ts';
-import { toHex } from '../kernel/bytes.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { Input, InputEvent, Message } from '../kernel/contract.ts';
 import type { Dice } from '../kernel/draws.ts';
+import { toHex } from '../kernel/encoding/bytes.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { bytesToSign } from '../protocols/signed-frames.ts';
 

@@ -1,8 +1,8 @@
 /** Keeps waits that only the simulation has caused apart from the failures of the system under test. */
 import type { Finding } from '../judge/verdict.ts';
-import { blockedKind, limitedKind, noCrashName } from '../kernel/program-lines.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
+import { blockedKind, limitedKind, noCrashName } from '../kernel/user-code/program-lines.ts';
 import type { FinishedRun } from './judged-run.ts';
 
 type Judged = Pick<FinishedRun, 'findings' | 'summary' | 'evidence' | 'complete' | 'virtualUs' | 'activeFaults'>;

@@ -10,7 +10,7 @@ import {
   type Finding,
   type VerdictClass,
 } from '../judge/verdict.ts';
-import { shellWord } from '../kernel/plain-words.ts';
+import { shellWord } from '../kernel/text/plain-words.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import { programsAmong } from '../scenario/programs/program-roles.ts';
 import type { ResolvedScenario, Wrap } from '../scenario/resolved.ts';

@@ -8,13 +8,13 @@ import { lateNodes } from '../faults/members.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import type { SavedMarks } from '../host/intent.ts';
 import type { SignerPort } from '../host/ports.ts';
-import { toHex } from '../kernel/bytes.ts';
 import { encode, type Value } from '../kernel/codec.ts';
-import { murmur128 } from '../kernel/murmur.ts';
+import { toHex } from '../kernel/encoding/bytes.ts';
+import { murmur128 } from '../kernel/hashing/murmur.ts';
 import type { Prepared } from '../scenario/prepare.ts';
 import { programsAmong } from '../scenario/programs/program-roles.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { hasAttacker } from '../simulator/attackers.ts';
+import { hasAttacker } from '../simulator/faults/attackers.ts';
 import type { JudgedStart } from './judged-run.ts';
 
 /** The state of a run at the end of its warm start. */

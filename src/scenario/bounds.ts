@@ -14,7 +14,7 @@ import { faultKindOf } from '../faults/registry.ts';
 import { isObserver } from '../faults/selector-words.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
-import { dimensions, writeQuantity } from '../kernel/units.ts';
+import { dimensions, writeQuantity } from '../kernel/text/units.ts';
 import { allNodes, waysOf, type ResolveContext } from './resolve-context.ts';
 
 /** A clock that would stand still or run backwards; all rate errors of a clock together stay below. */

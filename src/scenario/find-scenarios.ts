@@ -2,7 +2,7 @@
 import { readFile, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { limits } from '../kernel/limits.ts';
-import { encodingOf } from '../kernel/text-encoding.ts';
+import { encodingOf } from '../kernel/text/text-encoding.ts';
 import { isSameName } from './name.ts';
 import { problemText } from './problems.ts';
 import { openScenario } from './resolve.ts';

@@ -119,6 +119,7 @@ const privateMoves: ReadonlyMap<string, string> = new Map([
   ['cli/verbs/dataset-named', 'apps/learning/cli/data/dataset-named'],
   ['cli/verbs/deployment-folder', 'terminal/deployment-folder'],
   ['cli/verbs/deployment-record', 'terminal/deployment-record'],
+  ['cli/verbs/init-service', 'cli/verbs/init/service'],
   ['cli/vm', 'apps/market/cli/vm'],
   ['client', 'live/client'],
   ['client/node-client', 'apps/launch/node-client'],
@@ -146,7 +147,14 @@ const privateMoves: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Folders whose modules once stood directly in them, and are now in subfolders under the same file names. */
-export const dividedFolders: readonly string[] = ['scenario'];
+export const dividedFolders: readonly string[] = [
+  'cli/verbs',
+  'kernel',
+  'live/service',
+  'protocols/market',
+  'scenario',
+  'simulator',
+];
 
 /** Today's name of a module that has moved, by itself or with a folder. */
 export function movedModule(formerName: string): string | undefined {

@@ -7,8 +7,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { concatBytes, toHex } from '../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
+import { concatBytes, toHex } from '../kernel/encoding/bytes.ts';
 import type { NodeKey } from '../kernel/ids.ts';
 import { remembered, stampOf } from '../platform/code-cache/store.ts';
 import { sha256Node } from '../platform/sha256.ts';

@@ -1,7 +1,7 @@
 /** The name of a scenario, which may be in any script, and the names that are derived from it. */
 import * as Schema from 'effect/Schema';
-import { truncated } from '../kernel/plain-words.ts';
-import { hashOfText } from '../kernel/short-hash.ts';
+import { hashOfText } from '../kernel/hashing/short-hash.ts';
+import { truncated } from '../kernel/text/plain-words.ts';
 
 const nameLengthMax = 80;
 /** The name of a file has at most 255 bytes, and adds a seed, a digest or an extension to this. */

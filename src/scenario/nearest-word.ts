@@ -1,6 +1,6 @@
 /** The nearest right word to a wrong one, for error messages. */
 
-import { editDistance } from '../kernel/misspelt.ts';
+import { editDistance } from '../kernel/text/misspelt.ts';
 
 /** Longer words are cut before they are compared, so that hostile input costs little. */
 const comparedLengthMax = 80;

@@ -5,7 +5,7 @@
  * file's name as the user wrote it, or the flag whose value is wrong.
  */
 
-import { printable } from '../kernel/plain-words.ts';
+import { printable } from '../kernel/text/plain-words.ts';
 
 /** A place in a file; line and column count from 1. A flag has neither. */
 export interface Position {

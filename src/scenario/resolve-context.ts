@@ -3,7 +3,7 @@ import type { Latency } from '../faults/environment.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { Ways, type Machine } from '../kernel/machines.ts';
+import { Ways, type Machine } from '../kernel/network/machines.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath, ReportProblem } from './problems.ts';
 import { printedKindsIn, type Registry } from './registry.ts';

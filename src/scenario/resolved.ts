@@ -10,7 +10,7 @@ import type { Fault, Reseed } from '../faults/faults.ts';
 import type { MeasureBound } from '../judge/measures.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { CarryRule, Machine } from '../kernel/machines.ts';
+import type { CarryRule, Machine } from '../kernel/network/machines.ts';
 import type { PropertyKind } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { SiteRules } from '../protocols/sites.ts';
@@ -95,7 +95,7 @@ export interface ResolvedScenario {
   /** What `operate`, `workload` and `finally` say; left out where the scenario has none of them. */
   readonly calls?: CallPlan;
   readonly reseed: readonly Reseed[];
-  /** The share of buggify points that are enabled, above 0 (see kernel/buggify); left out where none are. */
+  /** The share of buggify points that are enabled, above 0 (see kernel/node/buggify); left out where none are. */
   readonly buggify?: number;
   /** Left out where simulated vaults may use stand-ins. */
   readonly cryptography?: 'real';

@@ -1,7 +1,7 @@
 /** The key `limits` of a scenario: its defaults, and the times that it means. */
 import { limits } from '../kernel/limits.ts';
+import { dimensions, writeQuantity } from '../kernel/text/units.ts';
 import type { Micros } from '../kernel/time.ts';
-import { dimensions, writeQuantity } from '../kernel/units.ts';
 import type { ReportProblem } from './problems.ts';
 import type { ScenarioWords } from './words.ts';
 

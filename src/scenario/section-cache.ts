@@ -5,9 +5,9 @@
  * seed nor the faults, so the runs of a hunt or of a shrinking mostly share it.
  */
 import { allNewcomersOf } from '../faults/members.ts';
-import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
-import { equalBytes } from '../kernel/bytes.ts';
 import { encode, type ValueMap } from '../kernel/codec.ts';
+import { equalBytes } from '../kernel/encoding/bytes.ts';
+import type { BlobRef, BlobStore } from '../kernel/storage/blobs.ts';
 import { figuresOf } from './machines/carry.ts';
 import { prepareSections, type Supplies } from './prepare.ts';
 import type { Registry } from './registry.ts';

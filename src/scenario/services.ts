@@ -6,9 +6,9 @@
  * without its roles. Every run loads services.ts, which should therefore import its work on demand.
  */
 import type { TaskRunner } from '../host/task-runner.ts';
-import type { BlobStore } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
-import type { Placement, TaskDefinition } from '../kernel/tasks.ts';
+import type { Placement, TaskDefinition } from '../kernel/node/tasks.ts';
+import type { BlobStore } from '../kernel/storage/blobs.ts';
 import type { JobQueue } from './invitations/stewardship.ts';
 import type { Registry } from './registry.ts';
 
@@ -66,7 +66,7 @@ export interface ModelSource {
   readonly name: string;
   /** Whether it is part of Orrery, and thus on every machine. */
   readonly isShipped: boolean;
-  /** Gives its file, with or without its blobs (kernel/attached-blobs), or a sentence on why there is none. */
+  /** Gives its file, with or without its blobs (kernel/storage/attached-blobs), or a sentence on why there is none. */
   readonly read: (attachesBlobs: boolean, places: ModelPlaces) => Promise<Uint8Array | string>;
 }
 

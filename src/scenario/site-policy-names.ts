@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { limits } from '../kernel/limits.ts';
-import { editDistance } from '../kernel/misspelt.ts';
-import { decodeText } from '../kernel/text-encoding.ts';
+import { editDistance } from '../kernel/text/misspelt.ts';
+import { decodeText } from '../kernel/text/text-encoding.ts';
 
 /** The right name, but for letter case, spaces and the ending that an editor adds. */
 const otherSpelling = /^\s*policy\.ya?ml(?:\.(?:txt|rtf|ya?ml))?[\s.]*$/iu;

@@ -6,7 +6,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { unnamedVersion } from '../kernel/unnamed-version.ts';
+import { unnamedVersion } from '../kernel/verdicts/unnamed-version.ts';
 import type { SiteRules } from '../protocols/sites.ts';
 import { youngerKey, type Registry } from './registry.ts';
 import type { Change } from './text/overrides.ts';

@@ -1,5 +1,5 @@
 /** Environment variables that turn on a key of a section, as `--set KEY=true` would. Sections declare them. */
-import { printableJson } from '../kernel/plain-words.ts';
+import { printableJson } from '../kernel/text/plain-words.ts';
 import type { Problem } from './problems.ts';
 import type { Registry } from './registry.ts';
 import { nodeAt, type SourceNode } from './text/source.ts';

@@ -1,7 +1,7 @@
 /** Warnings about a valid scenario: keys that have no effect in it, and the advice of its sections. */
 import { allNewcomersOf } from '../faults/members.ts';
 import { makeNodeId } from '../kernel/ids.ts';
-import { printable } from '../kernel/plain-words.ts';
+import { printable } from '../kernel/text/plain-words.ts';
 import { stepsOf, valueAt, type IdleKeys, type Settings } from '../protocols/idle-keys.ts';
 import { idleFrameworkKeys } from './idle-framework-keys.ts';
 import type { CarrierNote } from './machines/carrier-timeouts.ts';

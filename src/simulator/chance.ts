@@ -1,7 +1,6 @@
 /**
  * The keys from which the simulator's draws begin, and the salt that a reseed changes.
  */
-import { buggifyRunFrom } from '../kernel/buggify.ts';
 import type { Value } from '../kernel/codec.ts';
 import {
   childKey,
@@ -14,6 +13,7 @@ import {
   type DrawKey,
 } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { buggifyRunFrom } from '../kernel/node/buggify.ts';
 
 export class Chance {
   #seed: number;

@@ -7,14 +7,14 @@
  */
 import type { ComputeFault, DiskFault } from '../faults/faults.ts';
 import { assert } from '../kernel/assert.ts';
-import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { DnsFault } from '../kernel/program-chart.ts';
+import type { BlobStore } from '../kernel/storage/blobs.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { DnsFault } from '../kernel/user-code/program-chart.ts';
 import type { Chance } from './chance.ts';
-import type { NodeStatus, SimNode, StalledSave } from './sim-node.ts';
+import type { NodeStatus, SimNode, StalledSave } from './node/sim-node.ts';
 import type { Pending } from './timeline.ts';
 
 /**

@@ -2,10 +2,10 @@
 import type { Frame } from '../host/frames.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
+import { EventQueue, type Queued } from '../kernel/collections/queue.ts';
 import type { ComputeCommand, InputEvent } from '../kernel/contract.ts';
 import { drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { EventQueue, type Queued } from '../kernel/queue.ts';
 import type { Micros } from '../kernel/time.ts';
 
 const drawTie = (key: DrawKey): number => drawWord(key, purposes.tie);

@@ -7,21 +7,21 @@ import type { Fault, Reseed } from '../faults/faults.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
-import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { Machine, Placing } from '../kernel/machines.ts';
-import type { TaskDefinition } from '../kernel/tasks.ts';
+import type { Machine, Placing } from '../kernel/network/machines.ts';
+import type { TaskDefinition } from '../kernel/node/tasks.ts';
+import type { BlobStore } from '../kernel/storage/blobs.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { CallParts, SimCalls } from './calls.ts';
-import type { CarriageParts, SimCarriage } from './carriage.ts';
-import type { Lifecycle, LifecycleParts } from './lifecycle.ts';
-import type { Watcher } from './recorder.ts';
-import type { Recording } from './recording.ts';
-import type { SteeredParts } from './steering.ts';
+import type { CallParts, SimCalls } from './faults/calls.ts';
+import type { SteeredParts } from './faults/steering.ts';
+import type { CarriageParts, SimCarriage } from './network/carriage.ts';
+import type { Lifecycle, LifecycleParts } from './node/lifecycle.ts';
+import type { Recording } from './playback/recording.ts';
 import type { SupervisorParts } from './supervisor/invited-network.ts';
 import type { Supervisor } from './supervisor/supervisor.ts';
 import type { SimEvent } from './timeline.ts';
+import type { Watcher } from './watching/recorder.ts';
 
 /** The form in which a receiver gets a message. The choice does not affect results. */
 export type WireForm = 'objects' | 'bytes';
@@ -42,7 +42,7 @@ export interface SimWorldOptions {
   readonly salt: number;
   /** Whether a dial goes on when the fault that blocks it ends, as with `draws: 3`, or only at its time-out. */
   readonly retriesDials?: boolean | undefined;
-  /** The share of buggify points that are enabled (see kernel/buggify); none by default. */
+  /** The share of buggify points that are enabled (see kernel/node/buggify); none by default. */
   readonly buggify?: number | undefined;
   readonly nodes: readonly NodeSpecification[];
   /** The nodes that share a process, a clock, a region and a device. */

@@ -1,6 +1,12 @@
 /** The flags that configure a live node: one for each key of its configuration file, and the file itself. */
 import { Option, type Command } from 'commander';
-import { flagOf, nodeKeyNames, nodeKeys, type NodeKey, type NodeKeyName } from '../live/service/node-keys.ts';
+import {
+  flagOf,
+  nodeKeyNames,
+  nodeKeys,
+  type NodeKey,
+  type NodeKeyName,
+} from '../live/service/configuration/node-keys.ts';
 import { CommandRefused } from './command-refused.ts';
 
 const collect = (value: string, values: readonly string[] | undefined): readonly string[] => [...(values ?? []), value];

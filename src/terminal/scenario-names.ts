@@ -2,7 +2,7 @@
 import { existsSync, lstatSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { printable, truncated } from '../kernel/plain-words.ts';
+import { printable, truncated } from '../kernel/text/plain-words.ts';
 import { shippedFolder } from '../scenario/data/data-folders.ts';
 import { findScenarios, type FoundScenario } from '../scenario/find-scenarios.ts';
 import { isSameName } from '../scenario/name.ts';

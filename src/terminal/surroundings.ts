@@ -1,6 +1,6 @@
 /** The input of a verb: its flags, and its connections to the outside. */
 import type { StepperName } from '../host/stepper/stepper.ts';
-import type { NodeFlags } from '../live/service/node-layers.ts';
+import type { NodeFlags } from '../live/service/configuration/node-layers.ts';
 import type { ExportFormat } from '../report/export/export-run.ts';
 import type { JepsenFlags } from '../report/export/jepsen/choose-model.ts';
 import type { RunResult } from '../run/result.ts';

@@ -1,6 +1,6 @@
 /** The outputs of the command line: results on standard output, everything else on standard error. */
 import { EOL } from 'node:os';
-import { printableLines } from '../kernel/plain-words.ts';
+import { printableLines } from '../kernel/text/plain-words.ts';
 import { maskKnown, mayHoldCredentials, startMasking } from '../platform/masking.ts';
 import { diskErrorWords } from '../platform/system-words.ts';
 import { exitCodes } from './exit-codes.ts';

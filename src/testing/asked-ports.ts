@@ -9,8 +9,8 @@ import type { Vault } from '../crypto/vault.ts';
 import type { OperationOutcome } from '../host/operations.ts';
 import type { HostPorts } from '../host/ports.ts';
 import type { StepCommand } from '../host/stepper/stepper.ts';
-import type { BlobStore } from '../kernel/blobs.ts';
 import type { ComputeCommand, Message, SaveCommand } from '../kernel/contract.ts';
+import type { BlobStore } from '../kernel/storage/blobs.ts';
 
 export class AskedPorts {
   readonly ports: HostPorts;

@@ -2,9 +2,9 @@
 import { calledKind, endedKind, type CallEnd } from '../faults/calls/plan.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { observing, type Observation } from '../kernel/properties.ts';
-import { fromPlain, isRecord } from '../kernel/rich-values.ts';
 import type { Micros } from '../kernel/time.ts';
-import type { WorldData } from '../kernel/world-kinds.ts';
+import { fromPlain, isRecord } from '../kernel/values/rich-values.ts';
+import type { WorldData } from '../kernel/verdicts/world-kinds.ts';
 
 /** A call of a run. One that was still open at the end is `unknown`, and has no `endedAt`. */
 export interface RunCall extends Pick<CallEnd, 'call' | 'name' | 'outcome' | 'reason'> {

@@ -7,9 +7,9 @@
 import * as Schema from 'effect/Schema';
 import type { RoleDefinition } from '../actors/define.ts';
 import { assert } from '../kernel/assert.ts';
-import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
+import type { BlobStore } from '../kernel/storage/blobs.ts';
 import { gunzipData } from '../platform/gunzip.ts';
 import { withoutModules } from '../protocols/define.ts';
 import { configurationOf, keysOf } from '../scenario/prepare.ts';

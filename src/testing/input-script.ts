@@ -4,7 +4,7 @@
  * A failing sequence that shrinking has found is worth keeping as an example test. The lines contain plain
  * values only, including bytes and numbers that JSON cannot write.
  */
-import { isTypedArray } from '../kernel/rich-values.ts';
+import { isTypedArray } from '../kernel/values/rich-values.ts';
 import type { HarnessOptions } from './actor-harness.ts';
 
 export class InputScript {

@@ -13,7 +13,7 @@ import {
 } from '../checker/linearizability.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Observation } from '../kernel/properties.ts';
-import { callUser, warnOnce } from '../kernel/user-calls.ts';
+import { callUser, warnOnce } from '../kernel/user-code/user-calls.ts';
 
 /** An invocation or return of a client; events are in the order of time. */
 export type HistoryEvent<Operation, Result> =

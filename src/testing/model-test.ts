@@ -7,7 +7,7 @@
  */
 import type * as FastCheck from 'fast-check';
 import { forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
-import { anObject, callUser, checkedAnswer, warnOnce } from '../kernel/user-calls.ts';
+import { anObject, callUser, checkedAnswer, warnOnce } from '../kernel/user-code/user-calls.ts';
 import type { ActorHarness } from './actor-harness.ts';
 import { fc } from './fast-check.ts';
 import { replayWords } from './replay-words.ts';

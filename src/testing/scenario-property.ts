@@ -15,8 +15,8 @@ import {
   type Evidence,
 } from '../analysis/results/evidence.ts';
 import type { VerdictClass } from '../judge/verdict.ts';
-import { counted } from '../kernel/plain-words.ts';
 import { forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
+import { counted } from '../kernel/text/plain-words.ts';
 import { fc } from './fast-check.ts';
 import { faultsOf, type FaultChoice, type FaultInWords } from './fault-arbitrary.ts';
 import { keepDefaults, keepFailure } from './kept-failure.ts';

@@ -12,7 +12,7 @@ import * as Schema from 'effect/Schema';
 import type * as SchemaAST from 'effect/SchemaAST';
 import type * as FastCheck from 'fast-check';
 import { assert, InvariantViolation } from '../kernel/assert.ts';
-import type { TypedArrayClass } from '../kernel/rich-values.ts';
+import type { TypedArrayClass } from '../kernel/values/rich-values.ts';
 import { collectionOf } from '../protocols/rich-schemas.ts';
 import { constraintsOf, integerRange, isBytes, lengthRange } from '../protocols/value-constraints.ts';
 import { fc } from './fast-check.ts';

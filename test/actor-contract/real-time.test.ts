@@ -15,10 +15,10 @@ import {
 } from '../../src/actors/define.ts';
 import { encodeCommands, foldIncarnation, type FoldedStep, type Incarnation } from '../../src/host/fold.ts';
 import type { NodeSpecification } from '../../src/host/node.ts';
-import { toHex } from '../../src/kernel/bytes.ts';
 import type { Value } from '../../src/kernel/codec.ts';
 import type { Input } from '../../src/kernel/contract.ts';
-import type { TaskDefinition } from '../../src/kernel/tasks.ts';
+import { toHex } from '../../src/kernel/encoding/bytes.ts';
+import type { TaskDefinition } from '../../src/kernel/node/tasks.ts';
 import { jsonToValue, valueToJson } from '../../src/platform/json-value.ts';
 import { witnesses } from '../support/actors/witness.ts';
 import { RealTimeWorld } from '../support/live/real-time-world.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { NodeClient } from '../../src/apps/launch/node-client.ts';
-import { readControlAddresses } from '../../src/live/service/control-addresses.ts';
+import { readControlAddresses } from '../../src/live/service/control/control-addresses.ts';
 import { textIn } from '../../tools/contracts/descriptions.ts';
 import { launcher } from '../end-to-end/orrery-process.ts';
 import { writeLiveNetwork } from '../support/live/live-network-folder.ts';

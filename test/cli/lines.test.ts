@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { readingLines } from '../../src/cli/paced-lines.ts';
 import { pasteLine } from '../../src/cli/paste-line.ts';
 import { progressLine, ProgressWriter } from '../../src/cli/progress.ts';
-import { shellWord } from '../../src/kernel/plain-words.ts';
+import { shellWord } from '../../src/kernel/text/plain-words.ts';
 import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import type { Terminal } from '../../src/terminal/terminal.ts';
 import { skipWithout } from '../support/platform.ts';

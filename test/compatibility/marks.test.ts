@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { readRoster } from '../../src/live/service/roster.ts';
+import { readRoster } from '../../src/live/service/network/roster.ts';
 import { modelFileOf, parametersOfFile } from '../../src/ml/models/model-file.ts';
 import { parameterCount, type Model } from '../../src/ml/models/models.ts';
 import { orreryHere } from '../support/orrery-here.ts';

@@ -1,9 +1,9 @@
 /** What a live parameter server, one of its workers and a gossip learner left after five rounds (stored/learners). */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { BlobStore } from '../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import { limits } from '../../src/kernel/limits.ts';
+import { BlobStore } from '../../src/kernel/storage/blobs.ts';
 import { SqliteRecords } from '../../src/live/node/storage/records.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { resultIn, serverStateIn } from '../../src/protocols/asynchronous/records.ts';

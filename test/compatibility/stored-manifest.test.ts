@@ -1,7 +1,7 @@
 /** A manifest names packed weights by digest, so it also pins how they are packed. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { BlobStore } from '../../src/kernel/blobs.ts';
+import { BlobStore } from '../../src/kernel/storage/blobs.ts';
 import { readManifestFile } from '../../src/ml/transformer/manifest-file.ts';
 import { spanWeights } from '../../src/ml/transformer/manifest.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';

@@ -7,8 +7,8 @@ import { restorePosts } from '../../src/actors/market/requester/endings.ts';
 import { noPosts, postIn } from '../../src/actors/market/requester/posts.ts';
 import { shardedIds, shardedSummary } from '../../src/actors/market/requester/sharded-posts.ts';
 import type { State } from '../../src/actors/market/requester/state.ts';
-import type { BlobRef } from '../../src/kernel/blobs.ts';
 import { decode, type ValueMap } from '../../src/kernel/codec.ts';
+import type { BlobRef } from '../../src/kernel/storage/blobs.ts';
 import { fileOfState, marketMarks } from '../../src/protocols/market/posting/model-file.ts';
 import type { Form } from '../../src/protocols/market/posting/operations.ts';
 

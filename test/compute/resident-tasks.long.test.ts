@@ -7,9 +7,9 @@ import { act, compute as computeCommand, roleSetup, type RoleEvent } from '../..
 import { cachedRunners, computeThreads, runnersOfOneNode } from '../../src/compute/task-runners.ts';
 import type { FromThread } from '../../src/compute/thread-messages.ts';
 import type { Value } from '../../src/kernel/codec.ts';
-import type { TaskDefinition } from '../../src/kernel/tasks.ts';
+import type { TaskDefinition } from '../../src/kernel/node/tasks.ts';
 import { unconducted, type NodeReport } from '../../src/live/node/host/orders.ts';
-import { startRosterNode } from '../../src/live/service/roster-node.ts';
+import { startRosterNode } from '../../src/live/service/start/roster-node.ts';
 import type { SpanWeights } from '../../src/ml/transformer/manifest.ts';
 import type { ForwardResult, Past, StepResult } from '../../src/ml/transformer/task-inputs.ts';
 import { inferenceTasks } from '../../src/ml/transformer/tasks.ts';

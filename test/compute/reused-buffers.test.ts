@@ -3,15 +3,15 @@ import { expect, onTestFinished, test } from 'vitest';
 import { TaskCache } from '../../src/compute/task-cache.ts';
 import { storeMade } from '../../src/compute/thread-messages.ts';
 import type { Job, TaskAnswer, TaskRunner } from '../../src/host/task-runner.ts';
-import { BlobStore, type BlobRef } from '../../src/kernel/blobs.ts';
+import type { TaskDefinition } from '../../src/kernel/node/tasks.ts';
+import { BlobStore, type BlobRef } from '../../src/kernel/storage/blobs.ts';
 import {
   adoptBuffer,
   countReusedBytes,
   dropSpares,
   releaseBuffer,
   takeSpare,
-} from '../../src/kernel/reused-buffers.ts';
-import type { TaskDefinition } from '../../src/kernel/tasks.ts';
+} from '../../src/kernel/storage/reused-buffers.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 
 const length = 16;

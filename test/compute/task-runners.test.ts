@@ -2,8 +2,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { runTask } from '../../src/compute/inline-runner.ts';
 import { ownThreadRunners } from '../../src/compute/own-thread.ts';
 import { cachedRunners, computeThreads, runnersOfOneNode } from '../../src/compute/task-runners.ts';
-import { BlobStore } from '../../src/kernel/blobs.ts';
-import { TaskRefused, type TaskDefinition } from '../../src/kernel/tasks.ts';
+import { TaskRefused, type TaskDefinition } from '../../src/kernel/node/tasks.ts';
+import { BlobStore } from '../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 
 const servesOneNode: TaskDefinition = {

@@ -1,7 +1,7 @@
 /** The pool of compute threads: their number leaves no mark, and the death of one hangs nobody. */
 import { afterEach, describe, expect, test } from 'vitest';
 import { ThreadPool } from '../../src/compute/threads.ts';
-import { BlobStore } from '../../src/kernel/blobs.ts';
+import { BlobStore } from '../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { doubling, upTo } from '../support/actors/puppet.ts';
 import { simulated, SimulatedRun, type Setting } from '../support/simulations/sim-world.ts';

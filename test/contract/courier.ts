@@ -10,9 +10,9 @@ import {
   type RoleDefinition,
   type RoleEvent,
 } from '../../src/actors/define.ts';
-import type { BlobRef } from '../../src/kernel/blobs.ts';
 import type { Value } from '../../src/kernel/codec.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
+import type { BlobRef } from '../../src/kernel/storage/blobs.ts';
 import { packTask, parcelsProtocol, type DepotClosed } from './parcels.ts';
 
 type Context = {

@@ -7,7 +7,7 @@
  * what this story promises.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../src/kernel/blobs.ts';
+import type { TaskDefinition } from '../../src/kernel/node/tasks.ts';
 import {
   factOf,
   irrelevant,
@@ -18,7 +18,7 @@ import {
   type Outcome,
   type Property,
 } from '../../src/kernel/properties.ts';
-import type { TaskDefinition } from '../../src/kernel/tasks.ts';
+import type { BlobRef } from '../../src/kernel/storage/blobs.ts';
 import { BlobRefSchema, CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { withDefault } from '../../src/protocols/quantities.ts';
 

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { blsOf } from '../../src/crypto/bls.ts';
 import { primitivesPure } from '../../src/crypto/primitives-pure.ts';
 import { standInPrimitives } from '../../src/crypto/stand-in-primitives.ts';
-import { fromHex, toHex } from '../../src/kernel/bytes.ts';
+import { fromHex, toHex } from '../../src/kernel/encoding/bytes.ts';
 
 /**
  * Ethereum's cases `sign` and `fast_aggregate_verify_valid` (ethereum/bls12-381-tests), as its clients' tests quote

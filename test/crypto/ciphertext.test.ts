@@ -1,7 +1,7 @@
 /** Arrays that share a buffer must behave as if each had its own. */
 import { expect, test } from 'vitest';
 import { joinCiphertext, publicBytes } from '../../src/crypto/ciphertext.ts';
-import { concatBytes, equalBytes } from '../../src/kernel/bytes.ts';
+import { concatBytes, equalBytes } from '../../src/kernel/encoding/bytes.ts';
 
 test('shared arrays begin as aligned zeros, and no later array or prefix overwrites one', () => {
   const made: (readonly [Uint8Array, Uint8Array])[] = [];

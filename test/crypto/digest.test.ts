@@ -1,7 +1,7 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { sha256Pure, sha256sAfter } from '../../src/crypto/digest.ts';
-import { concatBytes, toHex } from '../../src/kernel/bytes.ts';
+import { concatBytes, toHex } from '../../src/kernel/encoding/bytes.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { randomBytes } from '../support/random.ts';
 

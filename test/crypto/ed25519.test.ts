@@ -4,7 +4,7 @@ import { fc } from '@fast-check/vitest';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { describe, expect, it } from 'vitest';
 import { ed25519Pure } from '../../src/crypto/ed25519.ts';
-import { concatBytes, fromHex, toHex } from '../../src/kernel/bytes.ts';
+import { concatBytes, fromHex, toHex } from '../../src/kernel/encoding/bytes.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 
 const schemes = [

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { primitivesPure } from '../../src/crypto/primitives-pure.ts';
 import { standInPrimitives } from '../../src/crypto/stand-in-primitives.ts';
-import { fromHex, toHex } from '../../src/kernel/bytes.ts';
+import { fromHex, toHex } from '../../src/kernel/encoding/bytes.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
 import { primitivesSodium } from '../../src/platform/sodium.ts';
 

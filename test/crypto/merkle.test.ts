@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sha256Pure as sha256 } from '../../src/crypto/digest.ts';
 import { merkleTree, verifyMerkleProof } from '../../src/crypto/merkle.ts';
-import { concatBytes, fromHex, toHex } from '../../src/kernel/bytes.ts';
+import { concatBytes, fromHex, toHex } from '../../src/kernel/encoding/bytes.ts';
 
 /** The reference tree of Certificate Transparency (transparency-dev/merkle, testonly/constants.go). */
 const reference = [

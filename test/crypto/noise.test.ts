@@ -13,7 +13,7 @@ import {
 import { isFinished, readMessage, split, startHandshake, writeMessage, type Suite } from '../../src/crypto/noise.ts';
 import { primitivesPure } from '../../src/crypto/primitives-pure.ts';
 import type { Primitives } from '../../src/crypto/primitives.ts';
-import { concatBytes, equalBytes, fromHex, toHex } from '../../src/kernel/bytes.ts';
+import { concatBytes, equalBytes, fromHex, toHex } from '../../src/kernel/encoding/bytes.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
 import { readVectors } from '../support/values/vectors.ts';
 

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { sha256Pure } from '../../src/crypto/digest.ts';
 import { ed25519Pure } from '../../src/crypto/ed25519.ts';
 import { SimulatedIdentities } from '../../src/crypto/simulated-identities.ts';
-import { toHex } from '../../src/kernel/bytes.ts';
 import { encode } from '../../src/kernel/codec.ts';
+import { toHex } from '../../src/kernel/encoding/bytes.ts';
 import { identitiesOf } from '../support/values/signatures.ts';
 
 const pure = (seed: number) => new SimulatedIdentities({ seed, sha256: sha256Pure, scheme: ed25519Pure });

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { defineAct } from '../../src/crypto/acts.ts';
 import { signStatement, verifyStatement, type Statement } from '../../src/crypto/statements.ts';
-import { BlobStore } from '../../src/kernel/blobs.ts';
-import { fromBigInt } from '../../src/kernel/integers.ts';
+import { fromBigInt } from '../../src/kernel/numbers/integers.ts';
+import { BlobStore } from '../../src/kernel/storage/blobs.ts';
 import { openLiveVault } from '../../src/live/node/host/node-vault.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';

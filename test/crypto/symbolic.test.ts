@@ -5,7 +5,7 @@ import type { Primitives } from '../../src/crypto/primitives.ts';
 import { evaluateRecipe, type Recipe } from '../../src/crypto/recipes.ts';
 import { Knowledge } from '../../src/crypto/symbolic/knowledge.ts';
 import { SymbolicPrimitives } from '../../src/crypto/symbolic/primitives.ts';
-import { concatBytes, toHex } from '../../src/kernel/bytes.ts';
+import { concatBytes, toHex } from '../../src/kernel/encoding/bytes.ts';
 
 /** From three random values: the goal, and then what is heard. */
 type Puzzle = (p: Primitives, a: Uint8Array, b: Uint8Array, c: Uint8Array) => Uint8Array[];

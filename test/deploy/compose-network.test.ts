@@ -10,8 +10,8 @@ import { Ajv } from 'ajv';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { composeFiles } from '../../src/deploy/compose-target.ts';
-import { readNodeConfiguration } from '../../src/live/service/node-configuration.ts';
-import { readRoster } from '../../src/live/service/roster.ts';
+import { readNodeConfiguration } from '../../src/live/service/configuration/node-configuration.ts';
+import { readRoster } from '../../src/live/service/network/roster.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { dnsLabel, expectDistinct, expectNoSecret, networkPlan, someCounts } from './network-plan.ts';
 

@@ -15,7 +15,7 @@ import { parse } from 'yaml';
 import { kubernetesNetworkFiles, tooLargeForCluster } from '../../src/deploy/kubernetes-network-target.ts';
 import { roleWithGaps } from '../../src/deploy/kubernetes-network.ts';
 import type { DeploymentFiles } from '../../src/deploy/kubernetes-target.ts';
-import { readNodeConfiguration } from '../../src/live/service/node-configuration.ts';
+import { readNodeConfiguration } from '../../src/live/service/configuration/node-configuration.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { dnsLabel, expectDistinct, expectNoSecret, networkPlan, someCounts } from './network-plan.ts';
 

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { readControlAddresses } from '../../src/live/service/control-addresses.ts';
+import { readControlAddresses } from '../../src/live/service/control/control-addresses.ts';
 import { Project, scenarioOf } from './project.ts';
 
 const words = {

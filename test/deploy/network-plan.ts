@@ -3,7 +3,7 @@ import { fc } from '@fast-check/vitest';
 import { expect } from 'vitest';
 import { learning } from '../../src/actors/learning/system.ts';
 import type { NetworkPlan } from '../../src/deploy/network-plan.ts';
-import { nodeIdsOf } from '../../src/live/service/roster.ts';
+import { nodeIdsOf } from '../../src/live/service/network/roster.ts';
 
 /** A plan for some numbers of nodes, whose keys are told apart by their first bytes. */
 export function networkPlan(counts: Readonly<Record<string, number>>): NetworkPlan {

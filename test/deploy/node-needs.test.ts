@@ -1,7 +1,7 @@
 /** A deployed node needs only the files and programs of its own role. */
 import { cpSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { nodeEnvironment } from '../../src/live/service/node-environment.ts';
+import { nodeEnvironment } from '../../src/live/service/configuration/node-environment.ts';
 import { ProgramProcess } from '../../src/platform/subprocesses/program-process.ts';
 import { modelProject } from '../support/inference/model-project.ts';
 import { TrainerProject } from '../support/learning/trainer-project.ts';

@@ -3,8 +3,8 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statS
 import { basename, dirname, join, matchesGlob, posix, relative } from 'node:path';
 import { expect } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
-import { loadNode, type LoadedNode } from '../../src/live/service/load-node.ts';
-import { readNodeConfiguration } from '../../src/live/service/node-configuration.ts';
+import { readNodeConfiguration } from '../../src/live/service/configuration/node-configuration.ts';
+import { loadNode, type LoadedNode } from '../../src/live/service/start/load-node.ts';
 import type { Ended } from '../end-to-end/orrery-process.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';

@@ -1,7 +1,7 @@
 /** What `orrery deploy` writes for sites and routes that reach containers from outside. Nothing is dialled. */
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { readControlAddresses } from '../../src/live/service/control-addresses.ts';
+import { readControlAddresses } from '../../src/live/service/control/control-addresses.ts';
 import { tunnelledTraining } from '../support/carriage/tunnelled-training.ts';
 import { copyImage, filesUnder, Project } from './project.ts';
 

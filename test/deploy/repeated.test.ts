@@ -3,9 +3,9 @@ import { cpSync, renameSync, utimesSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { rosterEntries } from '../../src/deploy/edited-files.ts';
-import { toHex } from '../../src/kernel/bytes.ts';
+import { toHex } from '../../src/kernel/encoding/bytes.ts';
 import { openNodeFolder } from '../../src/live/node/storage/open-node-folder.ts';
-import { newKey } from '../../src/live/service/key-files.ts';
+import { newKey } from '../../src/live/service/network/key-files.ts';
 import { outputOf, programOrSkip } from '../support/outside-programs.ts';
 import { filesUnder, Project } from './project.ts';
 

@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import { expect, it, onTestFinished, vi, type TestContext } from 'vitest';
 import { openSpanExporter } from '../../src/live/node/telemetry/span-exporter.ts';
-import { readTraceSettings } from '../../src/live/service/trace-settings.ts';
+import { readTraceSettings } from '../../src/live/service/configuration/trace-settings.ts';
 import { writeLiveNetwork } from '../support/live/live-network-folder.ts';
 import { isOpen, outputOf, programOrSkip, startServer } from '../support/outside-programs.ts';
 import { patiently } from '../support/patience.ts';

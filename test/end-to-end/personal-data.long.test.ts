@@ -7,7 +7,7 @@ import { cpSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { peek, StoppedWorker } from '../../src/apps/learning/cli/privacy/worker-folder.ts';
-import { forEachBlobRef } from '../../src/kernel/blobs.ts';
+import { forEachBlobRef } from '../../src/kernel/storage/blobs.ts';
 import { readJournal } from '../../src/live/node/storage/journal-reader.ts';
 import { decodeDataset, type NumberDataset } from '../../src/ml/data/dataset.ts';
 import { bytesOfFloats } from '../../src/ml/floats.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { timelineLines } from '../../src/kernel/call-timeline.ts';
+import { timelineLines } from '../../src/kernel/verdicts/call-timeline.ts';
 import { runScenario } from '../../src/testing/testing.ts';
 import { folderWith } from '../support/programs/programs.ts';
 

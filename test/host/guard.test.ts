@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Guard, addressesMax, guardLimits, type Begun, type GuardLimits } from '../../src/host/guard.ts';
 import { decode, encode } from '../../src/kernel/codec.ts';
-import { mostCrowded, networkOf } from '../../src/kernel/crowding.ts';
+import { mostCrowded, networkOf } from '../../src/kernel/network/crowding.ts';
 
 function guarded(changes: Partial<GuardLimits> = {}) {
   const clock = { ms: 0 };

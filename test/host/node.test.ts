@@ -14,11 +14,11 @@ import {
 import { envelopeBytes, type Frame } from '../../src/host/frames.ts';
 import { HostedNode } from '../../src/host/node.ts';
 import type { HostPorts } from '../../src/host/ports.ts';
-import { BlobStore } from '../../src/kernel/blobs.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import type { Message } from '../../src/kernel/contract.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
 import { limits } from '../../src/kernel/limits.ts';
+import { BlobStore } from '../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { BlobRefSchema, CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
 import { inputOf, roleOf, stamp } from '../support/actors/planted-role.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { lacksOnlyNotes } from '../../src/judge/notes.ts';
 import { TraceRefused } from '../../src/judge/trace-format.ts';
 import type { TraceRecord } from '../../src/judge/trace-reader.ts';
-import { notePrefix, notesKey, withoutNotes } from '../../src/kernel/notes.ts';
+import { notePrefix, notesKey, withoutNotes } from '../../src/kernel/verdicts/notes.ts';
 
 /** A letter for each observation; "n" is a note, and "!" is damaged. */
 const chain = (kinds: string) => ({

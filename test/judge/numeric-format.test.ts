@@ -3,7 +3,7 @@ import { fc } from '@fast-check/vitest';
 import { describe, expect, test } from 'vitest';
 import { recordKinds, recordsPerSegment } from '../../src/judge/trace-format.ts';
 import { TraceWriter, type TraceWriterOptions } from '../../src/judge/trace.ts';
-import { concatBytes, toHex } from '../../src/kernel/bytes.ts';
+import { concatBytes, toHex } from '../../src/kernel/encoding/bytes.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { posted, speech, upTo } from '../support/actors/puppet.ts';
 import { manyInputs, readerOf, smallHeader, type PlainRecord } from '../support/simulations/memory-trace.ts';

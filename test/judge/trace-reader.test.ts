@@ -8,8 +8,8 @@ import {
   worldNodeIndex,
 } from '../../src/judge/trace-format.ts';
 import { TraceReader, type ByteSource } from '../../src/judge/trace-reader.ts';
-import { concatBytes } from '../../src/kernel/bytes.ts';
 import { encode } from '../../src/kernel/codec.ts';
+import { concatBytes } from '../../src/kernel/encoding/bytes.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { manyInputs, readerOf, smallHeader, writeTrace } from '../support/simulations/memory-trace.ts';
 

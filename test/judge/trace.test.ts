@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { sha256Pure } from '../../src/crypto/digest.ts';
 import { encodeHeader, recordKinds, recordsPerSegment, worldNodeIndex } from '../../src/judge/trace-format.ts';
 import { TraceWriter } from '../../src/judge/trace.ts';
-import { concatBytes, toHex } from '../../src/kernel/bytes.ts';
 import { decode, encode, type Value } from '../../src/kernel/codec.ts';
+import { concatBytes, toHex } from '../../src/kernel/encoding/bytes.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import {
   manyInputs,

@@ -1,9 +1,9 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { isWellFormed } from '../../src/former/well-formed.ts';
-import { concatBytes, equalBytes, fromHex, toHex } from '../../src/kernel/bytes.ts';
 import { decode, decodeToShow, encode, type Value, type ValueMap } from '../../src/kernel/codec.ts';
-import { compareKeys } from '../../src/kernel/key-orders.ts';
+import { concatBytes, equalBytes, fromHex, toHex } from '../../src/kernel/encoding/bytes.ts';
+import { compareKeys } from '../../src/kernel/encoding/key-orders.ts';
 import { limits } from '../../src/kernel/limits.ts';
 
 const hexOf = (value: unknown): string => toHex(encode(value as Value));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../src/kernel/limits.ts';
-import { TaskRefused } from '../../src/kernel/tasks.ts';
+import { TaskRefused } from '../../src/kernel/node/tasks.ts';
 
 describe('the table of limits', () => {
   it.each(Object.entries(limits))('%s is a whole number above 0', (_, limit) => {

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { BackendUnavailable } from '../../src/kernel/tasks.ts';
+import { BackendUnavailable } from '../../src/kernel/node/tasks.ts';
 import { startBackend } from '../../src/ml/backend.ts';
 
 test('the backend starts without any file', async () => {

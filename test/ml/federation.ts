@@ -3,10 +3,10 @@
  * roles would ask for them. Used by the tests here and by the program that prints its hash.
  */
 import { createHash } from 'node:crypto';
-import { BlobStore, type BlobRef } from '../../src/kernel/blobs.ts';
 import type { Value } from '../../src/kernel/codec.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
-import type { TaskContext } from '../../src/kernel/tasks.ts';
+import type { TaskContext } from '../../src/kernel/node/tasks.ts';
+import { BlobStore, type BlobRef } from '../../src/kernel/storage/blobs.ts';
 import { encodeDataset, type DatasetSplit } from '../../src/ml/data/dataset.ts';
 import type { Model } from '../../src/ml/models/models.ts';
 import { learningTasks } from '../../src/ml/tasks/tasks.ts';

@@ -57,7 +57,7 @@ const demands = {
   'test/end-to-end/tour/systems.test.ts': 'echo.*a tiny network',
   'test/end-to-end/tour/complete.test.ts': 'every verb has a stop',
   'test/end-to-end/accidents/complete.test.ts': 'every command that writes',
-  'test/live/service/unapplied-keys.test.ts': 'in a run, each key',
+  'test/live/service/configuration/unapplied-keys.test.ts': 'in a run, each key',
   'test/run/soak/soak-faults.test.ts': 'ships a network',
   'test/scenarios/cut-roles.test.ts': 'on a side of some cut',
 };

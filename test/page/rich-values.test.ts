@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { compareValues } from '../../page/inspector/differences.ts';
 import { isBranch, leafText, summaryText, type Json } from '../../page/inspector/values.ts';
-import { abridgedValue } from '../../src/kernel/abridged-values.ts';
-import { toPlain } from '../../src/kernel/rich-values.ts';
+import { abridgedValue } from '../../src/kernel/text/abridged-values.ts';
+import { toPlain } from '../../src/kernel/values/rich-values.ts';
 import { jsonOf } from '../../src/platform/json-value.ts';
 
 const served = (rich: unknown): Json => jsonOf(abridgedValue(toPlain(rich))) as Json;

@@ -13,7 +13,7 @@ import { promisify } from 'node:util';
 import { afterEach, expect, it, onTestFinished, vi, type TestContext } from 'vitest';
 import { hubFiles } from '../../src/apps/inference/language-models/hub.ts';
 import { openSpanExporter } from '../../src/live/node/telemetry/span-exporter.ts';
-import { readTraceSettings } from '../../src/live/service/trace-settings.ts';
+import { readTraceSettings } from '../../src/live/service/configuration/trace-settings.ts';
 import { download } from '../../src/platform/download/download.ts';
 import { fetchOutside } from '../../src/platform/outgoing-http.ts';
 import { isOpen, makeCertificate, programOrSkip, startServer } from '../support/outside-programs.ts';

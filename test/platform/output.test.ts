@@ -2,7 +2,7 @@
 import { fc } from '@fast-check/vitest';
 import { expect, it } from 'vitest';
 import type { Value } from '../../src/kernel/codec.ts';
-import { escapedIn } from '../../src/kernel/plain-words.ts';
+import { escapedIn } from '../../src/kernel/text/plain-words.ts';
 import { valueToJson } from '../../src/platform/json-value.ts';
 import { Output } from '../../src/platform/output.ts';
 import { anyValue } from '../support/values/json-values.ts';

@@ -59,7 +59,7 @@ const shapes: readonly TransformerShape[] = [
 /** Logits in every family and precision, from kernels that are compiled anew by `compiler`. */
 async function computeLogits(compiler: typeof compileWide): Promise<Float32Array[]> {
   vi.resetModules();
-  const { setWideCompiler } = await import('../../src/kernel/web-assembly.ts');
+  const { setWideCompiler } = await import('../../src/kernel/compiling/web-assembly.ts');
   const { Transformer } = await import('../../src/ml/transformer/transformer.ts');
   setWideCompiler(compiler);
   return shapes.flatMap((shape) =>

@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import type { InputEvent } from '../../src/kernel/contract.ts';
-import { cachedTicket } from '../../src/kernel/saves.ts';
+import { cachedTicket } from '../../src/kernel/storage/saves.ts';
 import { loadProgram } from '../../src/programs/load.ts';
 import { ProgramNode } from '../../src/programs/program-node.ts';
 import { exitKind, logKind } from '../../src/programs/protocol.ts';

@@ -8,7 +8,7 @@ import { leaseKeeper } from '../../examples/lease/lease.ts';
 import { client as paxosClient, paxosServer } from '../../examples/paxos.ts';
 import { ringMember } from '../../examples/ring/ring.ts';
 import { builtinRoles } from '../../src/actors/registry.ts';
-import { usesBeforeGeneration } from '../../src/kernel/generated-code.ts';
+import { usesBeforeGeneration } from '../../src/kernel/compiling/generated-code.ts';
 import { acceptanceOf } from '../../src/protocols/acceptance.ts';
 import { CountSchema, NodeIdSchema } from '../../src/protocols/define.ts';
 import { nearMissesOf } from '../../src/testing/hostile-values.ts';

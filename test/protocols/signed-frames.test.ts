@@ -1,8 +1,8 @@
 import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
 import { ed25519Pure } from '../../src/crypto/ed25519.ts';
-import { toHex } from '../../src/kernel/bytes.ts';
 import { decode, encode, type Value } from '../../src/kernel/codec.ts';
+import { toHex } from '../../src/kernel/encoding/bytes.ts';
 import { limits } from '../../src/kernel/limits.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';

@@ -2,7 +2,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { Table } from '../../src/kernel/table.ts';
+import type { Table } from '../../src/kernel/text/table.ts';
 import {
   checkTables,
   compileChart,

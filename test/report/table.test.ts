@@ -2,7 +2,7 @@
 import { fc } from '@fast-check/vitest';
 import Papa from 'papaparse';
 import { describe, expect, it } from 'vitest';
-import { tableOf } from '../../src/kernel/table.ts';
+import { tableOf } from '../../src/kernel/text/table.ts';
 import { csvOf, recordsOf } from '../../src/report/table.ts';
 
 describe('a table as CSV', () => {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { borrowThreads } from '../../src/compute/task-runners.ts';
 import type { ThreadPool } from '../../src/compute/threads.ts';
-import { BlobStore } from '../../src/kernel/blobs.ts';
+import { BlobStore } from '../../src/kernel/storage/blobs.ts';
 import { firstWeightsTask } from '../../src/ml/tasks/training-tasks.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 

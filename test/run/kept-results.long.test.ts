@@ -2,7 +2,7 @@
 import { appendFileSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { countReusedBytes } from '../../src/kernel/reused-buffers.ts';
+import { countReusedBytes } from '../../src/kernel/storage/reused-buffers.ts';
 import { ExplorerClient } from '../support/explorer/explorer-client.ts';
 import { planted, TrainerProject } from '../support/learning/trainer-project.ts';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import { ed25519Pure } from '../../src/crypto/ed25519.ts';
-import { BlobStore } from '../../src/kernel/blobs.ts';
+import { BlobStore } from '../../src/kernel/storage/blobs.ts';
 import { ed25519Node } from '../../src/platform/ed25519.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { execute, type ExecutePorts } from '../../src/run/execute.ts';

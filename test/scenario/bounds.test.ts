@@ -1,7 +1,7 @@
 /** What would leave the safe integers or never happen is a problem of the file, and no crash in mid-run. */
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../src/kernel/limits.ts';
-import { dimensions, writeQuantity } from '../../src/kernel/units.ts';
+import { dimensions, writeQuantity } from '../../src/kernel/text/units.ts';
 import { baseText, problemsOf, withFault } from './reading.ts';
 
 const withLine = (line: string): string => baseText.replace('faults:', `${line}\nfaults:`);

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { resolveSubmission } from '../../src/apps/learning/simulated-queue/submissions.ts';
-import { BlobStore } from '../../src/kernel/blobs.ts';
+import { BlobStore } from '../../src/kernel/storage/blobs.ts';
 import { gunzipData } from '../../src/platform/gunzip.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { valueAt } from '../../src/protocols/idle-keys.ts';

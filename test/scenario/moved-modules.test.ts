@@ -26,6 +26,8 @@ test('a CommonJS file requires a module by its public name and by its former pat
 test.each([
   ['scenario/faults.ts', 'scenario/faults/faults.ts'],
   ['scenario/programs.ts', 'scenario/subprocesses/programs.ts'],
+  ['simulator/links.ts', 'simulator/network/links.ts'],
+  ['service/node-log.ts', 'live/service/monitoring/node-log.ts'],
   ['scenario/load.ts', 'scenario/load.ts'],
   ['platform/programs/program-pool.ts', 'platform/subprocesses/program-pool.ts'],
 ])('the private module %s is found at %s', (former, present) => {

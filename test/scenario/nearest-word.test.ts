@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { editDistance } from '../../src/kernel/misspelt.ts';
+import { editDistance } from '../../src/kernel/text/misspelt.ts';
 import { nearestWord } from '../../src/scenario/nearest-word.ts';
 
 describe('nearest word', () => {

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { toHex } from '../../src/kernel/bytes.ts';
+import { toHex } from '../../src/kernel/encoding/bytes.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { importKnownRole, importRole, roleFileDigest } from '../../src/scenario/roles/role-files.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';

@@ -1,6 +1,6 @@
 /** Scenario files in the encodings that editors save, and the place of a letter in another one. */
 import { expect, it } from 'vitest';
-import { decodeText } from '../../src/kernel/text-encoding.ts';
+import { decodeText } from '../../src/kernel/text/text-encoding.ts';
 
 const text = 'name: küche\nabout: Übung für 5 €\n';
 const wide = (little: boolean, mark: boolean): Uint8Array => {

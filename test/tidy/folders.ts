@@ -212,10 +212,10 @@ export const libraryRules: readonly LibraryRule[] = [
     pattern: /^yaml$/u,
     allowedIn: [
       'src/scenario/',
-      'src/live/service/control-addresses.ts',
+      'src/live/service/control/control-addresses.ts',
       'src/analysis/shrink/tell.ts',
       'src/apps/learning/cli/data/data-shape.ts',
-      'src/cli/verbs/init-service/',
+      'src/cli/verbs/init/service/',
       'src/programs/bundle/start/',
       'src/deploy/',
       'src/apps/tunnels/',

@@ -19,7 +19,7 @@ const mechanisms: readonly Mechanism[] = [
   {
     usesIn: ({ members }) =>
       members.filter(({ name }) => /^WebAssembly\.(?:Module|Instance|compile|instantiate)/u.test(name)),
-    home: 'src/kernel/web-assembly.ts',
+    home: 'src/kernel/compiling/web-assembly.ts',
     exceptions: [
       'src/platform/wide-vectors.ts', // It compiles altered bytes under other flags of V8.
       'src/programs/sqlite/wasm.ts', // A package's binary, which imports functions.
@@ -63,8 +63,8 @@ export function checkMechanisms(source: ParsedSource): Finding[] {
 /** These name the keys of node.yaml and of stored records, which cannot change. */
 const withPromisedNames = new Set([
   'src/live/node/storage/host-records.ts',
-  'src/live/service/node-configuration.ts',
-  'src/live/service/node-keys.ts',
+  'src/live/service/configuration/node-configuration.ts',
+  'src/live/service/configuration/node-keys.ts',
 ]);
 
 /** `src/live` knows nothing of trainings and their files. The rules of imports keep learning's modules from it. */

@@ -118,7 +118,7 @@ function checkLeftovers({ path, text }: SourceFile): Finding[] {
         file: path,
         line,
         what: 'a cut that may split a character',
-        instead: 'use truncated of src/kernel/plain-words.ts',
+        instead: 'use truncated of src/kernel/text/plain-words.ts',
       });
     }
     if (registryHost.test(content)) {

@@ -67,7 +67,7 @@ const subjectRules: readonly (readonly [RegExp, string])[] = [
     /^(?:bin\/.*|build\.mjs|package(?:-lock)?\.json|tools\/(?:bundled|release)\/.*|assets\/templates\/.*)$/u,
     'install/*',
   ],
-  [/^src\/cli\/verbs\/init/u, 'install/'],
+  [/^src\/cli\/verbs\/init\//u, 'install/'],
   [/^src\/(?:kernel|crypto|scenario)\//u, 'scenarios/'],
   [/^src\/terminal\//u, 'cli/'],
   [/^src\/explorer\//u, 'page/'],

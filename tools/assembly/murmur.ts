@@ -3,7 +3,7 @@
  * of 64 bits.
  *
  * The state is the first 16 bytes of the memory, and the input stands behind it. `npm run assembly` compiles this file
- * into src/kernel/murmur-code.ts.
+ * into src/kernel/hashing/murmur-code.ts.
  */
 
 const c1: u64 = ((<u64>0x87c37b91) << 32) | 0x114253d5;

@@ -2,7 +2,7 @@
  * Philox4x32 with ten rounds (Salmon, Moraes, Dror, Shaw: "Parallel random numbers: as easy as 1, 2, 3", SC 2011,
  * §3.3), in AssemblyScript: each round wants two products of 64 bits, which JavaScript has to put together from halves.
  *
- * `npm run assembly` compiles it into src/kernel/philox-code.ts.
+ * `npm run assembly` compiles it into src/kernel/numbers/philox-code.ts.
  */
 
 const multiplier0: u64 = 0xd2511f53;

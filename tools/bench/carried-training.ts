@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { nodeEnvironment } from '../../src/live/service/node-environment.ts';
+import { nodeEnvironment } from '../../src/live/service/configuration/node-environment.ts';
 import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
 import { reservePorts } from '../../src/run/live/ports.ts';
 import { inTemporaryFolder, launcher } from './commands.ts';

@@ -8,8 +8,8 @@
 import { InlineRunner } from '../../src/compute/inline-runner.ts';
 import { ProgramRunner } from '../../src/compute/program-runner.ts';
 import { assert } from '../../src/kernel/assert.ts';
-import { BlobStore } from '../../src/kernel/blobs.ts';
-import type { ProgramAnswer } from '../../src/kernel/programs.ts';
+import { BlobStore } from '../../src/kernel/storage/blobs.ts';
+import type { ProgramAnswer } from '../../src/kernel/user-code/programs.ts';
 import { trainTask } from '../../src/ml/tasks/training-tasks.ts';
 import { initializeRequest, trainByProcess } from '../../src/ml/training/trainer-calls.ts';
 import { temporaryPlace } from '../../src/platform/guard.ts';

@@ -7,7 +7,7 @@ import { openApiOf } from '../../src/apps/peers/openapi.ts';
 import { operations as ofPeer } from '../../src/apps/peers/operations.ts';
 import { operationsPath } from '../../src/live/node/control/answers.ts';
 import { controlDescription } from '../../src/live/node/control/description.ts';
-import { workOf } from '../../src/live/service/work.ts';
+import { workOf } from '../../src/live/service/control/work.ts';
 import { repositoryRoot } from '../../test/tidy/sources.ts';
 
 export interface JsonSchema {

@@ -49,9 +49,9 @@ Adversaries:
 Drawn faults:
   - src/faults/drawn-kind.ts DrawnKind
 Buggify points:
-  - src/kernel/buggify.ts
+  - src/kernel/node/buggify.ts
 Device readings:
-  - src/kernel/device.ts DeviceReading
+  - src/kernel/node/device.ts DeviceReading
 Priority walks:
   - src/checker/walks/priorities.ts
 Fair shrinking:
@@ -89,8 +89,8 @@ Ledger entries:
     jobKey roundKey tabKey proposalKey epochEndKey releasesKey deadlinesKey chainKey parametersKey supplyKey
     councilKey setKey turnsKey candidatesKey openProposalsKey
 Deterrence:
-  - src/protocols/market/deterrence.ts
-  - src/protocols/market/shirking.ts
+  - src/protocols/market/economy/deterrence.ts
+  - src/protocols/market/economy/shirking.ts
   - src/protocols/market/work-proof/freivalds.ts
 Files of the virtual machine:
   - src/protocols/market/vm/tensor-bytes.ts

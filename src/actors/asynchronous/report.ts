@@ -1,6 +1,6 @@
 /** What the report of an asynchronous training shows: each worker's updates, and what was discarded. */
 import { observing } from '../../kernel/properties.ts';
-import { tableOf } from '../../kernel/table.ts';
+import { tableOf } from '../../kernel/text/table.ts';
 import type { AsynchronousData } from '../../protocols/asynchronous/observations.ts';
 import type { ReportDefinition, ReportReader } from '../system.ts';
 

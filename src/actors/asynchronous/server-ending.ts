@@ -1,5 +1,5 @@
 /** How a parameter server ends a training: after its last round, or early and with a reason. */
-import { deviceFailed } from '../../kernel/tasks.ts';
+import { deviceFailed } from '../../kernel/node/tasks.ts';
 import { taskFailed } from '../../protocols/learning/learner/observations.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import * as sites from './server-sites.ts';

@@ -2,8 +2,8 @@
  * The parameter server. It takes updates one by one: it checks one, and saves it in the buffer or saves the model that
  * the full buffer makes. Only then does the sender get its verdict. Evaluation runs beside that.
  */
+import { deviceFailed } from '../../kernel/node/tasks.ts';
 import { Step } from '../../kernel/step.ts';
-import { deviceFailed } from '../../kernel/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { asynchronousProtocol } from '../../protocols/asynchronous/protocol.ts';
 import { applyBufferTask, checkUpdateTask, readTallyTask } from '../../protocols/asynchronous/tasks.ts';

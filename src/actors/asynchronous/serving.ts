@@ -1,9 +1,9 @@
 /** What a parameter server knows, and what it does at each event. Its chart is in server.ts. */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { counted } from '../../kernel/plain-words.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { leastUpdates } from '../../ml/rules/aggregation-rule.ts';
 import type { BufferApplied } from '../../protocols/asynchronous/invariants.ts';

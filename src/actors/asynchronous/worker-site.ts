@@ -3,8 +3,8 @@
  * its held-out rows, says when it trains no more, and keeps the last model.
  */
 import { present } from '../../kernel/assert.ts';
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { deviceFailed } from '../../kernel/tasks.ts';
+import { deviceFailed } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import {
   failedTrainingsMax,
   failedTrainingsReason,

@@ -3,10 +3,10 @@
  * It saves each result before it sends it, so that after a restart it can still learn which residual of error feedback
  * is the right one.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { Step } from '../../kernel/step.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { TrainResult } from '../../ml/tasks/local-training.ts';
 import { asynchronousOptionsOf, type AsynchronousOptions } from '../../protocols/asynchronous/options.ts';
 import { asynchronousProtocol } from '../../protocols/asynchronous/protocol.ts';

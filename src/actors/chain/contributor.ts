@@ -3,10 +3,10 @@
  *
  * Training is deterministic, so after a restart it makes the same update again, and only its wallet needs a disk.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { deviceFailed } from '../../kernel/tasks.ts';
+import { deviceFailed } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { cutShardTask } from '../../ml/tasks/shard-tasks.ts';
 import { trainTask } from '../../ml/tasks/training-tasks.ts';
 import type { ActionOf } from '../../protocols/chain/ledger/transactions.ts';

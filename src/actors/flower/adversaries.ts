@@ -1,8 +1,8 @@
 /** The Byzantine workers of learning, in the forms in which they wrap a SuperNode. They leave evaluations honest. */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Weakening } from '../../ml/attacks/forge.ts';
 import { forgeReplyTask, type ForgeResult } from '../../protocols/flower/forge-task.ts';

@@ -1,8 +1,8 @@
 /** What a hunt of a Flower project learns from its run without faults. */
-import { counted } from '../../kernel/plain-words.ts';
 import { observing } from '../../kernel/properties.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
+import { dimensions, writeQuantity } from '../../kernel/text/units.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
-import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import { flowerInvariants } from '../../protocols/flower/invariants.ts';
 import type { FlowerData } from '../../protocols/flower/observations.ts';
 import { flowerOptionsOf, type FlowerOptions } from '../../protocols/flower/options.ts';

@@ -1,8 +1,8 @@
 /** The SuperLink's side towards the ServerApp: it resumes the app with nodes and replies, and stores its messages. */
 import { present } from '../../kernel/assert.ts';
 import { choose } from '../../kernel/draws.ts';
-import { abridged } from '../../kernel/plain-words.ts';
-import { deviceFailed } from '../../kernel/tasks.ts';
+import { deviceFailed } from '../../kernel/node/tasks.ts';
+import { abridged } from '../../kernel/text/plain-words.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { resumptionsPerPack, type Resumption, type ToldReply } from '../../protocols/flower/history.ts';
 import { errorCodes, pullResultOf, type PullResult, type StoredMessage } from '../../protocols/flower/link-state.ts';

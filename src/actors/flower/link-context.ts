@@ -1,6 +1,6 @@
 /** The state of the SuperLink. */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import type { StartInput } from '../../kernel/contract.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Resumption, ToldReply } from '../../protocols/flower/history.ts';
 import type { Registration, StoredMessage } from '../../protocols/flower/link-state.ts';

@@ -1,6 +1,6 @@
 /** The lines of `why` for a Flower run: the app's messages, the nodes that come and go, and its exceptions. */
-import { counted } from '../../kernel/plain-words.ts';
 import type { ObservationOf } from '../../kernel/properties.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import type { FlowerData } from '../../protocols/flower/observations.ts';
 import type { Narrated, SeenObservation } from '../system.ts';
 

@@ -1,8 +1,8 @@
 /** The SuperLink with its ServerApp. fleet.ts serves the SuperNodes, grid.ts the app, and this file keeps the time. */
 import { assert } from '../../kernel/assert.ts';
 import type { Stamp } from '../../kernel/contract.ts';
-import { counted } from '../../kernel/plain-words.ts';
 import { Step } from '../../kernel/step.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { expiryOf } from '../../protocols/flower/link-state.ts';
 import { flowerOptionsOf } from '../../protocols/flower/options.ts';

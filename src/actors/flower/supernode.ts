@@ -4,12 +4,12 @@
  * As in Flower, a restart loses `Context.state` and the pulled message, and keeps the files that the app wrote.
  */
 import { present } from '../../kernel/assert.ts';
-import type { BlobRef } from '../../kernel/blobs.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { abridged } from '../../kernel/plain-words.ts';
+import { deviceFailed } from '../../kernel/node/tasks.ts';
 import { Step } from '../../kernel/step.ts';
-import { deviceFailed } from '../../kernel/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
+import { abridged } from '../../kernel/text/plain-words.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { forgeReplyTask } from '../../protocols/flower/forge-task.ts';
 import { resumptionsPerPack, type ToldReply } from '../../protocols/flower/history.ts';

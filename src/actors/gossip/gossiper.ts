@@ -10,8 +10,8 @@
 import type { StartInput } from '../../kernel/contract.ts';
 import { choose } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { asItWas } from '../../kernel/recovery.ts';
 import { CopyingStep, type Step } from '../../kernel/step.ts';
+import { asItWas } from '../../kernel/storage/recovery.ts';
 import type { GossipMessage, RumourPassed } from '../../protocols/gossip/messages.ts';
 import { drawNeighbours } from '../../protocols/gossip/neighbours.ts';
 import { gossipOptionsOf, type GossipOptions } from '../../protocols/gossip/options.ts';

@@ -4,9 +4,9 @@
  * Both are frozen and share their bytes. Each part is converted once, so it keeps its identity and a step pays only for
  * what is new.
  */
-import { frozen, holdsRich } from '../../kernel/plain-values.ts';
-import { escaped, fromPlain, isRecord, toPlain, withParts } from '../../kernel/rich-values.ts';
-import { isObject } from '../../kernel/user-calls.ts';
+import { isObject } from '../../kernel/user-code/user-calls.ts';
+import { frozen, holdsRich } from '../../kernel/values/plain-values.ts';
+import { escaped, fromPlain, isRecord, toPlain, withParts } from '../../kernel/values/rich-values.ts';
 
 const [untaggedForms, taggedForms] = [new WeakMap<object, object>(), new WeakMap<object, object>()];
 

@@ -1,7 +1,7 @@
 /** The parts of a property that watch calls: a typed handler for each operation. */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { irrelevant, observing, type Observation, type Outcome, type Property } from '../../kernel/properties.ts';
-import type { WorldData } from '../../kernel/world-kinds.ts';
+import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
 import { checkHandlers, checkKeys } from './mistakes.ts';
 import type { InputIn, ResultIn } from './role-types.ts';
 

@@ -8,11 +8,11 @@
 import type { AnyStateMachine } from 'xstate';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
-import { frozenWithOwnBytes, handlerCharts, frozen } from '../../kernel/plain-values.ts';
-import { readOnlyFromPlain } from '../../kernel/read-only.ts';
-import { fromPlain, statePartOf } from '../../kernel/rich-values.ts';
 import { Step } from '../../kernel/step.ts';
-import { isObject, isPromise } from '../../kernel/user-calls.ts';
+import { isObject, isPromise } from '../../kernel/user-code/user-calls.ts';
+import { frozenWithOwnBytes, handlerCharts, frozen } from '../../kernel/values/plain-values.ts';
+import { readOnlyFromPlain } from '../../kernel/values/read-only.ts';
+import { fromPlain, statePartOf } from '../../kernel/values/rich-values.ts';
 import { timerId } from '../alarms.ts';
 import { isCarrying } from '../carrier.ts';
 import { roleSetup, type RoleAction } from '../define.ts';

@@ -2,9 +2,9 @@
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { SendCommand, Stamp } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { frozen } from '../../kernel/plain-values.ts';
 import type { Step, StepCommand } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { frozen } from '../../kernel/values/plain-values.ts';
 import type { OperationDefinitions } from '../role-definition.ts';
 import type { Lookup } from './lookup.ts';
 import type { RoleNode, RoleTypes, Speaker } from './node-types.ts';
@@ -31,7 +31,7 @@ export interface HandlerContext {
   /** The operation of each open call of a typed role. When it is full, it replaces `olderCalls`. */
   calls?: Lookup<string>;
   olderCalls?: Lookup<string>;
-  /** The labels that apply. Hosts read them through kernel/labels. */
+  /** The labels that apply. Hosts read them through kernel/node/labels. */
   $labels?: readonly string[];
 }
 

@@ -1,6 +1,6 @@
-/** Keeps the labels of a handler role (kernel/labels) in step with its state. */
-import { labelKinds } from '../../kernel/labels.ts';
-import { valueWords } from '../../kernel/user-calls.ts';
+/** Keeps the labels of a handler role (kernel/node/labels) in step with its state. */
+import { labelKinds } from '../../kernel/node/labels.ts';
+import { valueWords } from '../../kernel/user-code/user-calls.ts';
 import type { HandlerStep, RoleFacts } from './context.ts';
 import { checkHandlers } from './mistakes.ts';
 import type { RoleNode, RoleTypes } from './node-types.ts';

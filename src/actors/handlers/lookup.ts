@@ -3,7 +3,7 @@
  *
  * Its shape follows from its contents and not from their order of arrival, so the checker merges equal tables.
  */
-import { hashOfText } from '../../kernel/short-hash.ts';
+import { hashOfText } from '../../kernel/hashing/short-hash.ts';
 
 type Entry<Item> = readonly [name: string, item: Item];
 type Branch<Item> = { readonly size: number; readonly parts: readonly Lookup<Item>[] };

@@ -2,10 +2,10 @@
  * Checks of what users give to `protocol`, `role` and the properties. Node runs TypeScript without checking its types.
  */
 import * as Schema from 'effect/Schema';
-import { editDistance } from '../../kernel/misspelt.ts';
-import { unencodableIn } from '../../kernel/plain-values.ts';
-import { toPlain } from '../../kernel/rich-values.ts';
-import { isChangeOfFrozen } from '../../kernel/user-calls.ts';
+import { editDistance } from '../../kernel/text/misspelt.ts';
+import { isChangeOfFrozen } from '../../kernel/user-code/user-calls.ts';
+import { unencodableIn } from '../../kernel/values/plain-values.ts';
+import { toPlain } from '../../kernel/values/rich-values.ts';
 
 type Table = Readonly<Record<string, unknown>>;
 

@@ -5,8 +5,8 @@
 import type { Stamp } from '../../kernel/contract.ts';
 import { choose, uniform } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { copyOf, frozen } from '../../kernel/plain-values.ts';
-import { toPlain } from '../../kernel/rich-values.ts';
+import { copyOf, frozen } from '../../kernel/values/plain-values.ts';
+import { toPlain } from '../../kernel/values/rich-values.ts';
 import type { SignedFrame } from '../../protocols/signed-frames.ts';
 import { reject } from '../define.ts';
 import { speakerInto, type HandlerStep, type RoleFacts } from './context.ts';

@@ -6,9 +6,9 @@
  */
 import * as Schema from 'effect/Schema';
 import type { AnswerCommand, DeclineCommand } from '../../kernel/contract.ts';
-import { readOnlyFromPlain } from '../../kernel/read-only.ts';
-import { toPlain } from '../../kernel/rich-values.ts';
-import { isObject, isPromise, valueWords } from '../../kernel/user-calls.ts';
+import { isObject, isPromise, valueWords } from '../../kernel/user-code/user-calls.ts';
+import { readOnlyFromPlain } from '../../kernel/values/read-only.ts';
+import { toPlain } from '../../kernel/values/rich-values.ts';
 import type { OperationDefinition, OperationDefinitions } from '../role-definition.ts';
 import type { Handle, HandlerContext, HandlerStep, RoleFacts } from './context.ts';
 import { entriesOf, lookUp, sizeOf, withItem } from './lookup.ts';

@@ -2,7 +2,7 @@
 import type { HostEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Property } from '../../kernel/properties.ts';
-import type { RecoveryRule } from '../../kernel/recovery.ts';
+import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
 import type { SignedFrame } from '../../protocols/signed-frames.ts';
 import type { OperationDefinition, OperationDefinitions, RoleDefinition } from '../define.ts';
 import type { Call, RoleNode, RoleTypes } from './node-types.ts';

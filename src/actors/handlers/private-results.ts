@@ -1,8 +1,8 @@
 /** Tells the references to private content in a result from a caller's data that only look like them. */
 import * as Schema from 'effect/Schema';
 import type { AST } from 'effect/SchemaAST';
-import { isMap, isRecord, isSet } from '../../kernel/rich-values.ts';
-import { isObject } from '../../kernel/user-calls.ts';
+import { isObject } from '../../kernel/user-code/user-calls.ts';
+import { isMap, isRecord, isSet } from '../../kernel/values/rich-values.ts';
 import type { Handle } from '../../kernel/vault.ts';
 import { PrivateRefSchema } from '../../protocols/define.ts';
 import { fieldSchema, itemSchema } from '../../protocols/json-form.ts';

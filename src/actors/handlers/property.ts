@@ -1,9 +1,7 @@
 /** The short forms of properties: a handler for each kind of observation that they watch. */
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { labelKinds } from '../../kernel/labels.ts';
-import { frozen } from '../../kernel/plain-values.ts';
-import { partedFields } from '../../kernel/program-lines.ts';
+import { labelKinds } from '../../kernel/node/labels.ts';
 import {
   factOf,
   satisfied,
@@ -14,11 +12,13 @@ import {
   type Property,
   type PropertyKind,
 } from '../../kernel/properties.ts';
-import { jsonText } from '../../kernel/rich-text.ts';
-import { fromPlain, toPlain } from '../../kernel/rich-values.ts';
+import { jsonText } from '../../kernel/text/rich-text.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { asyncMistake, isPromise } from '../../kernel/user-calls.ts';
-import { isWorldKind, worldKinds } from '../../kernel/world-kinds.ts';
+import { partedFields } from '../../kernel/user-code/program-lines.ts';
+import { asyncMistake, isPromise } from '../../kernel/user-code/user-calls.ts';
+import { frozen } from '../../kernel/values/plain-values.ts';
+import { fromPlain, toPlain } from '../../kernel/values/rich-values.ts';
+import { isWorldKind, worldKinds } from '../../kernel/verdicts/world-kinds.ts';
 import { withCallChecks, type CallChecks } from './call-checks.ts';
 import { checkCall, checkHandlers, checkKeys } from './mistakes.ts';
 import { type DataOf, type Kinds, type None, type Protocol } from './protocol.ts';

@@ -6,8 +6,8 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { RecordCommand, SendCommand } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { frozenWithOwnBytes, type frozen } from '../../kernel/plain-values.ts';
-import { toPlain } from '../../kernel/rich-values.ts';
+import { frozenWithOwnBytes, type frozen } from '../../kernel/values/plain-values.ts';
+import { toPlain } from '../../kernel/values/rich-values.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import {
   defineMessage,
@@ -155,7 +155,7 @@ export function protocol<Messages extends Kinds, Observations extends Kinds = No
   return defineProtocol(definition) as Protocol<Messages, Observations, Options>;
 }
 
-/** Hosts see a message in its plain form (kernel/rich-values), while its schema describes what handlers get. */
+/** Hosts see a message in its plain form (kernel/values/rich-values), while its schema describes what handlers get. */
 export function withPlainForm(message: MessageDefinition): MessageDefinition {
   return Object.freeze({ ...message, accepts: acceptingPlain(message.schema, message.accepts) });
 }

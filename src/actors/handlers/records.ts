@@ -1,6 +1,6 @@
 /** Records under computed keys: their declaration in `disk`, their types, and the spelling of their keys on a disk. */
 import { compareText } from '../../kernel/ids.ts';
-import { isObject } from '../../kernel/user-calls.ts';
+import { isObject } from '../../kernel/user-code/user-calls.ts';
 import { rememberedByIdentity } from '../../protocols/remembered.ts';
 import type { Frozen } from './node-types.ts';
 

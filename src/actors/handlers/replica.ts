@@ -5,11 +5,11 @@
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
-import { copyOf, frozenWithOwnBytes } from '../../kernel/plain-values.ts';
 import type { Property } from '../../kernel/properties.ts';
-import { readOnlyFromPlain } from '../../kernel/read-only.ts';
-import { fromPlain, toPlain } from '../../kernel/rich-values.ts';
-import { anObject, checkedAnswer } from '../../kernel/user-calls.ts';
+import { anObject, checkedAnswer } from '../../kernel/user-code/user-calls.ts';
+import { copyOf, frozenWithOwnBytes } from '../../kernel/values/plain-values.ts';
+import { readOnlyFromPlain } from '../../kernel/values/read-only.ts';
+import { fromPlain, toPlain } from '../../kernel/values/rich-values.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { defineProtocol, type ProtocolDefinition } from '../../protocols/define.ts';
 import { raftInvariants, raftObservations, raftPhrases } from '../../protocols/raft/invariants.ts';

@@ -1,7 +1,7 @@
 /** The short form of a role: handlers by kind of message, which become a chart. */
-import { labelKinds } from '../../kernel/labels.ts';
-import { frozen } from '../../kernel/plain-values.ts';
-import { toPlain } from '../../kernel/rich-values.ts';
+import { labelKinds } from '../../kernel/node/labels.ts';
+import { frozen } from '../../kernel/values/plain-values.ts';
+import { toPlain } from '../../kernel/values/rich-values.ts';
 import { defineRole, type OperationDefinitions } from '../define.ts';
 import { chartOf } from './chart.ts';
 import { checkLabels } from './labels.ts';

@@ -1,10 +1,10 @@
 /** The records of a handler role: saving them, what waits for a save, and what a start gets from the disk. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { RecordChange, SaveCommand } from '../../kernel/contract.ts';
-import { frozenRich, readOnlyFromPlain } from '../../kernel/read-only.ts';
-import { toPlain } from '../../kernel/rich-values.ts';
-import { changesOf, saveAll } from '../../kernel/saves.ts';
-import { isObject, warnOnce } from '../../kernel/user-calls.ts';
+import { changesOf, saveAll } from '../../kernel/storage/saves.ts';
+import { isObject, warnOnce } from '../../kernel/user-code/user-calls.ts';
+import { frozenRich, readOnlyFromPlain } from '../../kernel/values/read-only.ts';
+import { toPlain } from '../../kernel/values/rich-values.ts';
 import { rememberedByIdentity } from '../../protocols/remembered.ts';
 import { save } from '../define.ts';
 import { speakerInto, type Handle, type HandlerStep, type RoleFacts, type Transition } from './context.ts';

@@ -1,5 +1,5 @@
 /** A user's description of what a role's operations do when they come one after another. */
-import { isObject, UserMistake, valueWords } from '../../kernel/user-calls.ts';
+import { isObject, UserMistake, valueWords } from '../../kernel/user-code/user-calls.ts';
 import type { RoleDefinition } from '../role-definition.ts';
 import type { InputOf, OperationNameOf, ResultOf } from './role-types.ts';
 

@@ -2,8 +2,6 @@
 import { assert } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { looksLike } from '../../kernel/misspelt.ts';
-import { carriesState, stateKindOf, type StateData } from '../../kernel/node-states.ts';
 import {
   irrelevant,
   satisfied,
@@ -14,9 +12,11 @@ import {
   type Outcome,
   type Property,
 } from '../../kernel/properties.ts';
-import { jsonText } from '../../kernel/rich-text.ts';
+import { looksLike } from '../../kernel/text/misspelt.ts';
+import { jsonText } from '../../kernel/text/rich-text.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { asyncMistake, isObject, isPromise, valueWords } from '../../kernel/user-calls.ts';
+import { asyncMistake, isObject, isPromise, valueWords } from '../../kernel/user-code/user-calls.ts';
+import { carriesState, stateKindOf, type StateData } from '../../kernel/verdicts/node-states.ts';
 import type { RoleDefinition } from '../role-definition.ts';
 import { isSameValue } from './drafts/same-value.ts';
 import { viewState } from './drafts/views.ts';

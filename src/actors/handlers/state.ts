@@ -1,15 +1,22 @@
 /**
  * The state of a handler role: how a step reads and changes it.
  *
- * The context holds plain values only. While they have no tags (kernel/rich-values) but those of BigInts, and the step
- * has no draft, the handler reads real frozen values. Otherwise it reads views, and all changes go through a draft
- * (drafts/).
+ * The context holds plain values only. While they have no tags (kernel/values/rich-values) but those of BigInts, and
+ * the step has no draft, the handler reads real frozen values. Otherwise it reads views, and all changes go through a
+ * draft (drafts/).
  */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { copyOf, copyOfUnfrozen, holdsBytes, holdsCollections, holdsRich, frozen } from '../../kernel/plain-values.ts';
-import { frozenRich } from '../../kernel/read-only.ts';
-import { isRecord, toPlain } from '../../kernel/rich-values.ts';
+import {
+  copyOf,
+  copyOfUnfrozen,
+  holdsBytes,
+  holdsCollections,
+  holdsRich,
+  frozen,
+} from '../../kernel/values/plain-values.ts';
+import { frozenRich } from '../../kernel/values/read-only.ts';
+import { isRecord, toPlain } from '../../kernel/values/rich-values.ts';
 import { withBigInts, withBigIntTags } from './big-integers.ts';
 import type { HandlerStep, RoleFacts } from './context.ts';
 import { Loans } from './drafts/loans.ts';

@@ -1,5 +1,5 @@
 /** The short form of a task: a pure function with a typed input and result, which may hold Maps, Sets and the like. */
-import type { TaskContext, TaskDefinition } from '../../kernel/tasks.ts';
+import type { TaskContext, TaskDefinition } from '../../kernel/node/tasks.ts';
 import { checkCall } from './mistakes.ts';
 
 export interface TaskParts<Input, Result> {

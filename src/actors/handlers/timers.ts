@@ -5,10 +5,10 @@
  * names. The context holds their periods and all payloads for as long as the timers run.
  */
 import { limits } from '../../kernel/limits.ts';
-import { readOnlyFromPlain } from '../../kernel/read-only.ts';
-import { toPlain } from '../../kernel/rich-values.ts';
+import { dimensions, readQuantity } from '../../kernel/text/units.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { dimensions, readQuantity } from '../../kernel/units.ts';
+import { readOnlyFromPlain } from '../../kernel/values/read-only.ts';
+import { toPlain } from '../../kernel/values/rich-values.ts';
 import { rememberedByText } from '../../protocols/remembered.ts';
 import {
   without,

@@ -1,6 +1,6 @@
 /** Servers that compute honestly, and then send something else. */
-import { concatBytes } from '../../kernel/bytes.ts';
 import { choose, type Dice } from '../../kernel/draws.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { LayerStepDone, Payload } from '../../protocols/inference/messages.ts';
 import { inferenceOptionsOf } from '../../protocols/inference/options.ts';

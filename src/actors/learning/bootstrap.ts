@@ -10,7 +10,7 @@
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { asItWas } from '../../kernel/recovery.ts';
+import { asItWas } from '../../kernel/storage/recovery.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { MembershipMessage, PeerEntry } from '../../protocols/learning/membership/messages.ts';
 import { membershipOptionsOf, type MembershipOptions } from '../../protocols/learning/membership/options.ts';

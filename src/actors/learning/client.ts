@@ -9,7 +9,7 @@ import * as Schema from 'effect/Schema';
 import { present } from '../../kernel/assert.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { asItWas } from '../../kernel/recovery.ts';
+import { asItWas } from '../../kernel/storage/recovery.ts';
 import type { SectionDefinition } from '../../protocols/define.ts';
 import type { MembershipMessage } from '../../protocols/learning/membership/messages.ts';
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';

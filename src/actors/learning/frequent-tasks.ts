@@ -1,5 +1,5 @@
 /** The tasks that every role with a model offers. A compute thread loads this file without the roles. */
-import type { TaskDefinition } from '../../kernel/tasks.ts';
+import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { learningTasks } from '../../ml/tasks/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 

@@ -1,7 +1,7 @@
 /** What the roles and systems that train in local steps (protocols/learning/learner) have in common. */
 import type { ValueMap } from '../../kernel/codec.ts';
-import type { RecoveryRule } from '../../kernel/recovery.ts';
-import type { TaskDefinition } from '../../kernel/tasks.ts';
+import type { TaskDefinition } from '../../kernel/node/tasks.ts';
+import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
 import { sumVectorsTask } from '../../ml/tasks/sum-vectors.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { whySiteDeclines } from '../../protocols/learning/learner/site-limit.ts';

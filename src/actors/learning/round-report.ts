@@ -6,7 +6,7 @@
  * `worker-suspected`…). Where no role emits them, the tables have no rows.
  */
 import type { ValueMap } from '../../kernel/codec.ts';
-import { tableOf, type Cell, type Table } from '../../kernel/table.ts';
+import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { ReportDefinition, ReportReader, SeenObservation, TimelineSpan } from '../system.ts';
 

@@ -1,5 +1,5 @@
 /** The tasks of learning as roles offer them: their inputs are checked by closures, as messages are. */
-import type { TaskDefinition } from '../../kernel/tasks.ts';
+import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import { leakageTask } from '../../ml/tasks/leakage-task.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import {

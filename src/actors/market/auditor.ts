@@ -1,8 +1,8 @@
 /** The role `auditor`: it gives its secrets to the beacon, and checks the leases for which it is drawn. */
-import { owesSecret } from '../../protocols/market/duties.ts';
+import { stakeOf } from '../../protocols/market/economy/workload.ts';
 import { beaconKey, memberKey, type Beacon } from '../../protocols/market/entries.ts';
 import { signCommitting, type Committing } from '../../protocols/market/exchange/acts.ts';
-import { stakeOf } from '../../protocols/market/workload.ts';
+import { owesSecret } from '../../protocols/market/jobs/duties.ts';
 import { read } from '../chain/client/reader.ts';
 import type { Step } from '../chain/client/step.ts';
 import { prepareDefences } from './auditor/audits.ts';

@@ -4,7 +4,7 @@
  */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { ledgerProtocol } from '../../protocols/chain/ledger/protocol.ts';
-import { economyProtocol } from '../../protocols/market/economy.ts';
+import { economyProtocol } from '../../protocols/market/economy/economy.ts';
 import { marketProtocol } from '../../protocols/market/protocol.ts';
 import { sometimes } from '../../protocols/sometimes.ts';
 import { act, defineRole, reject, roleSetup, type Effects, type RoleEvent } from '../define.ts';

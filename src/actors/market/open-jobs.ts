@@ -1,6 +1,6 @@
 /** Follows the ledger's events, so that a report can say what each open job waits for. */
 import type { ValueMap } from '../../kernel/codec.ts';
-import { isFirstReport } from '../../protocols/market/profits.ts';
+import { isFirstReport } from '../../protocols/market/economy/profits.ts';
 
 /** By a job's state, or by the event that has followed within that state. */
 const waits: Readonly<Record<string, string>> = {

@@ -1,7 +1,7 @@
 /** The role `owner`: it offers its persons' rows as data products, and trains requesters' models on them privately. */
 import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
-import type { RecoveryRule } from '../../kernel/recovery.ts';
+import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
 import { genesisPlanOf } from '../../protocols/chain/ledger/genesis.ts';
 import { siteRecords } from '../../protocols/learning/training/site-delivery.ts';
 import { isDataCall } from '../../protocols/market/data-leases/calls.ts';

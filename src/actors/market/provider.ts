@@ -4,6 +4,10 @@
  */
 import { reputationKey, type ReputationEntry } from '../../protocols/chain/ledger/entries.ts';
 import { genesisPlanOf } from '../../protocols/chain/ledger/genesis.ts';
+import { isHolder } from '../../protocols/market/audits/unaudited.ts';
+import { tokensOf } from '../../protocols/market/economy/profits.ts';
+import { identityStakesOf } from '../../protocols/market/economy/strategies.ts';
+import { providerStakeOf } from '../../protocols/market/economy/workload.ts';
 import {
   admissionKey,
   consentKey,
@@ -12,10 +16,6 @@ import {
   type Admission,
   type MarketJob,
 } from '../../protocols/market/entries.ts';
-import { tokensOf } from '../../protocols/market/profits.ts';
-import { identityStakesOf } from '../../protocols/market/strategies.ts';
-import { isHolder } from '../../protocols/market/unaudited.ts';
-import { providerStakeOf } from '../../protocols/market/workload.ts';
 import { read } from '../chain/client/reader.ts';
 import { dropItems, eraOf, putItem, stateLabel } from './party/folders.ts';
 import { memberRole } from './party/leaving.ts';

@@ -1,7 +1,7 @@
 /** What the report of a run shows of a market: the profit accounts, and what became of jobs and leases. */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
-import { tableOf, type Cell, type Table } from '../../kernel/table.ts';
+import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
 import {
   book,
   bookedKinds,
@@ -10,8 +10,8 @@ import {
   perHead,
   statementsOf,
   type Profits,
-} from '../../protocols/market/profits.ts';
-import { sides } from '../../protocols/market/sides.ts';
+} from '../../protocols/market/economy/profits.ts';
+import { sides } from '../../protocols/market/economy/sides.ts';
 import type { ReportDefinition, ReportReader } from '../system.ts';
 import { OpenJobs, openJobKinds } from './open-jobs.ts';
 

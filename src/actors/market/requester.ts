@@ -4,6 +4,7 @@
 import type { Value } from '../../kernel/codec.ts';
 import { isLess } from '../../protocols/chain/ledger/amounts.ts';
 import type { Digest } from '../../protocols/chain/simplex/votes.ts';
+import { arrivalsOf, jobCountOf } from '../../protocols/market/economy/workload.ts';
 import {
   consentKey,
   hasEnded,
@@ -18,7 +19,6 @@ import {
 import { requesterOptionsOf, requestersSection } from '../../protocols/market/exchange/options.ts';
 import { averageTask, cutPieceTask } from '../../protocols/market/posting/shard-tasks.ts';
 import { evaluateTask, prepareTask, resultTask, showModel, storePiece } from '../../protocols/market/posting/tasks.ts';
-import { arrivalsOf, jobCountOf } from '../../protocols/market/workload.ts';
 import { nodesOf } from '../chain/client/job.ts';
 import type { Own } from '../chain/client/part.ts';
 import { read } from '../chain/client/reader.ts';

@@ -1,5 +1,5 @@
 /** What the report of a run shows of the mesh. */
-import { tableOf } from '../../kernel/table.ts';
+import { tableOf } from '../../kernel/text/table.ts';
 import { crossingUs, emptyHistory, fatesOf, note, type Fate } from '../../protocols/mesh/reach.ts';
 import type { ReportDefinition, ReportReader } from '../system.ts';
 

@@ -3,7 +3,7 @@
  * receipts that are not in it. The payload of a request is one byte, 1 if the sender wants an announce, and the filter.
  * The timestamp is the filter's salt. A TTL above 1 asks the neighbour to fetch the cards that it lacks itself.
  */
-import { concatBytes } from '../../kernel/bytes.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import { responseFramesMax } from '../../protocols/mesh/bounds.ts';
 import { buildFilter, readFilter } from '../../protocols/mesh/filter.ts';
 import { packetOf, packetTypes, type Packet } from '../../protocols/mesh/packet.ts';

@@ -1,8 +1,8 @@
 /**
  * Adversaries of a mixnet: one that watches all links, mixes that tell it what they know, and nodes that abuse packets.
  */
-import { concatBytes } from '../../kernel/bytes.ts';
 import { choose, type Dice } from '../../kernel/draws.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { inPieces, type MixPacket, type Pieces } from '../../protocols/mixnet/messages.ts';
 import { defineAdversary, type AdversaryCommand, type AdversaryDefinition } from '../adversaries/define.ts';

@@ -6,10 +6,10 @@
  * Each attempt of a message is a new packet on a new route, with a new reply block. The reply is also the
  * acknowledgement.
  */
-import { toHex } from '../../kernel/bytes.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { choose } from '../../kernel/draws.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import { Step } from '../../kernel/step.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import { keyName, sphinxKeyRecovery, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';

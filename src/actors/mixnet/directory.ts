@@ -5,8 +5,8 @@
  */
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { asItWas } from '../../kernel/recovery.ts';
 import { Step } from '../../kernel/step.ts';
+import { asItWas } from '../../kernel/storage/recovery.ts';
 import { verifyKeys } from '../../protocols/mixnet/key-acts.ts';
 import { revisionOf, type Announcement, type MixKeysPublished } from '../../protocols/mixnet/messages.ts';
 import type { MixnetOptions } from '../../protocols/mixnet/options.ts';

@@ -2,10 +2,10 @@
  * What mixes and clients share: keys that follow the directory's epochs, the keys of others, and loops that find dead
  * mixes.
  */
-import { toHex } from '../../kernel/bytes.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { expand, exponential, uniform, type Dice } from '../../kernel/draws.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { VaultCall } from '../../kernel/vault.ts';

@@ -2,8 +2,8 @@
  * The part of a peer that chats. It passes operations and messages to the vault, carries out the effects, and keeps the
  * timers.
  */
-import { fromHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { fromHex } from '../../kernel/encoding/bytes.ts';
 import { backOff } from '../../kernel/time.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import {

@@ -2,8 +2,8 @@
  * The search for a contact that does not answer at its address. Each seed may name one address, and these are dialled
  * in turn. A search never adds a contact, and changes an address only when the contact has proved its key there.
  */
-import { rangeOf } from '../../kernel/address-ranges.ts';
 import { assert } from '../../kernel/assert.ts';
+import { rangeOf } from '../../kernel/network/address-ranges.ts';
 import { seedsMax, type DiscoveryOptions } from '../../protocols/peers/discovery/options.ts';
 import type { AddressFound } from '../../protocols/peers/discovery/protocol.ts';
 import {

@@ -8,7 +8,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { HostEvent, Message, StartInput } from '../../kernel/contract.ts';
 import type { Dice } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { TaskDefinition } from '../../kernel/tasks.ts';
+import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
 import type { ProtocolDefinition } from '../../protocols/define.ts';

@@ -6,11 +6,11 @@
 import * as Schema from 'effect/Schema';
 import type { AnyStateMachine } from 'xstate';
 import { assert } from '../../kernel/assert.ts';
-import { toHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { HostEvent, Stamp, StartInput } from '../../kernel/contract.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { RecoveryRule } from '../../kernel/recovery.ts';
+import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { checkAddress, proveAddress } from '../../protocols/peers/discovery/acts.ts';
 import { discoveryProtocol } from '../../protocols/peers/discovery/protocol.ts';

@@ -3,8 +3,8 @@
  * handshake that it is set to, and nothing is negotiated, so there is nothing to downgrade.
  */
 import * as Schema from 'effect/Schema';
-import { fromHex, toHex } from '../../kernel/bytes.ts';
 import type { Message } from '../../kernel/contract.ts';
+import { fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 import { sessionHandle } from '../../kernel/vault.ts';
 import { initiate, proceed, respond } from '../../protocols/peers/handshake/acts.ts';
 import type { HandshakeStep } from '../../protocols/peers/handshake/steps.ts';

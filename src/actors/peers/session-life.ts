@@ -1,7 +1,7 @@
 /** The life of a session once it has keys: admission, opening, sending, closing, and what follows its end. */
-import { fromHex } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
+import { fromHex } from '../../kernel/encoding/bytes.ts';
 import { forgetSession } from '../../protocols/peers/handshake/acts.ts';
 import { fingerprintOf } from '../../protocols/peers/handshake/identity.ts';
 import { addressOf, callerRoute, type Contact, type PeerName } from '../../protocols/peers/sessions/contacts.ts';

@@ -3,9 +3,9 @@
  * disk.
  */
 import * as Schema from 'effect/Schema';
-import { rangeOf, type AddressRange } from '../../kernel/address-ranges.ts';
-import { fromHex } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { fromHex } from '../../kernel/encoding/bytes.ts';
+import { rangeOf, type AddressRange } from '../../kernel/network/address-ranges.ts';
 import { fingerprintOf } from '../../protocols/peers/handshake/identity.ts';
 import {
   addressOf,

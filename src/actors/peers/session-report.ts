@@ -1,7 +1,7 @@
 /** What the report of a run shows of sessions. */
 import { inIdOrder } from '../../kernel/ids.ts';
 import { observing } from '../../kernel/properties.ts';
-import { tableOf } from '../../kernel/table.ts';
+import { tableOf } from '../../kernel/text/table.ts';
 import type { SessionData } from '../../protocols/peers/sessions/observations.ts';
 import type { ReportDefinition, ReportReader } from '../system.ts';
 

@@ -8,7 +8,7 @@
  */
 import type { Value } from '../../kernel/codec.ts';
 import type { Message, StartInput } from '../../kernel/contract.ts';
-import { encodedSize } from '../../kernel/encoded-size.ts';
+import { encodedSize } from '../../kernel/encoding/encoded-size.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Step } from '../../kernel/step.ts';
 import type { Outcome, RaftOptions } from '../../protocols/raft/member.ts';

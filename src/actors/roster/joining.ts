@@ -3,7 +3,7 @@
  *
  * From then on the registrar refuses the invitation's key, so a site that repeats this asks with its own.
  */
-import { printable } from '../../kernel/plain-words.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
 import { isoTextOf, type Micros } from '../../kernel/time.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import { openInvitation, type Decision, type OpenedInvitation } from '../../protocols/roster/acts.ts';

@@ -3,7 +3,7 @@ import type { AnyAct } from '../../crypto/acts.ts';
 import { assert, present } from '../../kernel/assert.ts';
 import type { Stamp, StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { asItWas } from '../../kernel/recovery.ts';
+import { asItWas } from '../../kernel/storage/recovery.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import type { ProtocolDefinition } from '../../protocols/define.ts';
 import { decideProposal, openInvitation, takeKey, verifyRemoval } from '../../protocols/roster/acts.ts';

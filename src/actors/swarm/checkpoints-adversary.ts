@@ -1,7 +1,7 @@
 /** Holders of shared checkpoints that train honestly, and deceive the peers that fetch. */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import { choose } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type {
   CheckpointMessage,
   CheckpointShareGiven,

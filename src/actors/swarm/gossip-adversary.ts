@@ -1,6 +1,6 @@
 /** A Byzantine `gossip-learner`. Its models are well formed, so only a robust rule keeps them out. */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { defineAdversary, ownPrefix } from '../adversaries/define.ts';
 import { compute, send } from '../define.ts';
 

@@ -1,9 +1,9 @@
 /**
  * The role `gossip-learner`. Its rounds are in protocols/swarm/gossip-averaging/learner; the chart adds the timers.
  */
-import { asItWas } from '../../kernel/recovery.ts';
+import { deviceFailed } from '../../kernel/node/tasks.ts';
 import { Step } from '../../kernel/step.ts';
-import { deviceFailed } from '../../kernel/tasks.ts';
+import { asItWas } from '../../kernel/storage/recovery.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { localLearnerProtocol } from '../../protocols/learning/learner/protocol.ts';
 import { gossipDifferenceTask } from '../../protocols/swarm/gossip-averaging/differences.ts';

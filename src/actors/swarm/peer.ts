@@ -1,6 +1,6 @@
 /** The peer of a swarm. Its chart follows the phase that the functions in peer/ decide, and keeps the timers. */
 import type { StartInput } from '../../kernel/contract.ts';
-import { asItWas } from '../../kernel/recovery.ts';
+import { asItWas } from '../../kernel/storage/recovery.ts';
 import { ownShardOf, startLearner } from '../../protocols/learning/learner/local-learner.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import { localLearnerProtocol } from '../../protocols/learning/learner/protocol.ts';

@@ -1,5 +1,5 @@
 /** What the report of a swarm adds: the work of each peer, and what held peers up. */
-import { tableOf } from '../../kernel/table.ts';
+import { tableOf } from '../../kernel/text/table.ts';
 import type { ReportDefinition, ReportReader } from '../system.ts';
 
 /** Observations that say in `words` what went wrong. */

@@ -1,6 +1,6 @@
 /** The role `tunnel-client`: the transport manager, as an actor. */
-import { asItWas } from '../../kernel/recovery.ts';
-import { isRecord } from '../../kernel/rich-values.ts';
+import { asItWas } from '../../kernel/storage/recovery.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
 import { beginCarrying, scenarioKeys, tunnelActs } from '../../protocols/tunnels/tunnel/acts.ts';
 import { ownBatteryOf } from '../../protocols/tunnels/tunnel/options.ts';
 import { isCarrying } from '../carrier.ts';

@@ -3,7 +3,7 @@
  * blindly. As the stand-in of a shaped route, it keeps to that route's pace.
  */
 import type { NodeId } from '../../kernel/ids.ts';
-import { asItWas } from '../../kernel/recovery.ts';
+import { asItWas } from '../../kernel/storage/recovery.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { dropped, emptyQueue, front, pushed, type ByteQueue } from '../../protocols/tunnels/htx/byte-queue.ts';
 import { bytesOf, chunksOf } from '../../protocols/tunnels/tunnel/messages.ts';

@@ -5,8 +5,8 @@
  * link whose probe is overdue is avoided but stays open, so a false alarm costs no more than a few repeated pieces.
  */
 import type { Value } from '../../kernel/codec.ts';
-import type { DeviceReading } from '../../kernel/device.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { DeviceReading } from '../../kernel/node/device.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
 import {

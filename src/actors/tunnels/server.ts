@@ -7,7 +7,7 @@
  */
 import type { Value } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { asItWas } from '../../kernel/recovery.ts';
+import { asItWas } from '../../kernel/storage/recovery.ts';
 import type { Micros } from '../../kernel/time.ts';
 import {
   admitLink,

@@ -10,7 +10,7 @@ import type { Model, ModelPath } from '../../checker/model.ts';
 import { changesBetween, describeState, pathText, type Change } from '../../checker/path.ts';
 import { hasOpportunities } from '../../checker/walks/opportunities.ts';
 import { pathOfTrail, trailOfPath } from '../../checker/walks/trail.ts';
-import { shellWord } from '../../kernel/plain-words.ts';
+import { shellWord } from '../../kernel/text/plain-words.ts';
 import { listSetFlags } from '../../platform/masking.ts';
 import { messageOf, type CheckRequest, type DoneCheck } from './conduct.ts';
 import type { LoadedModel } from './load-model.ts';

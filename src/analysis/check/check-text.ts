@@ -3,8 +3,8 @@
  */
 import type { Change } from '../../checker/path.ts';
 import { wrapped } from '../../judge/failure-report.ts';
-import { reasonAndTimeline } from '../../kernel/call-timeline.ts';
-import { printable, truncated } from '../../kernel/plain-words.ts';
+import { printable, truncated } from '../../kernel/text/plain-words.ts';
+import { reasonAndTimeline } from '../../kernel/verdicts/call-timeline.ts';
 import type { CheckSummary, PropertySummary, ToldPath } from './check-summary.ts';
 
 /** `check=pass model=two-phase-commit unique=288 states=1146 depth=10 wall=0.012` */

@@ -2,7 +2,7 @@
 import { judgePath } from '../../checker/path-verdicts.ts';
 import { DeepWalks, type WalkOptions } from '../../checker/walks/deep-walks.ts';
 import { pathOfTrail, type Trail } from '../../checker/walks/trail.ts';
-import { counted } from '../../kernel/plain-words.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import {
   emptyCheck,
   refusalOfScenario,

@@ -10,7 +10,7 @@ import type { Model } from '../../checker/model.ts';
 import { reductionMistake } from '../../checker/reduction-check.ts';
 import { refusalsOf } from '../../checker/refusals.ts';
 import { symmetryMistake } from '../../checker/symmetry-check.ts';
-import { UserMistake } from '../../kernel/user-calls.ts';
+import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 
 export interface CheckRequest {
   readonly order: 'bfs' | 'dfs';

@@ -9,7 +9,7 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { defaultsOf, type ModelDefinition, type Parameter, type ParameterValues } from '../../checker/model-file.ts';
 import type { Model } from '../../checker/model.ts';
-import { printable } from '../../kernel/plain-words.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
 import { labelUserLogs } from '../../platform/user-logs.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
 import { findMovedModules } from '../../scenario/roles/moved-modules.ts';

@@ -1,5 +1,5 @@
 /** Formats when a failure became certain: a table of its probability over time, and two sentences. */
-import { abridged } from '../../kernel/plain-words.ts';
+import { abridged } from '../../kernel/text/plain-words.ts';
 import { toSecondsText } from '../../kernel/time.ts';
 import type { CurvePoint, Inevitability, PathEvent } from './inevitable.ts';
 

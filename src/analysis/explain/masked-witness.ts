@@ -1,7 +1,7 @@
 /** Keeps the credentials of programs out of an explanation. They are masked before any text is shortened. */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Traffic } from '../../programs/wire/traffic.ts';
-import type { Witness } from '../../simulator/recorder.ts';
+import type { Witness } from '../../simulator/watching/recorder.ts';
 
 /** Passes on masked observations and calls, and adds what is sent to `traffic`. Without that, it changes nothing. */
 export function maskWitness(witness: Witness, programs: ReadonlySet<NodeId>, traffic: Traffic | undefined): Witness {

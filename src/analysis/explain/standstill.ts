@@ -9,11 +9,11 @@
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import type { Input } from '../../kernel/contract.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { computedTimerOf, isComputedTimer } from '../../kernel/node/timer-names.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { computedTimerOf, isComputedTimer } from '../../kernel/timer-names.ts';
 import type { Traffic } from '../../programs/wire/traffic.ts';
-import type { Witness } from '../../simulator/recorder.ts';
+import type { Witness } from '../../simulator/watching/recorder.ts';
 import { keptBack, type FrameTrouble } from './step-details.ts';
 import { addKeyPairs, inputWords, observationWords, programInputWords, timerWords } from './step-words.ts';
 

@@ -13,10 +13,10 @@ import type { Value } from '../../kernel/codec.ts';
 import type { Input, InputEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
-import { changesOf } from '../../kernel/saves.ts';
+import { changesOf } from '../../kernel/storage/saves.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Traffic } from '../../programs/wire/traffic.ts';
-import type { Witness } from '../../simulator/recorder.ts';
+import type { Witness } from '../../simulator/watching/recorder.ts';
 import type { Focus } from './focus.ts';
 import { addKeyPairs, inputWords } from './step-words.ts';
 

@@ -8,11 +8,11 @@ import { calledKind, endedKind, retriedKind } from '../../faults/calls/plan.ts';
 import { valueText } from '../../judge/first-difference.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
-import { abridged, printable } from '../../kernel/plain-words.ts';
-import { happeningOf } from '../../kernel/program-chart.ts';
-import { loggedFieldsIn, logKind, partedFields, withoutColours } from '../../kernel/program-lines.ts';
-import { payloadOf, payloadWords } from '../../kernel/program-payloads.ts';
-import { computedTimerOf } from '../../kernel/timer-names.ts';
+import { computedTimerOf } from '../../kernel/node/timer-names.ts';
+import { abridged, printable } from '../../kernel/text/plain-words.ts';
+import { happeningOf } from '../../kernel/user-code/program-chart.ts';
+import { loggedFieldsIn, logKind, partedFields, withoutColours } from '../../kernel/user-code/program-lines.ts';
+import { payloadOf, payloadWords } from '../../kernel/user-code/program-payloads.ts';
 import type { Traffic } from '../../programs/wire/traffic.ts';
 import type { Registry } from '../../scenario/registry.ts';
 

@@ -5,9 +5,9 @@
  * are added only to a short story. All of them are in the graph (graph.ts).
  */
 import { reportColumnsMax, reportLinesMax, wrapped } from '../../judge/failure-report.ts';
-import { timelineLines } from '../../kernel/call-timeline.ts';
-import { abridged, counted, printable, truncated } from '../../kernel/plain-words.ts';
+import { abridged, counted, printable, truncated } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond, toSecondsText } from '../../kernel/time.ts';
+import { timelineLines } from '../../kernel/verdicts/call-timeline.ts';
 import type { Explanation } from './explain.ts';
 import type { FaultNeed, Needs } from './needed-faults.ts';
 import type { Standstill, Waiting } from './standstill.ts';

@@ -5,7 +5,7 @@
  */
 import type { BaselineLearner, ObservedBaseline } from '../../actors/baseline-learner.ts';
 import { startBackends } from '../../compute/backends.ts';
-import { createAbort, RunAborted } from '../../kernel/aborts.ts';
+import { createAbort, RunAborted } from '../../kernel/verdicts/aborts.ts';
 import { maskText } from '../../platform/masking.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { baselineOf, LearnerWatch, listOverrides } from '../../run/baseline.ts';

@@ -5,7 +5,7 @@
  * A run is written to the ledger as soon as it ends, so a stopped hunt resumes where it left off. The outcome does not
  * depend on the order of execution or the number of processes.
  */
-import { programFileName } from '../../kernel/programs.ts';
+import { programFileName } from '../../kernel/user-code/programs.ts';
 import { stopSharingAnswers } from '../../platform/subprocesses/shared-answers.ts';
 import { wasStuck } from '../../platform/watchdog.ts';
 import { abortShape, isAborted } from '../processes/lost.ts';

@@ -9,7 +9,7 @@
  */
 import type { RoleDefinition } from '../../actors/define.ts';
 import { IntentTally, type RoleTally } from '../../host/intent.ts';
-import { titleOf } from '../../kernel/modules.ts';
+import { titleOf } from '../../kernel/user-code/modules.ts';
 import { isFailedRun } from '../hunt/tally.ts';
 import type { HuntPlan } from '../hunt/work.ts';
 import { lostFigures } from '../processes/lost.ts';

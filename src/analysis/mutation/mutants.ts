@@ -8,7 +8,7 @@
 import { alteredRole, type ChartChange } from '../../actors/chart/altered.ts';
 import { placesOf } from '../../actors/chart/places.ts';
 import type { RoleDefinition } from '../../actors/define.ts';
-import { titleOf } from '../../kernel/modules.ts';
+import { titleOf } from '../../kernel/user-code/modules.ts';
 
 /** Which role is altered, and how. */
 export interface MutantChange {

@@ -4,7 +4,7 @@
  * A terminal sends SIGINT and SIGHUP to the whole process group, and `timeout` does the same with SIGTERM. This process
  * ignores them: the parent decides how to react, and would count a worker that exits by itself as a lost run.
  */
-import { findAbort } from '../../kernel/aborts.ts';
+import { findAbort } from '../../kernel/verdicts/aborts.ts';
 import { maskText, startMasking } from '../../platform/masking.ts';
 import { joinSharedAnswers } from '../../platform/subprocesses/shared-answers.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';

@@ -1,6 +1,6 @@
 /** The figures of runs without a result: refused before they began, or lost with their process. */
-import type { Abort, AbortCode } from '../../kernel/aborts.ts';
-import { truncated } from '../../kernel/plain-words.ts';
+import { truncated } from '../../kernel/text/plain-words.ts';
+import type { Abort, AbortCode } from '../../kernel/verdicts/aborts.ts';
 import type { RunFigures } from './process-messages.ts';
 import type { LostRun } from './worker-pool.ts';
 

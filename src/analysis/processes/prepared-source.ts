@@ -7,7 +7,7 @@
 import { dirname, resolve } from 'node:path';
 import type { RoleDefinition } from '../../actors/define.ts';
 import { assert } from '../../kernel/assert.ts';
-import { isModulePath } from '../../kernel/modules.ts';
+import { isModulePath } from '../../kernel/user-code/modules.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { dataFileNames, readDataFiles } from '../../scenario/data/data-files.ts';
 import { runIdOf } from '../../scenario/identity.ts';

@@ -1,7 +1,7 @@
 /** The parent's side of a worker process: it asks one question at a time, and says why no answer came. */
 import type { ChildProcess } from 'node:child_process';
 import { finished } from 'node:stream';
-import { createAbort, findTroubleInOutput, type Abort, type AbortCode } from '../../kernel/aborts.ts';
+import { createAbort, findTroubleInOutput, type Abort, type AbortCode } from '../../kernel/verdicts/aborts.ts';
 import { guardProcess } from '../../platform/guard.ts';
 import { forkOwn, wasmFlags } from '../../platform/own-processes.ts';
 import { findSharedAnswers } from '../../platform/subprocesses/shared-answers.ts';

@@ -6,10 +6,10 @@
  * may have put it there.
  */
 import * as Schema from 'effect/Schema';
-import { toHex } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
-import { truncated } from '../../kernel/plain-words.ts';
+import { truncated } from '../../kernel/text/plain-words.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 
 /** Maximum seeds per batch. */

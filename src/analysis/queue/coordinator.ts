@@ -6,7 +6,7 @@
  * or how often the run was started.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createAbort } from '../../kernel/aborts.ts';
+import { createAbort } from '../../kernel/verdicts/aborts.ts';
 import { noId } from '../hunt/make-work.ts';
 import type { HuntPlan, RunSink, WorkSource } from '../hunt/work.ts';
 import { abortedFigures, lostFigures } from '../processes/lost.ts';

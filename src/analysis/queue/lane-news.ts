@@ -5,7 +5,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { limits } from '../../kernel/limits.ts';
-import { truncated } from '../../kernel/plain-words.ts';
+import { truncated } from '../../kernel/text/plain-words.ts';
 import type { LaneNews } from '../hunt/guided/lane-messages.ts';
 import { VerdictClassSchema } from '../results/entry.ts';
 import { Evidence } from '../results/evidence.ts';

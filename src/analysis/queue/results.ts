@@ -6,7 +6,7 @@
  * against the ledger's schema, as any program may have written it.
  */
 import * as Schema from 'effect/Schema';
-import { truncated } from '../../kernel/plain-words.ts';
+import { truncated } from '../../kernel/text/plain-words.ts';
 import { LedgerEntry } from '../results/entry.ts';
 import { QueueRefused } from './address.ts';
 import type { QueueDatabase } from './database.ts';

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { counted } from '../../kernel/plain-words.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import { codeId } from '../../scenario/identity.ts';
 import type { LaneNews } from '../hunt/guided/lane-messages.ts';
 import type { SharedSearch } from '../hunt/guided/scenario-search.ts';

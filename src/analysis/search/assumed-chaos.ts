@@ -1,12 +1,12 @@
 /** The section `chaos` that a search assumes for a scenario without one, from a run without drawn faults. */
 import { parseNodeId } from '../../kernel/ids.ts';
+import { dimensions, writeQuantity } from '../../kernel/text/units.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
-import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import type { TrialOptions, TrialRunner } from '../../run/trial.ts';
 import { youngerKey } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { nodeAt, type SourceNode, type SourceValue } from '../../scenario/text/source.ts';
-import type { Witness } from '../../simulator/recorder.ts';
+import type { Witness } from '../../simulator/watching/recorder.ts';
 import { SearchRefused } from './bounds.ts';
 
 /** Faults prolong a run, so even a short one gets so much time for them. */

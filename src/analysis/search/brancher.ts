@@ -6,11 +6,11 @@
  */
 import { withRunClock } from '../../host/tripwires.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { logKind, shapeOf } from '../../kernel/program-lines.ts';
-import { shapeOfPayload } from '../../kernel/program-payloads.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { logKind, shapeOf } from '../../kernel/user-code/program-lines.ts';
+import { shapeOfPayload } from '../../kernel/user-code/program-payloads.ts';
 import type { ChaosKind } from '../../scenario/chaos/words.ts';
-import type { Witness } from '../../simulator/recorder.ts';
+import type { Witness } from '../../simulator/watching/recorder.ts';
 import type { Progress } from '../../simulator/world.ts';
 import { Ambush } from './ambush.ts';
 import type { Archive, Situation } from './archive.ts';

@@ -3,8 +3,8 @@
  *
  * `body` is read only if its SHA-256 is right, so it is as this module wrote it.
  */
-import { toHex } from '../../kernel/bytes.ts';
-import { isRecord } from '../../kernel/rich-values.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import type { Archive, Situation } from './archive.ts';
 import { SearchRefused } from './bounds.ts';

@@ -1,6 +1,6 @@
 /** Compares two readings of one field: those of two nodes, or of one node before and after a step. */
 import type { Value } from '../../kernel/codec.ts';
-import { isRecord } from '../../kernel/rich-values.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
 import { hashOfName, mix } from './choices.ts';
 import {
   collectionOf,

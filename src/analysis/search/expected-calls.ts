@@ -18,7 +18,7 @@ import { present } from '../../kernel/assert.ts';
 import { limits } from '../../kernel/limits.ts';
 import { observing, type Observation } from '../../kernel/properties.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
-import type { WorldData } from '../../kernel/world-kinds.ts';
+import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
 import { expectationOfCall } from '../../run/call-tally.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { earliestUs, isPermanent } from './fault-spans.ts';

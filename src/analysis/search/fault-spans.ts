@@ -3,7 +3,7 @@ import type { BasicEffect } from '../../faults/define.ts';
 import type { Fault } from '../../faults/faults.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { delayOf } from '../../simulator/steering.ts';
+import { delayOf } from '../../simulator/faults/steering.ts';
 
 /** Before this time, a fault has not begun. */
 export const earliestUs = ({ trigger }: Fault): Micros => (trigger.kind === 'time' ? trigger.atUs : 0);

@@ -4,7 +4,7 @@
  *
  * Sound protocols have hazards too. Their hashes are coarse, so that each of the few gets many runs.
  */
-import { isRecord } from '../../kernel/rich-values.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
 import { isMeantToRise, type AbstractState } from './abstract-state.ts';
 import { hashOfName, mix } from './choices.ts';
 import { areAlike, fallenEntry, holds, isTied, rewriteOf, shapesIn } from './differences.ts';

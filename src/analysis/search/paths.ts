@@ -7,7 +7,7 @@ import type { Reseed } from '../../faults/faults.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { delayOf, endOf, type TimedFault } from '../../simulator/steering.ts';
+import { delayOf, endOf, type TimedFault } from '../../simulator/faults/steering.ts';
 
 /** How a move came about, so that it can be made again: "whenever a node is elected, cut it off". */
 export interface Origin {

@@ -6,7 +6,6 @@ import type { LinkEffect } from '../../faults/kinds/link.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { StruckRole } from '../../scenario/chaos/read.ts';
-import type { NodeStatus } from '../../simulator/sim-node.ts';
 import {
   addBegunFault,
   addFault,
@@ -15,7 +14,8 @@ import {
   delayOf,
   endOf,
   type TimedFault,
-} from '../../simulator/steering.ts';
+} from '../../simulator/faults/steering.ts';
+import type { NodeStatus } from '../../simulator/node/sim-node.ts';
 import type { Bounds } from './bounds.ts';
 import { beginOf, healedAt, movesBefore, type Move, type Origin, type Path } from './paths.ts';
 import type { Stage } from './stage.ts';

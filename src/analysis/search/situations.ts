@@ -4,10 +4,10 @@
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { summaryIn } from '../../kernel/program-chart.ts';
-import { shapeOfPayload } from '../../kernel/program-payloads.ts';
-import { isRecord } from '../../kernel/rich-values.ts';
-import type { SimNode } from '../../simulator/sim-node.ts';
+import { summaryIn } from '../../kernel/user-code/program-chart.ts';
+import { shapeOfPayload } from '../../kernel/user-code/program-payloads.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
+import type { SimNode } from '../../simulator/node/sim-node.ts';
 import { AbstractState, Contrasts, hashOfColumns, refresh, rowsMax, type Column } from './abstract-state.ts';
 import type { Archive, Situation } from './archive.ts';
 import { hashOfName, mix } from './choices.ts';

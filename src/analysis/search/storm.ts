@@ -8,7 +8,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerMs, type Micros } from '../../kernel/time.ts';
 import { stopsNodes } from '../../scenario/chaos/read.ts';
 import type { ChaosKind } from '../../scenario/chaos/words.ts';
-import type { SimNode } from '../../simulator/sim-node.ts';
+import type { SimNode } from '../../simulator/node/sim-node.ts';
 import { ArrivalTrap } from './arrival-trap.ts';
 import { victimOf } from './bounds.ts';
 import { Choices, hashOfName, mix } from './choices.ts';

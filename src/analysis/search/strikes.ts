@@ -7,7 +7,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { stopsNodes } from '../../scenario/chaos/read.ts';
 import type { ChaosKind } from '../../scenario/chaos/words.ts';
-import type { SimNode } from '../../simulator/sim-node.ts';
+import type { SimNode } from '../../simulator/node/sim-node.ts';
 import { victimOf, type Bounds } from './bounds.ts';
 import { Choices } from './choices.ts';
 import { only, permits, type MoverParts } from './moves.ts';

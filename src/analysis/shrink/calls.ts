@@ -18,10 +18,10 @@ import {
 import { expanded, writtenInput } from '../../faults/calls/written-values.ts';
 import { isObserver } from '../../faults/selector-words.ts';
 import type { Finding } from '../../judge/verdict.ts';
-import { toHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { isRecord } from '../../kernel/rich-values.ts';
-import { dimensions, readQuantity, writeQuantity } from '../../kernel/units.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
+import { dimensions, readQuantity, writeQuantity } from '../../kernel/text/units.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { expectationOfCall } from '../../run/call-tally.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';

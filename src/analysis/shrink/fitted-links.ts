@@ -8,7 +8,7 @@ import type { Fault, Selection } from '../../faults/faults.ts';
 import { frameIdentityText, type Frame } from '../../host/frames.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { Witness } from '../../simulator/recorder.ts';
+import type { Witness } from '../../simulator/watching/recorder.ts';
 import type { Smallest } from './smallest.ts';
 import { startOf } from './spans.ts';
 

@@ -6,7 +6,7 @@
  * scenario invalid (training without workers) does not count as a smaller scenario either.
  */
 import type { Fault } from '../../faults/faults.ts';
-import { counted } from '../../kernel/plain-words.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { withWritten } from './calls.ts';

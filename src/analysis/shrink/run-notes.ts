@@ -9,8 +9,8 @@ import { frameIdentityText, type Frame } from '../../host/frames.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { isWorldKind } from '../../kernel/world-kinds.ts';
-import type { Witness } from '../../simulator/recorder.ts';
+import { isWorldKind } from '../../kernel/verdicts/world-kinds.ts';
+import type { Witness } from '../../simulator/watching/recorder.ts';
 
 /** One strike on one frame. */
 export interface StruckFrame {

@@ -2,9 +2,9 @@
  * The comment above a shrunk scenario: what fails, where it was found, how much smaller it became, and how
  * sure one may be that nothing of it could go.
  */
-import { counted, printable, shellWord } from '../../kernel/plain-words.ts';
+import { messageLine } from '../../kernel/node/timer-names.ts';
+import { counted, printable, shellWord } from '../../kernel/text/plain-words.ts';
 import { toSecondsText } from '../../kernel/time.ts';
-import { messageLine } from '../../kernel/timer-names.ts';
 import { appendToName } from '../../scenario/name.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { removalWords } from './removals.ts';

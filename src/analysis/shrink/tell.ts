@@ -14,8 +14,8 @@ import {
 } from '../../faults/calls/plan.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { readTitle } from '../../kernel/modules.ts';
-import { printable } from '../../kernel/plain-words.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
+import { readTitle } from '../../kernel/user-code/modules.ts';
 import { resolveEnvironment } from '../../scenario/environment.ts';
 import { shortFault } from '../../scenario/faults/short-words.ts';
 import { roleWordsOf } from '../../scenario/programs/program-roles.ts';

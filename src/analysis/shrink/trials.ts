@@ -8,11 +8,11 @@
 import { failsTheSameWay, type FailureShape } from '../../judge/failure-shape.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import { present } from '../../kernel/assert.ts';
-import { equalBytes, toHex } from '../../kernel/bytes.ts';
 import { encode, type Value } from '../../kernel/codec.ts';
-import { programFileName } from '../../kernel/programs.ts';
+import { equalBytes, toHex } from '../../kernel/encoding/bytes.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { UserMistake } from '../../kernel/user-calls.ts';
+import { programFileName } from '../../kernel/user-code/programs.ts';
+import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import type { Execution } from '../../run/execute.ts';
@@ -23,7 +23,7 @@ import { openScenario, resolveScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { namedProgram } from '../../scenario/subprocesses/programs.ts';
 import { toYaml } from '../../scenario/write.ts';
-import type { Witness } from '../../simulator/recorder.ts';
+import type { Witness } from '../../simulator/watching/recorder.ts';
 import { calmed, isAmong, type Control, type Fairness } from './fairness.ts';
 import { RunNotes } from './run-notes.ts';
 

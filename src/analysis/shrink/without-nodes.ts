@@ -16,7 +16,7 @@ import {
 import type { Selection } from '../../faults/faults.ts';
 import { aroundCarrierPhrase } from '../../judge/around-carrier.ts';
 import { compareNodeIds, makeNodeId, type NodeId } from '../../kernel/ids.ts';
-import { readTitle } from '../../kernel/modules.ts';
+import { readTitle } from '../../kernel/user-code/modules.ts';
 import { findMeasure } from '../../protocols/named-measures.ts';
 import { kindOfPhrase } from '../../scenario/properties/expectations.ts';
 import { modelFilesOf } from '../../scenario/properties/linearizable.ts';

@@ -7,8 +7,8 @@
  */
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
-import { toHex } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { dataFileNames, readDataFiles, type DataFiles } from '../../scenario/data/data-files.ts';
 import { codeId, runId, scenarioId } from '../../scenario/identity.ts';

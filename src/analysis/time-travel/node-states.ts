@@ -14,12 +14,12 @@ import { InvariantViolation, present } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Input } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { summaryIn } from '../../kernel/program-chart.ts';
-import { isRecord } from '../../kernel/rich-values.ts';
+import { summaryIn } from '../../kernel/user-code/program-chart.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { eventOrigins, eventsPerBlock } from '../../run/folder/event-format.ts';
 import type { EventReader, StoredEvent } from '../../run/folder/event-reader.ts';
-import { tracedCommand } from '../../simulator/recorder.ts';
+import { tracedCommand } from '../../simulator/watching/recorder.ts';
 import type { TraceRecords } from './trace-records.ts';
 
 /** One step, taken again. */
@@ -175,8 +175,8 @@ function asksAsTraced(commands: readonly StepCommand[], records: Iterable<TraceR
 }
 
 /**
- * A command as the trace has it (simulator/recorder). Only the host knows a timer's generation, so it is copied from
- * the trace.
+ * A command as the trace has it (simulator/watching/recorder). Only the host knows a timer's generation, so it is
+ * copied from the trace.
  */
 function tracedForm(command: StepCommand, traced: Value): Value {
   if (command.type !== 'arm') return tracedCommand(command);

@@ -7,9 +7,9 @@
  */
 import type { TraceRecord } from '../../judge/trace-reader.ts';
 import type { Value } from '../../kernel/codec.ts';
+import { isList } from '../../kernel/collections/sparse-tree.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
-import { isRecord } from '../../kernel/rich-values.ts';
-import { isList } from '../../kernel/sparse-tree.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
 import { valueToJson } from '../../platform/json-value.ts';
 import type { Traffic } from '../../programs/wire/traffic.ts';
 import type { EventReader, StoredEvent } from '../../run/folder/event-reader.ts';

@@ -4,7 +4,7 @@
  */
 import { Agent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { printable } from '../../kernel/plain-words.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
 import { ControlClient, type ResultOf } from '../../live/client/control-client.ts';
 import { NoAnswer, NodeApiError, Refused, TryLater } from '../../live/client/errors.ts';
 import { inferenceOperations, type InputOf, type ModelAnswer } from '../../protocols/inference/operations.ts';

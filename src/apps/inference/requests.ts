@@ -1,7 +1,7 @@
 /** Reads the body of a request for a completion or a chat completion, as OpenAI's API reference defines them. */
 import { randomInt } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { capitalized, counted, printable } from '../../kernel/plain-words.ts';
+import { capitalized, counted, printable } from '../../kernel/text/plain-words.ts';
 import { LanguageModelRefused } from '../../ml/language/refused.ts';
 import type { ChatMessage } from '../../ml/language/tokenizer.ts';
 import { ApiError } from './api-error.ts';

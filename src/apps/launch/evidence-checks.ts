@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
-import { toHex } from '../../kernel/bytes.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
-import { counted, shellWord } from '../../kernel/plain-words.ts';
+import { counted, shellWord } from '../../kernel/text/plain-words.ts';
 import { describeBackup } from '../../live/node/storage/backup.ts';
 import { readSmallFile } from '../../platform/release/folder-files.ts';
 import { ownPackageFolder, verifyRelease } from '../../platform/release/verify.ts';

@@ -5,7 +5,7 @@ import { statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import * as Schema from 'effect/Schema';
 import type { SystemDefinition } from '../../actors/system.ts';
-import { printableJson } from '../../kernel/plain-words.ts';
+import { printableJson } from '../../kernel/text/plain-words.ts';
 import { trainingWays } from '../../protocols/learning/training/site-options.ts';
 import { loadScenario, readText } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';

@@ -1,13 +1,13 @@
 /** The checks that ask running nodes. A node that cannot be asked is never taken for healthy. */
 import { existsSync } from 'node:fs';
-import { counted } from '../../kernel/plain-words.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import { ControlClient } from '../../live/client/control-client.ts';
 import { NodeApiError, TryLater, Unauthorized, Unwell } from '../../live/client/errors.ts';
 import { membersPath, type NodeStatus } from '../../live/node/control/answers.ts';
 import { isLoopback } from '../../live/node/control/loopback.ts';
-import { toleratedMs } from '../../live/service/clock-watch.ts';
-import { readControlAddresses } from '../../live/service/control-addresses.ts';
-import { readToken } from '../../live/service/secret-file.ts';
+import { readToken } from '../../live/service/configuration/secret-file.ts';
+import { readControlAddresses } from '../../live/service/control/control-addresses.ts';
+import { toleratedMs } from '../../live/service/monitoring/clock-watch.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { roleFilesOf } from '../../scenario/roles/role-files.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';

@@ -5,8 +5,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
-import { toHex } from '../../kernel/bytes.ts';
-import { printable, printableJson } from '../../kernel/plain-words.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
+import { printable, printableJson } from '../../kernel/text/plain-words.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { replaceFile } from '../../platform/whole-file.ts';

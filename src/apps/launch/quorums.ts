@@ -1,7 +1,7 @@
 /** Whether a network outlasts the number of faults that its operator claims: of nodes, and of machines. */
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { toBigInt } from '../../kernel/integers.ts';
-import { counted } from '../../kernel/plain-words.ts';
+import { toBigInt } from '../../kernel/numbers/integers.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import { isLoopback } from '../../live/node/control/loopback.ts';
 import { ledgerOptionsOf } from '../../protocols/chain/ledger/options.ts';
 import { planOf } from '../../protocols/chain/ledger/plan.ts';

@@ -2,8 +2,8 @@
  * `orrery ready`: the checklist before a launch. It says go only if every check has passed, or was waived with a
  * reason.
  */
-import { printable, printableJson } from '../../kernel/plain-words.ts';
-import { dimensions, readQuantity } from '../../kernel/units.ts';
+import { printable, printableJson } from '../../kernel/text/plain-words.ts';
+import { dimensions, readQuantity } from '../../kernel/text/units.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';

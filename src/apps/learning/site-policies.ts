@@ -1,6 +1,6 @@
 /** Reads the policies of a run's sites into one data file, so that they enter its id and are stored with it. */
 import { join, relative } from 'node:path';
-import { printable } from '../../kernel/plain-words.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
 import type { PoliciesOfSites, SitePolicy } from '../../ml/data/sites/site-policy.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { isFolder, siteNamesIn } from '../../platform/site-folders.ts';

@@ -10,8 +10,8 @@
  */
 import { signatureBytes } from '../../crypto/identity.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
-import { concatBytes, equalBytes } from '../../kernel/bytes.ts';
 import { decode, encode, type Value } from '../../kernel/codec.ts';
+import { concatBytes, equalBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { readNumber, writeNumber } from '../../protocols/mesh/packet.ts';
 

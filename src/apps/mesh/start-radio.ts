@@ -1,7 +1,7 @@
 /** The transport of a live phone: its frames cross a radio, to the neighbours that the scenario names. */
 import { radioUseOf } from '../../actors/define.ts';
 import type { Frame } from '../../host/frames.ts';
-import { concatBytes } from '../../kernel/bytes.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
 import { decodeEnvelope, encodeEnvelope } from '../../live/node/transport/envelope.ts';
 import type { TransportOptions } from '../../live/node/transport/options.ts';

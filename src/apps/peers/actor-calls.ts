@@ -1,8 +1,8 @@
 /** Gives the operations of a peer's owner to its supervised actor. Fields of bytes travel to and from it as blobs. */
 import { addAbortListener } from 'node:events';
 import { present } from '../../kernel/assert.ts';
-import { isBlobRef, forEachBlobRef, type BlobStore } from '../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { isBlobRef, forEachBlobRef, type BlobStore } from '../../kernel/storage/blobs.ts';
 import type { JournalEntry } from '../../live/node/host/journal-entry.ts';
 import type { LiveNode } from '../../live/node/host/live-node.ts';
 import type { Supervisor } from '../../live/service/supervisor/supervisor.ts';

@@ -7,7 +7,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { OperationDefinition } from '../../actors/peers/part.ts';
-import { decodeText } from '../../kernel/text-encoding.ts';
+import { decodeText } from '../../kernel/text/text-encoding.ts';
 import { isAskedByLoopbackName, isFromForeignOrigin } from '../../live/node/control/loopback.ts';
 import { OperationRouter, type OperationRoute } from '../../live/node/control/operation-router.ts';
 import {

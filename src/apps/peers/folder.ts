@@ -7,8 +7,8 @@
 import { lstatSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { readSecret } from '../../live/service/configuration/secret-file.ts';
 import { memberFoldersIn } from '../../live/service/machine/member-places.ts';
-import { readSecret } from '../../live/service/secret-file.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { replaceThrough, syncFolder, writing } from '../../platform/whole-file.ts';
 import { parseSeed } from './discovery/seed-address.ts';

@@ -1,7 +1,7 @@
 /** Describes the operations of a peer in OpenAPI 3.1. */
 import * as Schema from 'effect/Schema';
 import type { OperationDefinition } from '../../actors/peers/part.ts';
-import { refusalStatuses } from '../../kernel/admission.ts';
+import { refusalStatuses } from '../../kernel/network/admission.ts';
 import { opened } from '../../live/node/control/json-schemas.ts';
 import { refusals } from './refused.ts';
 import { pathOf, type Json } from './routes.ts';

@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { OperationDefinition } from '../../actors/peers/part.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { truncated } from '../../kernel/plain-words.ts';
+import { truncated } from '../../kernel/text/plain-words.ts';
 import type { ProxyStatus } from '../../live/node/proxy/proxy-dialer.ts';
 import { addVersion } from '../../platform/model-version.ts';
 import { version as orreryVersion } from '../../platform/version.ts';

@@ -4,9 +4,9 @@
  */
 import { ActRefused, type SessionCipher } from '../../crypto/acts.ts';
 import { decodeMessage } from '../../host/frames.ts';
-import { toHex } from '../../kernel/bytes.ts';
 import { encode, type ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
 import { compatibleCipher, type CompatibleSession } from '../../protocols/peers/handshake/compatible.ts';
 import { idOf } from '../../protocols/peers/handshake/identity.ts';

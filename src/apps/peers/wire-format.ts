@@ -7,9 +7,9 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Frame } from '../../host/frames.ts';
-import { concatBytes, equalBytes } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
+import { concatBytes, equalBytes } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
 import { sealedKind } from '../../kernel/vault.ts';
 import type { Packet, PacketRefusal, Parcel, WireFormat } from '../../live/node/websocket/packets.ts';

@@ -8,7 +8,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { isIPv6 } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { isSeq, parseDocument, stringify } from 'yaml';
-import { toHex } from '../../kernel/bytes.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import { isLoopback } from '../../live/node/control/loopback.ts';
 import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { primitivesNode } from '../../platform/primitives.ts';

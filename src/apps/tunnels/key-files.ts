@@ -1,8 +1,8 @@
 /** Reads the keys and certificates that a configuration names. Errors name the file and never quote it. */
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { resolve } from 'node:path';
-import { fromHex } from '../../kernel/bytes.ts';
-import { readSecret } from '../../live/service/secret-file.ts';
+import { fromHex } from '../../kernel/encoding/bytes.ts';
+import { readSecret } from '../../live/service/configuration/secret-file.ts';
 import { readText } from '../../scenario/load.ts';
 import type { Certificate } from './carriers/carrier.ts';
 import type { ServerConfiguration } from './configuration.ts';

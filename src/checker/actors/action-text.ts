@@ -2,12 +2,12 @@
  * Describes actions and states of a checked system: one line per action and per part of a state. The text is never
  * parsed; to replay a path, export it as a scenario (scenario.ts).
  */
-import { abridgedValue } from '../../kernel/abridged-values.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
-import { jsonText } from '../../kernel/rich-text.ts';
-import { isRecord } from '../../kernel/rich-values.ts';
-import { withTimerNames } from '../../kernel/timer-names.ts';
+import { withTimerNames } from '../../kernel/node/timer-names.ts';
+import { abridgedValue } from '../../kernel/text/abridged-values.ts';
+import { jsonText } from '../../kernel/text/rich-text.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
 import type { ActorSystem, CheckedAction } from './actor-model.ts';
 import type { Choice } from './choices.ts';
 import type { NodeMove } from './moves.ts';

@@ -12,9 +12,9 @@
  */
 import { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
 import { usesVault } from '../../crypto/vault.ts';
-import { copyOf } from '../../kernel/plain-values.ts';
 import { checkKind, type Property } from '../../kernel/properties.ts';
-import { isChangeOfFrozen } from '../../kernel/user-calls.ts';
+import { isChangeOfFrozen } from '../../kernel/user-code/user-calls.ts';
+import { copyOf } from '../../kernel/values/plain-values.ts';
 import type { Model, ModelProperty } from '../model.ts';
 import { withOpportunities } from '../walks/opportunities.ts';
 import { describeState, textOfMove } from './action-text.ts';

@@ -13,8 +13,8 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent, Stamp, StartInput } from '../../kernel/contract.ts';
 import type { Dice, DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { copyOf, withOwnBytes, withOwnData } from '../../kernel/plain-values.ts';
-import { isChangeOfFrozen } from '../../kernel/user-calls.ts';
+import { isChangeOfFrozen } from '../../kernel/user-code/user-calls.ts';
+import { copyOf, withOwnBytes, withOwnData } from '../../kernel/values/plain-values.ts';
 import { everyOutcome, type Choice, type UniformValues } from './choices.ts';
 import { CheckRefused, refusalBehind } from './refused.ts';
 

@@ -11,7 +11,7 @@ import { judgeInput } from '../../host/operation-input.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { AnswerCommand, DeclineCommand } from '../../kernel/contract.ts';
 import { satisfied, unmet, type Property } from '../../kernel/properties.ts';
-import type { WorldData } from '../../kernel/world-kinds.ts';
+import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
 import { ModelRefused } from '../history/calls.ts';
 import { chooseModel, isSequentialModel, type ModelChoice } from '../history/choose-model.ts';
 import { historyProperty } from '../history/history.ts';

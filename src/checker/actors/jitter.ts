@@ -1,8 +1,8 @@
 /** Merges the outcomes of a step whose random numbers only stretch delays: timers fire at any time anyway. */
 import type { StepCommand } from '../../host/stepper/stepper.ts';
-import { equalBytes } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
-import { toPlain } from '../../kernel/rich-values.ts';
+import { equalBytes } from '../../kernel/encoding/bytes.ts';
+import { toPlain } from '../../kernel/values/rich-values.ts';
 import type { Choice } from './choices.ts';
 
 interface Outcome {

@@ -7,10 +7,10 @@
  * in Stateright), unless others wait behind it.
  */
 import type { InputEvent } from '../../kernel/contract.ts';
-import { copyOf } from '../../kernel/plain-values.ts';
-import { richAs, toPlain } from '../../kernel/rich-values.ts';
-import { firingOf } from '../../kernel/timer-names.ts';
-import { anArray, callUser } from '../../kernel/user-calls.ts';
+import { firingOf } from '../../kernel/node/timer-names.ts';
+import { anArray, callUser } from '../../kernel/user-code/user-calls.ts';
+import { copyOf } from '../../kernel/values/plain-values.ts';
+import { richAs, toPlain } from '../../kernel/values/rich-values.ts';
 import { callsAt, type ListedCall } from './calls.ts';
 import type { Inboxes } from './network.ts';
 import { unborn, withSaved, type NodeState, type NodeStates } from './node-states.ts';

@@ -12,7 +12,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { SaveCommand } from '../../kernel/contract.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { admittedSave, applySave } from '../../kernel/saves.ts';
+import { admittedSave, applySave } from '../../kernel/storage/saves.ts';
 import type { OpenCall } from './calls.ts';
 import type { NodeTime } from './node-time.ts';
 import type { VaultState } from './node-vault.ts';

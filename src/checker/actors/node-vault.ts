@@ -12,12 +12,12 @@ import { forgetReceived, openMessage, sealMessage } from '../../host/sealing.ts'
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import { wordsOfThrown } from '../../host/thrown-words.ts';
 import { assert } from '../../kernel/assert.ts';
-import { namesBlobs } from '../../kernel/blobs.ts';
-import { compareBytes, equalBytes } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { InputEvent, SendCommand } from '../../kernel/contract.ts';
+import { compareBytes, equalBytes } from '../../kernel/encoding/bytes.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
+import { namesBlobs } from '../../kernel/storage/blobs.ts';
 import { privateHandle, sealedKind, type SealedMessage } from '../../kernel/vault.ts';
 import type { ActorSteps, StepOutcome } from './actor-steps.ts';
 import { BeyondChecker, CheckRefused } from './refused.ts';

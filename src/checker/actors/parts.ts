@@ -9,7 +9,7 @@
  * bytes for comparison took twice the memory of the parts themselves.
  */
 import { encode, type Value } from '../../kernel/codec.ts';
-import { frozen, namingField } from '../../kernel/plain-values.ts';
+import { frozen, namingField } from '../../kernel/values/plain-values.ts';
 import { WordHash } from '../fingerprint.ts';
 import { WordWriter } from '../words.ts';
 import { PairMemory } from './pair-memory.ts';

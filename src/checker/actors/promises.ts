@@ -5,10 +5,7 @@
  * then remembers nothing more, which keeps apart only states that differ for what may still come.
  */
 import { placeOfThrown, wordsOfThrown } from '../../host/thrown-words.ts';
-import { timelineLines } from '../../kernel/call-timeline.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { looksLike } from '../../kernel/misspelt.ts';
-import { copyOf } from '../../kernel/plain-values.ts';
 import {
   outcomeOf,
   PropertyFailed,
@@ -17,8 +14,11 @@ import {
   type Outcome,
   type Property,
 } from '../../kernel/properties.ts';
-import { fromPlain, toPlain } from '../../kernel/rich-values.ts';
-import { isWorldKind, worldKinds } from '../../kernel/world-kinds.ts';
+import { looksLike } from '../../kernel/text/misspelt.ts';
+import { copyOf } from '../../kernel/values/plain-values.ts';
+import { fromPlain, toPlain } from '../../kernel/values/rich-values.ts';
+import { timelineLines } from '../../kernel/verdicts/call-timeline.ts';
+import { isWorldKind, worldKinds } from '../../kernel/verdicts/world-kinds.ts';
 import { PairMemory } from './pair-memory.ts';
 import { PartTable } from './parts.ts';
 import { CheckRefused } from './refused.ts';

@@ -8,7 +8,7 @@ import { entriesOf, withItem, type Lookup } from '../../actors/handlers/lookup.t
 import { assert } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
-import { isRecord } from '../../kernel/rich-values.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
 import type { Renaming, Symmetry } from '../model.ts';
 import type { ActorSystem } from './actor-model.ts';
 import type { NodeState } from './node-states.ts';

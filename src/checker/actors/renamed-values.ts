@@ -7,7 +7,7 @@
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
-import { isRecord } from '../../kernel/rich-values.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
 
 /** A list or a Set of nodes in id order. */
 function sorted(nodes: Value): Value {

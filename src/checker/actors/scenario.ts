@@ -11,8 +11,8 @@ import { OccurrenceCounter } from '../../host/occurrences.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { childKey, drawUniform, numberedKey, purposes, seedKey } from '../../kernel/draws.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
+import { dimensions, writeQuantity } from '../../kernel/text/units.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import type { ModelPath, ScenarioText } from '../model.ts';
 import type { ActorSystem, CheckedAction } from './actor-model.ts';
 import type { NodeMove } from './moves.ts';
@@ -219,7 +219,7 @@ function faultsOfFrames({ frames }: ActorSystem, named: readonly NamedFrame[], t
 
 const seedsMax = 100_000;
 
-/** The first seed with which each crash keeps as many unanswered saves as on the path (simulator/storage.ts). */
+/** The first seed with which each crash keeps as many unanswered saves as on the path (simulator/node/storage.ts). */
 function seedOfCrashes(system: ActorSystem, steps: readonly PathStep[]): number {
   const crashes = steps.flatMap(({ node, before, move }) => {
     if (move?.kind !== 'crash') return [];

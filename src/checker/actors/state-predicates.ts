@@ -1,8 +1,8 @@
 /** Properties over the states of nodes, as predicates of the checker. They add nothing to its states. */
 import { placeOfThrown, wordsOfThrown } from '../../host/thrown-words.ts';
-import { readNodeState, stateKindOf, type StateData } from '../../kernel/node-states.ts';
 import { irrelevant, outcomeOf, PropertyFailed, type Outcome, type Property } from '../../kernel/properties.ts';
-import { toPlain } from '../../kernel/rich-values.ts';
+import { toPlain } from '../../kernel/values/rich-values.ts';
+import { readNodeState, stateKindOf, type StateData } from '../../kernel/verdicts/node-states.ts';
 import { CheckRefused } from './refused.ts';
 import type { CheckedNode, StatePredicate, SystemView } from './system.ts';
 

@@ -5,7 +5,7 @@
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { fromPlain } from '../../kernel/rich-values.ts';
+import { fromPlain } from '../../kernel/values/rich-values.ts';
 import type { ActorSystem } from './actor-model.ts';
 import type { NodeState } from './node-states.ts';
 import type { CheckedState } from './state-layout.ts';

@@ -1,5 +1,5 @@
 /** Decides whether a linearizable history could have shown that a system loses its changes. */
-import { UserMistake } from '../../kernel/user-calls.ts';
+import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import { HistoryRefused, type Call, type HistoryModel } from './calls.ts';
 import { tokenOf } from './tokens.ts';
 

@@ -1,7 +1,7 @@
 /** Tells a violation by the few calls that matter, and by what the unexplained call could have returned. */
-import type { CallTimeline, TimelineCall } from '../../kernel/call-timeline.ts';
-import { abridged } from '../../kernel/plain-words.ts';
 import type { Fact, Outcome } from '../../kernel/properties.ts';
+import { abridged } from '../../kernel/text/plain-words.ts';
+import type { CallTimeline, TimelineCall } from '../../kernel/verdicts/call-timeline.ts';
 import type { Call, HistoryModel, Machine } from './calls.ts';
 import { firstPatience, operationsOf, relaxed, stepsFor, type Violation } from './decide.ts';
 import { OrderSearch, type Operation } from './search.ts';

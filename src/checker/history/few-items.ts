@@ -8,7 +8,7 @@
  * A user's model need not be closed; a queue with a capacity is not. So each model is tested for it first.
  */
 import { present } from '../../kernel/assert.ts';
-import { fromPlain } from '../../kernel/rich-values.ts';
+import { fromPlain } from '../../kernel/values/rich-values.ts';
 import type { Call, HistoryModel } from './calls.ts';
 import { firstPatience, firstViolation, operationsOf } from './decide.ts';
 import type { JudgedPart } from './explain.ts';

@@ -2,7 +2,6 @@
 import type { Value } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { grouped } from '../../kernel/plain-words.ts';
 import {
   irrelevant,
   observing,
@@ -11,6 +10,7 @@ import {
   type Outcome,
   type Property,
 } from '../../kernel/properties.ts';
+import { grouped } from '../../kernel/text/plain-words.ts';
 import { isPrivateRef } from '../../kernel/vault.ts';
 import { callsUpTo, HistoryRefused, type Call, type HistoryModel } from './calls.ts';
 import { firstPatience } from './decide.ts';

@@ -4,7 +4,7 @@
  * An item is a text or a number that only one call of an operation brings in, and that results show again. What is
  * found here may be a coincidence, so item-order.ts and few-items.ts test their conclusions on the model.
  */
-import { fromPlain, isRecord } from '../../kernel/rich-values.ts';
+import { fromPlain, isRecord } from '../../kernel/values/rich-values.ts';
 import type { Call, CallEnd } from './calls.ts';
 
 /** An item is named by the input of the call that adds it. */

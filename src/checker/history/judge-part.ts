@@ -1,5 +1,5 @@
 /** Judges one part of a history, such as one key, with the cheapest means that decides it. */
-import { UserMistake } from '../../kernel/user-calls.ts';
+import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import { callsUpTo, type Call, type HistoryModel, type Machine } from './calls.ts';
 import { firstPatience, firstViolation, operationsOf } from './decide.ts';
 import type { JudgedPart } from './explain.ts';

@@ -1,5 +1,5 @@
 /** Looks for the cause of a violation in a user's model, before the role is blamed. */
-import { UserMistake } from '../../kernel/user-calls.ts';
+import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import { callsUpTo, HistoryRefused, type Call, type HistoryModel } from './calls.ts';
 import { firstPatience, operationsOf } from './decide.ts';
 import type { JudgedPart } from './explain.ts';

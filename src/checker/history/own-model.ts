@@ -1,8 +1,8 @@
 /** Runs a user's sequential model. Each of its functions gets copies, so it may change what it is given. */
 import type { SequentialModel } from '../../actors/handlers/sequential-model.ts';
 import { limits } from '../../kernel/limits.ts';
-import { fromPlain, isRecord } from '../../kernel/rich-values.ts';
-import { aValue, callUser, isObject, UserMistake, valueWords } from '../../kernel/user-calls.ts';
+import { aValue, callUser, isObject, UserMistake, valueWords } from '../../kernel/user-code/user-calls.ts';
+import { fromPlain, isRecord } from '../../kernel/values/rich-values.ts';
 import { HistoryRefused, type Behaviour, type Call, type HistoryModel, type Machine } from './calls.ts';
 import type { Offered } from './store-mapping.ts';
 import { shortened, textOf, tokenOf, tokenWords } from './tokens.ts';

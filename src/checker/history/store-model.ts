@@ -1,6 +1,6 @@
 /** The built-in models. A key-value store is one register for each key, and a state is the token of its value. */
 import type { Value } from '../../kernel/codec.ts';
-import { fromPlain, isRecord } from '../../kernel/rich-values.ts';
+import { fromPlain, isRecord } from '../../kernel/values/rich-values.ts';
 import { HistoryRefused, type Behaviour, type Call, type HistoryModel } from './calls.ts';
 import type { MappedOperation, StoreMapping, Verb } from './store-mapping.ts';
 import { tokenOf, tokenWords } from './tokens.ts';

@@ -1,8 +1,8 @@
 /** Values as short texts that are equal exactly if the values are, apart from collisions of a 128-bit hash. */
-import { toHex } from '../../kernel/bytes.ts';
-import { murmur128 } from '../../kernel/murmur.ts';
-import { truncated } from '../../kernel/plain-words.ts';
-import { isObject } from '../../kernel/user-calls.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
+import { murmur128 } from '../../kernel/hashing/murmur.ts';
+import { truncated } from '../../kernel/text/plain-words.ts';
+import { isObject } from '../../kernel/user-code/user-calls.ts';
 
 /** A longer text is replaced by its beginning and its hash. */
 const tokenLettersMax = 64;

@@ -2,7 +2,7 @@
 import type { Term } from '../../crypto/symbolic/terms.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
-import { hashOfText } from '../../kernel/short-hash.ts';
+import { hashOfText } from '../../kernel/hashing/short-hash.ts';
 import { textOfChoices, textOfMove } from '../actors/action-text.ts';
 import type { CheckedState } from '../actors/state-layout.ts';
 import { keyOf, type HeardFrame } from './hearsay.ts';

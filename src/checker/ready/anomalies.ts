@@ -1,6 +1,6 @@
 /** Turns an anomaly into the outcome of a property, with facts and a timeline of its calls. */
-import type { TimelineCall } from '../../kernel/call-timeline.ts';
 import type { Fact, Outcome } from '../../kernel/properties.ts';
+import type { TimelineCall } from '../../kernel/verdicts/call-timeline.ts';
 import { tokenWords } from '../history/tokens.ts';
 import type { Anomaly, Call } from './calls.ts';
 import { isReading } from './mapping.ts';

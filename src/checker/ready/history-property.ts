@@ -10,7 +10,6 @@ import { assert } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { abridged, grouped, printable } from '../../kernel/plain-words.ts';
 import {
   factOf,
   irrelevant,
@@ -19,7 +18,8 @@ import {
   type Outcome,
   type Property,
 } from '../../kernel/properties.ts';
-import { fromPlain } from '../../kernel/rich-values.ts';
+import { abridged, grouped, printable } from '../../kernel/text/plain-words.ts';
+import { fromPlain } from '../../kernel/values/rich-values.ts';
 import { HistoryRefused } from '../history/calls.ts';
 import { tokenOf, tokenWords } from '../history/tokens.ts';
 import { reportAnomaly } from './anomalies.ts';

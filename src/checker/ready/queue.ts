@@ -1,8 +1,8 @@
 /** Judges a queue, after Jepsen's `total-queue`: what goes in comes out, in any order, and nothing else does. */
 import type { CallEnd } from '../../faults/calls/plan.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { counted } from '../../kernel/plain-words.ts';
-import { fromPlain } from '../../kernel/rich-values.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
+import { fromPlain } from '../../kernel/values/rich-values.ts';
 import { describeCall, unexpectedItem } from './anomalies.ts';
 import {
   ensureEntry,

@@ -1,6 +1,6 @@
 /** Reads items, lists and numbers from the results of calls, which may wrap them or give them as text. */
 import { findReportedError } from '../../faults/calls/expected-ends.ts';
-import { isRecord, isTypedArray } from '../../kernel/rich-values.ts';
+import { isRecord, isTypedArray } from '../../kernel/values/rich-values.ts';
 import { HistoryRefused } from '../history/calls.ts';
 import { tokenOf, tokenWords } from '../history/tokens.ts';
 import { chooseField, usualFields, type Mapping, type SpellOption, type Verb } from './mapping.ts';

@@ -1,11 +1,11 @@
 /** `orrery backup`: copies nodes one after another, each as it was at one instant, or verifies a backup. */
-import { fromHex } from '../../kernel/bytes.ts';
-import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
-import { backedUp } from '../../kernel/recovery.ts';
+import { fromHex } from '../../kernel/encoding/bytes.ts';
+import { backedUp } from '../../kernel/storage/recovery.ts';
+import { counted, printable, printableJson } from '../../kernel/text/plain-words.ts';
 import { describeBackup, writeBackup, type NodeToBackUp } from '../../live/node/storage/backup.ts';
 import { variablesOf } from '../../live/node/storage/encryption.ts';
 import { copyNode, hasRecords } from '../../live/node/storage/node-copy.ts';
-import { backedUpFiles } from '../../live/service/system-files.ts';
+import { backedUpFiles } from '../../live/service/data/system-files.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';

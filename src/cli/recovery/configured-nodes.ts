@@ -2,18 +2,22 @@
 import { existsSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { toHex } from '../../kernel/bytes.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import { compareText, isStrangerId, parseNodeId, type NodeId, type NodeKey } from '../../kernel/ids.ts';
-import type { Machine } from '../../kernel/machines.ts';
-import type { RecoveryRule } from '../../kernel/recovery.ts';
+import type { Machine } from '../../kernel/network/machines.ts';
+import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
 import { identityFileName, openIdentity } from '../../live/node/storage/identity.ts';
 import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
-import { configurationsIn } from '../../live/service/control-addresses.ts';
+import {
+  noScenario,
+  readNodeConfiguration,
+  type NodeConfiguration,
+} from '../../live/service/configuration/node-configuration.ts';
+import type { Environment } from '../../live/service/configuration/node-layers.ts';
+import { configurationsIn } from '../../live/service/control/control-addresses.ts';
 import { machineFolderOf, sharedMachineOf } from '../../live/service/machine/member-places.ts';
-import { noScenario, readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
-import type { Environment } from '../../live/service/node-layers.ts';
-import { strangerRoleOf } from '../../live/service/open-node.ts';
-import { readRoster } from '../../live/service/roster.ts';
+import { readRoster } from '../../live/service/network/roster.ts';
+import { strangerRoleOf } from '../../live/service/start/open-node.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';

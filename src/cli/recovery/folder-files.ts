@@ -5,8 +5,8 @@
 import { existsSync, globSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import * as Schema from 'effect/Schema';
-import { equalBytes } from '../../kernel/bytes.ts';
 import { decode, encode } from '../../kernel/codec.ts';
+import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { readBackedUp, type BackedUpNode } from '../../live/node/storage/backup.ts';
 import { gitIgnoreName } from '../../platform/git-ignore.ts';
 import { orRefuse } from '../../platform/refused.ts';

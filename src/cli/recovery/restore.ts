@@ -4,9 +4,9 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { fromHex } from '../../kernel/bytes.ts';
-import { printable, printableJson } from '../../kernel/plain-words.ts';
-import { restoredFrom } from '../../kernel/recovery.ts';
+import { fromHex } from '../../kernel/encoding/bytes.ts';
+import { restoredFrom } from '../../kernel/storage/recovery.ts';
+import { printable, printableJson } from '../../kernel/text/plain-words.ts';
 import { describeBackup, manifestName, readBackedUp, type BackedUpNode } from '../../live/node/storage/backup.ts';
 import { passphraseFor, variablesOf } from '../../live/node/storage/encryption.ts';
 import { identityFileName, openIdentity } from '../../live/node/storage/identity.ts';
@@ -17,7 +17,7 @@ import {
   hasRecords,
   lockEmptyFolder,
 } from '../../live/node/storage/node-copy.ts';
-import { backedUpFiles } from '../../live/service/system-files.ts';
+import { backedUpFiles } from '../../live/service/data/system-files.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';

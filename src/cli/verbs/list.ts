@@ -1,5 +1,5 @@
 /** `orrery list [TEXT]`: prints the scenarios that `run` and `hunt` find by name. */
-import { printableJson } from '../../kernel/plain-words.ts';
+import { printableJson } from '../../kernel/text/plain-words.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import { knownScenarios, scenarioRows } from '../../terminal/scenario-names.ts';
 import type { ListFlags, Surroundings } from '../../terminal/surroundings.ts';

@@ -5,7 +5,7 @@ import type { RunFlags, RunObserver } from '../../terminal/surroundings.ts';
 import { processTerminal, whileMasking, type Terminal } from '../../terminal/terminal.ts';
 import { engine } from '../built-in-engine.ts';
 import { exitCodeOf } from '../main.ts';
-import { startRun } from '../verbs/start-run.ts';
+import { startRun } from '../verbs/run/start-run.ts';
 import { dataPaths, followImports, isSource, namedModules, siblingsOf, trainerPaths } from './inputs.ts';
 import type { RunMessage } from './watch.ts';
 

@@ -6,8 +6,8 @@
  * hash of the expression, so it does not depend on the order in which a search meets terms.
  */
 import { assert } from '../../kernel/assert.ts';
-import { concatBytes, fromHex, toHex } from '../../kernel/bytes.ts';
-import { murmur128 } from '../../kernel/murmur.ts';
+import { concatBytes, fromHex, toHex } from '../../kernel/encoding/bytes.ts';
+import { murmur128 } from '../../kernel/hashing/murmur.ts';
 
 /**
  * - `random`: drawn by a node. `own`: drawn by the intruder.

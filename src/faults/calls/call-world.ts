@@ -4,8 +4,8 @@ import type { Operation } from '../../host/operations.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { OwnModule } from '../../kernel/modules.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { OwnModule } from '../../kernel/user-code/modules.ts';
 import type { CallEnd, CallPlan, MadeCall } from './plan.ts';
 
 /** What the driver asks of a world. */

@@ -1,7 +1,7 @@
 /** Compares the end of a call with its `expect`. */
 import type { OperationDefinition } from '../../actors/define.ts';
-import { equalBytes } from '../../kernel/bytes.ts';
-import { fromPlain, isRecord, isTypedArray } from '../../kernel/rich-values.ts';
+import { equalBytes } from '../../kernel/encoding/bytes.ts';
+import { fromPlain, isRecord, isTypedArray } from '../../kernel/values/rich-values.ts';
 import { fromJsonForm } from '../../protocols/json-form.ts';
 import type { CallEnd, ExpectedEnd } from './plan.ts';
 import { expanded } from './written-values.ts';

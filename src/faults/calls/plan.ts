@@ -4,7 +4,7 @@ import type { HostedOperation, OperationDefinitions, RoleDefinition } from '../.
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { WorldData } from '../../kernel/world-kinds.ts';
+import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
 import type { Selection, Trigger } from '../faults.ts';
 
 export const calledKind = 'world-operation-called';

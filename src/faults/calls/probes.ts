@@ -9,7 +9,7 @@ import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { WorldData } from '../../kernel/world-kinds.ts';
+import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
 import { isClientError, isLoginFailure, readStatus } from '../../protocols/http-callers.ts';
 import type { Selection } from '../faults.ts';
 import { isObserver } from '../selector-words.ts';

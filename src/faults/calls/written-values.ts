@@ -5,11 +5,11 @@
 import type * as SchemaAST from 'effect/SchemaAST';
 import type { OperationDefinition } from '../../actors/define.ts';
 import { judgeInput } from '../../host/operation-input.ts';
-import { fromHex, toHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
-import { fromPlain, isRecord, toPlain } from '../../kernel/rich-values.ts';
-import { dimensions, readQuantity, writeQuantity } from '../../kernel/units.ts';
+import { dimensions, readQuantity, writeQuantity } from '../../kernel/text/units.ts';
+import { fromPlain, isRecord, toPlain } from '../../kernel/values/rich-values.ts';
 import { fromJsonForm, toJsonForm } from '../../protocols/json-form.ts';
 
 type Path = readonly (string | number)[];

@@ -1,8 +1,8 @@
 /** Programs whose name look-ups fail or are slow. */
 import * as Schema from 'effect/Schema';
-import type { DnsFault } from '../../kernel/program-chart.ts';
+import { dimensions, writeQuantity } from '../../kernel/text/units.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
-import { dimensions, writeQuantity } from '../../kernel/units.ts';
+import type { DnsFault } from '../../kernel/user-code/program-chart.ts';
 import { DurationUs, described } from '../../protocols/quantities.ts';
 import { checkSpan, networkSpanUsMax } from '../bounds.ts';
 import { defineFault, partsOf, type BasicEffect } from '../define.ts';

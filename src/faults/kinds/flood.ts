@@ -1,4 +1,6 @@
-/** Hostile load on a node. The simulator charges it to the node's link, mailbox and processor (simulator/floods). */
+/**
+ * Hostile load on a node. The simulator charges it to the node's link, mailbox and processor (simulator/faults/floods).
+ */
 import * as Schema from 'effect/Schema';
 import type { Micros } from '../../kernel/time.ts';
 import type { Measure } from '../../protocols/define.ts';

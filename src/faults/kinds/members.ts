@@ -1,8 +1,8 @@
 /** Nodes that join late, leave gracefully, or restart into another version of their role. */
 import * as Schema from 'effect/Schema';
 import { limits } from '../../kernel/limits.ts';
-import { isModulePath } from '../../kernel/modules.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { isModulePath } from '../../kernel/user-code/modules.ts';
 import { DurationUs, described } from '../../protocols/quantities.ts';
 import { checkSpan } from '../bounds.ts';
 import { defineFault, type BasicEffect, type FaultReader } from '../define.ts';

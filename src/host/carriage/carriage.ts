@@ -12,10 +12,10 @@
  * some.
  */
 import type { CarrierFigures } from '../../actors/carrier.ts';
-import { blobBytesIn } from '../../kernel/blobs.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
+import { blobBytesIn } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { BlobBounds } from '../frames.ts';
 import type { SignerPort } from '../ports.ts';

@@ -5,8 +5,8 @@
  * the length of its head in four bytes, the head, and the blobs that the lane has not carried lately. Both ends remember
  * those alike. All state is plain data, changed in place.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import { limits } from '../../kernel/limits.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { namedBy, readHead, sizeOf, writeHead, type Cargo, type Head, type Parcel } from './parcels.ts';
 import { segmentOverheadBytes, type Segment } from './pieces.ts';
 

@@ -1,7 +1,7 @@
 /** A parcel: a frame with the bytes of its blobs, as it travels over a carrier. Its head is a canonical list. */
-import { forEachBlobRef, type BlobRef, type BlobStore } from '../../kernel/blobs.ts';
-import { fromHex, toHex } from '../../kernel/bytes.ts';
 import { decode, encode, type Value } from '../../kernel/codec.ts';
+import { fromHex, toHex } from '../../kernel/encoding/bytes.ts';
+import { forEachBlobRef, type BlobRef, type BlobStore } from '../../kernel/storage/blobs.ts';
 import { decodeMessage, type Frame } from '../frames.ts';
 
 export type Cargo = { readonly ref: BlobRef; readonly content: Uint8Array };

@@ -6,8 +6,8 @@
  * piece is valid for one place in one link.
  */
 import { signatureBytes } from '../../crypto/identity.ts';
-import { concatBytes } from '../../kernel/bytes.ts';
 import { decode, encode, type Value } from '../../kernel/codec.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { SignerPort } from '../ports.ts';
 

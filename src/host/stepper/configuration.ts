@@ -4,7 +4,7 @@
  * All of this is computed when it is first asked for, and kept.
  */
 import type { AnyStateNode, AnyTransitionDefinition, StateValue } from 'xstate';
-import { NameTable } from '../../kernel/name-table.ts';
+import { NameTable } from '../../kernel/collections/name-table.ts';
 import type { Guard } from './guards.ts';
 import type { Operation } from './operations.ts';
 import type { Snapshot } from './stepper.ts';

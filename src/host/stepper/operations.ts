@@ -7,10 +7,10 @@
  */
 import type { AnyStateMachine } from 'xstate';
 import { actType, checkEffects, type ActFunction } from '../../actors/define.ts';
-import { Merger } from '../../kernel/merging.ts';
-import { interned } from '../../kernel/name-table.ts';
+import { interned } from '../../kernel/collections/name-table.ts';
 import { fromMs } from '../../kernel/time.ts';
-import { checkedAnswer, valueWords, warnOnce } from '../../kernel/user-calls.ts';
+import { checkedAnswer, valueWords, warnOnce } from '../../kernel/user-code/user-calls.ts';
+import { Merger } from '../../kernel/values/merging.ts';
 import { NotCompiled } from './not-compiled.ts';
 import type { ResolvedAction, StepOutput } from './output.ts';
 import { changeContext, raisedIn, snapshotOf, type Progress } from './progress.ts';

@@ -1,6 +1,6 @@
 /** How a request to a node can fail. A message is a sentence about the node, and holds no token. */
-import type { RefusalCode } from '../../kernel/admission.ts';
-import { printable } from '../../kernel/plain-words.ts';
+import type { RefusalCode } from '../../kernel/network/admission.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
 import type { Health, Problem } from '../node/control/answers.ts';
 
 /**

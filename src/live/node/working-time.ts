@@ -5,7 +5,7 @@
  * full for 300 ms might then affect no save. So the clock is sampled at short intervals, and each interval
  * counts only up to a limit: a fault that should last for some steps of a node does so on every machine.
  */
-import { EventQueue } from '../../kernel/queue.ts';
+import { EventQueue } from '../../kernel/collections/queue.ts';
 import type { Micros } from '../../kernel/time.ts';
 
 const lookMs = 20;

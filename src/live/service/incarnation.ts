@@ -7,17 +7,17 @@
 import type { SignerPort } from '../../host/ports.ts';
 import type { TaskRunner } from '../../host/task-runner.ts';
 import { InvariantViolation, present } from '../../kernel/assert.ts';
-import { BlobStore } from '../../kernel/blobs.ts';
 import { seedKey, type Dice } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
+import { BlobStore } from '../../kernel/storage/blobs.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { resolveEnvironment } from '../../scenario/environment.ts';
 import { LiveNode, type LiveNodeOptions } from '../node/host/live-node.ts';
 import { unconducted } from '../node/host/orders.ts';
 import type { Peer } from '../node/transport/transport.ts';
-import { wallClock, type Fence } from './live-network.ts';
+import { wallClock, type Fence } from './network/live-network.ts';
 
 type KeyOf = (node: NodeId) => Uint8Array | undefined;
 

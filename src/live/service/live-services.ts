@@ -1,9 +1,9 @@
 /** What a system adds to its services (scenario/services.ts) for live nodes. Each function loads its code on demand. */
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { NodeSpecification } from '../../host/node.ts';
-import type { BlobStore } from '../../kernel/blobs.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { BlobStore } from '../../kernel/storage/blobs.ts';
 import type { Route } from '../../protocols/roster/route.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { SystemServices } from '../../scenario/services.ts';
@@ -12,12 +12,12 @@ import type { NodeWatcher } from '../node/host/watcher.ts';
 import type { RecordStore } from '../node/storage/node-folder.ts';
 import type { TransportOptions } from '../node/transport/options.ts';
 import type { Transport, TransportHost } from '../node/transport/transport.ts';
-import type { LiveNetwork } from './live-network.ts';
-import type { LoadedNode, LoadNodeOptions, NodeLoaded } from './load-node.ts';
+import type { NodeConfiguration, NodeConfigurationRequest } from './configuration/node-configuration.ts';
+import type { LoadedScenario } from './data/node-needs.ts';
 import type { AnswerOfPeer } from './membership/live-steward.ts';
 import type { Membership } from './membership/membership.ts';
-import type { NodeConfiguration, NodeConfigurationRequest } from './node-configuration.ts';
-import type { LoadedScenario } from './node-needs.ts';
+import type { LiveNetwork } from './network/live-network.ts';
+import type { LoadedNode, LoadNodeOptions, NodeLoaded } from './start/load-node.ts';
 import type { MemberLoaded } from './supervisor/member.ts';
 import type { Play } from './supervisor/play.ts';
 

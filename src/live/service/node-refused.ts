@@ -1,7 +1,7 @@
 /** The error for a live node that cannot start, where the person who runs it can fix the cause. */
-import { BackendUnavailable } from '../../kernel/tasks.ts';
+import { BackendUnavailable } from '../../kernel/node/tasks.ts';
 import { NodeFolderRefused } from '../node/storage/refused.ts';
-import type { ControlAddress } from './node-words.ts';
+import type { ControlAddress } from './configuration/node-words.ts';
 
 /**
  * A live node cannot run. The message says what is wrong, where, and what to do.

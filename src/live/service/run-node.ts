@@ -5,26 +5,26 @@ import type { RoleDefinition } from '../../actors/define.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
 import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
-import { liveServices } from './live-services.ts';
-import { loadNodeOf, loadOwnScenario, type LoadNodeOptions } from './load-node.ts';
-import { hasRunIn, sharedMachineOf } from './machine/member-places.ts';
-import { openMembership } from './membership/membership.ts';
-import { refusalAt } from './membership/roster-store.ts';
 import {
   noScenario,
   readNodeConfiguration,
   type NodeConfiguration,
   type NodeConfigurationRequest,
-} from './node-configuration.ts';
+} from './configuration/node-configuration.ts';
+import type { Environment, NodeFlags } from './configuration/node-layers.ts';
+import { readToken } from './configuration/secret-file.ts';
+import { readTraceSettings } from './configuration/trace-settings.ts';
+import { ensureOwnerToken } from './control/owner-token.ts';
+import { liveServices } from './live-services.ts';
+import { hasRunIn, sharedMachineOf } from './machine/member-places.ts';
+import { openMembership } from './membership/membership.ts';
+import { refusalAt } from './membership/roster-store.ts';
+import { logNotes, NodeLog } from './monitoring/node-log.ts';
 import type { NodeEnd } from './node-end.ts';
-import type { Environment, NodeFlags } from './node-layers.ts';
-import { logNotes, NodeLog } from './node-log.ts';
 import { NodeRefused, refusalOf } from './node-refused.ts';
-import { ensureOwnerToken } from './owner-token.ts';
-import { readToken } from './secret-file.ts';
+import { loadNodeOf, loadOwnScenario, type LoadNodeOptions } from './start/load-node.ts';
 import { namedMemberOf, superviseMachine, type MachineOptions } from './supervisor/machine.ts';
 import type { LoadMember, MachineLoaded } from './supervisor/member.ts';
-import { readTraceSettings } from './trace-settings.ts';
 
 export type { NodeEnd };
 

@@ -6,7 +6,7 @@
  * `TaskRefused`.
  */
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
+import { TaskRefused } from '../../kernel/node/tasks.ts';
 import { coordinateMax, requireMergeable } from '../merging/merge.ts';
 import { outlierScores, ranked } from '../rules/geometry.ts';
 import { streamOf, type Stream } from '../streams.ts';

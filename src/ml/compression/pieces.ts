@@ -1,5 +1,5 @@
 /** A vector whose coordinates travel in several forms, such as compressed weights and exact statistics. */
-import { concatBytes } from '../../kernel/bytes.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import type { Range } from '../models/tensor-kinds.ts';
 import { compress, compressedBytes, CompressionRefused, decompress, type Compression } from './compression.ts';
 

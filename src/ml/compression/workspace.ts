@@ -2,7 +2,7 @@
  * The kernels of tools/assembly/compression.ts. A vector of any length passes through their memory in blocks, which
  * stay in the cache.
  */
-import { loadWasm } from '../../kernel/web-assembly.ts';
+import { loadWasm } from '../../kernel/compiling/web-assembly.ts';
 import { copyFloats } from '../floats.ts';
 import { compressionKernels } from './compression-kernels.ts';
 

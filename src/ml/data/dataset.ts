@@ -13,7 +13,7 @@
  * 8: 32 bytes of salt come last. Above 256 classes, a label is a u16.
  */
 import { assert } from '../../kernel/assert.ts';
-import { concatBytes } from '../../kernel/bytes.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { bytesOfLabels, bytesPerLabel, labelsOfBytes, newLabels, type LabelArray } from './labels.ts';
 

@@ -4,7 +4,7 @@
  * All scaling statistics are computed from the training samples only.
  */
 import { limits } from '../../kernel/limits.ts';
-import { inNaturalOrder } from '../../kernel/natural-order.ts';
+import { inNaturalOrder } from '../../kernel/text/natural-order.ts';
 import {
   DatasetRefused,
   datasetHeaderBytes,

@@ -1,5 +1,5 @@
 /** The kernels of tools/assembly/integers.ts, and the memory in which they work. Addresses count bytes. */
-import { loadWasm } from '../../kernel/web-assembly.ts';
+import { loadWasm } from '../../kernel/compiling/web-assembly.ts';
 import { integerKernels } from './integer-kernels.ts';
 
 /** An operation's number is its index. */

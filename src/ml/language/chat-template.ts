@@ -4,7 +4,7 @@
  * values are bounded.
  */
 import { Environment, Interpreter, Template } from '@huggingface/jinja';
-import { grouped, truncated } from '../../kernel/plain-words.ts';
+import { grouped, truncated } from '../../kernel/text/plain-words.ts';
 import { scenarioTime, strftime, type LocalTime } from './local-time.ts';
 import { refuse, refusingAs } from './refused.ts';
 

@@ -1,7 +1,7 @@
 /** The JSON files of a model, decoded by a schema. Keys that the schema does not name are dropped. */
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
-import { truncated } from '../../kernel/plain-words.ts';
+import { truncated } from '../../kernel/text/plain-words.ts';
 import { refuse, refusingAs } from './refused.ts';
 
 export type JsonObject = Readonly<Record<string, unknown>>;

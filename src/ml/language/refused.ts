@@ -1,5 +1,5 @@
 /** The error for a language model, or a text for it, that cannot be used. */
-import { printable } from '../../kernel/plain-words.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
 import { ModelRefused } from '../models/model-refused.ts';
 
 /** Its message says what is wrong and what to do. */

@@ -2,7 +2,7 @@
  * The tensors of a checkpoint of `transformers`: their names, their shapes, and their conversion to what `packLayer`
  * takes.
  */
-import { equalBytes } from '../../kernel/bytes.ts';
+import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { floatsOfBytes } from '../floats.ts';
 import { quotedName, type PlacedTensor, type TensorTypes } from '../models/safetensors-reader.ts';
 import type { TensorName, TensorSource } from '../transformer/packing.ts';

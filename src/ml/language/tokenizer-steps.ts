@@ -1,8 +1,8 @@
 /** What the steps of a tokenizer.json share: their options and their patterns. */
 import { ReplaceNormalizer as LibraryReplace } from '@huggingface/tokenizers';
 import * as Schema from 'effect/Schema';
-import { printable, truncated } from '../../kernel/plain-words.ts';
-import { warnOnce } from '../../kernel/user-calls.ts';
+import { printable, truncated } from '../../kernel/text/plain-words.ts';
+import { warnOnce } from '../../kernel/user-code/user-calls.ts';
 import { decodeJson, maybe } from './json-files.ts';
 import { refuse } from './refused.ts';
 

@@ -1,7 +1,7 @@
 /** A model's tokenizer and chat template, from its files in the format of Hugging Face. */
 import { Tokenizer as LibraryTokenizer } from '@huggingface/tokenizers';
 import * as Schema from 'effect/Schema';
-import { grouped } from '../../kernel/plain-words.ts';
+import { grouped } from '../../kernel/text/plain-words.ts';
 import { renderChat, type ChatMessage } from './chat-template.ts';
 import { decodeJson, maybe, parseJsonObject, type JsonObject } from './json-files.ts';
 import type { LocalTime } from './local-time.ts';

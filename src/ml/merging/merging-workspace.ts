@@ -1,5 +1,5 @@
 /** The kernels of tools/assembly/merging.ts. Vectors of any length pass through their memory in strips. */
-import { canRunWasm, loadWasm } from '../../kernel/web-assembly.ts';
+import { canRunWasm, loadWasm } from '../../kernel/compiling/web-assembly.ts';
 import { copyFloats } from '../floats.ts';
 import { mergingKernels } from './merging-kernels.ts';
 

@@ -1,5 +1,5 @@
 /** The kernels of tools/assembly/packing.ts. A sum of any length passes through their memory in strips. */
-import { loadWasm } from '../../kernel/web-assembly.ts';
+import { loadWasm } from '../../kernel/compiling/web-assembly.ts';
 import { packingKernels } from './packing-kernels.ts';
 
 /** 64 fields of any width fill whole words, so only the last block of a sum may need padding. */

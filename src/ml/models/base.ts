@@ -1,6 +1,6 @@
 /** A base: the frozen tensors that every node makes or loads for itself. No update, round or model file has them. */
 import * as Schema from 'effect/Schema';
-import { printable, printableJson } from '../../kernel/plain-words.ts';
+import { printable, printableJson } from '../../kernel/text/plain-words.ts';
 
 export const Base = Schema.Struct({
   /** What a user of the model must load, such as "distilbert/distilgpt2". */

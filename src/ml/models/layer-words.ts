@@ -2,7 +2,7 @@
  * Reads one layer as a scenario writes it: its kind, then its settings by position or by name, as in
  * `conv 16 3 padding=1`.
  */
-import { editDistance } from '../../kernel/misspelt.ts';
+import { editDistance } from '../../kernel/text/misspelt.ts';
 import { ModelRefused } from './model-refused.ts';
 
 /** Each kind with its settings, in PyTorch's order, and an example of their values. */

@@ -15,7 +15,7 @@
  * - `orrery.version`: the version of Orrery that wrote the file, which platform/model-version.ts adds.
  */
 import { present } from '../../kernel/assert.ts';
-import { allocateBlob } from '../../kernel/shared-bytes.ts';
+import { allocateBlob } from '../../kernel/storage/shared-bytes.ts';
 import { floatsOfBytes } from '../floats.ts';
 import { baseMarks, baseWords, type Base } from './base.ts';
 import { parameterCount, tensorsOf, type Model } from './models.ts';

@@ -109,7 +109,7 @@ const listed = {
   operations: Schema.optionalKey(size(Number.MAX_SAFE_INTEGER)),
 } as const;
 
-/** A model in a user's TypeScript file. `module` is its id in kernel/modules. */
+/** A model in a user's TypeScript file. `module` is its id in kernel/user-code/modules. */
 export const FileModel = Schema.Struct({
   name: Schema.Literal('file'),
   module: Schema.String,

@@ -5,12 +5,12 @@
  * the function.
  */
 import * as Schema from 'effect/Schema';
-import type { Sha256 } from '../../kernel/blobs.ts';
-import { toHex } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
-import { moduleOf, pathOfModule } from '../../kernel/modules.ts';
-import { grouped, printable, truncated } from '../../kernel/plain-words.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
+import type { Sha256 } from '../../kernel/storage/blobs.ts';
+import { grouped, printable, truncated } from '../../kernel/text/plain-words.ts';
+import { moduleOf, pathOfModule } from '../../kernel/user-code/modules.ts';
 import { normalisedPixels, type Dataset } from '../data/dataset.ts';
 import { bytesOfFloats } from '../floats.ts';
 import { streamOf } from '../streams.ts';

@@ -8,7 +8,7 @@
  * is skipped: no result depends on it.
  */
 import { compareText } from '../../kernel/ids.ts';
-import { truncated } from '../../kernel/plain-words.ts';
+import { truncated } from '../../kernel/text/plain-words.ts';
 import { floatsOfBytes } from '../floats.ts';
 import type { Metadata, NamedTensor } from './safetensors.ts';
 

@@ -4,7 +4,7 @@
  */
 import { assert } from '../../kernel/assert.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
+import { TaskRefused } from '../../kernel/node/tasks.ts';
 import type { Dataset } from '../data/dataset.ts';
 import type { Model } from '../models/models.ts';
 import { quadraticGradient } from '../models/quadratic.ts';

@@ -7,7 +7,7 @@
  */
 import { assert } from '../../kernel/assert.ts';
 import { numberedKey, seedKey, type DrawKey } from '../../kernel/draws.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
+import { TaskRefused } from '../../kernel/node/tasks.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { layersOf } from '../models/layers.ts';
 import type { Model } from '../models/models.ts';

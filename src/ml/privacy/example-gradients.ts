@@ -4,7 +4,7 @@
  */
 import { present } from '../../kernel/assert.ts';
 import { numberedKey, type DrawKey } from '../../kernel/draws.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
+import { TaskRefused } from '../../kernel/node/tasks.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { ModelRefused } from '../models/model-refused.ts';
 import type { FileModel, Model, ProcessModel } from '../models/models.ts';

@@ -3,7 +3,7 @@
  * Guarantees Using FFT", 2020. The grid and the truncated tails can only raise ε.
  */
 import { exp, log } from '../../kernel/arithmetic.ts';
-import { lnOfUpperTail } from '../../kernel/normal-tail.ts';
+import { lnOfUpperTail } from '../../kernel/numbers/normal-tail.ts';
 import { cyclicSums } from './convolution.ts';
 import { lossAt, outputAt, type Mechanism } from './mechanism.ts';
 import type { RenyiCurve } from './renyi.ts';

@@ -8,7 +8,7 @@
 import * as Schema from 'effect/Schema';
 import { present } from '../../kernel/assert.ts';
 import { limits } from '../../kernel/limits.ts';
-import { counted } from '../../kernel/plain-words.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import type { Stream } from '../streams.ts';
 import { bulyan } from './bulyan.ts';
 import { centeredClipping } from './centered-clipping.ts';

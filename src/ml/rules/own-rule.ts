@@ -1,11 +1,11 @@
 /** A user's rule in a TypeScript file: what it is given, and the checks of what it returns. */
 import { seedKey } from '../../kernel/draws.ts';
 import { makeNodeId } from '../../kernel/ids.ts';
-import type { ModuleExports } from '../../kernel/modules.ts';
-import { copyOf } from '../../kernel/plain-values.ts';
-import { printable, truncated } from '../../kernel/plain-words.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import { asyncMistake, isPromise } from '../../kernel/user-calls.ts';
+import { TaskRefused } from '../../kernel/node/tasks.ts';
+import { printable, truncated } from '../../kernel/text/plain-words.ts';
+import type { ModuleExports } from '../../kernel/user-code/modules.ts';
+import { asyncMistake, isPromise } from '../../kernel/user-code/user-calls.ts';
+import { copyOf } from '../../kernel/values/plain-values.ts';
 import { coordinateMax, isMergeable } from '../merging/merge.ts';
 import { between, streamOf } from '../streams.ts';
 

@@ -2,7 +2,7 @@
  * What the rules cost: estimates of their operations, which decide virtual time, and the settings that would take too
  * long.
  */
-import { grouped } from '../../kernel/plain-words.ts';
+import { grouped } from '../../kernel/text/plain-words.ts';
 import { titleOf, type RobustRule } from './aggregation-rule.ts';
 import { powerStepsMax } from './geometry.ts';
 import { shiftsMax } from './sign-guard.ts';

@@ -1,6 +1,6 @@
 /** Availability traces: when each worker can be selected, read from a table with one row for each span of time. */
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { dimensions, readQuantity } from '../../kernel/units.ts';
+import { dimensions, readQuantity } from '../../kernel/text/units.ts';
 import { DatasetRefused, type NamedFile } from '../data/dataset.ts';
 import { isBlank, rowsOf, separators, type Separator } from '../data/table/rows.ts';
 import { openText, type TableText } from '../data/table/text.ts';

@@ -1,5 +1,5 @@
 /** Reads a site's files for statistics, as far as its policy allows. */
-import { counted } from '../../kernel/plain-words.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import type { FolderEntry } from '../data/packed-folder.ts';
 import { dropRowsWithGaps, fillFeatures } from '../data/sites/column-filling.ts';
 import { scaledPart } from '../data/sites/scaled-part.ts';

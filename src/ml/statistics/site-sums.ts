@@ -4,9 +4,9 @@
  * When a site reads its files, it packs what its rounds need into one blob, which never leaves it. That blob takes the
  * place of its training set.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import { decode, encode, type Value } from '../../kernel/codec.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { decodeDataset, encodeDataset, type Dataset } from '../data/dataset.ts';
 import { bytesOfFloats } from '../floats.ts';
 import type { StatisticsColumn, StatisticsModel } from '../models/models.ts';

@@ -5,7 +5,7 @@
  * number, split into limbs of 24 bits. A float32 holds a limb exactly, and so does the secure sum of all sites.
  */
 import { assert } from '../../kernel/assert.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
+import { TaskRefused } from '../../kernel/node/tasks.ts';
 import type { StatisticsModel } from '../models/models.ts';
 
 /** The sums of one column, or of the scores of the rows inside or outside one class. */

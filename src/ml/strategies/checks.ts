@@ -2,9 +2,9 @@
  * Checks a strategy's definition and all that its functions return. Each mistake becomes one `TaskRefused` that names
  * its place.
  */
-import { printable } from '../../kernel/plain-words.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
-import { asyncMistake, isPromise } from '../../kernel/user-calls.ts';
+import { TaskRefused } from '../../kernel/node/tasks.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
+import { asyncMistake, isPromise } from '../../kernel/user-code/user-calls.ts';
 import { optimizerNames } from '../training/optimizer.ts';
 import type { StrategyDefinition, StrategyTensor } from './definition.ts';
 

@@ -1,7 +1,7 @@
 /** The strategy of one training as data, as configurations and the inputs of tasks hold it. */
 import * as Schema from 'effect/Schema';
-import { moduleOf } from '../../kernel/modules.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
+import { TaskRefused } from '../../kernel/node/tasks.ts';
+import { moduleOf } from '../../kernel/user-code/modules.ts';
 import { tensorsOf, type Model } from '../models/models.ts';
 import { noteBytes } from '../training/attachments.ts';
 import { builtInStrategies } from './built-in.ts';

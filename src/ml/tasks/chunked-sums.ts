@@ -4,9 +4,9 @@
  * A whole sum takes eight bytes a weight, and each pass over it misses the processor's cache. Here each chunk is added,
  * fingerprinted, packed and applied before the next. The results are those of whole sums, bit for bit.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { allocateBlob } from '../../kernel/shared-bytes.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
+import { allocateBlob } from '../../kernel/storage/shared-bytes.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { combineFingerprints, fingerprintOf } from '../merging/fingerprint.ts';
 import {

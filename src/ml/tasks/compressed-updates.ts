@@ -7,10 +7,10 @@
  * out and stay 0.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { concatBytes } from '../../kernel/bytes.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { compress, Compression, CompressionRefused, compressWithFeedback } from '../compression/compression.ts';
 import { bytesOfPieces, decompressPieces, gather, pieceOf, scatter, type Piece } from '../compression/pieces.ts';
 import { floatsOfBytes } from '../floats.ts';

@@ -5,12 +5,12 @@
  * its own work and virtual time. Label flipping is not a forgery: `learning/train` does it.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { compareNodeIds } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { notesKey } from '../../kernel/notes.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
+import { notesKey } from '../../kernel/verdicts/notes.ts';
 import { Attack } from '../attacks/attack.ts';
 import { forgeUpdate, type Forged } from '../attacks/forge.ts';
 import { smallFactors, type Rehearsal } from '../attacks/optimised.ts';

@@ -3,8 +3,8 @@
  * `Leakage`.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { Compression } from '../compression/compression.ts';
 import { floatsOfBytes } from '../floats.ts';
 import { measureLeakage } from '../leakage/leakage.ts';

@@ -5,12 +5,12 @@
  * Both halves are pure, and independent of the trainer that runs between them. So every strategy works with a trainer
  * process too.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { limits } from '../../kernel/limits.ts';
-import { printable } from '../../kernel/plain-words.ts';
-import { allocateReusable } from '../../kernel/reused-buffers.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
+import { allocateReusable } from '../../kernel/storage/reused-buffers.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
 import { greatestMagnitudeOf, subtractInto } from '../compression/workspace.ts';
 import { encodeDataset, featuresPerSample, selectSamples, type Dataset } from '../data/dataset.ts';

@@ -6,9 +6,9 @@
  * bit for bit, because sums of integers are exact (see merge.ts). The robust rules are not sums and
  * need all updates in one place (see rules/aggregation-rule.ts).
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import { compareNodeIds } from '../../kernel/ids.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { greatestMagnitudeOf } from '../compression/workspace.ts';
 import { bytesOfFloats } from '../floats.ts';
 import { fingerprintOf } from '../merging/fingerprint.ts';

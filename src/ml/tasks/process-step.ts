@@ -4,8 +4,8 @@
  * The process keeps nothing: its state comes with the request and returns with the reply. So the state is agreed on and
  * recomputed with the model, and a new leader continues from it.
  */
-import { askProgram, type ProgramRequest } from '../../kernel/programs.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import { askProgram, type ProgramRequest } from '../../kernel/user-code/programs.ts';
 import { bytesOfFloats } from '../floats.ts';
 import { settleModel } from '../models/tensor-kinds.ts';
 import { broadcastBytesMax, detach, stateBytesMax } from '../training/attachments.ts';

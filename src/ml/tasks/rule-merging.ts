@@ -2,10 +2,10 @@
  * The part of `learning/merge` that a robust rule does: it reads what the rule needs beside the updates, and runs the
  * rule.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
-import { moduleOf } from '../../kernel/modules.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
+import { moduleOf } from '../../kernel/user-code/modules.ts';
 import { faultOfDelta, requireMergeable, type WeightedUpdate } from '../merging/merge.ts';
 import { forwardOperations, parameterCount, type Model } from '../models/models.ts';
 import { clearRanges, isNeverSent, untrainedTensorsOf } from '../models/tensor-kinds.ts';

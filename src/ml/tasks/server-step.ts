@@ -1,6 +1,6 @@
 /** The server's side of a strategy: from the aggregate of a round to the next model, state and broadcast. */
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { bytesOfFloats } from '../floats.ts';
 import type { Model } from '../models/models.ts';
 import { settleModel } from '../models/tensor-kinds.ts';

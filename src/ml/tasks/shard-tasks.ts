@@ -1,9 +1,9 @@
 /** The tasks that cut a training set into the shards of workers. */
 import * as Exit from 'effect/Exit';
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../kernel/blobs.ts';
 import { limits } from '../../kernel/limits.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { encodeDataset, selectSamples } from '../data/dataset.ts';
 import { Partition, samplesOfShares } from '../data/partitions.ts';
 import { Model } from '../models/models.ts';

@@ -1,7 +1,7 @@
 /** `learning/sum-vectors`: gives `{ vector }`, the sum of factor × vector over vectors of a model's length. */
 import * as Schema from 'effect/Schema';
 import { limits } from '../../kernel/limits.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
+import { TaskRefused } from '../../kernel/node/tasks.ts';
 import { bytesOfFloats } from '../floats.ts';
 import { Model, parameterCount } from '../models/models.ts';
 import { weightedSum } from '../vector-arithmetic.ts';

@@ -3,9 +3,9 @@
  *
  * Blobs are untrusted: one that does not match causes a `TaskRefused` that names it.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import { limits } from '../../kernel/limits.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { decodeDataset, featuresPerSample, type Dataset } from '../data/dataset.ts';
 import { floatsOfBytes } from '../floats.ts';
 import { isReachable, type PartialSum } from '../merging/merge.ts';

@@ -7,7 +7,7 @@
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import type { Value } from '../../kernel/codec.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';
 import { DatasetRefused } from '../data/dataset.ts';
 import { UpdateRefused } from '../merging/merge.ts';
 import { ModelRefused } from '../models/model-refused.ts';

@@ -4,9 +4,9 @@
  * Networks are computed by the WebAssembly kernels of ml/training; the quadratic model
  * needs plain arithmetic only. What happens to updates afterwards is merging-tasks.ts.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import { limits } from '../../kernel/limits.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
+import { TaskRefused } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { samplesInBytes } from '../data/dataset.ts';
 import { bytesOfFloats } from '../floats.ts';
 import { firstWeights } from '../models/first-weights.ts';

@@ -2,8 +2,8 @@
  * Blobs that hold several vectors of a model's length, one after the other: the states of strategies, and updates with
  * a report.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { parameterCount, type Model } from '../models/models.ts';
 import { readVector } from './task-blobs.ts';

@@ -1,7 +1,7 @@
 /** Bytes that only a trainer understands, and that Orrery keeps or passes on (docs/learning/trainers.md). */
 import * as Schema from 'effect/Schema';
-import type { ProgramReply } from '../../kernel/programs.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
+import { TaskRefused } from '../../kernel/node/tasks.ts';
+import type { ProgramReply } from '../../kernel/user-code/programs.ts';
 
 export type Attachments = Readonly<Record<string, Uint8Array>>;
 

@@ -6,7 +6,7 @@
  * operation whose result WebAssembly leaves unspecified.
  */
 import { assert } from '../../kernel/assert.ts';
-import { canRunWasm, compileWideWasm, loadWasm } from '../../kernel/web-assembly.ts';
+import { canRunWasm, compileWideWasm, loadWasm } from '../../kernel/compiling/web-assembly.ts';
 import { clippingKernels } from './clipping-kernels.ts';
 import { convolutionKernels } from './convolution-kernels.ts';
 import { denseKernels } from './dense-kernels.ts';

@@ -1,5 +1,5 @@
 /** A model of layers in kernel memory, with forward and backward passes over its stages. */
-import { grouped } from '../../kernel/plain-words.ts';
+import { grouped } from '../../kernel/text/plain-words.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { layersOf, sizeOf } from '../models/layers.ts';
 import { ModelRefused } from '../models/model-refused.ts';

@@ -1,5 +1,5 @@
 /** Writes samples into kernel memory as normalised network inputs, one row each. */
-import { copyBytes } from '../../kernel/shared-bytes.ts';
+import { copyBytes } from '../../kernel/storage/shared-bytes.ts';
 import { featuresPerSample, normalisedPixels, type Dataset } from '../data/dataset.ts';
 import { floatBytes, type KernelMemory } from './kernel-memory.ts';
 

@@ -5,11 +5,11 @@
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { printable } from '../../kernel/plain-words.ts';
-import { askProgram, type ProgramReply, type ProgramRequest } from '../../kernel/programs.ts';
-import { allocateReusable } from '../../kernel/reused-buffers.ts';
-import { allocateBlob } from '../../kernel/shared-bytes.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
+import { TaskRefused } from '../../kernel/node/tasks.ts';
+import { allocateReusable } from '../../kernel/storage/reused-buffers.ts';
+import { allocateBlob } from '../../kernel/storage/shared-bytes.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
+import { askProgram, type ProgramReply, type ProgramRequest } from '../../kernel/user-code/programs.ts';
 import { greatestMagnitudeOf, subtractInto } from '../compression/workspace.ts';
 import { featuresPerSample, normalisedPixels, type Dataset } from '../data/dataset.ts';
 import { floatsOfBytes } from '../floats.ts';

@@ -1,7 +1,7 @@
 /** What a trainer must state in a reply before its result counts: its base, and the noise that it added. */
 import * as Schema from 'effect/Schema';
-import type { ProgramReply } from '../../kernel/programs.ts';
-import { TaskRefused } from '../../kernel/tasks.ts';
+import { TaskRefused } from '../../kernel/node/tasks.ts';
+import type { ProgramReply } from '../../kernel/user-code/programs.ts';
 import { Base, baseWords } from '../models/base.ts';
 
 /** The key `privacy` of a request to train by DP-SGD. */

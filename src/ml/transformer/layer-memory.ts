@@ -3,7 +3,7 @@
  * layer.
  */
 import { assert, present } from '../../kernel/assert.ts';
-import { compileWideWasm, loadWasm } from '../../kernel/web-assembly.ts';
+import { compileWideWasm, loadWasm } from '../../kernel/compiling/web-assembly.ts';
 import { ModelRefused } from '../models/model-refused.ts';
 import {
   layerMemoryBytesMax,

@@ -10,8 +10,8 @@
  * machine.
  */
 import { present } from '../../kernel/assert.ts';
-import { toHex } from '../../kernel/bytes.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
+import type { TaskContext } from '../../kernel/node/tasks.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { pageTokens } from './key-value-cache.ts';
 import { Block, Embedding, Head } from './layers.ts';

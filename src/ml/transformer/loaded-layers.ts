@@ -1,9 +1,9 @@
 /**
  * The layers that one thread has loaded, found by the digests of their weights. The least recently used ones go first.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { grouped } from '../../kernel/plain-words.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
+import { grouped } from '../../kernel/text/plain-words.ts';
 import { Block, Embedding, Head } from './layers.ts';
 import type { SpanWeights } from './manifest.ts';
 import { layerCount, pieceLengths, shapeProblem } from './shape.ts';

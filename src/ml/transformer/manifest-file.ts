@@ -4,10 +4,10 @@
  * The file is canonical CBOR. A scenario's model reaches its section in this form too, with the weights attached.
  */
 import * as Schema from 'effect/Schema';
-import { attachBlobs, type AttachedBlob } from '../../kernel/attached-blobs.ts';
-import type { BlobRef, Sha256 } from '../../kernel/blobs.ts';
-import { toHex } from '../../kernel/bytes.ts';
 import { decode, encode } from '../../kernel/codec.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
+import { attachBlobs, type AttachedBlob } from '../../kernel/storage/attached-blobs.ts';
+import type { BlobRef, Sha256 } from '../../kernel/storage/blobs.ts';
 import type { TokenizerFiles } from '../language/tokenizer.ts';
 import { ModelRefused } from '../models/model-refused.ts';
 import { blobOfPiece, type Manifest, type WeightPiece } from './manifest.ts';

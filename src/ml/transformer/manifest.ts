@@ -4,7 +4,7 @@
  * It names pieces of weights by digest, but not as blob references. A value that holds a reference carries its bytes in
  * a message and keeps them in memory, whereas every node has the manifest.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { Precision, TransformerShape } from './shape.ts';
 
 export type WeightPiece = { readonly sha256: string; readonly bytes: number };

@@ -4,8 +4,8 @@
  * They are cut like the binary digits of their number: 11 tokens lie in blobs of 8, 2 and 1. So a step names O(log n)
  * blobs, copies O(log n) rows on average, and the names do not depend on how the tokens were divided into steps.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
+import type { TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 
 /** Keeps a blob of the widest model within the limit of blobs. */
 const rowsPerBlobMax = 1_024;

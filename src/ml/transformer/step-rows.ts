@@ -1,10 +1,10 @@
 /**
  * The rows that enter and leave a step of `inference/forward`. Those that enter come from other nodes, and are checked.
  */
-import { concatBytes } from '../../kernel/bytes.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
-import { grouped } from '../../kernel/plain-words.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
+import type { TaskContext } from '../../kernel/node/tasks.ts';
+import { grouped } from '../../kernel/text/plain-words.ts';
 import { floatsOfBytes } from '../floats.ts';
 import type { SpanWeights } from './manifest.ts';
 import { isWellCut, type Rows } from './past.ts';

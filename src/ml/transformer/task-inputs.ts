@@ -1,5 +1,5 @@
 /** The inputs and results of the tasks of inference. */
-import type { BlobRef } from '../../kernel/blobs.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { SpanWeights } from './manifest.ts';
 import type { Sampling } from './sampling.ts';
 import type { Precision, TransformerShape } from './shape.ts';

@@ -1,8 +1,8 @@
 /** The tasks of inference. task-inputs.ts describes their inputs and results. */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../kernel/blobs.ts';
 import { decode, type Value } from '../../kernel/codec.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { tokenizerOf, type Tokenizer } from '../language/tokenizer.ts';
 import { ModelRefused } from '../models/model-refused.ts';
 import { LayerRunner } from './layer-runner.ts';

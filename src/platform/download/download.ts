@@ -8,7 +8,7 @@
  */
 import { open, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { setTimeout as wait } from 'node:timers/promises';
-import { printable } from '../../kernel/plain-words.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
 import { backOff } from '../../kernel/time.ts';
 import { fetchOutside } from '../outgoing-http.ts';
 import { isTransient, retryAfterMs } from './retry-after.ts';

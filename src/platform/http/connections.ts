@@ -13,7 +13,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { addressPrefixOf } from '../../kernel/admission.ts';
+import { addressPrefixOf } from '../../kernel/network/admission.ts';
 
 export interface Connection {
   readonly socket: Socket;

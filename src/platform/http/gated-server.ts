@@ -23,8 +23,8 @@ import {
   type Pressure,
   type RefusalCode,
   type Refused,
-} from '../../kernel/admission.ts';
-import { TokenBucket, type Clock } from '../../kernel/token-bucket.ts';
+} from '../../kernel/network/admission.ts';
+import { TokenBucket, type Clock } from '../../kernel/network/token-bucket.ts';
 import { pressureGauge } from '../pressure.ts';
 import { Connections, type Connection } from './connections.ts';
 import { standardLimits, type HttpLimits, type HttpSettings } from './limits.ts';

@@ -5,9 +5,9 @@
  * 400, has no `wait`, gives a request 30 seconds, and treats tokenless callers as guests. A tunnel's status gives a
  * request 5 seconds.
  */
-import { publishedLimits, type GateLimits } from '../../kernel/admission.ts';
-import type { Rate } from '../../kernel/token-bucket.ts';
-import { dimensions, readPercentage, readQuantity } from '../../kernel/units.ts';
+import { publishedLimits, type GateLimits } from '../../kernel/network/admission.ts';
+import type { Rate } from '../../kernel/network/token-bucket.ts';
+import { dimensions, readPercentage, readQuantity } from '../../kernel/text/units.ts';
 
 export interface HttpLimits extends GateLimits {
   /** Whether guests who exceed their rate commit an offence. All guests behind one address would share the greylist. */

@@ -2,7 +2,7 @@
  * Checks what `ssh-keygen -Y sign` makes with an Ed25519 key (OpenSSH, PROTOCOL.sshsig; keys and signatures: RFC 8709).
  */
 import { hash } from 'node:crypto';
-import { concatBytes, equalBytes } from '../../kernel/bytes.ts';
+import { concatBytes, equalBytes } from '../../kernel/encoding/bytes.ts';
 import { ed25519Node } from '../ed25519.ts';
 
 /** A `string` of RFC 4251 §5: a length of 32 bits, then the bytes. */

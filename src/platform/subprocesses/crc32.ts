@@ -6,7 +6,7 @@
  * The method is Chorba (S. Russell, arXiv:2412.16398).
  */
 import { crc32 as zlibCrc32 } from 'node:zlib';
-import { canRunWasm, loadWasm } from '../../kernel/web-assembly.ts';
+import { canRunWasm, loadWasm } from '../../kernel/compiling/web-assembly.ts';
 import { crc32Code } from './crc32-code.ts';
 
 const remainderBytes = 16 * 300;

@@ -8,15 +8,15 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { limits } from '../../kernel/limits.ts';
-import { printable } from '../../kernel/plain-words.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
 import {
   headLine,
   parseReply,
   type KeptAnswers,
   type ProgramAnswer,
   type ProgramReply,
-} from '../../kernel/programs.ts';
-import { warnOnce } from '../../kernel/user-calls.ts';
+} from '../../kernel/user-code/programs.ts';
+import { warnOnce } from '../../kernel/user-code/user-calls.ts';
 import { maskText } from '../masking.ts';
 import { readHead } from '../own-files.ts';
 import { FolderRefused, orRefuse } from '../refused.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 
 const withheld: readonly RegExp[] = [
-  // A node tunes the allocator to save memory (live/service/node-environment), which slows down PyTorch.
+  // A node tunes the allocator to save memory (live/service/configuration/node-environment), which slows down PyTorch.
   /^MALLOC_/u,
   // Orrery's secrets, and the paths to them.
   /^ORRERY_(?:NODE_(?!ID$|ROLE$|INDEX$)|PEER$|CHAIN$)/u,

@@ -1,6 +1,6 @@
 /** What a user's program printed or failed with, as Orrery shows it. */
 import { stripVTControlCharacters } from 'node:util';
-import { printable } from '../../kernel/plain-words.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
 
 const lineLengthMax = 300;
 

@@ -8,7 +8,7 @@
  * `OwnProcesses` shares no variables with any other.
  */
 import { resolve as resolvePath } from 'node:path';
-import type { ProgramAnswer, ProgramRequest } from '../../kernel/programs.ts';
+import type { ProgramAnswer, ProgramRequest } from '../../kernel/user-code/programs.ts';
 import { temporaryPlace } from '../guard.ts';
 import { choosePython } from './program-environment.ts';
 import { ProgramProcess, type CallOptions } from './program-process.ts';

@@ -8,7 +8,6 @@ import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { delimiter } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { abortCodes, findTroubleInOutput, type AbortCode } from '../../kernel/aborts.ts';
 import { limits } from '../../kernel/limits.ts';
 import {
   headLine,
@@ -18,8 +17,9 @@ import {
   type ProgramFault,
   type ProgramReply,
   type ProgramRequest,
-} from '../../kernel/programs.ts';
-import { warnOnce } from '../../kernel/user-calls.ts';
+} from '../../kernel/user-code/programs.ts';
+import { warnOnce } from '../../kernel/user-code/user-calls.ts';
+import { abortCodes, findTroubleInOutput, type AbortCode } from '../../kernel/verdicts/aborts.ts';
 import { guardProcess } from '../guard.ts';
 import { programEnvironment } from './program-environment.ts';
 import { adviceOnModule, linesOf, splitAtCrash } from './program-output.ts';

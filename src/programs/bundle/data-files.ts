@@ -1,7 +1,7 @@
 /** Reads the files that a program's `files` names. Run folders get copies of them, so nothing is taken by accident. */
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { isAbsolute, join, relative, resolve, sep } from 'node:path';
-import { grouped } from '../../kernel/plain-words.ts';
+import { grouped } from '../../kernel/text/plain-words.ts';
 import { programLimits } from '../limits.ts';
 import { simulatedPath } from './project.ts';
 

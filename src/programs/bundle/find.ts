@@ -1,6 +1,6 @@
 /** Finds the bundle that a scenario's `program` means: that of a source file, or one that a run folder holds. */
 import { dirname, resolve } from 'node:path';
-import { isPostgresFile } from '../../kernel/program-placeholders.ts';
+import { isPostgresFile } from '../../kernel/user-code/program-placeholders.ts';
 import { isImage } from '../program.ts';
 import { bundleOf, digestOfBundle, rootOfBundle, type FoundBundle } from './cache.ts';
 import { dataFilesOf, namesPackage } from './data-files.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, posix } from 'node:path';
 import { outsideOfStep } from '../../host/tripwires.ts';
-import { adviseOnAbsentServer } from '../../kernel/program-chart.ts';
+import { adviseOnAbsentServer } from '../../kernel/user-code/program-chart.ts';
 import { programLimits } from '../limits.ts';
 import { programFolder } from '../program.ts';
 import { adviseOnAddon, refusals } from '../runtime/refusals.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, resolve } from 'node:path';
-import { encodingOf } from '../../kernel/text-encoding.ts';
+import { encodingOf } from '../../kernel/text/text-encoding.ts';
 
 interface Config {
   readonly extends: string | readonly string[];

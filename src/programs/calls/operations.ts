@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { HostedOperation } from '../../actors/role-definition.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { abridged } from '../../kernel/plain-words.ts';
+import { abridged } from '../../kernel/text/plain-words.ts';
 import {
   fieldPattern,
   fieldsOf,

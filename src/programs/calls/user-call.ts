@@ -3,7 +3,7 @@
  * Since that is part of the call, any calls can be written out, reordered or removed, and the rest stay logged in.
  */
 import type { ValueMap } from '../../kernel/codec.ts';
-import { abridged } from '../../kernel/plain-words.ts';
+import { abridged } from '../../kernel/text/plain-words.ts';
 import { lackingWords, readStatus, type CallerReport, type Ids, type Session } from '../../protocols/http-callers.ts';
 import {
   fieldsOf,

@@ -1,5 +1,5 @@
 /** Tells a follower of the statements of SQLite, which cross no connection. */
-import { counted } from '../../kernel/plain-words.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import type { sqliteTap, StatementEnd } from '../sqlite/tap.ts';
 import type { Masker } from '../wire/masker.ts';
 import { describeRows, describeStatement, isChange, rowsMax } from '../wire/sql.ts';

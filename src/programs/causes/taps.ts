@@ -4,7 +4,7 @@
  */
 import { promiseHooks } from 'node:v8';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { payloadOf } from '../../kernel/program-payloads.ts';
+import { payloadOf } from '../../kernel/user-code/program-payloads.ts';
 import { bindings } from '../bindings/tables.ts';
 import { compiled } from '../bundle/compiled.ts';
 import { Connection } from '../machine/connection.ts';

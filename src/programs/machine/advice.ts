@@ -2,7 +2,7 @@
  * Advice for a program that looks for a server which the scenario lacks. It is shown beside the log and with a crash.
  * It is no line of the log, because that would change the traces of existing scenarios.
  */
-import { absentServers, adviseOnAbsentServer } from '../../kernel/program-chart.ts';
+import { absentServers, adviseOnAbsentServer } from '../../kernel/user-code/program-chart.ts';
 
 const postgresPort = 5_432;
 

@@ -7,10 +7,10 @@
 import type { InputEvent, Stamp } from '../../kernel/contract.ts';
 import { expand, type DrawsVersion } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { DnsFault } from '../../kernel/program-chart.ts';
-import { interruptedKind } from '../../kernel/saves.ts';
 import type { StepCommand } from '../../kernel/step.ts';
+import { interruptedKind } from '../../kernel/storage/saves.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { DnsFault } from '../../kernel/user-code/program-chart.ts';
 import { programLimits } from '../limits.ts';
 import { isPacketKind, logKind, type Packet, type Segment } from '../protocol.ts';
 import type { MachineCommand } from './blocking.ts';

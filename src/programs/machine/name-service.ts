@@ -1,6 +1,6 @@
 /** The way from a machine to its name server, which the fault `dns` makes slow or broken. */
-import { lookUpKind, type DnsFault } from '../../kernel/program-chart.ts';
 import { microsPerMs, type Micros } from '../../kernel/time.ts';
+import { lookUpKind, type DnsFault } from '../../kernel/user-code/program-chart.ts';
 import type { Alarm } from './clock.ts';
 import type { Machine } from './machine.ts';
 

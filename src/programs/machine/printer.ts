@@ -2,7 +2,7 @@
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { RecordCommand } from '../../kernel/contract.ts';
-import { grouped } from '../../kernel/plain-words.ts';
+import { grouped } from '../../kernel/text/plain-words.ts';
 import { programLimits } from '../limits.ts';
 import { isReservedKind, logKind } from '../protocol.ts';
 

@@ -1,5 +1,5 @@
 /** The UDP of a machine, over the datagrams of the world. A large one travels in fragments, and is lost with any. */
-import { concatBytes } from '../../kernel/bytes.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { programLimits } from '../limits.ts';
 import type { Packet } from '../protocol.ts';

@@ -4,8 +4,8 @@
  * A *batch* is what a client sends before it waits for replies. The *holder* is the session whose transaction is open
  * in the backend. Other open transactions are *parked* (parking.ts).
  */
-import { blockedKind, limitedKind } from '../../kernel/program-lines.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { blockedKind, limitedKind } from '../../kernel/user-code/program-lines.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { KeepAlive } from '../machine/outage.ts';
 import type { Client } from './client.ts';

@@ -1,8 +1,8 @@
 /** The restart policy of a program: how long it waits after an exit, and which exits make a crash loop. Pure. */
 import { present } from '../../kernel/assert.ts';
-import type { RestartPolicy } from '../../kernel/program-chart.ts';
+import { dimensions, readQuantity } from '../../kernel/text/units.ts';
 import { backOff, microsPerSecond, type Micros } from '../../kernel/time.ts';
-import { dimensions, readQuantity } from '../../kernel/units.ts';
+import type { RestartPolicy } from '../../kernel/user-code/program-chart.ts';
 import type { ProgramOptions } from '../program.ts';
 
 /** Failures in a row that no fault explains. */

@@ -1,5 +1,5 @@
 /** Decodes HTTP/1 (RFC 9112), and hands an upgraded connection on to the decoder of WebSocket. */
-import { counted } from '../../kernel/plain-words.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import type { Masker } from './masker.ts';
 import { previewBytes } from './preview.ts';
 import { joinBytes, messagesMax, type Cursor, type WireMessage } from './reading.ts';

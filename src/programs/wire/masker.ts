@@ -1,5 +1,5 @@
 /** Replaces credentials in what is shown of a run. Traces keep them, because a replay needs every byte. */
-import { counted } from '../../kernel/plain-words.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import { findCredentials, isHarmless, isSecretName, type Range } from './credentials.ts';
 import { bytesOfLatin1, latin1Of } from './reading.ts';
 

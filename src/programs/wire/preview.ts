@@ -1,7 +1,7 @@
 /** Shows bytes of no known structure. */
-import { toHex } from '../../kernel/bytes.ts';
-import { counted } from '../../kernel/plain-words.ts';
-import { payloadText } from '../../kernel/program-payloads.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
+import { payloadText } from '../../kernel/user-code/program-payloads.ts';
 import type { Range } from './credentials.ts';
 import type { Masker } from './masker.ts';
 import { contentBytesMax } from './reading.ts';

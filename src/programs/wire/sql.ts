@@ -2,7 +2,7 @@
  * Shows statements and rows of any SQL database. There is no parser. So once a statement names something secret, it
  * shows only the values that plainly belong to another column.
  */
-import { abridged } from '../../kernel/plain-words.ts';
+import { abridged } from '../../kernel/text/plain-words.ts';
 import { isSecretName } from './credentials.ts';
 import { mask, type Masker } from './masker.ts';
 import { previewBytes } from './preview.ts';

@@ -3,8 +3,8 @@
  * first asked about. A segment is shown as the whole messages that it has a part of.
  */
 import type { ValueMap } from '../../kernel/codec.ts';
-import { abridged, counted, printable, printableLines } from '../../kernel/plain-words.ts';
-import { payloadOf } from '../../kernel/program-payloads.ts';
+import { abridged, counted, printable, printableLines } from '../../kernel/text/plain-words.ts';
+import { payloadOf } from '../../kernel/user-code/program-payloads.ts';
 import { programLimits } from '../limits.ts';
 import { decodeHttp, isHttp } from './http.ts';
 import type { Masker } from './masker.ts';

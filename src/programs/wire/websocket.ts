@@ -1,5 +1,5 @@
 /** Decodes the frames of WebSocket (RFC 6455, section 5), and MQTT within them. */
-import { counted } from '../../kernel/plain-words.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import type { Masker } from './masker.ts';
 import { decodeMqtt, isMqtt } from './mqtt.ts';
 import { previewBytes } from './preview.ts';

@@ -3,9 +3,9 @@
  * `training`.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { counted } from '../../kernel/plain-words.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import { leastUpdates, refusalOf, type AggregationRule } from '../../ml/rules/aggregation-rule.ts';
 import { definitionOf } from '../../ml/strategies/strategy.ts';
 import type { UpdateForm } from '../../ml/tasks/compressed-updates.ts';

@@ -1,9 +1,9 @@
 /** The tasks of a parameter server: it checks each update as it arrives, and makes the next model of a full buffer. */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../kernel/blobs.ts';
 import { compareNodeIds, parseNodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { Compression } from '../../ml/compression/compression.ts';
 import {
   coordinateMax,

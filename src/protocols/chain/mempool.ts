@@ -4,8 +4,8 @@
  * Each sender has a queue in nonce order. Queues are sorted by account and kept in pages, and a page knows its best
  * price and its first victim. So a change copies one queue, one page and the list of pages. A price is a fee per byte.
  */
-import { equalBytes } from '../../kernel/bytes.ts';
-import { toBigInt, type Unsigned } from '../../kernel/integers.ts';
+import { equalBytes } from '../../kernel/encoding/bytes.ts';
+import { toBigInt, type Unsigned } from '../../kernel/numbers/integers.ts';
 import { transactionId, transactionSize, type Transaction } from './ledger/transactions.ts';
 
 /** A transaction's nonce is less than this far ahead of its account's, so a sender always has room to fill a gap. */

@@ -3,7 +3,7 @@
  * (actors/chain/validator/greeting).
  */
 import type { Property } from '../../kernel/properties.ts';
-import { withoutPrefixes, type RecoveryRule } from '../../kernel/recovery.ts';
+import { withoutPrefixes, type RecoveryRule } from '../../kernel/storage/recovery.ts';
 import { recoveryProperties } from '../recovery-properties.ts';
 import { handleOf } from './acts.ts';
 import type { Signer } from './vote-log.ts';

@@ -1,8 +1,8 @@
 /** What a validator needs its vault for beside signing: it verifies signatures, and writes and reads blobs. */
 import * as Schema from 'effect/Schema';
 import { ActRefused, defineAct, type ActContext } from '../../crypto/acts.ts';
-import type { BlobRef } from '../../kernel/blobs.ts';
 import { encode, type Value } from '../../kernel/codec.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { blobReader, readHead, setAfter, trustIn, type OfCopy } from './acts.ts';
 import { HeadSchema, isFinalized, type Head } from './heads.ts';
 import { blockDigest, BlockSchema, type Block } from './ledger/blocks.ts';

@@ -6,7 +6,7 @@
  * block and every certificate. The log refuses a conflicting vote even if the role asks for one.
  */
 import { defineAct, type ActContext } from '../../crypto/acts.ts';
-import { toHex } from '../../kernel/bytes.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { handleOf, secretOf, trustIn, type OfCopy } from './acts.ts';
 import type { Block } from './ledger/blocks.ts';

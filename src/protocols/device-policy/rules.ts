@@ -5,7 +5,7 @@
  * gains no more work than silence does.
  */
 import * as Schema from 'effect/Schema';
-import type { DeviceReading } from '../../kernel/device.ts';
+import type { DeviceReading } from '../../kernel/node/device.ts';
 import type { DevicePolicy } from './options.ts';
 
 /** What a node tells others. It leaves out charge and temperature, which could identify a device. */

@@ -1,8 +1,8 @@
 /** Applies an attack of ml/attacks to the floating-point arrays of a ClientApp's reply. */
 import { present } from '../../kernel/assert.ts';
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { parseReply } from '../../kernel/programs.ts';
-import type { TaskContext, TaskDefinition } from '../../kernel/tasks.ts';
+import type { TaskContext, TaskDefinition } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
+import { parseReply } from '../../kernel/user-code/programs.ts';
 import type { Attack } from '../../ml/attacks/attack.ts';
 import { forgeUpdate, type Knowledge, type Weakening } from '../../ml/attacks/forge.ts';
 import { asTaskRefusal } from '../../ml/tasks/task-definition.ts';

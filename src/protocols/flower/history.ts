@@ -5,12 +5,12 @@
  * into blobs, which have the form of a request.
  */
 import { present } from '../../kernel/assert.ts';
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { concatBytes } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { headLine, parseReply, type ProgramRequest } from '../../kernel/programs.ts';
-import type { TaskContext } from '../../kernel/tasks.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
+import type { TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { headLine, parseReply, type ProgramRequest } from '../../kernel/user-code/programs.ts';
 
 /** What Python is told of the message `to`. Its other fields go on the wire as they are. */
 export type ToldReply = { readonly to: string; readonly content: BlobRef | null } & ValueMap;

@@ -1,5 +1,4 @@
 /** What every run of a Flower project is judged by. */
-import { counted } from '../../kernel/plain-words.ts';
 import {
   factOf,
   irrelevant,
@@ -11,6 +10,7 @@ import {
   type Outcome,
   type Property,
 } from '../../kernel/properties.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import type { FlowerData } from './observations.ts';
 import { resumesFromItsModel } from './resume.ts';
 import { ruleNames, type Rule } from './rules.ts';

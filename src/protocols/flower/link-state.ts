@@ -1,6 +1,6 @@
 /** The rules of Flower's LinkState, after `flwr/server/superlink/linkstate` of flwr 1.42. */
+import { hashOfText } from '../../kernel/hashing/short-hash.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { hashOfText } from '../../kernel/short-hash.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Instruction, Reply } from './messages.ts';
 

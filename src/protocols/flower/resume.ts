@@ -2,8 +2,8 @@
  * The rule `resume`. A server may start again from any weights, if it repeats the rounds that they lack.
  * Round numbers often begin at 1 after a restart, so the rule counts the rounds that have led to each model.
  */
-import { counted } from '../../kernel/plain-words.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../kernel/properties.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import type { FlowerData } from './observations.ts';
 import { ruleNames } from './rules.ts';
 

@@ -1,9 +1,9 @@
 /** The two calls into Python: resuming the ServerApp until it waits, and giving one message to a ClientApp. */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { askProgram, type ProgramReply, type ProgramRequest } from '../../kernel/programs.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { askProgram, type ProgramReply, type ProgramRequest } from '../../kernel/user-code/programs.ts';
 import { encodeHistory, packOldest, type Resumption } from './history.ts';
 import type { Instruction, Reply } from './messages.ts';
 import type { FlowerData } from './observations.ts';

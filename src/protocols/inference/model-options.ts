@@ -1,9 +1,9 @@
 /** The keys of the section `inference` that say which model is served, and which nodes start with its weights. */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { equalBytes } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { ModelRefused } from '../../ml/models/model-refused.ts';
 import { readManifestFile } from '../../ml/transformer/manifest-file.ts';
 import { weightBlobs, type Manifest } from '../../ml/transformer/manifest.ts';

@@ -1,5 +1,5 @@
 /** Rows as they travel in messages. */
-import { concatBytes } from '../../kernel/bytes.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { TransformerShape } from '../../ml/transformer/shape.ts';
 import { stepBytesMax, stepTokensMax, type Chunks, type Payload } from './messages.ts';

@@ -1,8 +1,8 @@
 /** The requests of a scenario: their tokens, and the tokens that one machine with the whole model gives for them. */
 import * as Schema from 'effect/Schema';
-import { blobsAttachedTo } from '../../kernel/attached-blobs.ts';
 import { decode } from '../../kernel/codec.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
+import { blobsAttachedTo } from '../../kernel/storage/attached-blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { generate } from '../../ml/language/generation.ts';
 import { tokenizerOf, type Tokenizer } from '../../ml/language/tokenizer.ts';

@@ -10,8 +10,8 @@
  * The functions change a draft (`draftOf`) in place, and replace its lists.
  */
 import { sha256Pure } from '../../crypto/digest.ts';
-import { equalBytes, toHex } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
+import { equalBytes, toHex } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Duty } from './observations.ts';

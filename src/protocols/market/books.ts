@@ -1,5 +1,5 @@
 /** The market while a block is executed, and the bookkeeping that all its rules share. */
-import type { Unsigned } from '../../kernel/integers.ts';
+import type { Unsigned } from '../../kernel/numbers/integers.ts';
 import { minus, plus, shareOf } from '../chain/ledger/amounts.ts';
 import type { Draft, Refusal } from '../chain/ledger/draft.ts';
 import type { Key } from '../chain/ledger/entries.ts';

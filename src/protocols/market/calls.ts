@@ -1,7 +1,7 @@
 /** What an account may ask of the market. A call travels in the ledger's action `market`. */
 import * as Schema from 'effect/Schema';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Unsigned } from '../../kernel/integers.ts';
+import type { Unsigned } from '../../kernel/numbers/integers.ts';
 import { AmountSchema } from '../chain/ledger/amounts.ts';
 import type { Digest } from '../chain/simplex/votes.ts';
 import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../define.ts';

@@ -3,14 +3,14 @@
  * move.
  */
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Unsigned } from '../../kernel/integers.ts';
+import type { Unsigned } from '../../kernel/numbers/integers.ts';
 import { digestOf } from '../chain/ledger/blocks.ts';
 import type { Key } from '../chain/ledger/entries.ts';
 import type { Digest } from '../chain/simplex/votes.ts';
 import type { Consent } from '../personal-data/consent.ts';
 import { prefixing } from '../remembered.ts';
+import type { Mark } from './audits/unaudited.ts';
 import type { MarketParameters } from './parameters.ts';
-import type { Mark } from './unaudited.ts';
 import type { Span, Terms } from './work-proof/terms.ts';
 
 export type EndStatus = 'settled' | 'expired' | 'cancelled' | 'failed';

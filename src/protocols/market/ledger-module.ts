@@ -1,16 +1,16 @@
 /** The market as a module of the ledger. It does nothing on a chain without `ledger.market`. */
 import * as Schema from 'effect/Schema';
 import type { Value } from '../../kernel/codec.ts';
-import type { Unsigned } from '../../kernel/integers.ts';
+import type { Unsigned } from '../../kernel/numbers/integers.ts';
 import type { LedgerModule, ModuleOptions } from '../chain/ledger/module.ts';
 import { SectionRefused, type PrepareInput } from '../define.ts';
 import { described, switchable } from '../quantities.ts';
-import { takeWork } from './credits.ts';
 import { isDataCall } from './data-leases/calls.ts';
 import type { DataLease } from './data-leases/entries.ts';
 import { callDataLeases, endDataLeasesBlock } from './data-leases/rules.ts';
 import type { MarketJob, Member } from './entries.ts';
 import { declaration, type Types } from './ledger-declaration.ts';
+import { takeWork } from './members/credits.ts';
 import { checkMarket, marketParametersOf, marketRoles, MarketSchema, standInValidators } from './options.ts';
 import { hasRules2 } from './parameters.ts';
 import { callMarket, endMarketBlock, marketGenesis } from './rules.ts';

@@ -3,7 +3,8 @@ import * as Schema from 'effect/Schema';
 import * as Getter from 'effect/SchemaGetter';
 import { between, SectionRefused } from '../define.ts';
 import { described, withDefault } from '../quantities.ts';
-import { deterrenceRefusal } from './deterrence.ts';
+import { deterrenceRefusal } from './economy/deterrence.ts';
+import { shirkingRefusal } from './economy/shirking.ts';
 import {
   checkingParameterRules,
   hasRules2,
@@ -13,7 +14,6 @@ import {
   samplesMax,
   type MarketParameters,
 } from './parameters.ts';
-import { shirkingRefusal } from './shirking.ts';
 
 export type MarketOptions = MarketParameters & { readonly allowProfitableCheating: boolean };
 

@@ -10,7 +10,7 @@
 import { ActRefused, defineAct, type ActContext } from '../../crypto/acts.ts';
 import { readMessage, startHandshake, writeMessage, type Suite } from '../../crypto/noise.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
-import { concatBytes, fromHex, toHex } from '../../kernel/bytes.ts';
+import { concatBytes, fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { textBytesMax } from '../own-messages.ts';
 import {

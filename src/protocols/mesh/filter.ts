@@ -3,7 +3,7 @@
  * of fixed width. A filter of n keys takes about n × (width + 1.6) bits, holds each of them, and any other with a
  * probability of 2^−width.
  */
-import { ShortHash } from '../../kernel/short-hash.ts';
+import { ShortHash } from '../../kernel/hashing/short-hash.ts';
 
 /** One false positive in 1,024. */
 const filterWidthBits = 10;

@@ -5,7 +5,7 @@
  * fragment spoils only what its own sender sends.
  */
 import { sha256Pure } from '../../crypto/digest.ts';
-import { concatBytes, toHex } from '../../kernel/bytes.ts';
+import { concatBytes, toHex } from '../../kernel/encoding/bytes.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { bounds, frameBytesMax } from './bounds.ts';
 import { encodePacket, packetOf, packetTypes, readNumber, writeNumber, type Packet } from './packet.ts';

@@ -13,8 +13,8 @@ import { ActRefused, defineAct, type ActContext, type Keep } from '../../crypto/
 import { signatureBytes } from '../../crypto/identity.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
 import { scenarioKey } from '../../crypto/scenario-keys.ts';
-import { concatBytes, toHex } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
+import { concatBytes, toHex } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { packetOf, packetTypes, peerIdBytes, signedBytes, type Packet, type PeerId } from './packet.ts';
 

@@ -5,7 +5,7 @@
  *     sender 8 | [recipient 8] | [version 2: count 1, route 8 each] | payload | [signature 64] | [padding]
  */
 import { sha256Pure } from '../../crypto/digest.ts';
-import { fromHex, toHex } from '../../kernel/bytes.ts';
+import { fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 
 /** BitChat's numbers, but for the last three, which it lacks. */
 export const packetTypes = {

@@ -5,8 +5,8 @@
  *     payload   nonce 12 | content, sealed with the key that the two phones share
  */
 import { ActRefused, defineAct } from '../../crypto/acts.ts';
-import { concatBytes } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { privateHandle, type PrivateRef } from '../../kernel/vault.ts';
 import { rememberedByText } from '../remembered.ts';

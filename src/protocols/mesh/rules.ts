@@ -1,7 +1,7 @@
 /** The rules of flooding and of couriers, over plain values. */
 import type { ValueMap } from '../../kernel/codec.ts';
+import { hashOfText } from '../../kernel/hashing/short-hash.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { hashOfText } from '../../kernel/short-hash.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { bounds } from './bounds.ts';
 import type { MeshOptions } from './options.ts';

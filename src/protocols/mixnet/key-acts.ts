@@ -3,7 +3,7 @@ import { defineAct, type ActContext } from '../../crypto/acts.ts';
 import { keyBytes } from '../../crypto/primitives.ts';
 import { statementBytes } from '../../crypto/statements.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { RecoveryRule } from '../../kernel/recovery.ts';
+import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
 import { epochMax, type Announcement } from './messages.ts';
 import { confirmedHandle, inboxPrefix } from './parts.ts';
 

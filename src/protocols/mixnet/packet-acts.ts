@@ -3,7 +3,7 @@
  * in the vault.
  */
 import { ActRefused, defineAct, type ActContext } from '../../crypto/acts.ts';
-import { concatBytes, fromHex, toHex } from '../../kernel/bytes.ts';
+import { concatBytes, fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Handle } from '../../kernel/vault.ts';
 import { secretOf } from './key-acts.ts';

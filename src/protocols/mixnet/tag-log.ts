@@ -4,8 +4,8 @@
  * A tag is appended to the last page of its key, and only changed pages are written, so the cost of a packet does not
  * grow with the number of tags. No tag expires: a key's tags are removed together, after the key has been erased.
  */
-import { fromHex, toHex } from '../../kernel/bytes.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 
 /**
  * Tags are keyed by the mix's secret, so a sender cannot aim at a collision. One by chance costs a packet, and admits

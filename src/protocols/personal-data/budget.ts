@@ -1,8 +1,8 @@
 /** The privacy budget of one person in one data product. A charge stays once anything of its round is released. */
 import * as Schema from 'effect/Schema';
 import type { Primitives } from '../../crypto/primitives.ts';
-import { equalBytes } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
+import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { composedEpsilon } from '../../ml/privacy/accountant.ts';
 import { accountingRanges } from '../../ml/privacy/mechanism.ts';
 import { acceptanceOf } from '../acceptance.ts';

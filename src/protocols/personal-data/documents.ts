@@ -1,7 +1,7 @@
 /** What consent manifests and artifacts share: JSON documents with times in UTC, and a hash of their own content. */
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../crypto/digest.ts';
-import { toHex } from '../../kernel/bytes.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import { compareText } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 

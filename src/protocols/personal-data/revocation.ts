@@ -1,8 +1,8 @@
 /** The operation by which a person's revocation or erasure reaches a running node. */
 import * as Schema from 'effect/Schema';
 import { ActRefused, defineAct, type ActContext, type ActDefinition } from '../../crypto/acts.ts';
-import type { BlobRef } from '../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { isPrivateRef, type VaultCall } from '../../kernel/vault.ts';
 import { described } from '../quantities.ts';

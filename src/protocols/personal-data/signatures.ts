@@ -3,7 +3,7 @@
  * also the site, the purpose and the time. A withdrawal is the manifest with a signed revocation.
  */
 import type { Primitives } from '../../crypto/primitives.ts';
-import { fromHex, toHex } from '../../kernel/bytes.ts';
+import { fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 import { signedConsentSchemaId, type AnyConsent } from './consent.ts';
 import { hashedBytesOf, withHash } from './documents.ts';
 

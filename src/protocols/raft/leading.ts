@@ -6,10 +6,10 @@
  * frame fails the consistency check, and are then resent.
  */
 import { present } from '../../kernel/assert.ts';
-import { namesBlobs } from '../../kernel/blobs.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
+import { namesBlobs } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { advanceCommit } from './commitment.ts';
 import { followConfiguration, isQuorum, withConfiguration } from './configurations.ts';

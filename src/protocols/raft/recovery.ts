@@ -1,7 +1,7 @@
 /** A member that is restored from a backup has lost promises, so it starts as a `returning` one (returning.ts). */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Property } from '../../kernel/properties.ts';
-import { withoutPrefixes, type RecoveryRule } from '../../kernel/recovery.ts';
+import { withoutPrefixes, type RecoveryRule } from '../../kernel/storage/recovery.ts';
 import { recoveryProperties } from '../recovery-properties.ts';
 import { isVoteKey } from './disk-records.ts';
 import { majorityOf } from './rules.ts';

@@ -9,11 +9,11 @@
  */
 import * as Schema from 'effect/Schema';
 import { assert } from '../../kernel/assert.ts';
-import { concatBytes, toHex } from '../../kernel/bytes.ts';
 import { decode, encode, type Value } from '../../kernel/codec.ts';
-import { encodedSize } from '../../kernel/encoded-size.ts';
+import { concatBytes, toHex } from '../../kernel/encoding/bytes.ts';
+import { encodedSize } from '../../kernel/encoding/encoded-size.ts';
+import { murmur128 } from '../../kernel/hashing/murmur.ts';
 import { limits } from '../../kernel/limits.ts';
-import { murmur128 } from '../../kernel/murmur.ts';
 import type { MessageDefinition } from '../define.ts';
 import type { LogContents } from './contents.ts';
 import type { Checkpoint, HeldEntry, RaftState } from './member.ts';

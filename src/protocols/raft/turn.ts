@@ -8,7 +8,7 @@
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { Merger } from '../../kernel/merging.ts';
+import { Merger } from '../../kernel/values/merging.ts';
 import type { LogContents } from './contents.ts';
 import type { RaftCommand, RaftState } from './member.ts';
 import type { RaftMessage } from './messages.ts';

@@ -1,7 +1,7 @@
 /** What a steward does with secrets and signatures: the key of its node, invitations, and changes of the roster. */
 import { defineAct, type ActContext } from '../../crypto/acts.ts';
 import { secretBytes, type SignatureScheme, type Signer } from '../../crypto/identity.ts';
-import { fromHex, toHex } from '../../kernel/bytes.ts';
+import { fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { privateHandle, type PrivateRef } from '../../kernel/vault.ts';
 import {

@@ -7,8 +7,8 @@
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../crypto/digest.ts';
 import type { SignatureScheme } from '../../crypto/identity.ts';
-import { fromHex, toHex } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
+import { fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { isoTextOf } from '../../kernel/time.ts';
 import { Route } from './route.ts';

@@ -7,7 +7,7 @@
 import * as Schema from 'effect/Schema';
 import type { Value } from '../../kernel/codec.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { capitalized } from '../../kernel/plain-words.ts';
+import { capitalized } from '../../kernel/text/plain-words.ts';
 import { AnyValueSchema, CountSchema, defineMessage, type MessageDefinition } from '../define.ts';
 import { Key, signedRosterText, type SignedRoster } from './signed-roster.ts';
 

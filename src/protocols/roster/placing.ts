@@ -1,6 +1,6 @@
 /** What follows from a scenario's `machines` and `carry` in a network with invitations. All worlds decide it here. */
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
-import type { CarryRule, Machine, Placing, Ways } from '../../kernel/machines.ts';
+import type { CarryRule, Machine, Placing, Ways } from '../../kernel/network/machines.ts';
 import type { SignedRoster } from './signed-roster.ts';
 
 type FullPlacing = { readonly machines: Machine[]; readonly carry: CarryRule[] };

@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import type { Signer, VerifySignature } from '../../crypto/identity.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { printable } from '../../kernel/plain-words.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
 import { isoTextOf } from '../../kernel/time.ts';
 import { OperationDeclined } from './operation-declined.ts';
 import {

@@ -9,11 +9,11 @@ import * as Schema from 'effect/Schema';
 import * as Parser from 'effect/SchemaParser';
 import type { Signer, VerifySignature } from '../../crypto/identity.ts';
 import { statementBytes } from '../../crypto/statements.ts';
-import { fromHex, toHex } from '../../kernel/bytes.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { RosterState } from '../../kernel/contract.ts';
+import { fromHex, toHex } from '../../kernel/encoding/bytes.ts';
 import { compareNodeIds, compareText, parseNodeId, type NodeId, type NodeKey } from '../../kernel/ids.ts';
-import { printable } from '../../kernel/plain-words.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
 import { formatMisfits } from '../json-form.ts';
 
 export const signedRosterFormat = 2;

@@ -1,7 +1,7 @@
 /** What a scenario may set under `swarm`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { counted, grouped } from '../../kernel/plain-words.ts';
+import { counted, grouped } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import type { Model } from '../../ml/models/models.ts';
 import { isNeverSent, isStatistic, untrainedTensorsOf } from '../../ml/models/tensor-kinds.ts';

@@ -10,10 +10,10 @@
  * Under `result: full` the header ends with two float64 for each peer in id order: its rounds, and its summed shares.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { concatBytes } from '../../kernel/bytes.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../ml/floats.ts';
 import { Model, parameterCount, tensorsOf } from '../../ml/models/models.ts';
 import { readVector } from '../../ml/tasks/task-blobs.ts';

@@ -1,5 +1,5 @@
 /** Exports the numbers that nodes record in each round as CSV: a line for each observation, in the order of time. */
-import type { Cell } from '../../kernel/table.ts';
+import type { Cell } from '../../kernel/text/table.ts';
 import { roundIn } from '../run-tables/node-metrics.ts';
 import { numberIn, seconds } from '../run-tables/reading.ts';
 import { csvOf } from '../table.ts';

@@ -8,7 +8,7 @@
  */
 import { inputWords, observationWords, timerWords } from '../../analysis/explain/step-words.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { printableJson } from '../../kernel/plain-words.ts';
+import { printableJson } from '../../kernel/text/plain-words.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { attributesOf, scope } from '../../live/node/telemetry/otlp-span.ts';
 import { literal, literalCache, literals, Output, type Literal } from '../../platform/output.ts';

@@ -10,7 +10,7 @@
 import type { Value } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { abridged, printable } from '../../kernel/plain-words.ts';
+import { abridged, printable } from '../../kernel/text/plain-words.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { literalCache, Output } from '../../platform/output.ts';
 import { ProtobufWriter } from './protobuf.ts';

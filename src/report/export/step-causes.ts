@@ -6,8 +6,8 @@
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { computedTimerOf, isComputedTimer } from '../../kernel/node/timer-names.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { computedTimerOf, isComputedTimer } from '../../kernel/timer-names.ts';
 import { isMap } from '../run-tables/reading.ts';
 
 /** The reason for the time between a step and the one that it caused. */

@@ -220,7 +220,7 @@ class StepBuilder implements FrameListener {
   }
 }
 
-/** The event of an input record; for a message, its form in the trace (see simulator/recorder). */
+/** The event of an input record; for a message, its form in the trace (see simulator/watching/recorder). */
 function eventOf(parts: readonly Value[]): InputEvent {
   const last = parts.at(-1);
   if (parts.length === 4) return isMap(last) ? (last as InputEvent) : { type: '' };

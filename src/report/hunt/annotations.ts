@@ -1,5 +1,5 @@
 /** A problem as a workflow command of GitHub Actions, which shows it beside its line. */
-import { printableLines } from '../../kernel/plain-words.ts';
+import { printableLines } from '../../kernel/text/plain-words.ts';
 import type { CiProblem } from './ci-problems.ts';
 
 /** `::error file=ids.ts,line=6,title=…::MESSAGE` */

@@ -1,7 +1,7 @@
 /** The problems of a hunt as a CI server shows them: each with a title, a text, and a line of the user's files. */
 import { isAbsolute, relative, resolve, sep } from 'node:path';
-import { abridged } from '../../kernel/plain-words.ts';
-import { withTimerNames } from '../../kernel/timer-names.ts';
+import { withTimerNames } from '../../kernel/node/timer-names.ts';
+import { abridged } from '../../kernel/text/plain-words.ts';
 import { codeOf } from '../../scenario/roles/role-files.ts';
 import { nodeAt, type SourceNode } from '../../scenario/text/source.ts';
 import { failureTitle, type ScenarioDigest, type ScenarioSource } from './digest.ts';

@@ -5,7 +5,7 @@
  * coverage is not a failure: a transition that no run took may be one that no run can take.
  */
 import type { RoleTally, TransitionTally } from '../../host/intent.ts';
-import { counted } from '../../kernel/plain-words.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 
 /** Maximum number of unexercised parts that the hunt's table lists for one role. */
 const shownMax = 12;

@@ -1,7 +1,7 @@
 /** The growth of situations as SVG. It does without vega, which takes longer to load than many a search takes. */
 import { html } from 'htm/preact';
 import type { ComponentChildren } from 'preact';
-import { grouped } from '../../kernel/plain-words.ts';
+import { grouped } from '../../kernel/text/plain-words.ts';
 import { amount, type ScenarioDigest } from './digest.ts';
 
 const [width, height] = [1_040, 280];

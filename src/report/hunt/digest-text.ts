@@ -1,6 +1,6 @@
 /** The digest of a hunt on a terminal. */
-import { abridged, printable, printableJson } from '../../kernel/plain-words.ts';
-import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
+import { messageLine, withTimerNames } from '../../kernel/node/timer-names.ts';
+import { abridged, printable, printableJson } from '../../kernel/text/plain-words.ts';
 import { failureTitle, type DigestAbort, type DigestFact, type DigestFailure, type ScenarioDigest } from './digest.ts';
 
 /** The page has all failures, and all parts of each line. */

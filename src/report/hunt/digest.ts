@@ -1,7 +1,7 @@
 /** What a hunt of either kind has to say about a scenario. Its text, page, JUnit file and annotations all show this. */
 import type { SearchTally } from '../../analysis/search/types.ts';
 import { builtInInvariants } from '../../judge/built-in-invariants.ts';
-import { grouped, shellWord } from '../../kernel/plain-words.ts';
+import { grouped, shellWord } from '../../kernel/text/plain-words.ts';
 import { listSetFlags } from '../../platform/masking.ts';
 import { scenarioArgument } from '../../scenario/project-name.ts';
 import type { SourceNode } from '../../scenario/text/source.ts';

@@ -1,6 +1,6 @@
 /** What the verdict of a hunt of either kind rests on, and what it leaves open, in words and tables. */
 import { explainUnjudged, type Evidence } from '../../analysis/results/evidence.ts';
-import { grouped, printable } from '../../kernel/plain-words.ts';
+import { grouped, printable } from '../../kernel/text/plain-words.ts';
 import { describeOperations, findUnanswered, tabulateOperations } from '../../run/call-outcomes.ts';
 import { amount, type DigestFact, type DigestTable } from './digest.ts';
 

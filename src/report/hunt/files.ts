@@ -1,6 +1,6 @@
 /** The files of a hunt's results: hunt.json, failures.csv and runs.csv. */
 import type { LedgerEntry } from '../../analysis/results/entry.ts';
-import { tableOf, type Cell } from '../../kernel/table.ts';
+import { tableOf, type Cell } from '../../kernel/text/table.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { jsonKind, junitKind, pageKind, tableKind } from '../file-kinds.ts';
 import type { Files, ResultsKind } from '../study/files.ts';

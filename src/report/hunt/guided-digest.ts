@@ -12,7 +12,7 @@ import {
   type SpentTime,
 } from '../../analysis/hunt/guided/outcome.ts';
 import type { SearchTally } from '../../analysis/search/types.ts';
-import { grouped } from '../../kernel/plain-words.ts';
+import { grouped } from '../../kernel/text/plain-words.ts';
 import { roleFilesOf } from '../../scenario/roles/role-files.ts';
 import { findProjectSystem } from '../../scenario/text/overrides.ts';
 import {

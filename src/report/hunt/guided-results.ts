@@ -7,7 +7,7 @@ import {
   type SearchOutcome,
   type SpentTime,
 } from '../../analysis/hunt/guided/outcome.ts';
-import { shellWord } from '../../kernel/plain-words.ts';
+import { shellWord } from '../../kernel/text/plain-words.ts';
 import { maskKnown } from '../../platform/masking.ts';
 import { jsonKind } from '../file-kinds.ts';
 

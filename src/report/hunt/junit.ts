@@ -1,5 +1,5 @@
 /** A hunt as JUnit XML: a suite for each scenario, with a case for each problem, or else one for the whole hunt. */
-import { printableLines } from '../../kernel/plain-words.ts';
+import { printableLines } from '../../kernel/text/plain-words.ts';
 import type { CiProblem } from './ci-problems.ts';
 
 export interface JunitSuite {

@@ -5,8 +5,8 @@
  * A survivor is a change of the chart that no property and no scenario noticed.
  */
 import { killShare, type HuntedMutant, type MutantResults } from '../../analysis/mutation/hunt-mutants.ts';
-import { counted, printable, truncated } from '../../kernel/plain-words.ts';
-import { writePercentage } from '../../kernel/units.ts';
+import { counted, printable, truncated } from '../../kernel/text/plain-words.ts';
+import { writePercentage } from '../../kernel/text/units.ts';
 
 /** The data for the output besides the results. */
 export interface MutantReport extends MutantResults {

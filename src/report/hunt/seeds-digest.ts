@@ -5,7 +5,7 @@ import type { HuntTally } from '../../analysis/hunt/tally.ts';
 import type { HuntScenario } from '../../analysis/hunt/work.ts';
 import type { RoleTally } from '../../host/intent.ts';
 import { assert } from '../../kernel/assert.ts';
-import { grouped } from '../../kernel/plain-words.ts';
+import { grouped } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { openScenario } from '../../scenario/resolve.ts';
 import { nodeAt, type SourceNode } from '../../scenario/text/source.ts';

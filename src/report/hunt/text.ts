@@ -2,8 +2,8 @@
 import type { HuntTally, KindUse, SometimesRate } from '../../analysis/hunt/tally.ts';
 import type { HuntScenario } from '../../analysis/hunt/work.ts';
 import { explainUnjudged } from '../../analysis/results/evidence.ts';
-import { counted, printable, truncated } from '../../kernel/plain-words.ts';
-import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
+import { messageLine, withTimerNames } from '../../kernel/node/timer-names.ts';
+import { counted, printable, truncated } from '../../kernel/text/plain-words.ts';
 import { coverageLines } from './coverage.ts';
 import { abortLines, inertLine } from './digest-text.ts';
 import { listEvidenceFacts } from './evidence.ts';

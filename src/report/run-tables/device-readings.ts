@@ -1,7 +1,7 @@
 /** The charge and the temperature of simulated devices by time. */
 import type { SeenObservation } from '../../actors/system.ts';
-import { printable } from '../../kernel/plain-words.ts';
-import { tableOf, type Table } from '../../kernel/table.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
+import { tableOf, type Table } from '../../kernel/text/table.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { numberIn, seconds, type RunReader } from './reading.ts';
 

@@ -11,11 +11,11 @@ import { signatureBytes } from '../../crypto/identity.ts';
 import { envelopeBytes } from '../../host/frames.ts';
 import { asReceived } from '../../host/sealing.ts';
 import type { TraceRecord } from '../../judge/trace-reader.ts';
-import { forEachBlobRef, namesBlobs } from '../../kernel/blobs.ts';
 import { decode, encode, type Value, type ValueMap } from '../../kernel/codec.ts';
+import { forEachBlobRef, namesBlobs } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { MessageDefinition } from '../../protocols/define.ts';
-import { carriedBlobsMax } from '../../simulator/connections.ts';
+import { carriedBlobsMax } from '../../simulator/network/connections.ts';
 import { FramesByContent, type Entry, type SentMessage } from './frames-by-content.ts';
 import { isMap, type RunReader } from './reading.ts';
 
@@ -130,7 +130,7 @@ export class FrameLedger implements RunReader {
     this.#copiedUntil = until;
   }
 
-  /** The size that links charge for a message. No connection transfers a blob twice (simulator/streams). */
+  /** The size that links charge for a message. No connection transfers a blob twice (simulator/network/streams). */
   #bytesOf({ from, to }: InTransit, definition: MessageDefinition | undefined, message: ValueMap): number {
     let bytes = encode(message).length + envelopeBytes + (definition?.signed === true ? signatureBytes : 0);
     if (!namesBlobs(message)) return bytes;

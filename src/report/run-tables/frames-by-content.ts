@@ -7,8 +7,8 @@
  * is computed again here.
  */
 import { KeyCounts } from '../../host/occurrences.ts';
-import { equalBytes } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import type { MessageDefinition } from '../../protocols/define.ts';
 
 export interface SentMessage {

@@ -2,7 +2,7 @@
 import type { SeenObservation } from '../../actors/system.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Scorer } from '../../kernel/properties.ts';
-import { tableOf, type Cell, type Table } from '../../kernel/table.ts';
+import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
 import type { Measure } from '../../protocols/define.ts';
 import { namedMeasuresMax, namedValuesIn } from '../../protocols/named-measures.ts';
 import { numberIn, seconds, type RunReader } from './reading.ts';

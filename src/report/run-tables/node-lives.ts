@@ -9,7 +9,7 @@ import type { Selection } from '../../faults/faults.ts';
 import { faultKindNamed, faultKindOf } from '../../faults/registry.ts';
 import type { TraceRecord } from '../../judge/trace-reader.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { tableOf, type Table } from '../../kernel/table.ts';
+import { tableOf, type Table } from '../../kernel/text/table.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { FaultHit, FaultTime } from './fault-times.ts';
 import { isMap, seconds, type RunReader } from './reading.ts';

@@ -4,7 +4,7 @@
 import type { NodeMetricsDefinition, SeenObservation, SystemDefinition } from '../../actors/system.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
-import { tableOf, type Table } from '../../kernel/table.ts';
+import { tableOf, type Table } from '../../kernel/text/table.ts';
 import { numberIn, type RunReader } from './reading.ts';
 
 /** Observations that are held for the distributions of rounds, at about 200 bytes each. */

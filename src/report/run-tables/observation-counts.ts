@@ -1,7 +1,7 @@
 /** Tables of observations by kind, for any roles. */
 import type { SeenObservation } from '../../actors/system.ts';
 import { compareText } from '../../kernel/ids.ts';
-import { tableOf, type Table } from '../../kernel/table.ts';
+import { tableOf, type Table } from '../../kernel/text/table.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { seconds, type RunReader } from './reading.ts';
 import { bucketWidthUs } from './traffic.ts';

@@ -1,9 +1,9 @@
 /** The last lines that each program has logged. */
 import type { SeenObservation } from '../../actors/system.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
-import { abridged } from '../../kernel/plain-words.ts';
-import { logKind, withoutColours } from '../../kernel/program-lines.ts';
+import { abridged } from '../../kernel/text/plain-words.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { logKind, withoutColours } from '../../kernel/user-code/program-lines.ts';
 import type { RunReader } from './reading.ts';
 
 export interface NodeLog {

@@ -1,7 +1,7 @@
 /**
  * Tables that put the quality of a run's result, such as a model's accuracy, beside the bytes that were sent for it.
  */
-import { tableOf, type Table } from '../../kernel/table.ts';
+import { tableOf, type Table } from '../../kernel/text/table.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { recordsOf } from '../table.ts';
 import type { MeasuredTable } from './measures.ts';

@@ -2,7 +2,7 @@
 import type { ReportChart, ReportFacts } from '../../actors/system.ts';
 import type { TraceReader } from '../../judge/trace-reader.ts';
 import { present } from '../../kernel/assert.ts';
-import { tableOf, type Table } from '../../kernel/table.ts';
+import { tableOf, type Table } from '../../kernel/text/table.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import { messagesByKind, vocabularyOfStored, type Registry } from '../../scenario/registry.ts';

@@ -6,8 +6,8 @@
  */
 import type { TimelineSpan } from '../../actors/system.ts';
 import { findingTitle } from '../../judge/verdict.ts';
-import { counted, truncated } from '../../kernel/plain-words.ts';
-import { tableOf, type Cell, type Table } from '../../kernel/table.ts';
+import { counted, truncated } from '../../kernel/text/plain-words.ts';
+import { tableOf, type Cell, type Table } from '../../kernel/text/table.ts';
 import type { VerdictFile } from '../../run/folder/verdict-file.ts';
 import type { FaultTime } from './fault-times.ts';
 import type { LifeSpan } from './node-lives.ts';

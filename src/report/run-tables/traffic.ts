@@ -5,7 +5,7 @@
  * kinds with little traffic as "other kinds"; the table of totals has all of them.
  */
 import { compareText } from '../../kernel/ids.ts';
-import { tableOf, type Table } from '../../kernel/table.ts';
+import { tableOf, type Table } from '../../kernel/text/table.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { FrameListener } from './frame-ledger.ts';
 import { milliseconds, seconds } from './reading.ts';

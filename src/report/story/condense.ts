@@ -2,8 +2,8 @@
 import type { Explanation } from '../../analysis/explain/explain.ts';
 import { rankOf, type Moment } from '../../analysis/explain/story/moments.ts';
 import { standstillLines } from '../../analysis/explain/words.ts';
-import { abridged } from '../../kernel/plain-words.ts';
-import { withTimerNames } from '../../kernel/timer-names.ts';
+import { withTimerNames } from '../../kernel/node/timer-names.ts';
+import { abridged } from '../../kernel/text/plain-words.ts';
 import { maskText } from '../../platform/masking.ts';
 import { storyStepsMax, type FailureStory, type StoryStep } from './story.ts';
 

@@ -1,5 +1,5 @@
 /** Says which faults a failure needs, and no more than runs without them have shown. */
-import { abridged, counted } from '../../kernel/plain-words.ts';
+import { abridged, counted } from '../../kernel/text/plain-words.ts';
 import type { FailureStory, StoryFault } from './story.ts';
 
 const listedFaultsMax = 12;

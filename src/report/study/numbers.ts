@@ -4,7 +4,7 @@
  */
 
 import type { Estimate } from '../../analysis/study/statistics.ts';
-import { grouped } from '../../kernel/plain-words.ts';
+import { grouped } from '../../kernel/text/plain-words.ts';
 
 /** Number of digits in tables: more than the precision of any interval of a study. */
 const tableDigits = 6;

@@ -2,7 +2,7 @@
 import type { Axis, Cell } from '../../analysis/study/grid.ts';
 import type { CellEstimate, StudySummary } from '../../analysis/study/summary.ts';
 import type { ChartWords, ClaimWords } from '../../analysis/study/words.ts';
-import type { Table } from '../../kernel/table.ts';
+import type { Table } from '../../kernel/text/table.ts';
 import { estimateText, figureText } from './numbers.ts';
 
 const undecided = 'undecided';

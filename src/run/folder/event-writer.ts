@@ -2,15 +2,15 @@
 import type { Frame } from '../../host/frames.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import { valueText } from '../../judge/first-difference.ts';
-import { concatBytes } from '../../kernel/bytes.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Input } from '../../kernel/contract.ts';
+import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
-import { abridged } from '../../kernel/plain-words.ts';
 import { observing, type Observation } from '../../kernel/properties.ts';
+import { abridged } from '../../kernel/text/plain-words.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { WorldData } from '../../kernel/world-kinds.ts';
-import type { Witness } from '../../simulator/recorder.ts';
+import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
+import type { Witness } from '../../simulator/watching/recorder.ts';
 import { DirectCauses, type CauseKind } from '../direct-causes.ts';
 import {
   eventBlockOf,

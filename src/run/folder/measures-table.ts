@@ -7,9 +7,9 @@
  */
 import { readFileSync } from 'node:fs';
 import type { MeasureSource } from '../../judge/measures.ts';
-import { formatCsvRow } from '../../kernel/csv.ts';
 import type { Observation } from '../../kernel/properties.ts';
-import { numberOf } from '../../kernel/rich-values.ts';
+import { formatCsvRow } from '../../kernel/text/csv.ts';
+import { numberOf } from '../../kernel/values/rich-values.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
 import { namedMeasuresMax, namedValuesIn } from '../../protocols/named-measures.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ChainName } from '../../judge/trace-format.ts';
-import type { Sha256 } from '../../kernel/blobs.ts';
+import type { Sha256 } from '../../kernel/storage/blobs.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { JoinedBytes } from '../joined-bytes.ts';
 import { EventReader } from './event-reader.ts';

@@ -10,7 +10,7 @@ import { segmentLine, segmentTableEnd, segmentTableHead } from '../../judge/segm
 import type { ChainName } from '../../judge/trace-format.ts';
 import type { ByteSource } from '../../judge/trace-reader.ts';
 import type { TraceSegment } from '../../judge/trace.ts';
-import { toHex } from '../../kernel/bytes.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import type { PartOfTrace } from './progress-file.ts';

@@ -6,7 +6,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { exitCodes, type VerdictClass } from '../../judge/verdict.ts';
-import { timelineOutcomes } from '../../kernel/call-timeline.ts';
+import { timelineOutcomes } from '../../kernel/verdicts/call-timeline.ts';
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 const Seconds = Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0));
@@ -15,7 +15,7 @@ const VerdictName = Schema.Literals(Object.keys(exitCodes) as VerdictClass[]);
 
 const FactEntry = Schema.Struct({ sequence: Schema.Int, at: Count, node: Schema.String, words: Schema.String });
 
-/** The calls that show why a history is not linearizable (kernel/call-timeline.ts). */
+/** The calls that show why a history is not linearizable (kernel/verdicts/call-timeline.ts). */
 export const TimelineEntry = Schema.Struct({
   calls: Schema.Array(
     Schema.Struct({

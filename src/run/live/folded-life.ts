@@ -11,9 +11,9 @@ import type { HostPorts } from '../../host/ports.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import type { Timer } from '../../host/timers.ts';
 import { firstDifferingPath, partAt, valueText } from '../../judge/first-difference.ts';
-import { namesBlobs } from '../../kernel/blobs.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
+import { namesBlobs } from '../../kernel/storage/blobs.ts';
 import type { InputTaken, JournalEntry, LifeBegun } from '../../live/node/host/journal-entry.ts';
 import { NodeJournal } from '../../live/node/host/node-journal.ts';
 

@@ -8,12 +8,12 @@
 import { frameIdentityText } from '../../host/frames.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
-import type { Sha256 } from '../../kernel/blobs.ts';
-import { toHex } from '../../kernel/bytes.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { Sha256 } from '../../kernel/storage/blobs.ts';
 import type { InputTaken, LifeBegun } from '../../live/node/host/journal-entry.ts';
 import type { PlacedEntry } from '../../live/node/storage/merged-journals.ts';
 import { FoldedLife, type HearCommand } from './folded-life.ts';

@@ -10,11 +10,11 @@ import { InvariantViolation } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { seedKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { readNodeState, stateKindOf, type StateData } from '../../kernel/node-states.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { readNodeState, stateKindOf, type StateData } from '../../kernel/verdicts/node-states.ts';
 import type { InputTaken, StepName } from '../../live/node/host/journal-entry.ts';
 import type { PlacedEntry } from '../../live/node/storage/merged-journals.ts';
-import type { Recorder } from '../../simulator/recorder.ts';
+import type { Recorder } from '../../simulator/watching/recorder.ts';
 import type { InjectorEvent } from './fault-injection/fault-injector.ts';
 import { FoldedLife } from './folded-life.ts';
 

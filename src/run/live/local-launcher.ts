@@ -5,13 +5,13 @@ import { inVersion } from '../../host/actor.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { TaskRunner } from '../../host/task-runner.ts';
 import { present } from '../../kernel/assert.ts';
-import type { BlobStore } from '../../kernel/blobs.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { BlobStore } from '../../kernel/storage/blobs.ts';
 import type { NodeOrder, NodeReport, Standing } from '../../live/node/host/orders.ts';
 import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
-import { castOf, type LiveNetwork } from '../../live/service/live-network.ts';
-import { MemberLinks } from '../../live/service/member-links.ts';
-import { startRosterNode, type RosterNode, type RosterNodeOptions } from '../../live/service/roster-node.ts';
+import { castOf, type LiveNetwork } from '../../live/service/network/live-network.ts';
+import { MemberLinks } from '../../live/service/network/member-links.ts';
+import { startRosterNode, type RosterNode, type RosterNodeOptions } from '../../live/service/start/roster-node.ts';
 import type { Accelerator } from '../../scenario/services.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 

@@ -1,8 +1,8 @@
 /** The parent's handle on one process of a live run: the messages in both directions, and how the process ended. */
 import type { ChildProcess } from 'node:child_process';
 import type { NodeId } from '../../kernel/ids.ts';
-import { lastLinesMax, withLastLines } from '../../live/service/last-lines.ts';
-import { nodeEnvironment } from '../../live/service/node-environment.ts';
+import { nodeEnvironment } from '../../live/service/configuration/node-environment.ts';
+import { lastLinesMax, withLastLines } from '../../live/service/monitoring/last-lines.ts';
 import { guardProcess } from '../../platform/guard.ts';
 import { forkOwn, ownModule } from '../../platform/own-processes.ts';
 import { forwardLogs } from '../../platform/user-logs.ts';

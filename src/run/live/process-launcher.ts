@@ -9,7 +9,7 @@ import { faultKindOf } from '../../faults/registry.ts';
 import { isObserver } from '../../faults/selector-words.ts';
 import { present } from '../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways, type Machine } from '../../kernel/machines.ts';
+import { Ways, type Machine } from '../../kernel/network/machines.ts';
 import type { NodeOrder, Standing } from '../../live/node/host/orders.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 import { NodeChild } from './node-child.ts';

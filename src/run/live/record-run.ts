@@ -17,7 +17,7 @@ import type { Micros } from '../../kernel/time.ts';
 import { mergedJournals, type PlacedEntry } from '../../live/node/storage/merged-journals.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { sourceOfFrame, type RecordedLife, type Recording } from '../../simulator/recording.ts';
+import { sourceOfFrame, type RecordedLife, type Recording } from '../../simulator/playback/recording.ts';
 import type { OpenRun } from '../folder/open.ts';
 import { nodesFolder } from '../folder/place.ts';
 import { FoldedRun, type HearCommandOf } from './folded-run.ts';

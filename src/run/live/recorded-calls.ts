@@ -12,8 +12,8 @@ import {
 import { writtenInput } from '../../faults/calls/written-values.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { isRecord } from '../../kernel/rich-values.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
 import type { OpenRun } from '../folder/open.ts';
 
 /** An `operation` among the inputs of a node. */

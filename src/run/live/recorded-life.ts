@@ -1,13 +1,13 @@
 /** Builds the recording of one incarnation of a live node: its inputs, and its requests that were never answered. */
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import type { Timer } from '../../host/timers.ts';
-import { equalBytes } from '../../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import type { Input, InputEvent, Message, RecordChange, SaveCommand } from '../../kernel/contract.ts';
+import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { applySave, changesOf } from '../../kernel/saves.ts';
+import { generationKeyOf } from '../../kernel/node/timer-names.ts';
+import { applySave, changesOf } from '../../kernel/storage/saves.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { generationKeyOf } from '../../kernel/timer-names.ts';
 import type { InputTaken } from '../../live/node/host/journal-entry.ts';
 import {
   peerOfEvent,
@@ -19,7 +19,7 @@ import {
   type RecordedInput,
   type RecordedLife,
   type UnheardInput,
-} from '../../simulator/recording.ts';
+} from '../../simulator/playback/recording.ts';
 
 /** What is restored from disk at the start of an incarnation. */
 interface Restored {

@@ -13,10 +13,10 @@ import { firstDifferingPath, partAt, valueText } from '../../judge/first-differe
 import { TraceRefused } from '../../judge/trace-format.ts';
 import type { TraceReader, TraceRecord } from '../../judge/trace-reader.ts';
 import { inOrderOfWeight, verdictOf, type Finding } from '../../judge/verdict.ts';
-import { BlobStore } from '../../kernel/blobs.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { seedKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { BlobStore } from '../../kernel/storage/blobs.ts';
 import type { InputTaken } from '../../live/node/host/journal-entry.ts';
 import {
   journaledNodes,
@@ -25,8 +25,8 @@ import {
   type PlacedEntry,
 } from '../../live/node/storage/merged-journals.ts';
 import { JournalRefused } from '../../live/node/storage/refused.ts';
-import { castOf, type Casting } from '../../live/service/live-network.ts';
-import { readRoster } from '../../live/service/roster.ts';
+import { castOf, type Casting } from '../../live/service/network/live-network.ts';
+import { readRoster } from '../../live/service/network/roster.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';

@@ -14,7 +14,7 @@ import { limits } from '../../kernel/limits.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { FrameSent, InputTaken, JournalEntry, StepName } from '../../live/node/host/journal-entry.ts';
 import type { PlacedEntry } from '../../live/node/storage/merged-journals.ts';
-import { Recorder, type Counters, type Watcher } from '../../simulator/recorder.ts';
+import { Recorder, type Counters, type Watcher } from '../../simulator/watching/recorder.ts';
 import type { InjectorEvent } from './fault-injection/fault-injector.ts';
 import { FoldedStates } from './folded-states.ts';
 

@@ -1,10 +1,10 @@
 /** Judges a soak from its folder alone, whether it is finished, interrupted or still running. */
 import type { SystemDefinition } from '../../actors/system.ts';
 import type { Finding } from '../../judge/verdict.ts';
-import { timelineLines } from '../../kernel/call-timeline.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { unnamedVersion } from '../../kernel/unnamed-version.ts';
-import { nodeIdsOf } from '../../live/service/roster.ts';
+import { timelineLines } from '../../kernel/verdicts/call-timeline.ts';
+import { unnamedVersion } from '../../kernel/verdicts/unnamed-version.ts';
+import { nodeIdsOf } from '../../live/service/network/roster.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { networkFolder, readLines, readPlan, type SoakPlan } from './soak-files.ts';
 import { readHistory, workParts, type NetworkHistory, type WorkTally } from './soak-properties.ts';

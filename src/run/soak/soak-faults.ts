@@ -8,7 +8,7 @@
 import type { Fault, FaultEffect, Selection } from '../../faults/faults.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways } from '../../kernel/machines.ts';
+import { Ways } from '../../kernel/network/machines.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { ChaosDraws } from '../../scenario/chaos/draw.ts';
 import type { Registry } from '../../scenario/registry.ts';

@@ -14,7 +14,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { journaledNodes, type JournalEnded, type PlacedEntry } from '../../live/node/storage/merged-journals.ts';
-import { castOf } from '../../live/service/live-network.ts';
+import { castOf } from '../../live/service/network/live-network.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { evaluationOptions } from '../../scenario/properties/evaluation-options.ts';

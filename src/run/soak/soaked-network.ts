@@ -3,12 +3,12 @@ import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs
 import { dirname, join } from 'node:path';
 import { seedKey } from '../../kernel/draws.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways } from '../../kernel/machines.ts';
+import { Ways } from '../../kernel/network/machines.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { NodeReport } from '../../live/node/host/orders.ts';
-import type { LiveNetwork } from '../../live/service/live-network.ts';
-import { writeNetwork } from '../../live/service/network-file.ts';
-import { rosterText } from '../../live/service/roster.ts';
+import type { LiveNetwork } from '../../live/service/network/live-network.ts';
+import { writeNetwork } from '../../live/service/network/network-file.ts';
+import { rosterText } from '../../live/service/network/roster.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { nodesFolder, runFiles } from '../folder/place.ts';
 import { keepInputs } from '../keep-inputs.ts';

@@ -6,8 +6,8 @@ import { checkDrift, checkSpan, networkSpanUsMax } from '../../faults/bounds.ts'
 import type { Strength } from '../../faults/drawn-kind.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
+import { dimensions, writeQuantity } from '../../kernel/text/units.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import { resolveSelector } from '../faults/selectors.ts';
 import { isObservable } from '../registry.ts';
 import { reportUnknownKind, type ResolveContext } from '../resolve-context.ts';

@@ -4,7 +4,7 @@
  * without being named.
  */
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import type { Machine, Ways } from '../../kernel/machines.ts';
+import type { Machine, Ways } from '../../kernel/network/machines.ts';
 import { waysOf, type ResolveContext } from '../resolve-context.ts';
 import type { ChaosWords } from './words.ts';
 

@@ -10,7 +10,7 @@ import * as Getter from 'effect/SchemaGetter';
 import * as Issue from 'effect/SchemaIssue';
 import type { DrawnKind, Strength } from '../../faults/drawn-kind.ts';
 import { faultKinds, isYoungerKind, type AnyFaultKind, type FaultEffect } from '../../faults/registry.ts';
-import { dimensions, quantityPattern, readQuantity, writeQuantity } from '../../kernel/units.ts';
+import { dimensions, quantityPattern, readQuantity, writeQuantity } from '../../kernel/text/units.ts';
 import { DurationUs, Ppm, Share, withDefault } from '../../protocols/quantities.ts';
 
 /** A kind of fault that chaos draws, with the fault that it is. */

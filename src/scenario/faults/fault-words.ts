@@ -7,8 +7,8 @@
 import * as Schema from 'effect/Schema';
 import type { SelectorSchemas } from '../../faults/define.ts';
 import { faultKinds } from '../../faults/registry.ts';
+import { dimensions } from '../../kernel/text/units.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { dimensions } from '../../kernel/units.ts';
 import { DurationUs, described } from '../../protocols/quantities.ts';
 
 const optional = Schema.optionalKey;

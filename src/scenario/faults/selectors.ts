@@ -15,7 +15,7 @@ import {
 } from '../../faults/selector-words.ts';
 import { childKey, drawWord, purposes, type DrawKey } from '../../kernel/draws.ts';
 import { compareNodeIds, inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { regionKey, regionOf } from '../../simulator/links.ts';
+import { regionKey, regionOf } from '../../simulator/network/links.ts';
 import { nearestWord } from '../nearest-word.ts';
 import type { KeyPath } from '../problems.ts';
 import { allNodes, reportUnknown, waysOf, type ResolveContext } from '../resolve-context.ts';

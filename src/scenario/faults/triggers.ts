@@ -3,7 +3,7 @@ import { calledKind, endedKind, retriedKind } from '../../faults/calls/plan.ts';
 import type { Trigger } from '../../faults/faults.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { dimensions, readQuantity, writeQuantity } from '../../kernel/units.ts';
+import { dimensions, readQuantity, writeQuantity } from '../../kernel/text/units.ts';
 import type { KeyPath } from '../problems.ts';
 import { isObservable, type Registry } from '../registry.ts';
 import { reportUnknownKind, type ResolveContext } from '../resolve-context.ts';

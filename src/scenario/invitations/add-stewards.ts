@@ -3,7 +3,7 @@ import { lateInviteesOf } from '../../faults/members.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { Ways, type Placing } from '../../kernel/machines.ts';
+import { Ways, type Placing } from '../../kernel/network/machines.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { stewardOf } from '../../protocols/roster/messages.ts';
 import { upstreamOf } from '../../protocols/roster/placing.ts';

@@ -6,8 +6,8 @@ import type { CarrierFigures } from '../../actors/carrier.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { Ways, type CarryRule } from '../../kernel/machines.ts';
-import { grouped } from '../../kernel/plain-words.ts';
+import { Ways, type CarryRule } from '../../kernel/network/machines.ts';
+import { grouped } from '../../kernel/text/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import {
   blindWaitUsMax,

@@ -5,7 +5,7 @@ import { radioUseOf, type RoleDefinition } from '../../actors/define.ts';
 import type { SelectorSchemas } from '../../faults/define.ts';
 import type { SelectorWords } from '../../faults/selector-words.ts';
 import { inIdOrder, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways, type CarryRule, type Machine, type Placing } from '../../kernel/machines.ts';
+import { Ways, type CarryRule, type Machine, type Placing } from '../../kernel/network/machines.ts';
 import { listOf } from '../../protocols/define.ts';
 import { described } from '../../protocols/quantities.ts';
 import { resolveSelector } from '../faults/selectors.ts';

@@ -1,7 +1,7 @@
 /** Which `machines` and `carry` a network with invitations can have. `run` and `deploy` both ask here. */
 import type { RoleDefinition } from '../../actors/define.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways, type CarryRule } from '../../kernel/machines.ts';
+import { Ways, type CarryRule } from '../../kernel/network/machines.ts';
 import type { RoleTerms } from '../../protocols/roster/signed-roster.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';

@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { compareNodeIds, inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import type { Machine } from '../../kernel/machines.ts';
+import type { Machine } from '../../kernel/network/machines.ts';
 import { listOf } from '../../protocols/define.ts';
 import type { KeyPath } from '../problems.ts';
 import { allNodes, reportUnknown, type ResolveContext } from '../resolve-context.ts';

@@ -2,7 +2,7 @@
 import { radioUseOf } from '../../actors/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { compareText, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways } from '../../kernel/machines.ts';
+import { Ways } from '../../kernel/network/machines.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import type { PlacedInput, StandIns } from '../../protocols/placed-sections.ts';
 import type { ReportProblem } from '../problems.ts';

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways } from '../../kernel/machines.ts';
+import { Ways } from '../../kernel/network/machines.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
 import { withSites } from '../../protocols/roster/placing.ts';
 import { parseRoute, routeFileOf, type Route } from '../../protocols/roster/route.ts';

@@ -2,8 +2,8 @@
 import type { CarrierLayout } from '../../actors/carrier.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { Ways, type CarryRule } from '../../kernel/machines.ts';
-import { firstLeg, Grid } from '../../simulator/movement.ts';
+import { Ways, type CarryRule } from '../../kernel/network/machines.ts';
+import { firstLeg, Grid } from '../../simulator/devices/movement.ts';
 import type { Registry } from '../registry.ts';
 import { startSeedOf, type ResolvedScenario } from '../resolved.ts';
 import { mayTalk, nodesOf } from './carry.ts';

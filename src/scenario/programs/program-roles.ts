@@ -6,7 +6,7 @@
  */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
-import { emptyPostgres, isEmptyPostgres } from '../../kernel/program-placeholders.ts';
+import { emptyPostgres, isEmptyPostgres } from '../../kernel/user-code/program-placeholders.ts';
 import type { ProgramOptions } from '../../programs/program.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import type { ProgramWords } from './program-words.ts';

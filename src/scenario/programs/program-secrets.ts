@@ -1,6 +1,6 @@
 /** The credentials that a scenario gives its programs, roles, trainer or project, so that they can be masked. */
 import type { Value } from '../../kernel/codec.ts';
-import { isRecord } from '../../kernel/rich-values.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
 import { listKnownSecrets, mayHoldCredentials } from '../../platform/masking.ts';
 import { findCredentials, isHarmless, isSecretName } from '../../programs/wire/credentials.ts';
 import { isDistinct, Masker } from '../../programs/wire/masker.ts';

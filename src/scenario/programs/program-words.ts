@@ -1,14 +1,14 @@
 /** The words of a role that is an ordinary Node program, and what may be wrong with them. */
 import * as Schema from 'effect/Schema';
 import { parseNodeId } from '../../kernel/ids.ts';
-import { isModulePath } from '../../kernel/modules.ts';
+import { dimensions, readQuantity } from '../../kernel/text/units.ts';
+import { isModulePath } from '../../kernel/user-code/modules.ts';
 import {
   emptyPostgres,
   isPostgresFile,
   placeholdersOf,
   resemblesPlaceholder,
-} from '../../kernel/program-placeholders.ts';
-import { dimensions, readQuantity } from '../../kernel/units.ts';
+} from '../../kernel/user-code/program-placeholders.ts';
 import { httpWords, mistakesOfHttp } from '../../protocols/http-calls.ts';
 import { described } from '../../protocols/quantities.ts';
 import { nearestWord } from '../nearest-word.ts';

@@ -10,7 +10,7 @@ import { comparisonWords, measureWords, type MeasureBound } from '../../judge/me
 import { assert, present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { satisfied, type Property, type PropertyKind } from '../../kernel/properties.ts';
-import { dimensions, readQuantity, writeQuantity } from '../../kernel/units.ts';
+import { dimensions, readQuantity, writeQuantity } from '../../kernel/text/units.ts';
 import { findMeasure } from '../../protocols/named-measures.ts';
 import { described } from '../../protocols/quantities.ts';
 import type { KeyPath } from '../problems.ts';

@@ -4,8 +4,8 @@
  */
 import * as Schema from 'effect/Schema';
 import { present } from '../../kernel/assert.ts';
-import { isModulePath } from '../../kernel/modules.ts';
 import type { Property } from '../../kernel/properties.ts';
+import { isModulePath } from '../../kernel/user-code/modules.ts';
 import { switchable } from '../../protocols/quantities.ts';
 import type { KeyPath } from '../problems.ts';
 import { vocabularyOf, youngerKey, type Registry } from '../registry.ts';

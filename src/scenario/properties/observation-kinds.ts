@@ -14,10 +14,10 @@
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { PrintedKinds } from '../../actors/role-definition.ts';
 import type { Finding } from '../../judge/verdict.ts';
-import { looksLike, mayMean } from '../../kernel/misspelt.ts';
-import { isStateKind } from '../../kernel/node-states.ts';
 import type { Observation, Property } from '../../kernel/properties.ts';
-import { isWorldKind, worldKinds } from '../../kernel/world-kinds.ts';
+import { looksLike, mayMean } from '../../kernel/text/misspelt.ts';
+import { isStateKind } from '../../kernel/verdicts/node-states.ts';
+import { isWorldKind, worldKinds } from '../../kernel/verdicts/world-kinds.ts';
 import { nearestWord } from '../nearest-word.ts';
 import type { Registry } from '../registry.ts';
 import { unprintedWords } from '../resolve-context.ts';

@@ -1,7 +1,7 @@
 /** The files of properties that a scenario or one of its programs names under `properties`. */
 import { dirname, resolve } from 'node:path';
-import { isModulePath, type OwnModule } from '../../kernel/modules.ts';
-import { rolesReadBy } from '../../kernel/node-states.ts';
+import { isModulePath, type OwnModule } from '../../kernel/user-code/modules.ts';
+import { rolesReadBy } from '../../kernel/verdicts/node-states.ts';
 import { nearestWord } from '../nearest-word.ts';
 import { roleNamesIn } from '../needed-systems.ts';
 import type { Problem } from '../problems.ts';

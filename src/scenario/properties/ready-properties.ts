@@ -8,7 +8,7 @@ import type { FinalRead } from '../../faults/calls/call-world.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Property, PropertyKind } from '../../kernel/properties.ts';
-import { UserMistake } from '../../kernel/user-calls.ts';
+import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import { described } from '../../protocols/quantities.ts';
 import type { KeyPath } from '../problems.ts';
 import { isObservable, vocabularyOf, type Registry } from '../registry.ts';

@@ -3,12 +3,12 @@ import { classifyDecline, withErrorAsDecline } from '../../faults/calls/expected
 import { isFinalCall } from '../../faults/calls/plan.ts';
 import { valueText } from '../../judge/first-difference.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { isList } from '../../kernel/collections/sparse-tree.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { abridged, printable } from '../../kernel/plain-words.ts';
 import { factOf, type Fact, type Observation } from '../../kernel/properties.ts';
-import { digitsOf, isRecord } from '../../kernel/rich-values.ts';
-import { isList } from '../../kernel/sparse-tree.ts';
-import type { WorldData } from '../../kernel/world-kinds.ts';
+import { abridged, printable } from '../../kernel/text/plain-words.ts';
+import { digitsOf, isRecord } from '../../kernel/values/rich-values.ts';
+import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
 import { identityOf, normalize, type Tolerance } from './value-difference.ts';
 
 /** What one node gave for a read, or has in a field. Only an answer has a value. */

@@ -9,7 +9,6 @@ import { calledKind, endedKind, operationsOf } from '../../faults/calls/plan.ts'
 import { partAt, valueText } from '../../judge/first-difference.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { carriesState, stateKindOf, type StateData } from '../../kernel/node-states.ts';
 import {
   irrelevant,
   observing,
@@ -19,8 +18,9 @@ import {
   type Property,
 } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { UserMistake } from '../../kernel/user-calls.ts';
-import type { WorldData } from '../../kernel/world-kinds.ts';
+import { UserMistake } from '../../kernel/user-code/user-calls.ts';
+import { carriesState, stateKindOf, type StateData } from '../../kernel/verdicts/node-states.ts';
+import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
 import { ConvergesOptions, type ReadyRequest } from '../properties/ready-properties.ts';
 import { versionsOf } from '../roles/role-versions.ts';
 import {

@@ -11,7 +11,7 @@ import { mapRoles, type RoleMapping } from '../../checker/ready/role-mapping.ts'
 import { setChecker } from '../../checker/ready/set.ts';
 import type { FinalRead } from '../../faults/calls/call-world.ts';
 import { operationsOf } from '../../faults/calls/plan.ts';
-import { UserMistake } from '../../kernel/user-calls.ts';
+import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import {
   CounterOptions,
   QueueOptions,

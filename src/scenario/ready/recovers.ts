@@ -12,7 +12,6 @@ import { expectsAnswer, isFinalCall, isProbe, lineOf, operationsOf } from '../..
 import { valueText } from '../../judge/first-difference.ts';
 import { present } from '../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { abridged, printable } from '../../kernel/plain-words.ts';
 import {
   factOf,
   irrelevant,
@@ -23,8 +22,9 @@ import {
   type Outcome,
   type Property,
 } from '../../kernel/properties.ts';
-import { UserMistake } from '../../kernel/user-calls.ts';
-import { isWorldKind, type WorldData } from '../../kernel/world-kinds.ts';
+import { abridged, printable } from '../../kernel/text/plain-words.ts';
+import { UserMistake } from '../../kernel/user-code/user-calls.ts';
+import { isWorldKind, type WorldData } from '../../kernel/verdicts/world-kinds.ts';
 import { isLoginFailure, isRateLimited, readStatus } from '../../protocols/http-callers.ts';
 import { RecoversOptions, type ReadyRequest } from '../properties/ready-properties.ts';
 import { isObservable } from '../registry.ts';

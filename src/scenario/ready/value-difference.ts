@@ -1,10 +1,10 @@
 /** Compares the values of two nodes regardless of the order of their Sets and Maps, and says where they first differ. */
 import { valueText } from '../../judge/first-difference.ts';
-import { toHex } from '../../kernel/bytes.ts';
 import { encode, type Value } from '../../kernel/codec.ts';
+import { isList } from '../../kernel/collections/sparse-tree.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import { compareText } from '../../kernel/ids.ts';
-import { isRecord, withoutTrees } from '../../kernel/rich-values.ts';
-import { isList } from '../../kernel/sparse-tree.ts';
+import { isRecord, withoutTrees } from '../../kernel/values/rich-values.ts';
 
 /** What does not count as a difference. */
 export interface Tolerance {

@@ -2,12 +2,19 @@
  * Guards the functions that a user's role brings into a scenario. Each part is wrapped once, and keeps one identity.
  */
 import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
-import { isStateKind } from '../../kernel/node-states.ts';
-import { copyOf, unencodableIn } from '../../kernel/plain-values.ts';
+import type { TaskDefinition } from '../../kernel/node/tasks.ts';
 import type { Property, Scorer } from '../../kernel/properties.ts';
-import { richAs, toPlain } from '../../kernel/rich-values.ts';
-import type { TaskDefinition } from '../../kernel/tasks.ts';
-import { aNumber, anObject, aValue, callUser, UserMistake, withCheckedCalls } from '../../kernel/user-calls.ts';
+import {
+  aNumber,
+  anObject,
+  aValue,
+  callUser,
+  UserMistake,
+  withCheckedCalls,
+} from '../../kernel/user-code/user-calls.ts';
+import { copyOf, unencodableIn } from '../../kernel/values/plain-values.ts';
+import { richAs, toPlain } from '../../kernel/values/rich-values.ts';
+import { isStateKind } from '../../kernel/verdicts/node-states.ts';
 import { SectionRefused, type Measure, type SectionDefinition } from '../../protocols/define.ts';
 
 function once<Part extends object>(guard: (part: Part) => Part): (part: Part) => Part {

@@ -10,10 +10,16 @@ import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { RoleDefinition } from '../../actors/define.ts';
-import { concatBytes, toHex } from '../../kernel/bytes.ts';
-import { isModulePath, readTitle, registerModule, type ModuleExports, type OwnModule } from '../../kernel/modules.ts';
-import { isEmptyPostgres } from '../../kernel/program-placeholders.ts';
+import { concatBytes, toHex } from '../../kernel/encoding/bytes.ts';
 import type { Property } from '../../kernel/properties.ts';
+import {
+  isModulePath,
+  readTitle,
+  registerModule,
+  type ModuleExports,
+  type OwnModule,
+} from '../../kernel/user-code/modules.ts';
+import { isEmptyPostgres } from '../../kernel/user-code/program-placeholders.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { importedProgram, importProgram, isStartable } from '../programs/program-imports.ts';
 import { fileOfRole, isProgramPath, programAt } from '../programs/program-roles.ts';

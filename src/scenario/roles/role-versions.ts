@@ -10,7 +10,7 @@ import type { RoleDefinition } from '../../actors/define.ts';
 import { isMemberKind } from '../../faults/registry.ts';
 import { taskNameOf } from '../../host/task-runner.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
-import { isModulePath, readTitle, titleOf } from '../../kernel/modules.ts';
+import { isModulePath, readTitle, titleOf } from '../../kernel/user-code/modules.ts';
 import type { SectionDefinition } from '../../protocols/define.ts';
 import type { KeyPath } from '../problems.ts';
 import { pathOfRole } from '../programs/program-roles.ts';

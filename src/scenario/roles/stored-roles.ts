@@ -10,9 +10,9 @@ import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
-import { equalBytes } from '../../kernel/bytes.ts';
+import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
-import { shellWord } from '../../kernel/plain-words.ts';
+import { shellWord } from '../../kernel/text/plain-words.ts';
 import { IgnoreRules } from '../../platform/ignored-files.ts';
 
 /** The folder of a run with copies of the scenario's own roles. */

@@ -2,7 +2,7 @@
  * A scenario's text or changes may come over a network, from a queue or a page. They must not bring a command with
  * them.
  */
-import { printable } from '../../kernel/plain-words.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
 import { loadScenario, type Loaded, type LoadRequest } from '../load.ts';
 import { namedProgram } from './programs.ts';
 

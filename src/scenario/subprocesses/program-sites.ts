@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
-import { counted } from '../../kernel/plain-words.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { isFolder, isLitter, siteNamesIn } from '../../platform/site-folders.ts';
 import type { ProgramSites } from '../../platform/subprocesses/program-pool.ts';

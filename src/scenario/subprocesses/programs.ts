@@ -9,12 +9,12 @@
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, relative, resolve, sep } from 'node:path';
-import { createAbort, RunAborted } from '../../kernel/aborts.ts';
-import { toHex } from '../../kernel/bytes.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
-import { printable } from '../../kernel/plain-words.ts';
-import { headLine, programFileName, type ProgramReply, type ProgramRequest } from '../../kernel/programs.ts';
-import { allocateBlob, copyBytes } from '../../kernel/shared-bytes.ts';
+import { allocateBlob, copyBytes } from '../../kernel/storage/shared-bytes.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
+import { headLine, programFileName, type ProgramReply, type ProgramRequest } from '../../kernel/user-code/programs.ts';
+import { createAbort, RunAborted } from '../../kernel/verdicts/aborts.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { isMasking, maskText } from '../../platform/masking.ts';
 import { FolderRefused } from '../../platform/refused.ts';

@@ -11,7 +11,7 @@ import { basename, dirname, isAbsolute, join, parse, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { printable } from '../../kernel/plain-words.ts';
+import { printable } from '../../kernel/text/plain-words.ts';
 import { readText } from '../load.ts';
 import { isUnloaded } from '../needed-systems.ts';
 import type { Problem } from '../problems.ts';

@@ -13,7 +13,7 @@
 import type { SystemDefinition } from '../../actors/system.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { isModulePath } from '../../kernel/modules.ts';
+import { isModulePath } from '../../kernel/user-code/modules.ts';
 import { nearestWord } from '../nearest-word.ts';
 import type { Position, Problem } from '../problems.ts';
 import { progressKeys } from '../properties/expectations.ts';

@@ -3,7 +3,7 @@
  * keeps texts of users.
  */
 import { Document, isDocument, visit } from 'yaml';
-import { escapedIn, isPrintable } from '../../kernel/plain-words.ts';
+import { escapedIn, isPrintable } from '../../kernel/text/plain-words.ts';
 
 /** The text of a value, or of a document whose style was chosen already. It reads back to the same values. */
 export function yamlText(content: unknown): string {

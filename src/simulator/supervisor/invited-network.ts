@@ -3,15 +3,15 @@ import type { OperationDefinitions } from '../../actors/define.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
 import type { FaultEngine } from '../../faults/fault-engine.ts';
 import type { Operation, OperationOutcome } from '../../host/operations.ts';
-import type { BlobStore } from '../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { ComputeCommand } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Placing } from '../../kernel/machines.ts';
+import type { Placing } from '../../kernel/network/machines.ts';
+import type { BlobStore } from '../../kernel/storage/blobs.ts';
 import type { RoleTerms } from '../../protocols/roster/signed-roster.ts';
-import type { SimCalls } from '../calls.ts';
-import type { LifecycleParts } from '../lifecycle.ts';
-import type { Network } from '../network.ts';
+import type { SimCalls } from '../faults/calls.ts';
+import type { Network } from '../network/network.ts';
+import type { LifecycleParts } from '../node/lifecycle.ts';
 import type { Supervisor } from './supervisor.ts';
 
 /** A machine that joins by one invitation. */

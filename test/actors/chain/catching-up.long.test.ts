@@ -4,8 +4,8 @@
 import { describe, expect, test } from 'vitest';
 import { blsOf } from '../../../src/crypto/bls.ts';
 import { scenarioKey } from '../../../src/crypto/scenario-keys.ts';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import { decode, encode, type Value } from '../../../src/kernel/codec.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
 import { voteCast } from '../../../src/protocols/chain/simplex/messages.ts';
 import { ballotBytes, nullifyBallot } from '../../../src/protocols/chain/simplex/votes.ts';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { chainView } from '../../../src/actors/chain/explorer.ts';
 import type { ViewReader } from '../../../src/actors/system-view.ts';
 import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
-import { fromBigInt } from '../../../src/kernel/integers.ts';
+import { fromBigInt } from '../../../src/kernel/numbers/integers.ts';
 
 type Seen = readonly [kind: string, data: ValueMap, node?: string];
 

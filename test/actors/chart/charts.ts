@@ -1,7 +1,7 @@
 /** A small role whose chart has one of everything that coverage and mutation look at. */
 import { not } from 'xstate';
 import { act, record, roleSetup, save, send, type RoleDefinition, type RoleEvent } from '../../../src/actors/define.ts';
-import { buggify } from '../../../src/kernel/buggify.ts';
+import { buggify } from '../../../src/kernel/node/buggify.ts';
 import { roleOf } from '../../support/actors/planted-role.ts';
 
 interface LampContext {

@@ -8,7 +8,7 @@ import type { FlowerData } from '../../../src/protocols/flower/observations.ts';
 import { TrialRunner, trialEnd } from '../../../src/run/trial.ts';
 import { readDataFiles } from '../../../src/scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../src/scenario/data/data-folders.ts';
-import type { Witness } from '../../../src/simulator/recorder.ts';
+import type { Witness } from '../../../src/simulator/watching/recorder.ts';
 import { scenarioOf } from '../../../src/testing/run-scenario.ts';
 import { needs } from '../../support/python.ts';
 

@@ -4,7 +4,7 @@ import { records, role, saveAll, type NodeOf } from 'orrery';
 import { expect, test } from 'vitest';
 import { ping } from '../../../examples/ping/ping.ts';
 import { withoutSave, withSave, type PendingSaves } from '../../../src/actors/handlers/pending-saves.ts';
-import { admittedSave } from '../../../src/kernel/saves.ts';
+import { admittedSave } from '../../../src/kernel/storage/saves.ts';
 import { actorHarness } from '../../../src/testing/actor-harness.ts';
 
 const parts = { protocol: ping, disk: { vote: { term: 0 }, log: records<string>() } };

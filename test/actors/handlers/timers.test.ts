@@ -8,7 +8,7 @@ import { alteredRole } from '../../../src/actors/chart/altered.ts';
 import { placesOf } from '../../../src/actors/chart/places.ts';
 import { inputWords } from '../../../src/analysis/explain/step-words.ts';
 import { TimerTable } from '../../../src/host/timers.ts';
-import { firingOf, withTimerNames } from '../../../src/kernel/timer-names.ts';
+import { firingOf, withTimerNames } from '../../../src/kernel/node/timer-names.ts';
 import { exploreSystem } from '../../checker/actors/explored.ts';
 
 const names = ['ring', 'ring/', 'ring/a', 'ring/a.b/c', 'ring/__proto__', 'other/a'] as const;

@@ -2,10 +2,10 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
 import type { ComputeCommand, Message } from '../../../src/kernel/contract.ts';
-import { plainDevice } from '../../../src/kernel/device.ts';
+import { plainDevice } from '../../../src/kernel/node/device.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import type { ForwardInput } from '../../../src/ml/transformer/task-inputs.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { fitReport } from '../../../src/protocols/device-policy/rules.ts';

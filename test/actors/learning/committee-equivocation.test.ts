@@ -1,8 +1,8 @@
 /** Workers that tell two stories of one round: two frames that they signed prove it, and nothing less does. */
 import { describe, expect, it } from 'vitest';
 import type { WorkerContext } from '../../../src/actors/learning/worker/context.ts';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { workersThatSay, type Saying } from '../../support/learning/spoiled-workers.ts';
 import {
   attendances,

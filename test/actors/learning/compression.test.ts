@@ -6,7 +6,7 @@ import { worker } from '../../../src/actors/learning/worker.ts';
 import { compress } from '../../../src/actors/learning/worker/compressing.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { SaveCommand } from '../../../src/kernel/contract.ts';
-import type { TaskDefinition } from '../../../src/kernel/tasks.ts';
+import type { TaskDefinition } from '../../../src/kernel/node/tasks.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';
 import { SteppedActor, blobNamed } from '../../support/actors/stepped-actor.ts';
 import {

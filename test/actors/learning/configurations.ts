@@ -1,7 +1,7 @@
 /** Configurations for actors that are stepped by a test: the bowl, a small committee, and few nodes. */
-import { BlobStore } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { configure, type Simulation } from '../../support/simulations/simulate.ts';
 import { publicKeysOf } from '../../support/values/signatures.ts';

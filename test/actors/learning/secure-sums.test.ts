@@ -4,8 +4,8 @@ import { defineAdversary, type AdversaryDefinition } from '../../../src/actors/a
 import { splitView } from '../../../src/actors/learning/adversaries/split-view.ts';
 import { isAwaitedAnswer } from '../../../src/actors/learning/aggregator/summing.ts';
 import { worker } from '../../../src/actors/learning/worker.ts';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { actorHarness } from '../../../src/testing/actor-harness.ts';
 import {
   countedWorkers,

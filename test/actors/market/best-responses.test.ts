@@ -4,8 +4,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { sides } from '../../../src/protocols/market/sides.ts';
-import { strategiesOf } from '../../../src/protocols/market/strategies.ts';
+import { sides } from '../../../src/protocols/market/economy/sides.ts';
+import { strategiesOf } from '../../../src/protocols/market/economy/strategies.ts';
 
 const textOf = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { defineRole } from '../../../src/actors/define.ts';
 import { owner } from '../../../src/actors/market/owner.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
-import type { TaskContext } from '../../../src/kernel/tasks.ts';
+import type { TaskContext } from '../../../src/kernel/node/tasks.ts';
 import type { Artifact } from '../../../src/protocols/learning/private-training/artifact.ts';
 import { artifactChunks, jsonIn } from '../../../src/protocols/market/data-leases/stated-artifact.ts';
 import { trainRoundTask, type RoundResult } from '../../../src/protocols/market/home/round.ts';

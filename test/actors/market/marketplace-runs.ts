@@ -1,7 +1,7 @@
 /** Runs the shipped marketplace with other settings, on a seed drawn at random that every failure names. */
 import { onTestFailed } from 'vitest';
 import type { Observation } from '../../../src/kernel/properties.ts';
-import { book, noProfits, statementsOf } from '../../../src/protocols/market/profits.ts';
+import { book, noProfits, statementsOf } from '../../../src/protocols/market/economy/profits.ts';
 import { randomInt } from '../../support/random.ts';
 import { verdictOf } from '../../support/simulations/shipped-scenarios.ts';
 

@@ -5,9 +5,9 @@ import { moveOf, trainedLabel } from '../../../src/actors/market/party/disputing
 import { bundleLabel, serve, takeWanted } from '../../../src/actors/market/party/exchange.ts';
 import { changeFolder, putItem, stateLabel } from '../../../src/actors/market/party/folders.ts';
 import type { Case, Party } from '../../../src/actors/market/party/state.ts';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
+import { uploadsMax } from '../../../src/protocols/market/audits/disputes.ts';
 import { partBytes } from '../../../src/protocols/market/calls.ts';
-import { uploadsMax } from '../../../src/protocols/market/disputes.ts';
 import { memberKey, uploadsKey } from '../../../src/protocols/market/entries.ts';
 
 const blob = (name: string, bytes = 1) => ({ blob: name, bytes }) as BlobRef;

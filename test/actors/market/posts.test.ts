@@ -1,7 +1,7 @@
 /** The jobs of a requester's owner in a simulated market, with the accidents that could cost money. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/kernel/bytes.ts';
+import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { packContract } from '../../../src/protocols/market/posting/material.ts';
 import { assembled } from '../../../src/protocols/market/vm/assembler.ts';
 import { encodeTensors } from '../../../src/protocols/market/vm/tensor-bytes.ts';

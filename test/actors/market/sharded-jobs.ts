@@ -1,6 +1,6 @@
 /** A job of two shards and two rounds on a small market. Its contract is so simple that a test knows the result. */
 import { expect } from 'vitest';
-import { toHex } from '../../../src/kernel/bytes.ts';
+import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { packContract } from '../../../src/protocols/market/posting/material.ts';
 import { assembled } from '../../../src/protocols/market/vm/assembler.ts';
 import { encodeTensors } from '../../../src/protocols/market/vm/tensor-bytes.ts';

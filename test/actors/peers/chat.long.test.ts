@@ -8,7 +8,7 @@ import { chatPart } from '../../../src/actors/peers/chat.ts';
 import type { Part } from '../../../src/actors/peers/part.ts';
 import { peerWith } from '../../../src/actors/peers/peer.ts';
 import type { ActContext } from '../../../src/crypto/acts.ts';
-import { toHex } from '../../../src/kernel/bytes.ts';
+import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 import type { Inbox } from '../../../src/protocols/peers/chat/store.ts';
 import { scenarioKeys } from '../../../src/protocols/peers/handshake/identity.ts';

@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MergedTally } from '../../../src/analysis/hunt/guided/merged-tally.ts';
 import { codeId } from '../../../src/scenario/identity.ts';
 import { runScenario, scenarioOf } from '../../../src/testing/testing.ts';
-import { guidedHunt } from '../../cli/guided-hunts.ts';
+import { guidedHunt } from '../../cli/verbs/hunt/guided-hunts.ts';
 import { ended, startOrrery } from '../../end-to-end/orrery-process.ts';
 import { seatFind, seatScenario, writeSeatProject } from '../../support/bugs/seat-project.ts';
 import { patiently } from '../../support/patience.ts';

@@ -21,7 +21,7 @@ import type { Observation } from '../../../src/kernel/properties.ts';
 import { AnswersInMemory } from '../../../src/platform/subprocesses/kept-answers.ts';
 import { ownerFor } from '../../../src/run/execute.ts';
 import { TrialRunner } from '../../../src/run/trial.ts';
-import { delayOf, endOf } from '../../../src/simulator/steering.ts';
+import { delayOf, endOf } from '../../../src/simulator/faults/steering.ts';
 import { chatterOver, type Transport } from './chatter.ts';
 import { subjectOf, subjectOfText } from './subject.ts';
 

@@ -4,7 +4,7 @@ import { systems } from '../../../src/actors/systems.ts';
 import type { MeasureWatch } from '../../../src/analysis/study/measures/define.ts';
 import { studyMeasures } from '../../../src/analysis/study/measures/registry.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
-import type { Counters } from '../../../src/simulator/recorder.ts';
+import type { Counters } from '../../../src/simulator/watching/recorder.ts';
 
 const registry = createRegistry(systems);
 const measure = studyMeasures(registry).get('adversary-score')!;

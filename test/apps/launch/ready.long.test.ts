@@ -29,7 +29,7 @@ import type { Outcome } from '../../../src/apps/launch/outcome.ts';
 import { checkMachines, checkQuorum } from '../../../src/apps/launch/quorums.ts';
 import type { CheckResult } from '../../../src/apps/launch/ready.ts';
 import { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
-import { toHex } from '../../../src/kernel/bytes.ts';
+import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { writeBackup } from '../../../src/live/node/storage/backup.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';

@@ -8,8 +8,8 @@ import type { CheckedSystem, SystemView, TaskAnswer } from '../../../src/checker
 import { runTask } from '../../../src/compute/inline-runner.ts';
 import { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
 import { assert, present } from '../../../src/kernel/assert.ts';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
-import { toHex } from '../../../src/kernel/bytes.ts';
+import { toHex } from '../../../src/kernel/encoding/bytes.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { gunzipData } from '../../../src/platform/gunzip.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';

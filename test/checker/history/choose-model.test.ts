@@ -3,7 +3,7 @@ import { Count, Schema, sequentialModel, type RoleDefinition } from 'orrery';
 import { expect, test } from 'vitest';
 import { chooseModel, type ModelChoice } from '../../../src/checker/history/choose-model.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
-import { toPlain } from '../../../src/kernel/rich-values.ts';
+import { toPlain } from '../../../src/kernel/values/rich-values.ts';
 import { evaluationOf, findingOf, inTurn, store } from './histories.ts';
 
 const { String: Text, Struct, NullOr } = Schema;

@@ -5,7 +5,7 @@ import { historyProperty } from '../../../src/checker/history/history.ts';
 import { Evaluation } from '../../../src/judge/evaluate.ts';
 import type { Finding } from '../../../src/judge/verdict.ts';
 import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
-import type { WorldData } from '../../../src/kernel/world-kinds.ts';
+import type { WorldData } from '../../../src/kernel/verdicts/world-kinds.ts';
 
 type Called = WorldData['world-operation-called'];
 type Ended = WorldData['world-operation-ended'];

@@ -2,8 +2,8 @@
 import { sequentialModel } from 'orrery';
 import { expect, test } from 'vitest';
 import { failureShape } from '../../../src/judge/failure-shape.ts';
-import { timelineLines } from '../../../src/kernel/call-timeline.ts';
 import { decode, encode } from '../../../src/kernel/codec.ts';
+import { timelineLines } from '../../../src/kernel/verdicts/call-timeline.ts';
 import { randomFraction } from '../../support/random.ts';
 import { drawnHistory, evaluationOf, findingOf, hasOrder, inTurn, store, tell, type Moment } from './histories.ts';
 

@@ -1,8 +1,8 @@
 /** A mistake in a user's model is told apart from one in the role. */
 import { sequentialModel } from 'orrery';
 import { expect, test } from 'vitest';
-import { timelineLines } from '../../../src/kernel/call-timeline.ts';
 import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
+import { timelineLines } from '../../../src/kernel/verdicts/call-timeline.ts';
 import { evaluationOf, findingOf, inTurn, store } from './histories.ts';
 
 type Data = Map<string, string | null>;

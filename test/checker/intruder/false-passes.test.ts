@@ -25,7 +25,7 @@ import { expect, it } from 'vitest';
 import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { nodesOf } from '../../../src/checker/actors/system.ts';
 import { intruderModel } from '../../../src/checker/intruder/intruder-model.ts';
-import { concatBytes, equalBytes, toHex } from '../../../src/kernel/bytes.ts';
+import { concatBytes, equalBytes, toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { counting } from '../../support/actors/whispers.ts';
 import { checked } from './attacks.ts';
 

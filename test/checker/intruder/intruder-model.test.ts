@@ -17,8 +17,8 @@ import { actorModel } from '../../../src/checker/actors/actor-model.ts';
 import { decodedSections, nodesOf, type CheckedNode } from '../../../src/checker/actors/system.ts';
 import { intruderModel } from '../../../src/checker/intruder/intruder-model.ts';
 import type { Intruder } from '../../../src/checker/intruder/system.ts';
-import { equalBytes, toHex } from '../../../src/kernel/bytes.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
+import { equalBytes, toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { irrelevant } from '../../../src/kernel/properties.ts';
 import { checked, type Checked } from './attacks.ts';
 

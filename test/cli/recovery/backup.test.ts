@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { describeBackup, nodesOfBackup, readBackedUp } from '../../../src/live/node/storage/backup.ts';
 import { copyStorage, fillFolder } from '../../../src/live/node/storage/node-copy.ts';
 import { openNodeFolder } from '../../../src/live/node/storage/open-node-folder.ts';

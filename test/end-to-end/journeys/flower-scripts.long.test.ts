@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { shellWord } from '../../../src/kernel/plain-words.ts';
+import { shellWord } from '../../../src/kernel/text/plain-words.ts';
 import { needs, python } from '../../support/python.ts';
 import { installForFile } from './user.ts';
 

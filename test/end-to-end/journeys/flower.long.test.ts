@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { shellWord } from '../../../src/kernel/plain-words.ts';
+import { shellWord } from '../../../src/kernel/text/plain-words.ts';
 import { blocksOf } from '../../docs/pages.ts';
 import { insertBefore, mendFlowerProject, writeFlowerProject } from '../../support/learning/flower-project.ts';
 import { needs, python } from '../../support/python.ts';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { readManifestFile } from '../../../src/ml/transformer/manifest-file.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { browserBytes, pcapOf, tcpConnection, type Timed } from '../../support/tunnels/made-captures.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { NodeId, role, Schema } from 'orrery';
 import { expect, test } from 'vitest';
 import { writtenInput } from '../../../src/faults/calls/written-values.ts';
-import { toPlain } from '../../../src/kernel/rich-values.ts';
+import { toPlain } from '../../../src/kernel/values/rich-values.ts';
 import { TrialRunner } from '../../../src/run/trial.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { get, run } from './scenarios.ts';

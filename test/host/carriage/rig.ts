@@ -3,8 +3,8 @@ import { createHmac } from 'node:crypto';
 import { Carriage, type CarriageEvent } from '../../../src/host/carriage/carriage.ts';
 import { parcelOf } from '../../../src/host/carriage/parcels.ts';
 import type { Frame } from '../../../src/host/frames.ts';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
 import { decode, encode, type ValueMap } from '../../../src/kernel/codec.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 
 export type End = 'a-00' | 'b-00';

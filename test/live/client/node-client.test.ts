@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { expect, expectTypeOf, it } from 'vitest';
 import { NodeClient, type NodeApiError } from '../../../src/apps/launch/node-client.ts';
-import { toHex } from '../../../src/kernel/bytes.ts';
+import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { freePort } from '../../support/ports.ts';
 import { digest, scriptedNode, scripts } from './scripted-node.ts';
 

@@ -1,6 +1,6 @@
 /** A site's rows and its unmasked update lie in the store from which it serves its masked one. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { BlobStore, type BlobRef } from '../../../src/kernel/blobs.ts';
+import { BlobStore, type BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { BlobExchange } from '../../../src/live/node/transport/blob-exchange.ts';
 import { decodeDataset } from '../../../src/ml/data/dataset.ts';
 import { patients, SiteProject, tableSites } from '../../support/learning/site-project.ts';

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { TaskRefused } from '../../../src/kernel/tasks.ts';
+import { TaskRefused } from '../../../src/kernel/node/tasks.ts';
 import { attacks, type Attack } from '../../../src/ml/attacks/attack.ts';
 import { forgeUpdate, type Knowledge } from '../../../src/ml/attacks/forge.ts';
 import { coordinateMax, isMergeable, UpdateRefused } from '../../../src/ml/merging/merge.ts';

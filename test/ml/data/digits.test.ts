@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/kernel/bytes.ts';
+import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { encodeDataset, selectSamples } from '../../../src/ml/data/dataset.ts';
 import { drawDigits, glyphs } from '../../../src/ml/data/digits.ts';
 import { sha256 } from '../federation.ts';

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../../src/kernel/bytes.ts';
+import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';
 import { firstWeights } from '../../../src/ml/models/first-weights.ts';
 import { modelFileOf, parametersOfFile } from '../../../src/ml/models/model-file.ts';

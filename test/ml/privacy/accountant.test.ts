@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { lnOfUpperTail } from '../../../src/kernel/normal-tail.ts';
+import { lnOfUpperTail } from '../../../src/kernel/numbers/normal-tail.ts';
 import { noiseFor, privacyLoss } from '../../../src/ml/privacy/accountant.ts';
 import { accountingRanges } from '../../../src/ml/privacy/mechanism.ts';
 import { renyiCurve } from '../../../src/ml/privacy/renyi.ts';

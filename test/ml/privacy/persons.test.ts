@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { blobsForActs } from '../../../src/host/vault-ports.ts';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { encodeDataset } from '../../../src/ml/data/dataset.ts';
 import { defaultPolicy, type SitePolicy } from '../../../src/ml/data/sites/site-policy.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';

@@ -1,7 +1,7 @@
 // Each bound on a frequency fails by chance less than once in 10^11 runs.
 import { createCipheriv } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { lnOfUpperTail } from '../../../src/kernel/normal-tail.ts';
+import { lnOfUpperTail } from '../../../src/kernel/numbers/normal-tail.ts';
 import { addDiscreteGaussian, deviationMax, poissonSample } from '../../../src/ml/privacy/samplers.ts';
 import { randomBytes } from '../../support/random.ts';
 

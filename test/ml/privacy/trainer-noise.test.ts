@@ -1,8 +1,8 @@
 /** What Orrery asks of a trainer under DP-SGD, and what it takes of the reply. */
 import { expect, test } from 'vitest';
 import { blobsForActs } from '../../../src/host/vault-ports.ts';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
-import { withProgram } from '../../../src/kernel/programs.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
+import { withProgram } from '../../../src/kernel/user-code/programs.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import type { TrainResult } from '../../../src/ml/tasks/local-training.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';

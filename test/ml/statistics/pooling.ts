@@ -1,6 +1,6 @@
 /** Statistics of several sites without a network: the tasks and the integers of the secure sum, one after another. */
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { parameterCount, type StatisticsColumn, type StatisticsModel } from '../../../src/ml/models/models.ts';
 import { encodeWeighted } from '../../../src/ml/privacy/contribution.ts';

@@ -3,9 +3,9 @@
  * for.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
-import { registerModule } from '../../../src/kernel/modules.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
+import { registerModule } from '../../../src/kernel/user-code/modules.ts';
 import { decodeDataset, encodeDataset, selectSamples } from '../../../src/ml/data/dataset.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { hyperparametersOf } from '../../../src/ml/strategies/schedules.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
-import { TaskRefused } from '../../../src/kernel/tasks.ts';
+import { TaskRefused } from '../../../src/kernel/node/tasks.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { decodeDataset } from '../../../src/ml/data/dataset.ts';
 import type { AfterTraining, ServerStep } from '../../../src/ml/strategies/definition.ts';
 import { factorOf, type Schedule } from '../../../src/ml/strategies/schedules.ts';

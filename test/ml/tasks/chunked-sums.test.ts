@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { runTask } from '../../../src/compute/inline-runner.ts';
-import { BlobStore, type BlobRef } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
-import type { TaskDefinition } from '../../../src/kernel/tasks.ts';
+import type { TaskDefinition } from '../../../src/kernel/node/tasks.ts';
+import { BlobStore, type BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';
 import { fingerprintOf } from '../../../src/ml/merging/fingerprint.ts';
 import { sumUpdates } from '../../../src/ml/merging/merge.ts';

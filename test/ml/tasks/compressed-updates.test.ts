@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import type { Compression } from '../../../src/ml/compression/compression.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import type { Model } from '../../../src/ml/models/models.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
-import { TaskRefused } from '../../../src/kernel/tasks.ts';
+import { TaskRefused } from '../../../src/kernel/node/tasks.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { attacks } from '../../../src/ml/attacks/attack.ts';
 import { encodeDataset } from '../../../src/ml/data/dataset.ts';
 import { drawDigits } from '../../../src/ml/data/digits.ts';

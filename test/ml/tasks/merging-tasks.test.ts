@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import { encode, type Value, type ValueMap } from '../../../src/kernel/codec.ts';
-import { TaskRefused } from '../../../src/kernel/tasks.ts';
+import { TaskRefused } from '../../../src/kernel/node/tasks.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { combineFingerprints, fingerprintOf } from '../../../src/ml/merging/fingerprint.ts';
 import { coordinateMax, mergedSamplesMax, sumUpdates } from '../../../src/ml/merging/merge.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import { encode, type Value, type ValueMap } from '../../../src/kernel/codec.ts';
-import { TaskRefused } from '../../../src/kernel/tasks.ts';
+import { TaskRefused } from '../../../src/kernel/node/tasks.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { decodeDataset, encodeDataset } from '../../../src/ml/data/dataset.ts';
 import { drawDigits } from '../../../src/ml/data/digits.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withProgram } from '../../../src/kernel/programs.ts';
+import { withProgram } from '../../../src/kernel/user-code/programs.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';
 import type { ProcessModel } from '../../../src/ml/models/models.ts';
 import { trainByProcess } from '../../../src/ml/training/trainer-calls.ts';

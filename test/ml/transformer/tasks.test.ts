@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runTask } from '../../../src/compute/inline-runner.ts';
-import { concatBytes } from '../../../src/kernel/bytes.ts';
+import { concatBytes } from '../../../src/kernel/encoding/bytes.ts';
 import { bytesOfFloats } from '../../../src/ml/floats.ts';
 import type { Block } from '../../../src/ml/transformer/layers.ts';
 import type { SpanWeights } from '../../../src/ml/transformer/manifest.ts';

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { openModel } from '../../../src/apps/inference/language-models/open-model.ts';
 import { runTask } from '../../../src/compute/inline-runner.ts';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
 import { encode } from '../../../src/kernel/codec.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import type { DecodeResult } from '../../../src/ml/transformer/task-inputs.ts';
 import { inferenceTasks } from '../../../src/ml/transformer/tasks.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';

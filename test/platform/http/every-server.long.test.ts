@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { Pressure } from '../../../src/kernel/admission.ts';
+import type { Pressure } from '../../../src/kernel/network/admission.ts';
 import { readHttpSettings, type HttpSettings } from '../../../src/platform/http/limits.ts';
 import { askOnce, type Asked } from '../../../tools/bench/abuse/loads.ts';
 import { serverCases, startServer } from './servers.ts';

@@ -2,13 +2,13 @@
 import { describe, expect, test } from 'vitest';
 import type { DiskFault } from '../../../src/faults/faults.ts';
 import { seedKey } from '../../../src/kernel/draws.ts';
-import { encodedSize } from '../../../src/kernel/encoded-size.ts';
+import { encodedSize } from '../../../src/kernel/encoding/encoded-size.ts';
 import { fileDamage } from '../../../src/programs/machine/files/damage.ts';
 import { openFlags } from '../../../src/programs/machine/files/descriptors.ts';
 import { pageBytes } from '../../../src/programs/machine/files/pages.ts';
 import type { BundleFiles } from '../../../src/programs/machine/files/volume.ts';
 import { Machine } from '../../../src/programs/machine/machine.ts';
-import { FileDisk } from '../../../src/simulator/storage.ts';
+import { FileDisk } from '../../../src/simulator/node/storage.ts';
 import { randomInt } from '../../support/random.ts';
 
 const { O_RDONLY, O_RDWR, O_WRONLY, O_CREAT, O_APPEND, O_TRUNC, O_SYNC } = openFlags;

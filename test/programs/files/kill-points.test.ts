@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { selectionsOf } from '../../../src/faults/effects.ts';
 import { waitsForWrite } from '../../../src/faults/kinds/kill.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
-import { endOf, type TimedFault } from '../../../src/simulator/steering.ts';
+import { endOf, type TimedFault } from '../../../src/simulator/faults/steering.ts';
 import { runScenario, type ScenarioRun } from '../../../src/testing/testing.ts';
 import { folderWith, logOf, runPrograms } from '../../support/programs/programs.ts';
 import { imports, run } from './run.ts';

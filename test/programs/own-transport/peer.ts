@@ -6,9 +6,9 @@
  */
 import { randomBytes, randomInt } from 'node:crypto';
 import type { Frame } from '../../../src/host/frames.ts';
-import { BlobStore, type BlobRef } from '../../../src/kernel/blobs.ts';
 import { decode, encode } from '../../../src/kernel/codec.ts';
 import { seedKey } from '../../../src/kernel/draws.ts';
+import { BlobStore, type BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { startTransport } from '../../../src/live/node/transport/start-transport.ts';
 import type { ArrivedFrame, Peer } from '../../../src/live/node/transport/transport.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { observationWords } from '../../../src/analysis/explain/step-words.ts';
 import { failureReport, type FailureReportInput } from '../../../src/judge/failure-report.ts';
-import { happeningOf } from '../../../src/kernel/program-chart.ts';
+import { happeningOf } from '../../../src/kernel/user-code/program-chart.ts';
 import { tcpProtocol, udpProtocol } from '../../../src/programs/protocol.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { folderWith, runPrograms } from '../../support/programs/programs.ts';

@@ -1,7 +1,7 @@
 /** The decoders show the same messages however a stream is divided, keep credentials back, and survive any bytes. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { isPrintable } from '../../../src/kernel/plain-words.ts';
+import { isPrintable } from '../../../src/kernel/text/plain-words.ts';
 import { Masker } from '../../../src/programs/wire/masker.ts';
 import { quote, spanOf, Traffic } from '../../../src/programs/wire/traffic.ts';
 import { conversations, secret, type Turn } from './conversations.ts';

@@ -1,10 +1,10 @@
 /** FedBuff's arithmetic against a plain reference, and what the check of an update refuses. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { BlobStore, type BlobRef } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
-import type { TaskContext } from '../../../src/kernel/tasks.ts';
+import type { TaskContext } from '../../../src/kernel/node/tasks.ts';
+import { BlobStore, type BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { compress } from '../../../src/ml/compression/compression.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';

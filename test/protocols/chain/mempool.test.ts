@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { decode, encode } from '../../../src/kernel/codec.ts';
-import { fromBigInt, toBigInt, type Unsigned } from '../../../src/kernel/integers.ts';
+import { fromBigInt, toBigInt, type Unsigned } from '../../../src/kernel/numbers/integers.ts';
 import { transactionId, transactionSize, type Transaction } from '../../../src/protocols/chain/ledger/transactions.ts';
 import {
   candidatesOf,

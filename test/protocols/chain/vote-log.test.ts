@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { standInPrimitives } from '../../../src/crypto/stand-in-primitives.ts';
 import { Vault } from '../../../src/crypto/vault.ts';
 import { blobsForActs } from '../../../src/host/vault-ports.ts';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import type { VaultCall } from '../../../src/kernel/vault.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { nullifyBallot, voteKinds, type Ballot } from '../../../src/protocols/chain/simplex/votes.ts';

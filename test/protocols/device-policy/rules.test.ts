@@ -1,7 +1,7 @@
 import * as Schema from 'effect/Schema';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { plainDevice } from '../../../src/kernel/device.ts';
+import { plainDevice } from '../../../src/kernel/node/device.ts';
 import { DevicePolicyWords } from '../../../src/protocols/device-policy/options.ts';
 import {
   costFactorOf,

@@ -1,7 +1,7 @@
 /** The calls of a market's participants: due moves, stale calls and silence, at random. */
 import type { Call } from '../../../src/protocols/market/calls.ts';
-import { dutyOf, owesSecret } from '../../../src/protocols/market/duties.ts';
 import { beaconKey, sponsorKey, type MarketJob } from '../../../src/protocols/market/entries.ts';
+import { dutyOf, owesSecret } from '../../../src/protocols/market/jobs/duties.ts';
 import { digest } from '../chain/ledger/test-chain.ts';
 import { auditors, historyOf, truth, type TestMarket } from './test-market.ts';
 

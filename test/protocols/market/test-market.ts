@@ -1,17 +1,8 @@
 /** A market on a chain without consensus, and the honest moves of its participants. */
 import assert from 'node:assert/strict';
-import { ticketChallenge, ticketTarget } from '../../../src/protocols/market/admission.ts';
-import { commitmentTo } from '../../../src/protocols/market/beacon.ts';
+import { commitmentTo } from '../../../src/protocols/market/audits/beacon.ts';
+import { hiddenRoot, plantOf, sealOf } from '../../../src/protocols/market/audits/seals.ts';
 import type { Call, CallOf } from '../../../src/protocols/market/calls.ts';
-import {
-  defenderOf,
-  firstHalfOf,
-  hiddenRevealOf,
-  nextPartOf,
-  owesSecret,
-  revealOf,
-  turnOf,
-} from '../../../src/protocols/market/duties.ts';
 import {
   admissionKey,
   beaconKey,
@@ -23,9 +14,18 @@ import {
   type MarketJob,
   type Member,
 } from '../../../src/protocols/market/entries.ts';
+import {
+  defenderOf,
+  firstHalfOf,
+  hiddenRevealOf,
+  nextPartOf,
+  owesSecret,
+  revealOf,
+  turnOf,
+} from '../../../src/protocols/market/jobs/duties.ts';
+import { ticketChallenge, ticketTarget } from '../../../src/protocols/market/members/admission.ts';
 import { hasRules2 } from '../../../src/protocols/market/parameters.ts';
 import { marketProtocol } from '../../../src/protocols/market/protocol.ts';
-import { hiddenRoot, plantOf, sealOf } from '../../../src/protocols/market/seals.ts';
 import { rootOfCheckpoints } from '../../../src/protocols/market/work-proof/commitments.ts';
 import { solveTicket } from '../../../src/protocols/market/work-proof/difficulty.ts';
 import { makeJob } from '../../../src/protocols/market/work-proof/kinds.ts';

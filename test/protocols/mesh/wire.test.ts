@@ -1,7 +1,7 @@
 /** The bytes of the mesh: packets, fragments and filters. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { fromHex, toHex } from '../../../src/kernel/bytes.ts';
+import { fromHex, toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { bounds, frameBytesMax } from '../../../src/protocols/mesh/bounds.ts';
 import {
   buildFilter,

@@ -1,7 +1,7 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { toHex } from '../../../src/kernel/bytes.ts';
 import { encode } from '../../../src/kernel/codec.ts';
+import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { limits } from '../../../src/kernel/limits.ts';
 import {
   appendTag,

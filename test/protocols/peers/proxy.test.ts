@@ -6,7 +6,7 @@ import type { Observation } from '../../../src/kernel/properties.ts';
 import { simulateScenario } from '../../../src/run/simulate.ts';
 import { liveRefusals } from '../../../src/scenario/live-refusals.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
-import { Proxying } from '../../../src/simulator/proxying.ts';
+import { Proxying } from '../../../src/simulator/network/proxying.ts';
 
 const file = fileURLToPath(new URL('../../../scenarios/proxy-dies.yaml', import.meta.url));
 const small = ['nodes.peer=3', 'proxy.clients=[peer-00]', 'limits.virtualTime=48s', 'network.latency=10ms'];

@@ -1,6 +1,6 @@
 /** The machines of a network with invitations. */
 import { expect, test } from 'vitest';
-import { Ways } from '../../../src/kernel/machines.ts';
+import { Ways } from '../../../src/kernel/network/machines.ts';
 import { placingUnder, upstreamOf } from '../../../src/protocols/roster/placing.ts';
 import type { Entry, SignedRoster } from '../../../src/protocols/roster/signed-roster.ts';
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { BlobStore, type BlobRef } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
+import { BlobStore, type BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { takeSharedStep } from '../../../src/ml/training/shared-step.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { swarmPeer } from '../../../src/actors/swarm/peer.ts';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { swarmMessages } from '../../../src/protocols/swarm/messages.ts';
 import { swarmSection } from '../../../src/protocols/swarm/options.ts';

@@ -3,7 +3,7 @@ import { fc } from '@fast-check/vitest';
 import protobuf from 'protobufjs';
 import { expect, it } from 'vitest';
 import type { Value } from '../../../src/kernel/codec.ts';
-import { printable } from '../../../src/kernel/plain-words.ts';
+import { printable } from '../../../src/kernel/text/plain-words.ts';
 import { valueToJson } from '../../../src/platform/json-value.ts';
 import { Output } from '../../../src/platform/output.ts';
 import { PerfettoTracks } from '../../../src/report/export/perfetto-tracks.ts';

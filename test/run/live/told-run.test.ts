@@ -1,7 +1,7 @@
 /** The journals of live nodes, told as one trace. */
 import { expect, it } from 'vitest';
 import type { PlacedEntry } from '../../../src/live/node/storage/merged-journals.ts';
-import { castOf } from '../../../src/live/service/live-network.ts';
+import { castOf } from '../../../src/live/service/network/live-network.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { JudgedRun } from '../../../src/run/judged-run.ts';
 import { ToldRun } from '../../../src/run/live/told-run.ts';

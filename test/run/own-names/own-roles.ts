@@ -14,8 +14,8 @@ import {
   type RoleEvent,
 } from '../../../src/actors/define.ts';
 import { inIdOrder, type NodeId } from '../../../src/kernel/ids.ts';
+import type { TaskDefinition } from '../../../src/kernel/node/tasks.ts';
 import { satisfied, violated } from '../../../src/kernel/properties.ts';
-import type { TaskDefinition } from '../../../src/kernel/tasks.ts';
 import { defineMessage, defineProtocol } from '../../../src/protocols/define.ts';
 import { withDefault } from '../../../src/protocols/quantities.ts';
 

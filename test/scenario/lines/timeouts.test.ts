@@ -1,7 +1,7 @@
 /** Which time-outs follow from the network, and what a file is told whose own do not suit it. */
 import { expect, test } from 'vitest';
 import { withoutDefaults } from '../../../src/analysis/shrink/tell.ts';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { gunzipData } from '../../../src/platform/gunzip.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';

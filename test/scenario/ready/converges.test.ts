@@ -1,6 +1,6 @@
 import { runScenario } from 'orrery/testing';
 import { describe, expect, test } from 'vitest';
-import { toPlain } from '../../../src/kernel/rich-values.ts';
+import { toPlain } from '../../../src/kernel/values/rich-values.ts';
 import { findDifference, normalize, type Tolerance } from '../../../src/scenario/ready/value-difference.ts';
 import { tagged } from './copies.ts';
 

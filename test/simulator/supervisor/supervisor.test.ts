@@ -1,6 +1,6 @@
 /** A user's own roles in a simulated network with invitations. */
 import { expect, test } from 'vitest';
-import { asItWas } from '../../../src/kernel/recovery.ts';
+import { asItWas } from '../../../src/kernel/storage/recovery.ts';
 import { runScenario, type ScenarioRun } from '../../../src/testing/run-scenario.ts';
 import { hub, site } from '../../live/service/membership/roles.ts';
 

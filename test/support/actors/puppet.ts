@@ -7,10 +7,10 @@
  */
 import * as Schema from 'effect/Schema';
 import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../../../src/actors/define.ts';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { StartInput, Stamp } from '../../../src/kernel/contract.ts';
-import { TaskRefused, type TaskDefinition } from '../../../src/kernel/tasks.ts';
+import { TaskRefused, type TaskDefinition } from '../../../src/kernel/node/tasks.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { BlobRefSchema, CountSchema, defineMessage, defineProtocol } from '../../../src/protocols/define.ts';
 
 export interface Step {

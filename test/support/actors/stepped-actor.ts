@@ -2,10 +2,10 @@
 import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { step, startStep } from '../../../src/host/step.ts';
 import type { Snapshot, StepCommand } from '../../../src/host/stepper/stepper.ts';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { InputEvent, Message } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { heard } from '../values/signatures.ts';
 
 /** A reference to a blob that nobody has: charts never look at bytes. */

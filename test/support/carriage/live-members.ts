@@ -4,7 +4,7 @@ import { onTestFinished } from 'vitest';
 import { carrySend } from '../../../src/actors/carrier.ts';
 import type { NodeSpecification } from '../../../src/host/node.ts';
 import { makeNodeId, type NodeId } from '../../../src/kernel/ids.ts';
-import { Ways } from '../../../src/kernel/machines.ts';
+import { Ways } from '../../../src/kernel/network/machines.ts';
 import { LiveMachine } from '../../../src/live/node/machine/machine.ts';
 import { startMemberTransport } from '../../../src/live/node/machine/member-transport.ts';
 import type { TransportOptions } from '../../../src/live/node/transport/options.ts';

@@ -2,11 +2,11 @@
 import { validator } from '../../../src/actors/chain/validator.ts';
 import type { ValidatorContext } from '../../../src/actors/chain/validator/context.ts';
 import { scenarioKey } from '../../../src/crypto/scenario-keys.ts';
-import { forEachBlobRef } from '../../../src/kernel/blobs.ts';
-import { toHex } from '../../../src/kernel/bytes.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
+import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
+import { forEachBlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
 import { bytesToSign, type Action, type Transaction } from '../../../src/protocols/chain/ledger/transactions.ts';
 import { ballotBytes, type Ballot, type Vote } from '../../../src/protocols/chain/simplex/votes.ts';

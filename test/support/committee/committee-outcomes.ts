@@ -3,8 +3,8 @@ import type { CommitteeBounds, Network } from '../../../src/apps/learning/models
 import { Committee, type State } from '../../../src/apps/learning/models/round-commit/committee.ts';
 import { keyOfMemory } from '../../../src/apps/learning/models/round-commit/memories.ts';
 import { canonicalSeat, firstSeat } from '../../../src/apps/learning/models/round-commit/seat.ts';
-import { toHex } from '../../../src/kernel/bytes.ts';
 import { encode } from '../../../src/kernel/codec.ts';
+import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 
 const members = [0, 1, 2].map((place) => makeNodeId('aggregator', place));

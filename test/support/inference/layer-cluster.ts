@@ -13,7 +13,7 @@ import { promisify } from 'node:util';
 import OpenAI from 'openai';
 import { makeNodeId, type NodeId } from '../../../src/kernel/ids.ts';
 import { ControlClient } from '../../../src/live/client/control-client.ts';
-import { readControlAddresses } from '../../../src/live/service/control-addresses.ts';
+import { readControlAddresses } from '../../../src/live/service/control/control-addresses.ts';
 import { freeRange } from '../ports.ts';
 
 const launcher = fileURLToPath(new URL('../../../bin/orrery.mjs', import.meta.url));

@@ -1,6 +1,6 @@
 /** A small random language model in a blob store, and requests that step through it as a server's do. */
 import { runTask } from '../../../src/compute/inline-runner.ts';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { LayerRunner, type RunnerLimits } from '../../../src/ml/transformer/layer-runner.ts';
 import type { SpanWeights } from '../../../src/ml/transformer/manifest.ts';
 import { layerCount, type TransformerShape } from '../../../src/ml/transformer/shape.ts';

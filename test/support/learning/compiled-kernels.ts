@@ -20,8 +20,8 @@ export const assemblyModules: readonly AssemblyModule[] = [
   { source: 'optimizers.ts', file: pathOf('src/ml/training/optimizer-kernels.ts'), constant: 'optimizerKernels' },
   { source: 'clipping.ts', file: pathOf('src/ml/training/clipping-kernels.ts'), constant: 'clippingKernels' },
   { source: 'layers.ts', file: pathOf('src/ml/training/layer-kernels.ts'), constant: 'layerKernels' },
-  { source: 'philox.ts', file: pathOf('src/kernel/philox-code.ts'), constant: 'philoxCode' },
-  { source: 'murmur.ts', file: pathOf('src/kernel/murmur-code.ts'), constant: 'murmurCode' },
+  { source: 'philox.ts', file: pathOf('src/kernel/numbers/philox-code.ts'), constant: 'philoxCode' },
+  { source: 'murmur.ts', file: pathOf('src/kernel/hashing/murmur-code.ts'), constant: 'murmurCode' },
   { source: 'sha256.ts', file: pathOf('src/crypto/sha256-code.ts'), constant: 'sha256Code' },
   { source: 'words.ts', file: pathOf('src/protocols/learning/secure-sum/word-kernels.ts'), constant: 'wordKernels' },
   {

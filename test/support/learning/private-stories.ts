@@ -1,8 +1,8 @@
 /** Trainings of the quadratic model with secure sums, and the plain mean that they must equal. */
 import { expect } from 'vitest';
-import { BlobStore, type BlobRef } from '../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
-import type { TaskContext } from '../../../src/kernel/tasks.ts';
+import type { TaskContext } from '../../../src/kernel/node/tasks.ts';
+import { BlobStore, type BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { learningTasks } from '../../../src/ml/tasks/tasks.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { configure, type Simulated, type Simulation } from '../simulations/simulate.ts';

@@ -9,10 +9,10 @@ import { worker } from '../../../src/actors/learning/worker.ts';
 import { submit, train } from '../../../src/actors/learning/worker/actions.ts';
 import type { WorkerContext, WorkerEvent } from '../../../src/actors/learning/worker/context.ts';
 import { trainTask } from '../../../src/actors/learning/worker/training.ts';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { Message, SendCommand } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
-import type { TaskDefinition } from '../../../src/kernel/tasks.ts';
+import type { TaskDefinition } from '../../../src/kernel/node/tasks.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import type { UpdateClaimed, UpdateSubmitted } from '../../../src/protocols/learning/training/messages.ts';
 import { altered, withActions } from '../actors/altered-actions.ts';
 

@@ -9,10 +9,10 @@ import type {
 import { builtinAdversaries } from '../../../src/actors/adversaries/registry.ts';
 import { compute, send, type IssuedCommand } from '../../../src/actors/define.ts';
 import { present } from '../../../src/kernel/assert.ts';
-import type { BlobRef } from '../../../src/kernel/blobs.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
 import type { InputEvent } from '../../../src/kernel/contract.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
+import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { stamp } from '../actors/planted-role.ts';
 import { blobNamed } from '../actors/stepped-actor.ts';
 

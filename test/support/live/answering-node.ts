@@ -7,7 +7,7 @@ import { LiveNode, type LiveNodeOptions } from '../../../src/live/node/host/live
 import { unconducted } from '../../../src/live/node/host/orders.ts';
 import { openNodeFolder } from '../../../src/live/node/storage/open-node-folder.ts';
 import type { Peer } from '../../../src/live/node/transport/transport.ts';
-import { wallClock } from '../../../src/live/service/live-network.ts';
+import { wallClock } from '../../../src/live/service/network/live-network.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../../src/protocols/define.ts';

@@ -16,11 +16,11 @@ import { makeCertificate } from '../../../src/apps/tunnels/carriers/certificate.
 import { dial } from '../../../src/apps/tunnels/carriers/dial.ts';
 import { listen } from '../../../src/apps/tunnels/carriers/listen.ts';
 import { floodKinds, type FloodKind } from '../../../src/faults/kinds/flood.ts';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
-import { toHex } from '../../../src/kernel/bytes.ts';
 import { decode, encode } from '../../../src/kernel/codec.ts';
 import { seedKey } from '../../../src/kernel/draws.ts';
+import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { makeNodeId, type NodeId } from '../../../src/kernel/ids.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import type { TransportLimits } from '../../../src/live/node/transport/options.ts';
 import { startTransport } from '../../../src/live/node/transport/start-transport.ts';
 import type { Peer, Transport, TransportEvents } from '../../../src/live/node/transport/transport.ts';

@@ -5,8 +5,8 @@
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { NodeId } from '../../../src/kernel/ids.ts';
-import { keyFileOf, makeKeyFiles } from '../../../src/live/service/key-files.ts';
-import { nodeIdsOf, rosterText } from '../../../src/live/service/roster.ts';
+import { keyFileOf, makeKeyFiles } from '../../../src/live/service/network/key-files.ts';
+import { nodeIdsOf, rosterText } from '../../../src/live/service/network/roster.ts';
 import { writeCountingRole } from '../../end-to-end/scenario-files.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { freePorts } from '../ports.ts';

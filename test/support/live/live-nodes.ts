@@ -5,10 +5,10 @@
  */
 import { onTestFinished } from 'vitest';
 import type { Frame } from '../../../src/host/frames.ts';
-import { BlobStore, type BlobRef } from '../../../src/kernel/blobs.ts';
 import { encode, type Value } from '../../../src/kernel/codec.ts';
 import { seedKey } from '../../../src/kernel/draws.ts';
 import { makeNodeId, type NodeId } from '../../../src/kernel/ids.ts';
+import { BlobStore, type BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import type { Medium, TransportLimits, TransportOptions } from '../../../src/live/node/transport/options.ts';
 import { startTransport } from '../../../src/live/node/transport/start-transport.ts';
 import type { ArrivedFrame, Peer, Transport } from '../../../src/live/node/transport/transport.ts';

@@ -5,9 +5,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systems } from '../../../src/actors/systems.ts';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
-import { runClock, type LiveNetwork } from '../../../src/live/service/live-network.ts';
-import { nodeIdsOf } from '../../../src/live/service/roster.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
+import { runClock, type LiveNetwork } from '../../../src/live/service/network/live-network.ts';
+import { nodeIdsOf } from '../../../src/live/service/network/roster.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';

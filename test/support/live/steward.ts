@@ -1,7 +1,7 @@
 /** One steward in real time, whose peers and supervisor are the test. */
 import { expect, onTestFinished } from 'vitest';
-import { fromHex, toHex } from '../../../src/kernel/bytes.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
+import { fromHex, toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { LiveSteward, type StewardParts } from '../../../src/live/service/membership/live-steward.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { entryOf, networkKeyOf, type SignedRoster } from '../../../src/protocols/roster/signed-roster.ts';

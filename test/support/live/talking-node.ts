@@ -5,10 +5,10 @@
  * has, how many peers it is connected with, and how many of them through a relay.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
 import { encode } from '../../../src/kernel/codec.ts';
 import { seedKey } from '../../../src/kernel/draws.ts';
 import { makeNodeId, type NodeId } from '../../../src/kernel/ids.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { startTransport } from '../../../src/live/node/transport/start-transport.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';

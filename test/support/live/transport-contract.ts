@@ -3,7 +3,7 @@
  */
 import { expect } from 'vitest';
 import { decodeMessage } from '../../../src/host/frames.ts';
-import { equalBytes } from '../../../src/kernel/bytes.ts';
+import { equalBytes } from '../../../src/kernel/encoding/bytes.ts';
 import { BlobsMissing } from '../../../src/live/node/transport/blob-exchange.ts';
 import type { LiveNode, LiveNodes } from './live-nodes.ts';
 

@@ -2,7 +2,7 @@
 import { TrialRunner, trialEnd } from '../../../src/run/trial.ts';
 import { readDataFiles } from '../../../src/scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../src/scenario/data/data-folders.ts';
-import type { Witness } from '../../../src/simulator/recorder.ts';
+import type { Witness } from '../../../src/simulator/watching/recorder.ts';
 import { startLearning } from '../../../src/testing/learning.ts';
 import { scenarioOf } from '../../../src/testing/run-scenario.ts';
 import type { CutNetwork } from './cut-networks.ts';

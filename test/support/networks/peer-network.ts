@@ -5,9 +5,9 @@ import * as Schema from 'effect/Schema';
 import { definePart } from '../../../src/actors/peers/part.ts';
 import { peerWith } from '../../../src/actors/peers/peer.ts';
 import type { PeerContext } from '../../../src/actors/peers/session-state.ts';
-import { readLink } from '../../../src/kernel/address-ranges.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
+import { readLink } from '../../../src/kernel/network/address-ranges.ts';
 import { defineMessage, defineProtocol } from '../../../src/protocols/define.ts';
 import { actorHarness, type ActorHarness } from '../../../src/testing/actor-harness.ts';
 

@@ -6,7 +6,7 @@
 import { parentPort } from 'node:worker_threads';
 import { runTask } from '../../../src/compute/inline-runner.ts';
 import type { FromThread, NamedBlob, ToThread } from '../../../src/compute/thread-messages.ts';
-import { BlobStore } from '../../../src/kernel/blobs.ts';
+import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { doubling } from '../actors/puppet.ts';
 

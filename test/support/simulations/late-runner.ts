@@ -1,7 +1,7 @@
 /** A runner whose answers are not ready until somebody has waited for them. */
 import { runTask } from '../../../src/compute/inline-runner.ts';
 import type { Job, TaskAnswer, TaskRunner } from '../../../src/host/task-runner.ts';
-import type { BlobStore } from '../../../src/kernel/blobs.ts';
+import type { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 
 export class LateRunner implements TaskRunner {
   readonly #blobs: BlobStore;

@@ -3,8 +3,8 @@ import { segmentLine, segmentTableEnd, segmentTableHead } from '../../../src/jud
 import type { ChainName, RecordKind, TraceHeader } from '../../../src/judge/trace-format.ts';
 import { TraceReader, bytesSource } from '../../../src/judge/trace-reader.ts';
 import { TraceWriter, type TraceHashes } from '../../../src/judge/trace.ts';
-import { concatBytes } from '../../../src/kernel/bytes.ts';
 import { encode, type Value } from '../../../src/kernel/codec.ts';
+import { concatBytes } from '../../../src/kernel/encoding/bytes.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 
 export const smallHeader: TraceHeader = {

@@ -1,5 +1,5 @@
 /** The X25519 public keys of low order, with their non-canonical forms. */
-import { fromHex } from '../../../src/kernel/bytes.ts';
+import { fromHex } from '../../../src/kernel/encoding/bytes.ts';
 
 export const lowOrderKeys: readonly Uint8Array[] = [
   '00'.repeat(32),

@@ -7,14 +7,14 @@
 import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { SimulatedIdentities } from '../../../src/crypto/simulated-identities.ts';
 import { messageEvent } from '../../../src/host/frames.ts';
-import { toHex } from '../../../src/kernel/bytes.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { InputEvent } from '../../../src/kernel/contract.ts';
+import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../src/kernel/ids.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { bytesToSign, type FrameStatement, type SignedFrame } from '../../../src/protocols/signed-frames.ts';
-import { RememberingSigner } from '../../../src/simulator/signing.ts';
+import { RememberingSigner } from '../../../src/simulator/node/signing.ts';
 
 /** The keys of a run of a seed. */
 export function identitiesOf(seed: number): SimulatedIdentities {

@@ -1,9 +1,9 @@
 /** Ways to spoil each message of a validator. An honest receiver has to refuse every one of them. */
 import { defineAct, type ActContext } from '../../../crypto/acts.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import type { Message } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { publicKeyOf, secretOf, trustIn } from '../../../protocols/chain/acts.ts';
 import type { Head } from '../../../protocols/chain/heads.ts';
 import {

@@ -1,10 +1,10 @@
 /** The chart of every client: it opens the chain, its checkpoint and its wallet, and then routes each event. */
 import type { AnyStateMachine } from 'xstate';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Stamp, StartInput } from '../../../kernel/contract.ts';
 import { uniform } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { checkHead, openChain, type Opened } from '../../../protocols/chain/acts.ts';
 import { genesisPlanOf } from '../../../protocols/chain/ledger/genesis.ts';
 import type { GenesisPlan } from '../../../protocols/chain/ledger/plan.ts';

@@ -6,9 +6,9 @@
  * after an old checkpoint. The honest head is then an unbonding period higher, so one honest answer shows that the
  * checkpoint has expired.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { choose } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { checkHead } from '../../../protocols/chain/acts.ts';
 import { isExpired } from '../../../protocols/chain/heads.ts';
 import { sharedHeaderDigest } from '../../../protocols/chain/ledger/blocks.ts';

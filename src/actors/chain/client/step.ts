@@ -1,10 +1,10 @@
 /** The state of a node that uses the chain without holding it, and one step of that node. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ArmCommand, Stamp } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { Step as SharedStep } from '../../../kernel/step.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { AccountEntry } from '../../../protocols/chain/ledger/entries.ts';
 import type { GenesisPlan } from '../../../protocols/chain/ledger/plan.ts';

@@ -1,7 +1,7 @@
 /** The jobs and balances that follow from the ledger's own events. A module books its events in addition. */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { isUnsigned, toBigInt } from '../../../kernel/integers.ts';
-import { printable } from '../../../kernel/plain-words.ts';
+import { isUnsigned, toBigInt } from '../../../kernel/numbers/integers.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import type { ViewObservation } from '../../system-view.ts';
 import { numberIn, textIn } from '../../view-fields.ts';
 import { Balances } from './balances.ts';

@@ -1,6 +1,6 @@
 /** What all kinds of jobs have in common, and the columns in which commands and pages show it. */
 import { compareText } from '../../../kernel/ids.ts';
-import { grouped } from '../../../kernel/plain-words.ts';
+import { grouped } from '../../../kernel/text/plain-words.ts';
 import type { ViewCell, ViewTable, ViewTone } from '../../system-view.ts';
 
 export type JobSummary = {

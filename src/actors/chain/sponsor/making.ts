@@ -1,10 +1,10 @@
 /**
  * Makes a model: inspects the updates, merges and evaluates them, and saves the result before any transaction names it.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { TaskDefinition } from '../../../kernel/tasks.ts';
+import type { TaskDefinition } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { inspectUpdatesTask, mergeTask } from '../../../ml/tasks/merging-tasks.ts';
 import { cutShardsTask } from '../../../ml/tasks/shard-tasks.ts';
 import { evaluateTask, firstWeightsTask } from '../../../ml/tasks/training-tasks.ts';

@@ -1,7 +1,7 @@
 /** The state of a sponsor. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { JobEntry } from '../../../protocols/chain/ledger/entries.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';

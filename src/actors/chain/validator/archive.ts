@@ -5,8 +5,8 @@
  * A restart replays blocks from the newest snapshot that it can read. Blocks are kept back to the older of two
  * snapshots, so that one damaged snapshot loses nothing.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { handoversMax } from '../../../protocols/chain/heads.ts';
 import type { LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
 import { batchBlocksMax } from '../../../protocols/chain/messages.ts';

@@ -1,6 +1,6 @@
 /** What a validator holds in memory. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Checkpoint, Head } from '../../../protocols/chain/heads.ts';
 import type { Block, Executed, Ledger, LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
 import type { Mempool } from '../../../protocols/chain/mempool.ts';

@@ -6,7 +6,7 @@
  * checkpoint does not record what is shared, and a branch must end as its run does.
  */
 import type { Value } from '../../../kernel/codec.ts';
-import { isObject, warnOnce } from '../../../kernel/user-calls.ts';
+import { isObject, warnOnce } from '../../../kernel/user-code/user-calls.ts';
 
 const shared = new WeakSet<object>();
 

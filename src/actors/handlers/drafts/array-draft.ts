@@ -3,8 +3,8 @@
  *
  * A slot is a position: the index that the item had when the draft was opened. So `shift` moves nothing.
  */
-import { statePart, statePartOf } from '../../../kernel/rich-values.ts';
-import { isObject } from '../../../kernel/user-calls.ts';
+import { isObject } from '../../../kernel/user-code/user-calls.ts';
+import { statePart, statePartOf } from '../../../kernel/values/rich-values.ts';
 import { Cursor, exhausted } from './cursor.ts';
 import { Draft, draftOf, shownAs, type Access, type Changes } from './draft.ts';
 import { fieldWith } from './object-draft.ts';

@@ -9,8 +9,8 @@
  * its slot stays pending, and each `stored` looks at it again.
  */
 import type { Value } from '../../../kernel/codec.ts';
-import { checkDepth, statePartOf, type StatePart } from '../../../kernel/rich-values.ts';
-import { isObject } from '../../../kernel/user-calls.ts';
+import { isObject } from '../../../kernel/user-code/user-calls.ts';
+import { checkDepth, statePartOf, type StatePart } from '../../../kernel/values/rich-values.ts';
 import { isSameValue } from './same-value.ts';
 
 /** What the drafts of one step share. Read-only views are drafts without one. */

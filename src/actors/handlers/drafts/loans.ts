@@ -3,7 +3,7 @@
  * leave it as it was.
  */
 import type { Value } from '../../../kernel/codec.ts';
-import { fromPlain, isRecord, toPlain, typedArrayClasses } from '../../../kernel/rich-values.ts';
+import { fromPlain, isRecord, toPlain, typedArrayClasses } from '../../../kernel/values/rich-values.ts';
 import { isSameValue } from './same-value.ts';
 
 export const isStoredTypedArray = (stored: Value): boolean =>

@@ -1,7 +1,7 @@
 /** The draft of an object. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { escaped, statePart } from '../../../kernel/rich-values.ts';
-import { isList } from '../../../kernel/sparse-tree.ts';
+import { isList } from '../../../kernel/collections/sparse-tree.ts';
+import { escaped, statePart } from '../../../kernel/values/rich-values.ts';
 import { Draft, shownAs, type Access, type Changes } from './draft.ts';
 
 /** The fields of a stored object, which is escaped if one of them looks like a tag. */

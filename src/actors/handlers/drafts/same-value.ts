@@ -1,7 +1,7 @@
 /** Finds out whether a handler has changed something that no proxy watches. */
 import type { Value } from '../../../kernel/codec.ts';
-import { isRecord } from '../../../kernel/rich-values.ts';
-import { isList } from '../../../kernel/sparse-tree.ts';
+import { isList } from '../../../kernel/collections/sparse-tree.ts';
+import { isRecord } from '../../../kernel/values/rich-values.ts';
 
 /** Shorter arrays are compared byte by byte, because a view of their words costs more than it saves. */
 const wordwiseBytesMin = 256;

@@ -1,7 +1,9 @@
 /** The draft of a role's whole state, for one step: it opens stored values as drafts, and stores a handler's values. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { holdsRich, notPlainWords } from '../../../kernel/plain-values.ts';
-import { frozenRich } from '../../../kernel/read-only.ts';
+import { isList } from '../../../kernel/collections/sparse-tree.ts';
+import { isObject, warnOnce } from '../../../kernel/user-code/user-calls.ts';
+import { holdsRich, notPlainWords } from '../../../kernel/values/plain-values.ts';
+import { frozenRich } from '../../../kernel/values/read-only.ts';
 import {
   checkDepth,
   escaped,
@@ -11,9 +13,7 @@ import {
   isTypedArray,
   statePartOf,
   toPlain,
-} from '../../../kernel/rich-values.ts';
-import { isList } from '../../../kernel/sparse-tree.ts';
-import { isObject, warnOnce } from '../../../kernel/user-calls.ts';
+} from '../../../kernel/values/rich-values.ts';
 import { unknownName } from '../mistakes.ts';
 import { isShared, noteShared, warnOfSplit } from './aliases.ts';
 import { ArrayDraft } from './array-draft.ts';

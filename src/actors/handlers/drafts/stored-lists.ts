@@ -1,7 +1,15 @@
 /** Arrays as a role's state stores them: flat while they are short, and else as persistent trees. */
 import type { Value } from '../../../kernel/codec.ts';
-import { isRecord } from '../../../kernel/rich-values.ts';
-import { isList, itemAt, itemsFrom, TreeEditor, treeOf, trimmed, type Tree } from '../../../kernel/sparse-tree.ts';
+import {
+  isList,
+  itemAt,
+  itemsFrom,
+  TreeEditor,
+  treeOf,
+  trimmed,
+  type Tree,
+} from '../../../kernel/collections/sparse-tree.ts';
+import { isRecord } from '../../../kernel/values/rich-values.ts';
 
 /** A collection of up to this many items has one stored form, so that the checker merges equal states. */
 export const flatItemsMax = 64;
@@ -16,7 +24,7 @@ export type StoredList = readonly Value[] | LargeArray;
 export const isStoredList = (value: Value): value is StoredList =>
   isList(value) || (isRecord(value) && value['$rich'] === 'LargeArray');
 
-/** It is frozen, so that `frozen` of kernel/plain-values does not walk its tree. */
+/** It is frozen, so that `frozen` of kernel/values/plain-values does not walk its tree. */
 const largeArray = ({ height, root }: Tree, start: number, end: number): LargeArray =>
   Object.freeze({ $rich: 'LargeArray', start, end, height, root });
 

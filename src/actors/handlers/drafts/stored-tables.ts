@@ -5,10 +5,18 @@
  * checkpoint does not hold it, and the checker may rename the nodes in keys.
  */
 import type { Value } from '../../../kernel/codec.ts';
-import { fromPlain, isRecord, toPlain } from '../../../kernel/rich-values.ts';
-import { hashOfText } from '../../../kernel/short-hash.ts';
-import { isList, itemAt, itemsFrom, nextPosition, TreeEditor, treeOf, type Tree } from '../../../kernel/sparse-tree.ts';
-import { valueWords } from '../../../kernel/user-calls.ts';
+import {
+  isList,
+  itemAt,
+  itemsFrom,
+  nextPosition,
+  TreeEditor,
+  treeOf,
+  type Tree,
+} from '../../../kernel/collections/sparse-tree.ts';
+import { hashOfText } from '../../../kernel/hashing/short-hash.ts';
+import { valueWords } from '../../../kernel/user-code/user-calls.ts';
+import { fromPlain, isRecord, toPlain } from '../../../kernel/values/rich-values.ts';
 import { flatItemsMax, positionsPerItemMax } from './stored-lists.ts';
 
 /** A key and its value, which is null in a Set. */

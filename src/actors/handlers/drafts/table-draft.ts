@@ -4,7 +4,7 @@
  * It has the entries of its first stored value that were not removed, and then those that were added. Storing it
  * changes neither, so an iterator sees additions and removals exactly as that of a real Map does.
  */
-import { statePart } from '../../../kernel/rich-values.ts';
+import { statePart } from '../../../kernel/values/rich-values.ts';
 import { Cursor, exhausted } from './cursor.ts';
 import { Draft, shownAs, type Access, type Changes } from './draft.ts';
 import {

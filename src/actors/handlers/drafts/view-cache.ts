@@ -1,6 +1,6 @@
 /** Remembers the view (views.ts) of each stored value. Stored values never change, so all steps share their views. */
 import type { Value } from '../../../kernel/codec.ts';
-import { Adopting } from '../../../kernel/late-fields.ts';
+import { Adopting } from '../../../kernel/values/late-fields.ts';
 
 /** Values that serve as their own views. */
 const ownViews = new WeakSet<object>();

@@ -1,7 +1,8 @@
 /**
  * Makes the read-only values that a handler finds in `node.state`.
  *
- * A snapshot *stores* state as plain data, in which a Map, for example, is a tagged object (kernel/rich-values.ts). The
+ * A snapshot *stores* state as plain data, in which a Map, for example, is a tagged object
+ * (kernel/values/rich-values.ts). The
  * *view* of a stored value is what the handler sees of it:
  *
  * - A Map, a Set or a long array is a proxy, so a step pays only for what it reads.
@@ -9,8 +10,8 @@
  * - An object or a short array is frozen in place. It is copied only if the view of a part differs from that part.
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { fromPlain, isRecord, statePart, type StatePart } from '../../../kernel/rich-values.ts';
-import { isList } from '../../../kernel/sparse-tree.ts';
+import { isList } from '../../../kernel/collections/sparse-tree.ts';
+import { fromPlain, isRecord, statePart, type StatePart } from '../../../kernel/values/rich-values.ts';
 import { ArrayDraft } from './array-draft.ts';
 import type { Access } from './draft.ts';
 import { isStoredTypedArray, openedLeaf, type Loans } from './loans.ts';

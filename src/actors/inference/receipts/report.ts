@@ -1,8 +1,8 @@
 /** What the report of a run shows of receipts: a row for each server. */
 import { compareText } from '../../../kernel/ids.ts';
-import { printable } from '../../../kernel/plain-words.ts';
 import type { SeenObservation } from '../../../kernel/properties.ts';
-import { tableOf, type Table } from '../../../kernel/table.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
+import { tableOf, type Table } from '../../../kernel/text/table.ts';
 
 const serversMax = 40;
 const columns = ['accepted', 'receipted', 'unsigned', 'forfeited', 'paid'] as const;

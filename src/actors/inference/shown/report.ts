@@ -1,6 +1,6 @@
 /** What the report and the summary of a run show of inference. */
-import { counted, printable } from '../../../kernel/plain-words.ts';
-import { tableOf, type Cell, type Table } from '../../../kernel/table.ts';
+import { counted, printable } from '../../../kernel/text/plain-words.ts';
+import { tableOf, type Cell, type Table } from '../../../kernel/text/table.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { spanWords } from '../../../protocols/inference/placement/words.ts';
 import type { ReportDefinition, ReportReader } from '../../system.ts';

@@ -1,6 +1,6 @@
 /** The tab of inference in the explorer. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import type { ViewChange, ViewDefinition, ViewMap, ViewPage, ViewText, ViewTone } from '../../system-view.ts';
 import { InferenceHistory, paceOf, type Reading, type SeenRequest, type Stint } from './history.ts';
 

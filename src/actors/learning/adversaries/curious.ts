@@ -9,9 +9,9 @@
  * It takes at most 16 victims, with up to 50 rows and 20 rounds each. It may use a
  * third of the test set as *public* rows. From the rest, each row of a victim gets a *stranger* with the same label.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { leakageTask, victimsMax, viewsMax } from '../../../ml/tasks/leakage-task.ts';
 import type { Progress } from '../../../protocols/learning/private-training/leader-acts.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';

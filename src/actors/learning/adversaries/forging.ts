@@ -5,12 +5,12 @@
  * An adversary that reads others waits until it has overheard every honest worker of the round, or until a time-out: a
  * worker that has died sends nothing. Colluding adversaries hear the same frames, so that they send the same forgery.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent, Message } from '../../../kernel/contract.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
-import { notesKey } from '../../../kernel/notes.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import { notesKey } from '../../../kernel/verdicts/notes.ts';
 import type { Weakening } from '../../../ml/attacks/forge.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';

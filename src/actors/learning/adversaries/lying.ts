@@ -1,7 +1,7 @@
 /** What several adversaries of learning have in common: they watch their worker's training, and replace its update. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent } from '../../../kernel/contract.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { trainPrivatelyTask } from '../../../protocols/learning/private-training/tasks.ts';
 import type { TrainingOptions } from '../../../protocols/learning/training/options.ts';
 import { updateFields } from '../../../protocols/learning/training/strategy.ts';

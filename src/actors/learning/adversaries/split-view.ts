@@ -3,8 +3,8 @@
  * dropped out, and the rest that it has survived. Then it shows everyone the majority's signatures, and asks the
  * majority again with the other list.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { beginUnmasking, type Progress } from '../../../protocols/learning/private-training/leader-acts.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
 import type { SumAsked } from '../../../protocols/learning/secure-sum/messages.ts';

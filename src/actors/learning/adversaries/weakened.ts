@@ -2,8 +2,8 @@
  * Where attacks fell short of their definitions: the note that a forger records, and the table that a report makes of
  * these notes.
  */
-import { notePrefix } from '../../../kernel/notes.ts';
-import { tableOf, type Table } from '../../../kernel/table.ts';
+import { tableOf, type Table } from '../../../kernel/text/table.ts';
+import { notePrefix } from '../../../kernel/verdicts/notes.ts';
 import type { ReportDefinition, ReportReader, SeenObservation } from '../../system.ts';
 
 /** Its data: `attack`, `round`, and the `cause` and `detail` of a `Weakening`. */

@@ -5,8 +5,8 @@
  * The protocol itself is protocols/learning/round-commit. Everything committed in a step is applied in that step: the
  * ledger advances, rounds open, checkpoints are taken.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { buggify } from '../../../kernel/buggify.ts';
+import { buggify } from '../../../kernel/node/buggify.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { defined, serverStateOf, type ServerState } from '../../../protocols/learning/round-commit/carried.ts';
 import {
   askStandings,

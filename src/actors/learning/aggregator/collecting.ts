@@ -6,9 +6,9 @@
  * are added up.
  */
 import { assert, present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { addMaskedTask } from '../../../protocols/learning/private-training/tasks.ts';
 import type { CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import { countedLists } from '../../../protocols/learning/round-commit/worker-lists.ts';

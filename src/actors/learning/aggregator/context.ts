@@ -6,13 +6,13 @@
  * takes part, and the end. Updates of an open round are in memory; workers keep theirs until the next round opens, so
  * that an aggregator that takes a worker over asks it again.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { Dice } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { Merger } from '../../../kernel/merging.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import { Merger } from '../../../kernel/values/merging.ts';
 import { leastUpdates, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { noteBytesOf } from '../../../ml/strategies/strategy.ts';
 import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';

@@ -1,5 +1,5 @@
 /** How a committee finds out which sites count in a round, and whether any does. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import type { RoundSites } from '../../../protocols/learning/round-commit/messages.ts';
 import { listedSitesMax } from '../../../protocols/learning/training/contributions.ts';

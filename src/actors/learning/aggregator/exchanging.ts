@@ -5,9 +5,9 @@
  * member that served the worker for a few at a time, with one request per peer: all updates of a round at once would
  * fill the links for longer than nodes wait for a heartbeat.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { buggify } from '../../../kernel/buggify.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { buggify } from '../../../kernel/node/buggify.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { toVerify } from '../../../protocols/learning/round-commit/committee.ts';
 import type { CountedUpdate, WeightedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import { updatesPerAnswerMax } from '../../../protocols/learning/work-sharing/messages.ts';

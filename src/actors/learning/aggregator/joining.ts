@@ -7,8 +7,8 @@
  */
 import { assert } from '../../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { printable } from '../../../kernel/plain-words.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { beat, firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
 import { enrolledWeightOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';

@@ -5,9 +5,9 @@
  * and closes with a quorum. This file only proposes; the committee commits.
  */
 import { present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { mergeTotalsTask } from '../../../protocols/learning/private-training/tasks.ts';

@@ -7,10 +7,10 @@
  * failed because of the device. Lists of its own parts are written in collecting.ts, those of evidence read in
  * verifying.ts.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { deviceFailed, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { deviceFailed, type TaskDefinition } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { saveCheckpoint } from '../../../protocols/learning/round-commit/committee.ts';
 import type { AdmittedWorker, CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import { admittedLists, countedLists, selectedLists } from '../../../protocols/learning/round-commit/worker-lists.ts';

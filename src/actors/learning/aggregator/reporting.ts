@@ -6,7 +6,7 @@
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { giveUpLead } from '../../../protocols/learning/round-commit/committee.ts';
 import { earlyEndWords, type Evaluation } from '../../../protocols/learning/training/early-stopping.ts';

@@ -2,7 +2,7 @@
  * How a leader waits for the sites: for their figures of each model, which it commits before it closes another round,
  * and for their receipts of the last model, before it tells the clients.
  */
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { countTakingPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { progressOf } from '../../../protocols/learning/training/early-stopping.ts';
 import { evaluationOf, joinPools, shownEvaluation } from '../../../protocols/learning/training/site-figures.ts';

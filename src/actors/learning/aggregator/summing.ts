@@ -9,8 +9,8 @@
  * skipped.
  */
 import { present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { leastUpdates, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { sampleWorkers, selectionKey } from '../../../ml/selection/sampling.ts';
 import {

@@ -6,10 +6,10 @@
  * fingerprints (src/ml/merging/fingerprint.ts), and each member checks that of its own part.
  */
 import { assert, present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { combineFingerprints } from '../../../ml/merging/fingerprint.ts';
 import { mergeTotalsTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { defined, type ServerState } from '../../../protocols/learning/round-commit/carried.ts';

@@ -1,7 +1,7 @@
 /** Which nodes are ready for a training, have declined it, or are silent. A node tells its reason only to the registrar. */
 import * as Schema from 'effect/Schema';
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
-import { abridged, printable } from '../../../kernel/plain-words.ts';
+import { abridged, printable } from '../../../kernel/text/plain-words.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { reasonLengthMax } from '../../../protocols/learning/queue/list.ts';
 import {

@@ -1,6 +1,6 @@
 /** The registrar's decisions: when the current training is announced, begins and ends. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { abridged } from '../../../kernel/plain-words.ts';
+import { abridged } from '../../../kernel/text/plain-words.ts';
 import { currentOf, hasBegun, reasonLengthMax, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { isAggregator, isAmongPeers, learnersIn, whyCannotBegin } from '../../../protocols/learning/queue/rules.ts';
 import type { PlayResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';

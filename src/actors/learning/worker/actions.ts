@@ -1,7 +1,7 @@
 /** What a worker does: looks for an aggregator, joins, keeps its shard, trains, submits, leaves. */
 import { present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { choose } from '../../../kernel/draws.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { isAtSites } from '../../../protocols/learning/private-training/options.ts';
 import { failedTrialReason } from '../../../protocols/learning/private-training/trial.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';

@@ -1,10 +1,10 @@
 /** What a worker holds, what it keeps on disk, and what a scenario may set for it alone. */
 import * as Schema from 'effect/Schema';
 import { present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Kept } from '../../../ml/tasks/local-training.ts';
 import type { SectionDefinition } from '../../../protocols/define.ts';

@@ -4,9 +4,9 @@
  * (protocols/learning/private-training/worker-acts).
  */
 import { present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { VaultEvent } from '../../../kernel/vault.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';

@@ -1,8 +1,8 @@
 /** The guards, delays and actions of the worker's chart, under the names by which the chart refers to them. */
-import { buggify } from '../../../kernel/buggify.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { buggify } from '../../../kernel/node/buggify.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { trainPrivatelyTask, zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { redirectsAtOnceMax } from '../../../protocols/learning/training/rules.ts';
 import { isUnderWay, patienceUs } from '../../../protocols/learning/training/transfers.ts';

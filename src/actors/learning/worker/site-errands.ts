@@ -1,7 +1,7 @@
 /** What a site does beside training: it evaluates each committed model on its own data, and keeps the last one. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import {
   judgeEvaluation,
   observeEvaluation,

@@ -1,18 +1,18 @@
 /** An auditor's finding: by the worker's openings, or by repeating the lease where it gets none that it can read. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { repetitionBlocks } from '../../../protocols/market/duties.ts';
-import type { Lease } from '../../../protocols/market/entries.ts';
-import { drawCheckSeed } from '../../../protocols/market/exchange/acts.ts';
-import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
-import { checkFitTask, checkTask, type Checked } from '../../../protocols/market/exchange/tasks.ts';
-import { hasRules2 } from '../../../protocols/market/parameters.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import {
   auditResponseOf,
   exposureOf,
   falseSegmentOf,
   trainedSteps,
   type Exposure,
-} from '../../../protocols/market/strategies.ts';
+} from '../../../protocols/market/economy/strategies.ts';
+import type { Lease } from '../../../protocols/market/entries.ts';
+import { drawCheckSeed } from '../../../protocols/market/exchange/acts.ts';
+import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
+import { checkFitTask, checkTask, type Checked } from '../../../protocols/market/exchange/tasks.ts';
+import { repetitionBlocks } from '../../../protocols/market/jobs/duties.ts';
+import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';

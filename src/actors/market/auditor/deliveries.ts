@@ -6,10 +6,11 @@
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { backOff } from '../../../kernel/time.ts';
 import { genesisPlanOf } from '../../../protocols/chain/ledger/genesis.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { auditorsWith } from '../../../protocols/market/audits/panels.ts';
 import type { DataCalls } from '../../../protocols/market/data-leases/calls.ts';
 import { checkDeliveryTask, type Checked, type RoundFiles } from '../../../protocols/market/data-leases/delivery.ts';
 import { dataLeaseKey, isDisputed, type DataLease } from '../../../protocols/market/data-leases/entries.ts';
@@ -17,7 +18,6 @@ import { dataLeasesProtocol } from '../../../protocols/market/data-leases/protoc
 import { marketJobKey } from '../../../protocols/market/entries.ts';
 import type { ResultGiven, ResultWanted } from '../../../protocols/market/home/messages.ts';
 import { homeProtocol } from '../../../protocols/market/home/protocol.ts';
-import { auditorsWith } from '../../../protocols/market/panels.ts';
 import { hasRules4 } from '../../../protocols/market/parameters.ts';
 import { definePart, type Happened, type Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';

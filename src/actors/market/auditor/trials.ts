@@ -1,13 +1,13 @@
 /** An auditor in a trial: it finds the true checkpoints, seals their root, unseals it, and disputes another one. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
-import { sitsInTrial } from '../../../protocols/market/duties.ts';
+import { firstDifference, publishedCheckpoints } from '../../../protocols/market/audits/seals.ts';
+import { trialResponseOf, unseals } from '../../../protocols/market/economy/strategies.ts';
 import type { Seat } from '../../../protocols/market/entries.ts';
 import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
 import { checkFitTask } from '../../../protocols/market/exchange/tasks.ts';
 import { sealFinding, signWithSecret } from '../../../protocols/market/exchange/trial-acts.ts';
-import { firstDifference, publishedCheckpoints } from '../../../protocols/market/seals.ts';
-import { trialResponseOf, unseals } from '../../../protocols/market/strategies.ts';
+import { sitsInTrial } from '../../../protocols/market/jobs/duties.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
 import { repeatedLease } from '../party/disputing.ts';
 import { bundleLabel, hasAskedInVain } from '../party/exchange.ts';

@@ -1,5 +1,5 @@
 /** The overview of a market after the last event of a run. */
-import { printable } from '../../../kernel/plain-words.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import type { OpenStatus } from '../../../protocols/market/data-leases/fields.ts';
 import type { Chain } from '../../chain/explorer/cells.ts';
 import { booked, EventBooks, ledgerBookings, type Bookings, type Fields } from '../../chain/explorer/event-books.ts';

@@ -1,7 +1,7 @@
 /** How a call of `market.lease` becomes a request. What the ledger or the owner would refuse is declined at no cost. */
-import { isDigest, type BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
-import { toBigInt } from '../../../kernel/integers.ts';
+import { toBigInt } from '../../../kernel/numbers/integers.ts';
+import { isDigest, type BlobRef } from '../../../kernel/storage/blobs.ts';
 import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
 import { accountKey, type AccountEntry, type Key } from '../../../protocols/chain/ledger/entries.ts';
 import { isPersonalStart, keepWeightsTask, type KeptWeights } from '../../../protocols/market/data-leases/delivery.ts';

@@ -1,6 +1,6 @@
 /** What a requester tells its user of a joint lease. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { plus } from '../../../protocols/chain/ledger/amounts.ts';
 import type { LeaseReport } from '../../../protocols/market/data-leases/operations.ts';
 import {

@@ -2,8 +2,8 @@
  * What a requester knows of its joint leases, and how it keeps that on its disk. A joint lease buys one model from
  * several products. The ledger sees only an ordinary lease of each, whose terms name the joint one.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Product } from '../../../protocols/market/data-leases/entries.ts';

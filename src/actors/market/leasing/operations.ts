@@ -1,5 +1,5 @@
 /** A requester's operations on its data leases. A joint lease goes by its id wherever a lease does. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { readPieceTask } from '../../../protocols/market/data-leases/delivery.ts';
 import { leaseOperations } from '../../../protocols/market/data-leases/operations.ts';
 import { serving, type Own, type ServedOperations } from '../../chain/client/part.ts';

@@ -1,8 +1,8 @@
 /** What a requester knows of its data leases, and how it keeps that on its disk. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { ProofGiven } from '../../../protocols/chain/messages.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';

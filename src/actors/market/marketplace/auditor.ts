@@ -1,12 +1,13 @@
 /** The turn of an auditor: its membership, its secrets for the beacon, and its audits. */
-import { fromHex } from '../../../kernel/bytes.ts';
+import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
 import { Draft } from '../../../protocols/chain/ledger/draft.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
-import { commitmentTo } from '../../../protocols/market/beacon.ts';
+import { commitmentTo } from '../../../protocols/market/audits/beacon.ts';
 import type { CallOf } from '../../../protocols/market/calls.ts';
-import { dutyOf, owesSecret, sitsInTrial } from '../../../protocols/market/duties.ts';
+import { tokensOf } from '../../../protocols/market/economy/profits.ts';
+import { auditResponseOf, withholdsSecret, type Response } from '../../../protocols/market/economy/strategies.ts';
 import {
   beaconKey,
   candidatesKey,
@@ -16,10 +17,9 @@ import {
   type Beacon,
   type Member,
 } from '../../../protocols/market/entries.ts';
+import { dutyOf, owesSecret, sitsInTrial } from '../../../protocols/market/jobs/duties.ts';
 import { hasRules2 } from '../../../protocols/market/parameters.ts';
-import { tokensOf } from '../../../protocols/market/profits.ts';
 import { callMarket, endMarketBlock } from '../../../protocols/market/rules.ts';
-import { auditResponseOf, withholdsSecret, type Response } from '../../../protocols/market/strategies.ts';
 import { checkSegment, openSegment } from '../../../protocols/market/work-proof/audits.ts';
 import { segmentCount, segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import { playDispute } from './disputes.ts';

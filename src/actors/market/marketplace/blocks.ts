@@ -11,14 +11,14 @@ import { genesisEventsOf, genesisOf } from '../../../protocols/chain/ledger/gene
 import { ledgerOptionsOf } from '../../../protocols/chain/ledger/options.ts';
 import { planOf } from '../../../protocols/chain/ledger/plan.ts';
 import { transactionId, type Transaction } from '../../../protocols/chain/ledger/transactions.ts';
+import { noProfits, tokensOf } from '../../../protocols/market/economy/profits.ts';
+import { sides } from '../../../protocols/market/economy/sides.ts';
+import { identityStakesOf, type Side } from '../../../protocols/market/economy/strategies.ts';
+import { populationOf, stakeOf, workloadOf } from '../../../protocols/market/economy/workload.ts';
 import { memberKey } from '../../../protocols/market/entries.ts';
 import { standInValidators } from '../../../protocols/market/options.ts';
-import { noProfits, tokensOf } from '../../../protocols/market/profits.ts';
-import { sides } from '../../../protocols/market/sides.ts';
-import { identityStakesOf, type Side } from '../../../protocols/market/strategies.ts';
 import { makeJob } from '../../../protocols/market/work-proof/kinds.ts';
 import { termsOf } from '../../../protocols/market/work-proof/terms.ts';
-import { populationOf, stakeOf, workloadOf } from '../../../protocols/market/workload.ts';
 import { reject, save, type IssuedCommand } from '../../define.ts';
 import { actAsAuditor } from './auditor.ts';
 import { isDealer, nothingDealt, sponsorArrivals, withBlockDealt } from './dealing.ts';

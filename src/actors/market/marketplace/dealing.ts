@@ -7,10 +7,10 @@ import type { Ledger } from '../../../protocols/chain/ledger/blocks.ts';
 import { accountKey, entryAt, turnsKey } from '../../../protocols/chain/ledger/entries.ts';
 import { leaderOf } from '../../../protocols/chain/simplex/votes.ts';
 import { slotsMax, type Calls } from '../../../protocols/market/calls.ts';
+import { statementsOf, tokensOf } from '../../../protocols/market/economy/profits.ts';
+import { slotsOf, type Side } from '../../../protocols/market/economy/strategies.ts';
+import { arrivalsOf, type Workload } from '../../../protocols/market/economy/workload.ts';
 import type { Member } from '../../../protocols/market/entries.ts';
-import { statementsOf, tokensOf } from '../../../protocols/market/profits.ts';
-import { slotsOf, type Side } from '../../../protocols/market/strategies.ts';
-import { arrivalsOf, type Workload } from '../../../protocols/market/workload.ts';
 import type { Floor, Market, Participant } from './floor.ts';
 import type { MarketplaceOptions } from './options.ts';
 

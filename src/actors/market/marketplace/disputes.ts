@@ -1,7 +1,7 @@
 /** The moves of a dispute. A move takes no time, since a party keeps the states that it needs. */
-import { defenderOf, firstHalfOf, nextPartOf, type Duty } from '../../../protocols/market/duties.ts';
+import { claimedState } from '../../../protocols/market/economy/strategies.ts';
 import type { Dispute, MarketJob } from '../../../protocols/market/entries.ts';
-import { claimedState } from '../../../protocols/market/strategies.ts';
+import { defenderOf, firstHalfOf, nextPartOf, type Duty } from '../../../protocols/market/jobs/duties.ts';
 import { witnessOf } from '../../../protocols/market/work-proof/referee.ts';
 import { stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { stateAfter } from '../../../protocols/market/work-proof/training.ts';

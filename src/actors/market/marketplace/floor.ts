@@ -5,14 +5,14 @@ import { digestOf, type Ledger } from '../../../protocols/chain/ledger/blocks.ts
 import { accountKey, entryAt, type Key } from '../../../protocols/chain/ledger/entries.ts';
 import type { Action } from '../../../protocols/chain/ledger/transactions.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { marksOf } from '../../../protocols/market/audits/unaudited.ts';
 import type { Call } from '../../../protocols/market/calls.ts';
+import { book, tokensOf, type Effort, type Profits, type Reports } from '../../../protocols/market/economy/profits.ts';
+import type { Player, Side, Strategy } from '../../../protocols/market/economy/strategies.ts';
+import { costOf, type Workload } from '../../../protocols/market/economy/workload.ts';
 import { marketJobKey, type Lease, type MarketJob } from '../../../protocols/market/entries.ts';
 import type { MarketParameters } from '../../../protocols/market/parameters.ts';
-import { book, tokensOf, type Effort, type Profits, type Reports } from '../../../protocols/market/profits.ts';
-import type { Player, Side, Strategy } from '../../../protocols/market/strategies.ts';
-import { marksOf } from '../../../protocols/market/unaudited.ts';
 import { stateDigest, type Terms, type Work } from '../../../protocols/market/work-proof/terms.ts';
-import { costOf, type Workload } from '../../../protocols/market/workload.ts';
 import { observe, type IssuedCommand } from '../../define.ts';
 import type { Dealt } from './dealing.ts';
 import type { MarketplaceOptions } from './options.ts';

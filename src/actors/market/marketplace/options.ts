@@ -6,10 +6,10 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { ledgerOptionsOf } from '../../../protocols/chain/ledger/options.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../../protocols/define.ts';
 import { notWith } from '../../../protocols/idle-keys.ts';
-import { rosterMax } from '../../../protocols/market/members.ts';
+import { checkTrade } from '../../../protocols/market/economy/trade.ts';
+import { stakeOf, workloadOf } from '../../../protocols/market/economy/workload.ts';
+import { rosterMax } from '../../../protocols/market/members/members.ts';
 import { gasMax } from '../../../protocols/market/parameters.ts';
-import { checkTrade } from '../../../protocols/market/trade.ts';
-import { stakeOf, workloadOf } from '../../../protocols/market/workload.ts';
 import { described, Share, withDefault } from '../../../protocols/quantities.ts';
 
 export type MarketplaceOptions = {

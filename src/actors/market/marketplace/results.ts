@@ -2,11 +2,11 @@
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
 import type { Measure } from '../../../protocols/define.ts';
-import { deterrenceOf } from '../../../protocols/market/deterrence.ts';
-import { perHead, statementsOf, type Statement } from '../../../protocols/market/profits.ts';
-import { sides } from '../../../protocols/market/sides.ts';
-import { strategiesOf, type Side, type Strategy } from '../../../protocols/market/strategies.ts';
-import { jobCountOf } from '../../../protocols/market/workload.ts';
+import { deterrenceOf } from '../../../protocols/market/economy/deterrence.ts';
+import { perHead, statementsOf, type Statement } from '../../../protocols/market/economy/profits.ts';
+import { sides } from '../../../protocols/market/economy/sides.ts';
+import { strategiesOf, type Side, type Strategy } from '../../../protocols/market/economy/strategies.ts';
+import { jobCountOf } from '../../../protocols/market/economy/workload.ts';
 import { dealerResultsOf } from './dealing.ts';
 import type { Market, Participant, Setting } from './floor.ts';
 

@@ -1,16 +1,16 @@
 /** The turn of a sponsor: its consent, its drafts and their funding, and the review of each lease. */
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
-import { drawBelow } from '../../../protocols/market/draws.ts';
-import { dutyOf } from '../../../protocols/market/duties.ts';
+import { drawBelow } from '../../../protocols/market/audits/draws.ts';
+import { tokensOf } from '../../../protocols/market/economy/profits.ts';
+import { approves, sponsorResponseOf } from '../../../protocols/market/economy/strategies.ts';
+import { rewardOf } from '../../../protocols/market/economy/workload.ts';
 import { consentKey, jobIdOf, pricesKey, sponsorKey, type MarketJob } from '../../../protocols/market/entries.ts';
-import { fundedMax, jobsPerSponsorMax } from '../../../protocols/market/jobs.ts';
-import { unitsOf } from '../../../protocols/market/prices.ts';
-import { tokensOf } from '../../../protocols/market/profits.ts';
-import { approves, sponsorResponseOf } from '../../../protocols/market/strategies.ts';
+import { dutyOf } from '../../../protocols/market/jobs/duties.ts';
+import { fundedMax, jobsPerSponsorMax } from '../../../protocols/market/jobs/jobs.ts';
+import { unitsOf } from '../../../protocols/market/pricing/prices.ts';
 import { makeJob } from '../../../protocols/market/work-proof/kinds.ts';
 import { stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { stateAfter } from '../../../protocols/market/work-proof/training.ts';
-import { rewardOf } from '../../../protocols/market/workload.ts';
 import { grantConsent } from '../../../protocols/personal-data/consent.ts';
 import { rememberedByText } from '../../../protocols/remembered.ts';
 import { playDispute } from './disputes.ts';

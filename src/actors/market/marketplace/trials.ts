@@ -1,16 +1,16 @@
 /** The moves of workers and auditors in the trials of rules 2. */
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
-import { hiddenRevealOf } from '../../../protocols/market/duties.ts';
-import { hasRules2 } from '../../../protocols/market/parameters.ts';
-import { hiddenRoot, plantOf, sealOf, withPlantedError } from '../../../protocols/market/seals.ts';
+import { hiddenRoot, plantOf, sealOf, withPlantedError } from '../../../protocols/market/audits/seals.ts';
 import {
   auditResponseOf,
   plantsErrors,
   trialResponseOf,
   unseals,
   type Exposure,
-} from '../../../protocols/market/strategies.ts';
+} from '../../../protocols/market/economy/strategies.ts';
+import { hiddenRevealOf } from '../../../protocols/market/jobs/duties.ts';
+import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
 import { stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { checkpointsOf } from '../../../protocols/market/work-proof/training.ts';

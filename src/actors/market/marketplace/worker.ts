@@ -1,11 +1,7 @@
 /** The turn of a worker: its identities and their tickets, and its leases. */
 import { parametersKey, reputationKey } from '../../../protocols/chain/ledger/entries.ts';
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
-import { ticketChallenge, ticketTarget } from '../../../protocols/market/admission.ts';
-import { dutyOf, revealOf } from '../../../protocols/market/duties.ts';
-import { admissionKey, memberKey, type MarketJob, type Member } from '../../../protocols/market/entries.ts';
-import { hasRules2 } from '../../../protocols/market/parameters.ts';
-import { tokensOf } from '../../../protocols/market/profits.ts';
+import { tokensOf } from '../../../protocols/market/economy/profits.ts';
 import {
   acceptsOffer,
   claimedCheckpoints,
@@ -15,7 +11,11 @@ import {
   reveals,
   trainedSteps,
   type Exposure,
-} from '../../../protocols/market/strategies.ts';
+} from '../../../protocols/market/economy/strategies.ts';
+import { admissionKey, memberKey, type MarketJob, type Member } from '../../../protocols/market/entries.ts';
+import { dutyOf, revealOf } from '../../../protocols/market/jobs/duties.ts';
+import { ticketChallenge, ticketTarget } from '../../../protocols/market/members/admission.ts';
+import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { solveTicket, ticketGas } from '../../../protocols/market/work-proof/difficulty.ts';
 import { segmentOf, stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { creditWork, settingsOf } from './dealing.ts';

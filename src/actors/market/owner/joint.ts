@@ -1,6 +1,6 @@
 /** What a joint lease adds at an owner: it tells its shape first, and begins each round from the common model. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { hasModel, trainerModel } from '../../../protocols/learning/learner/installed-models.ts';
 import type { DataLease } from '../../../protocols/market/data-leases/entries.ts';
 import type { CommonModelGiven, ShapeWanted } from '../../../protocols/market/home/messages.ts';

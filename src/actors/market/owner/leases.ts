@@ -1,5 +1,5 @@
 /** An owner follows each lease by its proofs, and hands the work of its status to requests.ts or rounds.ts. */
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { checkDeliveryTask, type Checked } from '../../../protocols/market/data-leases/delivery.ts';
 import { isOpen, type DataLease } from '../../../protocols/market/data-leases/entries.ts';

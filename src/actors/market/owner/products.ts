@@ -1,6 +1,6 @@
 /** Keeps an owner's products on the chain equal to its offers and to the persons that it may use. */
-import { equalBytes } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
+import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { installedModels } from '../../../protocols/learning/learner/installed-models.ts';
 import { productIdOf, type Product } from '../../../protocols/market/data-leases/entries.ts';

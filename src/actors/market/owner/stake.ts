@@ -1,6 +1,6 @@
 /** An owner's stake under rules 4. It joins with its first offer, and leaves and withdraws as a provider does. */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { isLess, least, minus, plus, shareOf, sumOf } from '../../../protocols/chain/ledger/amounts.ts';
 import { accountKey } from '../../../protocols/chain/ledger/entries.ts';
 import type { Call } from '../../../protocols/market/calls.ts';

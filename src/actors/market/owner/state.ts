@@ -2,11 +2,10 @@
  * The state of an owner, and its records. Like the other parties, it derives what is due from the newest proofs and
  * from what it has stored, so a restart needs no code of its own.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Call } from '../../../protocols/market/calls.ts';
-import { timeOfUse } from '../../../protocols/market/consent-times.ts';
 import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
 import type { DataLease, Product } from '../../../protocols/market/data-leases/entries.ts';
 import type { Cohort, Stock, Survey } from '../../../protocols/market/home/acts.ts';
@@ -17,6 +16,7 @@ import type { CommonStart, Plan } from '../../../protocols/market/home/planning.
 import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
 import type { RoundResult } from '../../../protocols/market/home/round.ts';
 import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
+import { timeOfUse } from '../../../protocols/market/jobs/consent-times.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';

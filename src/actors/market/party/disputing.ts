@@ -1,11 +1,11 @@
 /** The moves of a dispute. Each side computes from the nearest true state that it holds. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { uploadsMax } from '../../../protocols/market/audits/disputes.ts';
 import { partBytes } from '../../../protocols/market/calls.ts';
-import { uploadsMax } from '../../../protocols/market/disputes.ts';
-import { firstHalfOf } from '../../../protocols/market/duties.ts';
 import { uploadsKey } from '../../../protocols/market/entries.ts';
 import { signPart } from '../../../protocols/market/exchange/acts.ts';
 import { trainTask, witnessTask, type Trained } from '../../../protocols/market/exchange/tasks.ts';
+import { firstHalfOf } from '../../../protocols/market/jobs/duties.ts';
 import { segmentCount, segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import { read } from '../../chain/client/reader.ts';
 import { bundleLabel } from './exchange.ts';

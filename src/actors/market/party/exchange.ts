@@ -1,6 +1,6 @@
 /** Asks other parties for a job's blobs, and serves those that the ledger entitles. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { memberKey } from '../../../protocols/market/entries.ts';
 import { bundleBytesMax, type Given, type Wanted } from '../../../protocols/market/exchange/messages.ts';

@@ -1,13 +1,13 @@
 /** The items of a job's folder: how they are made, saved, restored and dropped. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { neededStatesOf } from '../../../protocols/market/audits/unaudited.ts';
+import type { Effort } from '../../../protocols/market/economy/profits.ts';
 import type { MarketJob } from '../../../protocols/market/entries.ts';
 import type { MarketTask } from '../../../protocols/market/exchange/tasks.ts';
-import type { Effort } from '../../../protocols/market/profits.ts';
-import { neededStatesOf } from '../../../protocols/market/unaudited.ts';
 import { prefixing } from '../../../protocols/remembered.ts';
 import { askVault, type Happened, type Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';

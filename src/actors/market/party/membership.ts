@@ -2,7 +2,7 @@
  * What providers and auditors share as members: their entry, their return from a pause, and the end of their folders.
  */
 import type { Value } from '../../../kernel/codec.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { isLess, least, minus, shareOf } from '../../../protocols/chain/ledger/amounts.ts';
 import type { Call } from '../../../protocols/market/calls.ts';
 import { marketJobKey, memberKey, type MarketJob, type Member } from '../../../protocols/market/entries.ts';

@@ -1,5 +1,5 @@
 /** The operation `wallet.transfer`, for a role of the market whose other part has opened the node's account. */
-import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { accountKey } from '../../../protocols/chain/ledger/entries.ts';
 import { ledgerOptionsOf } from '../../../protocols/chain/ledger/options.ts';
 import { isAccount, signTransfer } from '../../../protocols/chain/light-client/wallet-acts.ts';

@@ -1,5 +1,5 @@
 /** A restored party derives its calls from proofs, so it drops the old orders of its wallet, and repeats none. */
-import { withoutPrefixes, type RecoveryRule } from '../../../kernel/recovery.ts';
+import { withoutPrefixes, type RecoveryRule } from '../../../kernel/storage/recovery.ts';
 import { firstOrderHandle, pursePrefix } from '../../../protocols/chain/light-client/wallet-acts.ts';
 import { chainFolderFiles } from '../../../protocols/chain/recovery.ts';
 import { checkpointRecords } from '../../chain/client/follower.ts';

@@ -12,12 +12,12 @@ import { signOrder, type Ordered } from '../../../protocols/chain/light-client/w
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Call } from '../../../protocols/market/calls.ts';
 import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
+import type { Effort } from '../../../protocols/market/economy/profits.ts';
+import type { Player } from '../../../protocols/market/economy/strategies.ts';
+import { costOf, type Workload } from '../../../protocols/market/economy/workload.ts';
 import type { MarketJob } from '../../../protocols/market/entries.ts';
 import type { Wanted } from '../../../protocols/market/exchange/messages.ts';
 import type { MarketParameters } from '../../../protocols/market/parameters.ts';
-import type { Effort } from '../../../protocols/market/profits.ts';
-import type { Player } from '../../../protocols/market/strategies.ts';
-import { costOf, type Workload } from '../../../protocols/market/workload.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 

@@ -5,7 +5,7 @@
  * failed it repeatedly: it still asks for the data, but declines at once. The first answer ends that.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { toBigInt } from '../../../kernel/integers.ts';
+import { toBigInt } from '../../../kernel/numbers/integers.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import { itemOf } from '../party/folders.ts';

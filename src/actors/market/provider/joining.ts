@@ -1,8 +1,8 @@
 /** How a provider becomes a member, and returns from a pause. */
-import { ticketChallenge, ticketTarget } from '../../../protocols/market/admission.ts';
 import type { CallOf } from '../../../protocols/market/calls.ts';
+import { slotsOf } from '../../../protocols/market/economy/strategies.ts';
 import { ticketTask, type Solved } from '../../../protocols/market/exchange/tasks.ts';
-import { slotsOf } from '../../../protocols/market/strategies.ts';
+import { ticketChallenge, ticketTarget } from '../../../protocols/market/members/admission.ts';
 import { meetsTarget, ticketGas, workOfTarget } from '../../../protocols/market/work-proof/difficulty.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';

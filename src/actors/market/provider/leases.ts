@@ -1,11 +1,11 @@
 /** A provider's lease: it trains, commits, reveals, and opens the sampled segments. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
-import { revealOf } from '../../../protocols/market/duties.ts';
+import { dropsLease, exposureOf, reveals, trainedSteps } from '../../../protocols/market/economy/strategies.ts';
 import { openTask, trainTask, type Trained } from '../../../protocols/market/exchange/tasks.ts';
+import { revealOf } from '../../../protocols/market/jobs/duties.ts';
 import { hasRules2 } from '../../../protocols/market/parameters.ts';
-import { dropsLease, exposureOf, reveals, trainedSteps } from '../../../protocols/market/strategies.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
 import { segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import type { Own } from '../../chain/client/part.ts';

@@ -2,13 +2,13 @@
  * A provider's answer to an offer. It risks nothing before it accepts, so it has all that the lease needs on its disk
  * by then.
  */
-import { timeOfUse } from '../../../protocols/market/consent-times.ts';
+import { tokensOf } from '../../../protocols/market/economy/profits.ts';
+import { acceptsOffer } from '../../../protocols/market/economy/strategies.ts';
+import { costOf } from '../../../protocols/market/economy/workload.ts';
 import { consentKey, type ConsentEntry, type MarketJob } from '../../../protocols/market/entries.ts';
 import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
 import { checkFitTask } from '../../../protocols/market/exchange/tasks.ts';
-import { tokensOf } from '../../../protocols/market/profits.ts';
-import { acceptsOffer } from '../../../protocols/market/strategies.ts';
-import { costOf } from '../../../protocols/market/workload.ts';
+import { timeOfUse } from '../../../protocols/market/jobs/consent-times.ts';
 import { faultOfConsent } from '../../../protocols/personal-data/consent.ts';
 import { read } from '../../chain/client/reader.ts';
 import { bundleLabel, fetchedBundle, fetchedState } from '../party/exchange.ts';

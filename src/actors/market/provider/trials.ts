@@ -1,10 +1,10 @@
 /** A provider under rules 2: it hides its commitment, and shows its auditors checkpoints that may hold a plant. */
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
-import { revealOf } from '../../../protocols/market/duties.ts';
+import { withPlantedError } from '../../../protocols/market/audits/seals.ts';
+import { plantsErrors } from '../../../protocols/market/economy/strategies.ts';
 import type { Trained } from '../../../protocols/market/exchange/tasks.ts';
 import { drawPlant, signWithSecret, type Plant } from '../../../protocols/market/exchange/trial-acts.ts';
-import { withPlantedError } from '../../../protocols/market/seals.ts';
-import { plantsErrors } from '../../../protocols/market/strategies.ts';
+import { revealOf } from '../../../protocols/market/jobs/duties.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
 import { askedOfVault } from '../party/folders.ts';
 import { wishIn, wishOf, type Case, type Wish } from '../party/state.ts';

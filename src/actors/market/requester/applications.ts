@@ -5,12 +5,12 @@
  */
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
 import { accountKey, type Key } from '../../../protocols/chain/ledger/entries.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { memberKey, pricesKey, rosterKey, sponsorKey } from '../../../protocols/market/entries.ts';
-import { lifeBlocksMax } from '../../../protocols/market/jobs.ts';
+import { lifeBlocksMax } from '../../../protocols/market/jobs/jobs.ts';
 import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { judgeBid, rewardAtPrice, type MarketView } from '../../../protocols/market/posting/judging.ts';
 import { isRefusal, parseRefusal, type Refusal } from '../../../protocols/market/posting/refusals.ts';

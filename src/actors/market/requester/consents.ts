@@ -3,8 +3,8 @@
  * posting.ts grants them, and explains the terms.
  */
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
-import { consentStartOf } from '../../../protocols/market/consent-times.ts';
 import { consentKey, hasEnded } from '../../../protocols/market/entries.ts';
+import { consentStartOf } from '../../../protocols/market/jobs/consent-times.ts';
 import { grantConsent, type Consent } from '../../../protocols/personal-data/consent.ts';
 import { timestampOf } from '../../../protocols/personal-data/documents.ts';
 import type { Own } from '../../chain/client/part.ts';

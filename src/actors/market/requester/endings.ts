@@ -1,10 +1,10 @@
 /** Follows the jobs of a requester's owner to their ends, and keeps each one's model. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { hasEnded } from '../../../protocols/market/entries.ts';
 import { trainTask } from '../../../protocols/market/exchange/tasks.ts';
-import { outcomeKey, type Outcome } from '../../../protocols/market/outcomes.ts';
+import { outcomeKey, type Outcome } from '../../../protocols/market/jobs/outcomes.ts';
 import type { JobSummary } from '../../../protocols/market/posting/operations.ts';
 import { evaluateTask, resultTask } from '../../../protocols/market/posting/tasks.ts';
 import type { LeaseShare } from '../../../protocols/market/result/job-result.ts';

@@ -1,7 +1,7 @@
 /** Gives a post its number among the requester's ledger jobs. One post at a time may count on the next number. */
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { jobIdOf, type MarketJob } from '../../../protocols/market/entries.ts';
-import { outcomesPerSponsorMax } from '../../../protocols/market/outcomes.ts';
+import { outcomesPerSponsorMax } from '../../../protocols/market/jobs/outcomes.ts';
 import type { Prepared } from '../../../protocols/market/posting/tasks.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';

@@ -1,6 +1,6 @@
 /** The operations of a requester's owner; protocols/market/posting/operations describes them. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { PrivateRef } from '../../../kernel/vault.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import {

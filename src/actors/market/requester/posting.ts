@@ -14,8 +14,8 @@
 import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Call, Calls } from '../../../protocols/market/calls.ts';
+import { rewardOf } from '../../../protocols/market/economy/workload.ts';
 import { jobIdOf } from '../../../protocols/market/entries.ts';
-import { rewardOf } from '../../../protocols/market/workload.ts';
 import type { Consent } from '../../../protocols/personal-data/consent.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';

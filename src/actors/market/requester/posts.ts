@@ -4,8 +4,8 @@
  * An open one is an item of its folder, and an ended one is a record of its own. Each is written once, so a torn write
  * loses nothing that was confirmed.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { hasEnded } from '../../../protocols/market/entries.ts';

@@ -1,10 +1,10 @@
 /** What a requester does with a revealed result, and with a job that has ended. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { uniform } from '../../../kernel/draws.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { approves, sponsorResponseOf } from '../../../protocols/market/economy/strategies.ts';
 import { witnessKey, type MarketJob } from '../../../protocols/market/entries.ts';
 import { accuracyTask, appendTask } from '../../../protocols/market/exchange/tasks.ts';
-import { approves, sponsorResponseOf } from '../../../protocols/market/strategies.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';

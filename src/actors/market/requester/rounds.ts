@@ -1,14 +1,14 @@
 /** Leads a job on several providers through its rounds: it posts their pieces, and averages the results. */
 import { assert } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { tokensOf } from '../../../protocols/market/economy/profits.ts';
 import { jobIdOf } from '../../../protocols/market/entries.ts';
-import { jobsPerSponsorMax } from '../../../protocols/market/jobs.ts';
+import { jobsPerSponsorMax } from '../../../protocols/market/jobs/jobs.ts';
 import type { JobSummary } from '../../../protocols/market/posting/operations.ts';
 import { averageTask, cutPieceTask } from '../../../protocols/market/posting/shard-tasks.ts';
 import { placesIn, placesOf, stepsOfPiece, type Place } from '../../../protocols/market/posting/shards.ts';
-import { payOf } from '../../../protocols/market/prices.ts';
-import { tokensOf } from '../../../protocols/market/profits.ts';
+import { payOf } from '../../../protocols/market/pricing/prices.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { dropItems, madeIn, putItem, saveItems } from '../party/folders.ts';

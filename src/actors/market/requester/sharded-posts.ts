@@ -4,8 +4,8 @@
  * The ledger knows only the pieces, and each open one has the folder of an ordinary post. The job itself has a folder
  * with its plan, and with the end of each piece. Its progress follows from those.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { toBigInt, type Unsigned } from '../../../kernel/integers.ts';
+import { toBigInt, type Unsigned } from '../../../kernel/numbers/integers.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { plus, shareOf } from '../../../protocols/chain/ledger/amounts.ts';
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';

@@ -2,7 +2,7 @@
  * The part `work` of a peer: requests, scores, bundles and training. Every peer can be both a coordinator and a worker.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { openBundle, sealBundle } from '../../../protocols/peers/bundles/acts.ts';
 import { refusalWords } from '../../../protocols/peers/bundles/limits.ts';
 import { replyMessages, requestError, requestMessages } from '../../../protocols/peers/requests/messages.ts';

@@ -4,8 +4,8 @@
  *
  * A round needs an update from a worker or from the owner. A worker that fails is left out until it answers a probe.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { encode, type ValueMap } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { fromMs } from '../../../kernel/time.ts';
 import {
   errorCodes,

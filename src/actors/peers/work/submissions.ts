@@ -1,7 +1,7 @@
 /**
  * Gradients that owners submit. A worker forwards its owner's to the coordinator, where all wait for the next round.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { errorCodes, requestError, type RequestBody } from '../../../protocols/peers/requests/messages.ts';
 import { parametersOf, trainingLimits } from '../../../protocols/peers/training/rules.ts';
 import { inspectTask } from '../../../protocols/peers/training/tasks.ts';

@@ -1,5 +1,5 @@
 /** Counts the rounds and the share of each peer in a coordinator's model, under `peerWork.result: full`. */
-import { truncated } from '../../../kernel/plain-words.ts';
+import { truncated } from '../../../kernel/text/plain-words.ts';
 import { addReasons, countRound, type WeighedSite } from '../../../protocols/learning/training/contributions.ts';
 import type { TalliedModel, Tally } from '../../../protocols/peers/training/result.ts';
 import type { Evaluated } from '../../../protocols/peers/training/tasks.ts';

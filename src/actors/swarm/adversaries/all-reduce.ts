@@ -1,6 +1,6 @@
 /** Peers that train honestly, and withhold or alter what they send in an all-reduce. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type {
   AllReduceMessage,
   PartOffered,

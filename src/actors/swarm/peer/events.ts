@@ -1,6 +1,6 @@
 /** Gives each event of a peer to the part that it concerns. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { MessageDefinition } from '../../../protocols/define.ts';
 import { observeFinalModel } from '../../../protocols/learning/learner/delivery.ts';
 import { handleLearnerEvent, type LearnerEvent } from '../../../protocols/learning/learner/local-learner.ts';

@@ -1,7 +1,7 @@
 /** What a peer with sites, consents or noise tells the others of its site, and knows of theirs. */
 import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { printable } from '../../../kernel/plain-words.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import { siteRefused } from '../../../protocols/learning/learner/delivery.ts';
 import type { LocalStep } from '../../../protocols/learning/learner/local-learner.ts';
 import { addReport } from '../../../protocols/learning/learner/pooling.ts';

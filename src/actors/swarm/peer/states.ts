@@ -1,9 +1,9 @@
 /**
  * How a peer comes by a state: it makes the first one, recovers one from the shares, steps, or takes that of another.
  */
-import { isBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { isBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 import {
   firstWeightsCommand,
   shardCommand,

@@ -1,9 +1,9 @@
 /** The state of a peer of a swarm, and one step of it. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand } from '../../../kernel/contract.ts';
 import type { Dice } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { OptimizerState, OwnShard } from '../../../protocols/learning/learner/commands.ts';
 import type { LocalState } from '../../../protocols/learning/learner/local-learner.ts';

@@ -1,5 +1,5 @@
 /**
- * Makes a recording of a checker's path, which leads a run through the same inputs (simulator/playback.ts).
+ * Makes a recording of a checker's path, which leads a run through the same inputs (simulator/playback/playback.ts).
  *
  * Faults cannot make one timer late, give two saves different durations, or choose a random number. A recording can.
  */
@@ -9,8 +9,8 @@ import { namedFrames, type PathStep } from '../../../checker/actors/scenario.ts'
 import { present } from '../../../kernel/assert.ts';
 import { choose, uniform, type Dice } from '../../../kernel/draws.ts';
 import { limits } from '../../../kernel/limits.ts';
+import { generationKeyOf } from '../../../kernel/node/timer-names.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { generationKeyOf } from '../../../kernel/timer-names.ts';
 import {
   sourceOfIdentity,
   sourceOfSave,
@@ -19,7 +19,7 @@ import {
   type RecordedInput,
   type RecordedLife,
   type Recording,
-} from '../../../simulator/recording.ts';
+} from '../../../simulator/playback/recording.ts';
 
 /** The least time between two steps. It is short, so that the time of the run stays near the checker's clock. */
 const stepGapUs = 10;

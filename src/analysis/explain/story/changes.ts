@@ -1,9 +1,9 @@
 /** What a step changed in the state of its node. States share their unchanged parts, which are not looked into. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { summaryIn } from '../../../kernel/program-chart.ts';
-import { isRecord, withoutTrees } from '../../../kernel/rich-values.ts';
-import { isList, spanAt } from '../../../kernel/sparse-tree.ts';
+import { isList, spanAt } from '../../../kernel/collections/sparse-tree.ts';
+import { summaryIn } from '../../../kernel/user-code/program-chart.ts';
+import { isRecord, withoutTrees } from '../../../kernel/values/rich-values.ts';
 import { fieldsOfEntries, isFieldName, keyText, sketchOf } from './sketches.ts';
 
 /** Fields and keys as texts, and the indexes of lists as numbers. */

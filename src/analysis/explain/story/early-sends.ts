@@ -5,7 +5,7 @@
  */
 import { endedKind } from '../../../faults/calls/plan.ts';
 import type { Value } from '../../../kernel/codec.ts';
-import { isRecord } from '../../../kernel/rich-values.ts';
+import { isRecord } from '../../../kernel/values/rich-values.ts';
 import { leavesOfChange } from './disputed.ts';
 import type { ValueHistory } from './ignored-arrivals.ts';
 import type { StepRemark } from './moments.ts';

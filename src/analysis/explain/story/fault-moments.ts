@@ -1,7 +1,7 @@
 /** What each fault did, in words: whom it struck and after which step, and which messages it lost or delayed. */
 import type { Fault } from '../../../faults/faults.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../../../kernel/time.ts';
 import type { FaultNeed } from '../needed-faults.ts';
 import { keptBack } from '../step-details.ts';

@@ -1,6 +1,6 @@
 /** Finds the messages that brought a disputed value to a node which lacked it, and which did not take it. */
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import type { Disputed, DisputedValue } from './disputed.ts';
 import type { StepRemark } from './moments.ts';
 import { isCounter, isGain, type Move } from './moves.ts';

@@ -3,8 +3,8 @@
  * usually compared that with an earlier one.
  */
 import { parseNodeId } from '../../../kernel/ids.ts';
-import { partedFields } from '../../../kernel/program-lines.ts';
 import { outcomeOf, PropertyFailed, type Observation, type Property } from '../../../kernel/properties.ts';
+import { partedFields } from '../../../kernel/user-code/program-lines.ts';
 import type { Activity } from '../../../programs/causes/activity.ts';
 import { leavesOf, sketchOf } from './sketches.ts';
 

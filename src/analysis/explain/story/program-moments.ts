@@ -4,10 +4,10 @@
  */
 import { callOfAttempt } from '../../../faults/calls/plan.ts';
 import type { Finding } from '../../../judge/verdict.ts';
-import { isUnblockEvent } from '../../../kernel/program-chart.ts';
-import { logKind, partedFields, shapeOf } from '../../../kernel/program-lines.ts';
 import type { Property } from '../../../kernel/properties.ts';
-import { interruptedKind } from '../../../kernel/saves.ts';
+import { interruptedKind } from '../../../kernel/storage/saves.ts';
+import { isUnblockEvent } from '../../../kernel/user-code/program-chart.ts';
+import { logKind, partedFields, shapeOf } from '../../../kernel/user-code/program-lines.ts';
 import type { Activity, Deed, Request } from '../../../programs/causes/activity.ts';
 import type { StepLog } from '../step-log.ts';
 import { rankOf, type Moment, type Reason } from './moments.ts';

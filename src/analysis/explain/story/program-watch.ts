@@ -5,7 +5,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { Activity } from '../../../programs/causes/activity.ts';
 import type { Writes } from '../../../programs/causes/writes.ts';
 import type { Masker } from '../../../programs/wire/masker.ts';
-import type { Witness } from '../../../simulator/recorder.ts';
+import type { Witness } from '../../../simulator/watching/recorder.ts';
 import type { StepLog } from '../step-log.ts';
 import { windowRecords } from './step-watch.ts';
 

@@ -1,8 +1,8 @@
 /** Puts what programs received and did into the words of their protocols, with the lines of their source. */
 import { parseNodeId } from '../../../kernel/ids.ts';
-import { loggedFieldsIn, logKind } from '../../../kernel/program-lines.ts';
-import { interruptedKind } from '../../../kernel/saves.ts';
+import { interruptedKind } from '../../../kernel/storage/saves.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import { loggedFieldsIn, logKind } from '../../../kernel/user-code/program-lines.ts';
 import type { Activity, Deed, Statement, Wait, Write } from '../../../programs/causes/activity.ts';
 import { findOwnWait, type Writes } from '../../../programs/causes/writes.ts';
 import { quote, type Span, type Traffic } from '../../../programs/wire/traffic.ts';

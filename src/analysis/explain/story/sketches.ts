@@ -1,9 +1,9 @@
 /** A sketch is a small copy of a value, for comparing and showing: Maps are objects, Sets lists, and bytes a text. */
-import { toHex } from '../../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { abridged, truncated } from '../../../kernel/plain-words.ts';
-import { digitsOf, isRecord, withoutTrees } from '../../../kernel/rich-values.ts';
-import { isList } from '../../../kernel/sparse-tree.ts';
+import { isList } from '../../../kernel/collections/sparse-tree.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
+import { abridged, truncated } from '../../../kernel/text/plain-words.ts';
+import { digitsOf, isRecord, withoutTrees } from '../../../kernel/values/rich-values.ts';
 
 const partsMax = 256;
 const lettersMax = 80;

@@ -1,6 +1,6 @@
 /** A step in words: its input, and what it did with the disputed values, observed, changed, saved and sent. */
 import { endedKind } from '../../../faults/calls/plan.ts';
-import { isRecord } from '../../../kernel/rich-values.ts';
+import { isRecord } from '../../../kernel/values/rich-values.ts';
 import type { SliceStep } from '../causal-slice.ts';
 import { givenWords, observationWords } from '../step-words.ts';
 import { changesMax, type Change } from './changes.ts';

@@ -1,5 +1,5 @@
 /** The short digests by which the files of a guided hunt name the values of a scenario and the cause of a failure. */
-import { toHex } from '../../../kernel/bytes.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 
 export function keyOf(value: unknown): string {

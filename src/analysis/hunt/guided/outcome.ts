@@ -1,6 +1,6 @@
 /** The outcome of the guided search of one scenario, over all of its lanes. A *lane* is the search of one process. */
 import type { Finding, VerdictClass } from '../../../judge/verdict.ts';
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
 import { findUnjudged } from '../../results/evidence.ts';

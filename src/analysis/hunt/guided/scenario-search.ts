@@ -5,7 +5,7 @@
  * clean while one of them fails.
  */
 import { limits } from '../../../kernel/limits.ts';
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { codeId } from '../../../scenario/identity.ts';
 import type { RunFigures } from '../../processes/process-messages.ts';
 import { superviseWorkers } from '../../processes/supervise.ts';

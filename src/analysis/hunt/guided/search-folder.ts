@@ -8,8 +8,8 @@ import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, statSync }
 import { dirname, join, relative, sep } from 'node:path';
 import { failureShape } from '../../../judge/failure-shape.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { shellWord } from '../../../kernel/plain-words.ts';
-import { messageLine } from '../../../kernel/timer-names.ts';
+import { messageLine } from '../../../kernel/node/timer-names.ts';
+import { shellWord } from '../../../kernel/text/plain-words.ts';
 import { readHead, refuseForeignFile, writeOwnFiles, type FileKind } from '../../../platform/own-files.ts';
 import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
 import { createFile } from '../../../platform/whole-file.ts';

@@ -6,7 +6,7 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';
 import { messagesByKind } from '../../../scenario/registry.ts';
-import type { Counters } from '../../../simulator/recorder.ts';
+import type { Counters } from '../../../simulator/watching/recorder.ts';
 import type { StudyMeasure } from './define.ts';
 
 export const bytesWords = { without: Schema.optionalKey(Schema.Array(Schema.String)) } as const;

@@ -9,7 +9,7 @@ import type { Observation } from '../../../kernel/properties.ts';
 import type { Execution } from '../../../run/execute.ts';
 import type { Registry } from '../../../scenario/registry.ts';
 import type { LooseSchema } from '../../../scenario/words.ts';
-import type { Counters } from '../../../simulator/recorder.ts';
+import type { Counters } from '../../../simulator/watching/recorder.ts';
 import type { Bounds } from '../statistics.ts';
 
 /** The state of one measure during one run. */

@@ -4,9 +4,9 @@
  */
 import * as Schema from 'effect/Schema';
 import { observing } from '../../../kernel/properties.ts';
-import type { WorldData } from '../../../kernel/world-kinds.ts';
+import type { WorldData } from '../../../kernel/verdicts/world-kinds.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';
-import type { DeviceUse } from '../../../simulator/device.ts';
+import type { DeviceUse } from '../../../simulator/devices/device.ts';
 import type { StudyMeasure } from './define.ts';
 
 const { isKind } = observing<WorldData>();

@@ -11,7 +11,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import type { LooseSchema } from '../../../scenario/words.ts';
-import type { Counters } from '../../../simulator/recorder.ts';
+import type { Counters } from '../../../simulator/watching/recorder.ts';
 import { bytesSent, bytesWords, refuseUnknownMessage } from './bytes.ts';
 import type { MeasureWatch, StudyMeasure } from './define.ts';
 

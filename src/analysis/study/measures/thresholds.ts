@@ -12,7 +12,7 @@ import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
 import type { Measure } from '../../../protocols/define.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';
 import type { Registry } from '../../../scenario/registry.ts';
-import type { Counters } from '../../../simulator/recorder.ts';
+import type { Counters } from '../../../simulator/watching/recorder.ts';
 import { bytesSent, bytesWords, refuseUnknownMessage } from './bytes.ts';
 import { refuseUnknownKind } from './counts.ts';
 import type { MeasureWatch, StudyMeasure } from './define.ts';

@@ -2,9 +2,9 @@
  * `orrery chain council`: an order is written to a file, which members sign without a network, and which any account
  * then sends.
  */
-import { equalBytes, fromHex } from '../../../kernel/bytes.ts';
+import { equalBytes, fromHex } from '../../../kernel/encoding/bytes.ts';
 import { compareText } from '../../../kernel/ids.ts';
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { primitivesNode } from '../../../platform/primitives.ts';
 import { councilKey } from '../../../protocols/chain/ledger/entries.ts';
 import {

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { printable } from '../../../kernel/plain-words.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import { keepFileOutOfGit } from '../../../platform/git-ignore.ts';
 import { jsonOf, jsonToValue } from '../../../platform/json-value.ts';
 import { orRefuse } from '../../../platform/refused.ts';

@@ -1,7 +1,7 @@
 /** The flags that the verbs of `orrery chain` share, and the values that their arguments stand for. */
 import { join } from 'node:path';
-import { fromBigInt, toBigInt, type Unsigned } from '../../../kernel/integers.ts';
-import { printable } from '../../../kernel/plain-words.ts';
+import { fromBigInt, toBigInt, type Unsigned } from '../../../kernel/numbers/integers.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import { changeRefusal, governedFields, type ParameterChange } from '../../../protocols/chain/ledger/parameters.ts';
 import { changesMax } from '../../../protocols/chain/ledger/transactions.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';

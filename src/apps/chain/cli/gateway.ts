@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { isStrangerId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { isRecord } from '../../../kernel/rich-values.ts';
+import { isRecord } from '../../../kernel/values/rich-values.ts';
 import type { Visit, VisitOptions } from '../../../live/node/open/visit.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { openingOfLedger } from '../../../protocols/chain/ledger/opening.ts';
@@ -94,8 +94,8 @@ export class Gateway {
 
   /** A command goes through the proxy of its node, and has the key of its private network. */
   async #route(): Promise<Pick<VisitOptions, 'proxy' | 'networkKey'>> {
-    const { readNodeConfiguration } = await import('../../../live/service/node-configuration.ts');
-    const { transportOptionsOf } = await import('../../../live/service/load-node.ts');
+    const { readNodeConfiguration } = await import('../../../live/service/configuration/node-configuration.ts');
+    const { transportOptionsOf } = await import('../../../live/service/start/load-node.ts');
     const file = join(this.#entrance.folder, 'node.yaml');
     const source = existsSync(file) ? { file, flags: {} } : { flags: { id: 'visitor-00', roster: 'roster.json' } };
     const read = await readNodeConfiguration({ ...source, environment: this.#terminal.environment, hostname: '' });

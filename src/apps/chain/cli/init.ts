@@ -6,13 +6,13 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { toHex } from '../../../kernel/bytes.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
-import { counted, shellWord } from '../../../kernel/plain-words.ts';
-import { makeKeyFiles } from '../../../live/service/key-files.ts';
-import { nodeIdsOf } from '../../../live/service/roster.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
+import { counted, shellWord } from '../../../kernel/text/plain-words.ts';
+import { makeKeyFiles } from '../../../live/service/network/key-files.ts';
+import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { keepEarlierContent } from '../../../platform/own-files.ts';
 import { primitivesNode } from '../../../platform/primitives.ts';
 import { orRefuse } from '../../../platform/refused.ts';

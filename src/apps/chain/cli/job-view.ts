@@ -2,8 +2,8 @@
 import { deadlineWords, roundAwaited, type JobSummary } from '../../../actors/chain/explorer/job-summary.ts';
 import type { ViewCell, ViewTable } from '../../../actors/system-view.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { toBigInt } from '../../../kernel/integers.ts';
-import { printable } from '../../../kernel/plain-words.ts';
+import { toBigInt } from '../../../kernel/numbers/integers.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import { jobKey, type JobEntry } from '../../../protocols/chain/ledger/entries.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import type { ModuleView } from './module-view.ts';

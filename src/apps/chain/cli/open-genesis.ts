@@ -3,8 +3,8 @@
  * named values, none of which can be a path.
  */
 import * as Schema from 'effect/Schema';
-import { fromHex, toHex } from '../../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Peer } from '../../../live/node/transport/transport.ts';
 import { chainOptionsOf } from '../../../protocols/chain/options.ts';

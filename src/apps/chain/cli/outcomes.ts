@@ -1,6 +1,6 @@
 /** How a verb of `orrery chain` ends: with a result in words and in JSON, or with a named failure. */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { printableJson } from '../../../kernel/plain-words.ts';
+import { printableJson } from '../../../kernel/text/plain-words.ts';
 import { jsonOf } from '../../../platform/json-value.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../terminal/terminal.ts';

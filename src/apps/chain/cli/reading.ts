@@ -1,6 +1,6 @@
 /** The verbs that show a chain: `status`, `block`, `account`, `validators`, `parameters`, `proposal` and `model`. */
-import { type Unsigned } from '../../../kernel/integers.ts';
-import { counted, printable } from '../../../kernel/plain-words.ts';
+import { type Unsigned } from '../../../kernel/numbers/integers.ts';
+import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import {
   accountKey,
   candidatesKey,

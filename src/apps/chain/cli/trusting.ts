@@ -1,5 +1,5 @@
 /** The verbs about checkpoints and proofs: `checkpoint`, `trust`, `prove` and `verify`. */
-import { printable } from '../../../kernel/plain-words.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import { valueToJson } from '../../../platform/json-value.ts';
 import { handoversMax, isExpired, type Head } from '../../../protocols/chain/heads.ts';
 import { headerDigest, type Header } from '../../../protocols/chain/ledger/blocks.ts';

@@ -2,12 +2,12 @@
 import { createPrivateKey, randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fromHex, toHex } from '../../../kernel/bytes.ts';
+import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { printable } from '../../../kernel/plain-words.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import { signaturesOf } from '../../../live/node/host/node-vault.ts';
-import { keyFileOf, readKeyFile } from '../../../live/service/key-files.ts';
-import { readSecret } from '../../../live/service/secret-file.ts';
+import { readSecret } from '../../../live/service/configuration/secret-file.ts';
+import { keyFileOf, readKeyFile } from '../../../live/service/network/key-files.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { primitivesNode } from '../../../platform/primitives.ts';
 import { orRefuse } from '../../../platform/refused.ts';

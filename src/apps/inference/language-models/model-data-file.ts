@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { present } from '../../../kernel/assert.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { grouped } from '../../../kernel/plain-words.ts';
+import { grouped } from '../../../kernel/text/plain-words.ts';
 import { LanguageModelRefused, refuse } from '../../../ml/language/refused.ts';
 import { modelFile } from '../../../ml/transformer/manifest-file.ts';
 import { modelRequestOf } from '../../../ml/transformer/model-names.ts';

@@ -2,7 +2,7 @@
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import * as Schema from 'effect/Schema';
-import { grouped } from '../../../kernel/plain-words.ts';
+import { grouped } from '../../../kernel/text/plain-words.ts';
 import { decodeJson, parseJsonObject } from '../../../ml/language/json-files.ts';
 import { LanguageModelRefused, refuse, refusingAs } from '../../../ml/language/refused.ts';
 import { checkpointTypes, type StoredTensor } from '../../../ml/language/stored-tensors.ts';

@@ -1,7 +1,7 @@
 /** The flag `--model`, by which a node's owner installs TypeScript models. */
 import { statSync } from 'node:fs';
 import { parse, relative } from 'node:path';
-import { isModulePath } from '../../../kernel/modules.ts';
+import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { faultOfModelName } from '../../../protocols/learning/learner/installed-models.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 

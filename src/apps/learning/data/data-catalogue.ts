@@ -7,7 +7,7 @@
  * commits of smartcorelib/smartcore, which publishes none. A file may have further checksums: gzip packs the
  * same bytes in many ways, and copies in repositories are often packed again.
  */
-import { toHex } from '../../../kernel/bytes.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 
 export interface KnownDataFile {

@@ -5,7 +5,7 @@
  */
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { toHex } from '../../../kernel/bytes.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { downloadChecked } from '../../../platform/download/checked-download.ts';
 import { DownloadRefused, type DownloadRequest } from '../../../platform/download/download.ts';
 import { sha256Node } from '../../../platform/sha256.ts';

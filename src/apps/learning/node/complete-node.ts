@@ -2,10 +2,10 @@
 import type { NodeSpecification } from '../../../host/node.ts';
 import { NodeFolderRefused } from '../../../live/node/storage/refused.ts';
 import { peekVaultFile } from '../../../live/node/storage/vault-file.ts';
-import { specificationOf } from '../../../live/service/live-network.ts';
-import type { LoadedNode, NodeLoaded } from '../../../live/service/load-node.ts';
-import type { NodeConfiguration } from '../../../live/service/node-configuration.ts';
-import type { LoadedScenario } from '../../../live/service/node-needs.ts';
+import type { NodeConfiguration } from '../../../live/service/configuration/node-configuration.ts';
+import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
+import { specificationOf } from '../../../live/service/network/live-network.ts';
+import type { LoadedNode, NodeLoaded } from '../../../live/service/start/load-node.ts';
 import { federatedRounds } from '../../../protocols/learning/training/site-options.ts';
 import { withSite, type WithSite } from './site.ts';
 

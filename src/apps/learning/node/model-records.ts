@@ -1,6 +1,6 @@
 /** What a live node keeps beside its actor's records: its provenance, its best model, and the number of its training. */
-import { BlobStore, isBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
+import { BlobStore, isBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { NodeWatcher } from '../../../live/node/host/watcher.ts';
 import { hostKeys } from '../../../live/node/storage/host-records.ts';
 import type { RecordStore } from '../../../live/node/storage/node-folder.ts';

@@ -1,14 +1,14 @@
 /** Keeps the provenance of a deployed node on its disk: before the node starts, and before it listens to a peer. */
 import { randomUUID } from 'node:crypto';
-import { equalBytes } from '../../../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
+import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { RecordStore } from '../../../live/node/storage/node-folder.ts';
 import { openNodeFolder } from '../../../live/node/storage/open-node-folder.ts';
 import { SaveFailed } from '../../../live/node/storage/save-failed.ts';
-import type { LoadedNode } from '../../../live/service/load-node.ts';
-import type { NodeLog } from '../../../live/service/node-log.ts';
+import type { NodeLog } from '../../../live/service/monitoring/node-log.ts';
 import { NodeRefused, refusalOf } from '../../../live/service/node-refused.ts';
+import type { LoadedNode } from '../../../live/service/start/load-node.ts';
 import { addUnit, startSpending, type Spending } from '../../../protocols/learning/private-training/spending.ts';
 import { recordsOfTraining } from '../../../protocols/learning/training/restart.ts';
 import type { StoredProvenance } from '../../../protocols/learning/training/stored-provenance.ts';

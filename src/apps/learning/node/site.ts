@@ -6,12 +6,12 @@
  */
 import { existsSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
-import type { BlobStore } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { printable } from '../../../kernel/plain-words.ts';
-import type { NodeConfiguration } from '../../../live/service/node-configuration.ts';
-import type { LoadedScenario } from '../../../live/service/node-needs.ts';
+import type { BlobStore } from '../../../kernel/storage/blobs.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
+import type { NodeConfiguration } from '../../../live/service/configuration/node-configuration.ts';
+import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { linesOf } from '../../../platform/subprocesses/program-output.ts';

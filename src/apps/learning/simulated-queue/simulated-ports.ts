@@ -5,17 +5,17 @@
  */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { assert } from '../../../kernel/assert.ts';
-import { forEachBlobRef } from '../../../kernel/blobs.ts';
-import { toHex } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { forEachBlobRef } from '../../../kernel/storage/blobs.ts';
 import { whyNoUpdate } from '../../../protocols/learning/learner/releases.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { withoutPlaceWords } from '../../../protocols/learning/queue/rules.ts';
 import type { OrderInput, Refusal, Submission } from '../../../protocols/learning/queue/supervision.ts';
 import type { TrainingFile } from '../../../protocols/learning/training-operations.ts';
 import { toAsciiName } from '../../../scenario/name.ts';
-import type { SimNode } from '../../../simulator/sim-node.ts';
+import type { SimNode } from '../../../simulator/node/sim-node.ts';
 import type { Supervisor } from '../../../simulator/supervisor/supervisor.ts';
 import { optionsOfLearner } from '../trainings/last-model.ts';
 import { OrderExecutor } from '../trainings/order-executor.ts';

@@ -7,9 +7,9 @@
 import { dirname, join, normalize, resolve, sep } from 'node:path';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { isModulePath } from '../../../kernel/modules.ts';
-import { isRecord } from '../../../kernel/rich-values.ts';
-import { needsOf, type LoadedScenario, type SectionNeed } from '../../../live/service/node-needs.ts';
+import { isModulePath } from '../../../kernel/user-code/modules.ts';
+import { isRecord } from '../../../kernel/values/rich-values.ts';
+import { needsOf, type LoadedScenario, type SectionNeed } from '../../../live/service/data/node-needs.ts';
 import { dataSourceOf, isPublishedFile, isShipped } from '../../../scenario/data/data-sources.ts';
 import { deploymentProblems } from '../../../scenario/live-refusals.ts';
 import { loadScenario, type LoadRequest } from '../../../scenario/load.ts';

@@ -1,6 +1,6 @@
 /** Logs only lasting changes of connections. Every node closes its own when a training begins or ends. */
-import type { LinkLog } from '../../../live/service/log-watcher.ts';
-import type { NodeLog } from '../../../live/service/node-log.ts';
+import type { LinkLog } from '../../../live/service/monitoring/log-watcher.ts';
+import type { NodeLog } from '../../../live/service/monitoring/node-log.ts';
 
 export class LastingLinks implements LinkLog {
   readonly #log: Pick<NodeLog, 'say'>;

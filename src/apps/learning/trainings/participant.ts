@@ -5,21 +5,21 @@ import { takingRevocations } from '../../../actors/learning/idle-learner.ts';
 import { followsTrainings } from '../../../actors/learning/queue/step.ts';
 import type { RoleDuties, WorkDefinition } from '../../../actors/system.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { printable } from '../../../kernel/plain-words.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import { NodeFolderRefused } from '../../../live/node/storage/refused.ts';
 import { peekVaultFile } from '../../../live/node/storage/vault-file.ts';
-import { loadNodeOf, type LoadNodeOptions, type NodeLoaded } from '../../../live/service/load-node.ts';
-import { sharedMachineOf } from '../../../live/service/machine/member-places.ts';
-import type { Membership } from '../../../live/service/membership/membership.ts';
 import {
   readNodeConfiguration,
   type NodeConfiguration,
   type NodeConfigurationRequest,
-} from '../../../live/service/node-configuration.ts';
-import { configVariable } from '../../../live/service/node-keys.ts';
-import type { LoadedScenario } from '../../../live/service/node-needs.ts';
+} from '../../../live/service/configuration/node-configuration.ts';
+import { configVariable } from '../../../live/service/configuration/node-keys.ts';
+import { lastingNetworkId, systemAskedBy } from '../../../live/service/control/work.ts';
+import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
+import { sharedMachineOf } from '../../../live/service/machine/member-places.ts';
+import type { Membership } from '../../../live/service/membership/membership.ts';
+import { loadNodeOf, type LoadNodeOptions, type NodeLoaded } from '../../../live/service/start/load-node.ts';
 import type { MemberHandle, MemberLoaded } from '../../../live/service/supervisor/member.ts';
-import { lastingNetworkId, systemAskedBy } from '../../../live/service/work.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { personalHandles } from '../../../protocols/personal-data/store.ts';
 import { deploymentProblems } from '../../../scenario/live-refusals.ts';

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { dirname, isAbsolute, join } from 'node:path';
 import { limits } from '../../../kernel/limits.ts';
-import { summaryFile } from '../../../live/service/data-summary.ts';
+import { summaryFile } from '../../../live/service/data/data-summary.ts';
 import type { MemberHandle } from '../../../live/service/supervisor/member.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';

@@ -2,9 +2,9 @@
 import { allNewcomersOf } from '../../../faults/members.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { summaryBytes } from '../../../live/service/data-summary.ts';
-import { needsOf, type LoadedScenario } from '../../../live/service/node-needs.ts';
-import { nodeIdsOf } from '../../../live/service/roster.ts';
+import { summaryBytes } from '../../../live/service/data/data-summary.ts';
+import { needsOf, type LoadedScenario } from '../../../live/service/data/node-needs.ts';
+import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import { SectionRefused } from '../../../protocols/define.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';

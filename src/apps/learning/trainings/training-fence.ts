@@ -2,7 +2,7 @@
 import type { SignerPort } from '../../../host/ports.ts';
 import { encode } from '../../../kernel/codec.ts';
 import type { SettingsExchange } from '../../../live/node/transport/settings.ts';
-import type { Fence } from '../../../live/service/live-network.ts';
+import type { Fence } from '../../../live/service/network/live-network.ts';
 
 /**
  * A node closes its connections between trainings, and asks for a peer's settings before it reads the frames of a

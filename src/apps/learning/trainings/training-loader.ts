@@ -1,11 +1,11 @@
 /** The live `ScenarioPort` and `OwnerPort`: loads a training with a node's own data and code, and asks its owner. */
 import { readFileSync } from 'node:fs';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { summaryFile } from '../../../live/service/data-summary.ts';
-import { loadNodeOf, type LoadedNode } from '../../../live/service/load-node.ts';
-import { type NodeLog, logNotes } from '../../../live/service/node-log.ts';
+import { summaryFile } from '../../../live/service/data/data-summary.ts';
+import { type NodeLog, logNotes } from '../../../live/service/monitoring/node-log.ts';
+import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
-import { nodeIdsOf } from '../../../live/service/roster.ts';
+import { loadNodeOf, type LoadedNode } from '../../../live/service/start/load-node.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import { withoutPlaceWords } from '../../../protocols/learning/queue/rules.ts';

@@ -7,10 +7,10 @@
 import * as Schema from 'effect/Schema';
 import type { Job, TaskAnswer, TaskRunner } from '../../../host/task-runner.ts';
 import { present } from '../../../kernel/assert.ts';
-import { forEachBlobRef, type BlobRef, type BlobStore } from '../../../kernel/blobs.ts';
-import { toHex } from '../../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { BackendUnavailable, deviceFailed, TaskRefused, type Placement } from '../../../kernel/tasks.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
+import { BackendUnavailable, deviceFailed, TaskRefused, type Placement } from '../../../kernel/node/tasks.ts';
+import { forEachBlobRef, type BlobRef, type BlobStore } from '../../../kernel/storage/blobs.ts';
 import { backOff } from '../../../kernel/time.ts';
 import { DeviceFailure, webGpuNumerics } from '../../../ml/backend.ts';
 import { Model } from '../../../ml/models/models.ts';

@@ -1,5 +1,5 @@
 /** A WebGPU device as training uses it: compiled kernels, buffers, and errors as exceptions. */
-import { grouped } from '../../../kernel/plain-words.ts';
+import { grouped } from '../../../kernel/text/plain-words.ts';
 import { DeviceFailure } from '../../../ml/backend.ts';
 import { bufferNames, shaderOf, type Kernel } from '../../../ml/webgpu/kernel.ts';
 

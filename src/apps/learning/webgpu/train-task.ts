@@ -8,7 +8,7 @@ import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
-import type { TaskContext, TaskDefinition } from '../../../kernel/tasks.ts';
+import type { TaskContext, TaskDefinition } from '../../../kernel/node/tasks.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
 import { beginTraining, finishTraining } from '../../../ml/tasks/local-training.ts';
 import { asTaskRefusal } from '../../../ml/tasks/task-definition.ts';

@@ -20,7 +20,6 @@ import { defineModel } from '../../../checker/model-file.ts';
 import type { Model, ModelProperty } from '../../../checker/model.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { MarketRules } from '../../../protocols/market/books.ts';
-import { defenderOf, owesSecret, turnOf } from '../../../protocols/market/duties.ts';
 import {
   beaconKey,
   hasEnded,
@@ -32,6 +31,7 @@ import {
   type MarketJob,
   type Member,
 } from '../../../protocols/market/entries.ts';
+import { defenderOf, owesSecret, turnOf } from '../../../protocols/market/jobs/duties.ts';
 import type { MarketParameters } from '../../../protocols/market/parameters.ts';
 import { soundRules } from '../../../protocols/market/rules.ts';
 import { beaconCall, callsAbout } from './market/calls.ts';

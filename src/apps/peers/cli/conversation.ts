@@ -3,7 +3,7 @@
  * announced.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { counted, printable } from '../../../kernel/plain-words.ts';
+import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { interruption } from '../../../terminal/interruption.ts';
 import { OperationRefused } from '../refused.ts';
 import type { Call } from '../routes.ts';

@@ -1,7 +1,7 @@
 /** `orrery peer …`: sends one operation to the running peer, and prints its result. */
 import { createReadStream } from 'node:fs';
 import type { Command } from 'commander';
-import { printable, printableJson, shellWord } from '../../../kernel/plain-words.ts';
+import { printable, printableJson, shellWord } from '../../../kernel/text/plain-words.ts';
 import { keepEarlierContent, isReplaceable, type FileKind } from '../../../platform/own-files.ts';
 import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';

@@ -1,5 +1,5 @@
 /** Shows the result of any operation as text: a line for each value, and a table for each list of records. */
-import { printable } from '../../../kernel/plain-words.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import type { Json } from '../routes.ts';
 
 const isRecord = (value: unknown): value is Json =>

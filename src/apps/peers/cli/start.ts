@@ -1,6 +1,6 @@
 /** `orrery peer start`: runs a peer until the user interrupts, which is its normal end. */
 import { pageFiles } from '../../../explorer/page-files.ts';
-import { printable, printableJson } from '../../../kernel/plain-words.ts';
+import { printable, printableJson } from '../../../kernel/text/plain-words.ts';
 import { builtInKinds } from '../../../protocols/peers/training/options.ts';
 import type { Allowed } from '../../../protocols/peers/training/rules.ts';
 import { interruption } from '../../../terminal/interruption.ts';

@@ -6,9 +6,9 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Frame } from '../../../host/frames.ts';
-import { mayDial, rangeOf } from '../../../kernel/address-ranges.ts';
-import { fromHex, toHex } from '../../../kernel/bytes.ts';
+import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import { isStrangerId, type NodeId } from '../../../kernel/ids.ts';
+import { mayDial, rangeOf } from '../../../kernel/network/address-ranges.ts';
 import type { Proxy } from '../../../live/node/proxy/proxy.ts';
 import type { StartedTransport } from '../../../live/node/transport/start-transport.ts';
 import type { Transport, TransportEvents } from '../../../live/node/transport/transport.ts';

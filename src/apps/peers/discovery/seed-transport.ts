@@ -3,11 +3,11 @@
  * of its Kademlia. Any other peer is a stranger with a new key, and listens on no port.
  */
 import * as Schema from 'effect/Schema';
-import { rangeOf } from '../../../kernel/address-ranges.ts';
-import { BlobStore } from '../../../kernel/blobs.ts';
-import { fromHex } from '../../../kernel/bytes.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { rangeOf } from '../../../kernel/network/address-ranges.ts';
+import { BlobStore } from '../../../kernel/storage/blobs.ts';
 import { addressAt, addressOfPeer } from '../../../live/node/node-address.ts';
 import type { PublicOperations } from '../../../live/node/open/options.ts';
 import { callQuestion } from '../../../live/node/open/public-calls.ts';

@@ -31,7 +31,7 @@ import {
   type NoiseMessage,
 } from '../../../crypto/noise.ts';
 import { scenarioKey } from '../../../crypto/scenario-keys.ts';
-import { toHex } from '../../../kernel/bytes.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import {
   NonceSchema,
   PublicKeySchema,

@@ -1,5 +1,5 @@
 /** Sorts the packets of a capture into flows and finds their hellos, in linear time and bounded memory. */
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { readFrames } from './capture-file.ts';
 import { Malformed } from './cursor.ts';
 import type { Hello } from './hello.ts';

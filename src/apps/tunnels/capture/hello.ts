@@ -1,5 +1,5 @@
 /** The fields of ClientHello and ServerHello (RFC 8446 §4.1.2, §4.1.3) that an observer can compare. */
-import { toHex } from '../../../kernel/bytes.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { Cursor, Malformed } from './cursor.ts';
 
 export const extensionTypes = {

@@ -1,5 +1,5 @@
 /** Hellos outside a capture file: bytes as a program saved them, or as a person copied them in hexadecimal. */
-import { truncated } from '../../../kernel/plain-words.ts';
+import { truncated } from '../../../kernel/text/plain-words.ts';
 import { Malformed } from './cursor.ts';
 import { HandshakeReader, beginsHello } from './handshake.ts';
 import type { ClientHello, Hello } from './hello.ts';

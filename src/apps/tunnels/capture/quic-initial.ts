@@ -2,7 +2,7 @@
  * Opens the Initial packets of QUIC versions 1 (RFC 9001 §5) and 2 (RFC 9369 §3), whose keys follow from public values.
  */
 import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto';
-import { fromHex } from '../../../kernel/bytes.ts';
+import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import { Cursor, Malformed } from './cursor.ts';
 import type { Hello } from './hello.ts';
 import { OrderedHandshake } from './reassembly.ts';

@@ -3,7 +3,7 @@
  * back-pressure. `dial` (dial.ts) and `listen` (listen.ts) make its two ends.
  */
 import type { Duplex } from 'node:stream';
-import type { Rate } from '../../../kernel/token-bucket.ts';
+import type { Rate } from '../../../kernel/network/token-bucket.ts';
 import type { ProxyDialer } from '../../../live/node/proxy/proxy-dialer.ts';
 import { isOnion } from '../../../live/node/proxy/proxy.ts';
 import {

@@ -1,6 +1,6 @@
 /** What every listener admits: connections and sessions, within limits in all and for each network. */
-import { mostCrowded } from '../../../kernel/crowding.ts';
-import { TokenBuckets } from '../../../kernel/token-bucket.ts';
+import { mostCrowded } from '../../../kernel/network/crowding.ts';
+import { TokenBuckets } from '../../../kernel/network/token-bucket.ts';
 import { isLoopback } from '../../../live/node/control/loopback.ts';
 import { sourcePrefix } from '../../../protocols/tunnels/htx/admission.ts';
 import { CarrierFailure, ticketBytesMax, type Limited, type ListenOptions, type Refusal } from './carrier.ts';

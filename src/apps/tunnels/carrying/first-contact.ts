@@ -1,19 +1,19 @@
 /** Asks the registrar through a tunnel before a site has joined: its tunnel-client runs for this one question. */
 import { join } from 'node:path';
-import { BlobStore } from '../../../kernel/blobs.ts';
 import { observing } from '../../../kernel/properties.ts';
+import { BlobStore } from '../../../kernel/storage/blobs.ts';
 import { unconducted, type NodeReport } from '../../../live/node/host/orders.ts';
 import type { NodeWatcher } from '../../../live/node/host/watcher.ts';
 import { rosterQuestion } from '../../../live/node/transport/changing-roster.ts';
 import type { Transport } from '../../../live/node/transport/transport.ts';
 import { noRunner } from '../../../live/service/incarnation.ts';
-import { specificationOf, wallClock, type LiveNetwork } from '../../../live/service/live-network.ts';
 import type { FirstContact } from '../../../live/service/live-services.ts';
-import { MemberLinks } from '../../../live/service/member-links.ts';
 import type { AnswerOfPeer } from '../../../live/service/membership/live-steward.ts';
+import { specificationOf, wallClock, type LiveNetwork } from '../../../live/service/network/live-network.ts';
+import { MemberLinks } from '../../../live/service/network/member-links.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
-import { startRosterNode } from '../../../live/service/roster-node.ts';
-import { startMember } from '../../../live/service/start-member.ts';
+import { startRosterNode } from '../../../live/service/start/roster-node.ts';
+import { startMember } from '../../../live/service/start/start-member.ts';
 import { temporaryPlace } from '../../../platform/guard.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 import { secretOfMate } from '../../../protocols/roster/invitation.ts';

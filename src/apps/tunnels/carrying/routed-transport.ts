@@ -1,8 +1,8 @@
 /** The transport of a deployed end: its real routes, and libp2p for those that lead through a gateway. */
 import type { Frame } from '../../../host/frames.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Transport } from '../../../live/node/transport/transport.ts';
 import type { Listener, ListenOptions } from '../carriers/carrier.ts';
 import type { CarrierTransport } from '../transport.ts';

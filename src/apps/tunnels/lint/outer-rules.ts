@@ -1,5 +1,5 @@
 /** The rules on the outer TLS or QUIC connection, which an observer sees directly. */
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { hexList } from '../capture/fingerprints.ts';
 import {
   escapedName,

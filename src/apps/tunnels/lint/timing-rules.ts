@@ -1,5 +1,5 @@
 /** The rules on when an end sends: pings, padding, and what a client does when QUIC fails. */
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { carrierLabel } from '../disguise/labels.ts';
 import { resumes } from './outer-rules.ts';
 import {

@@ -1,7 +1,7 @@
 /** Schemas for the answers of a live node's control server; the API's description is generated from them. */
 import * as Schema from 'effect/Schema';
 import type { WorkDefinition, WorkState } from '../../../actors/system.ts';
-import { capitalized } from '../../../kernel/plain-words.ts';
+import { capitalized } from '../../../kernel/text/plain-words.ts';
 
 const about = (description: string): { readonly description: string } => ({ description });
 const nullable = <Inner extends Schema.Constraint>(inner: Inner): Schema.NullOr<Inner> => Schema.NullOr(inner);

@@ -8,7 +8,7 @@ import * as HttpApiSecurity from 'effect/http-api/HttpApiSecurity';
 import * as OpenApi from 'effect/http-api/OpenApi';
 import * as Schema from 'effect/Schema';
 import type { WorkDefinition } from '../../../actors/system.ts';
-import { capitalized } from '../../../kernel/plain-words.ts';
+import { capitalized } from '../../../kernel/text/plain-words.ts';
 import { healthSchema, machineStatusSchema, peersSchema, statusSchema, workSchema } from './answers.ts';
 
 /** The error response when a health check fails; it lists all checks. */

@@ -10,10 +10,10 @@ import type { OperationDefinition, OperationDefinitions } from '../../../actors/
 import { judgeInput, refusalAt, type InputRefusal, type JudgedInput } from '../../../host/operation-input.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { encodedSize } from '../../../kernel/encoded-size.ts';
+import { encodedSize } from '../../../kernel/encoding/encoded-size.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { capitalized } from '../../../kernel/plain-words.ts';
-import { fromPlain, isRecord } from '../../../kernel/rich-values.ts';
+import { capitalized } from '../../../kernel/text/plain-words.ts';
+import { fromPlain, isRecord } from '../../../kernel/values/rich-values.ts';
 import type { HttpSettings } from '../../../platform/http/limits.ts';
 import { uncachedHeaders, type Reply } from '../../../platform/http/serving.ts';
 import { valueOfJson, valueToJson } from '../../../platform/json-value.ts';

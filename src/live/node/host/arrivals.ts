@@ -8,11 +8,11 @@
 import { decodeMessage, messageEvent, type ReceivedFrame } from '../../../host/frames.ts';
 import { isTooLarge } from '../../../host/large-messages.ts';
 import type { HostedNode } from '../../../host/node.ts';
-import { blobBytesIn, forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { Message } from '../../../kernel/contract.ts';
 import { isStrangerId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
+import { blobBytesIn, forEachBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { ArrivedFrame, Transport } from '../transport/transport.ts';
 import { BlobBudget } from './blob-budget.ts';
 import type { FrameName } from './journal-entry.ts';

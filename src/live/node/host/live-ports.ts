@@ -4,8 +4,8 @@
  */
 import type { Frame } from '../../../host/frames.ts';
 import type { HostPorts, SignerPort } from '../../../host/ports.ts';
-import type { BlobStore } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import type { BlobStore } from '../../../kernel/storage/blobs.ts';
 import type { StepName } from './journal-entry.ts';
 import type { NodeJournal } from './node-journal.ts';
 import type { NodeRecords } from './node-records.ts';

@@ -1,6 +1,6 @@
 /** Tells a live node about its device: what the machine reports, within the limits that its owner has set. */
 import type { DeviceModel } from '../../../faults/device-model.ts';
-import { allowanceLeft, isSameReading, type DeviceReading } from '../../../kernel/device.ts';
+import { allowanceLeft, isSameReading, type DeviceReading } from '../../../kernel/node/device.ts';
 import type { MachineReading } from '../../../platform/machine-device.ts';
 
 export type DeviceLimits = Partial<Pick<DeviceModel, 'memoryBytes' | 'isMetered' | 'allowanceBytes'>>;

@@ -7,7 +7,7 @@ import type { Frame } from '../../../host/frames.ts';
 import type { StepCommand } from '../../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Input } from '../../../kernel/contract.ts';
-import { encodedSize } from '../../../kernel/encoded-size.ts';
+import { encodedSize } from '../../../kernel/encoding/encoded-size.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { JournalWriter } from '../storage/node-folder.ts';

@@ -6,11 +6,11 @@
  */
 import type { FromBackup } from '../../../faults/backups.ts';
 import type { DiskFault } from '../../../faults/faults.ts';
-import type { BlobStore } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent, RecordChange, SaveCommand } from '../../../kernel/contract.ts';
 import { childKey, drawUniform, purposes, type DrawKey } from '../../../kernel/draws.ts';
-import { changesOf } from '../../../kernel/saves.ts';
+import type { BlobStore } from '../../../kernel/storage/blobs.ts';
+import { changesOf } from '../../../kernel/storage/saves.ts';
 import { vaultRecord } from '../../../kernel/vault.ts';
 import { FaultyRecords } from '../storage/faulty-records.ts';
 import { actorKeyOf, isHostRecord, storedKeyOf } from '../storage/host-records.ts';

@@ -6,7 +6,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { ComputeCommand, InputEvent } from '../../../kernel/contract.ts';
 import { childKey, drawUniform, purposes, type DrawKey } from '../../../kernel/draws.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { deviceFailed, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { deviceFailed, type TaskDefinition } from '../../../kernel/node/tasks.ts';
 import type { StepName } from './journal-entry.ts';
 import type { NodeJournal } from './node-journal.ts';
 import type { Inform } from './pending.ts';

@@ -8,10 +8,10 @@
 import type { NodeClock } from '../../../faults/clocks.ts';
 import type { HostedNode } from '../../../host/node.ts';
 import type { Timer } from '../../../host/timers.ts';
+import { EventQueue } from '../../../kernel/collections/queue.ts';
 import type { InputEvent } from '../../../kernel/contract.ts';
-import { EventQueue } from '../../../kernel/queue.ts';
+import { firingOf } from '../../../kernel/node/timer-names.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { firingOf } from '../../../kernel/timer-names.ts';
 import type { StepName } from './journal-entry.ts';
 import type { PendingTimer } from './pending.ts';
 

@@ -10,7 +10,7 @@ import type { Operation, OperationOutcome } from '../../../host/operations.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { RosterState } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Placement } from '../../../kernel/tasks.ts';
+import type { Placement } from '../../../kernel/node/tasks.ts';
 import type { Micros } from '../../../kernel/time.ts';
 
 /** The current faults on frames, which apply at the sender's port. */

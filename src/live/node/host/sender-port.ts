@@ -17,11 +17,11 @@ import {
 } from '../../../faults/rules.ts';
 import type { Frame } from '../../../host/frames.ts';
 import { pow } from '../../../kernel/arithmetic.ts';
-import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { drawUniform, purposes, runLength } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
+import { forEachBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { afterWorkingTime } from '../working-time.ts';
 import { noFrameFaults, type FrameFaults } from './orders.ts';

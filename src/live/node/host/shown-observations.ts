@@ -8,7 +8,7 @@ import type { HostedNode } from '../../../host/node.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { Snapshot } from '../../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { labelsOf } from '../../../kernel/labels.ts';
+import { labelsOf } from '../../../kernel/node/labels.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { LastingWait } from './lasting-wait.ts';
 import type { NodeReport, Standing } from './orders.ts';

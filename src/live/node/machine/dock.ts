@@ -11,7 +11,7 @@ import { afterDeclineUs, contentsOf, hearsOfLinks, privateFieldsOf } from '../..
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Ways } from '../../../kernel/machines.ts';
+import type { Ways } from '../../../kernel/network/machines.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Conveyor } from './inner-link.ts';
 import type { Member, Members } from './member.ts';

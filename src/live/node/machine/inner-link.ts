@@ -3,9 +3,9 @@
  * at a time and in order: `linkUp`, frames, `linkDown`. A guest's link carries only questions.
  */
 import { sizeOf, type Parcel } from '../../../host/carriage/parcels.ts';
-import type { BlobRef, BlobStore } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef, BlobStore } from '../../../kernel/storage/blobs.ts';
 import type { TransportLimits } from '../transport/options.ts';
 import type { TransportEvents } from '../transport/transport.ts';
 import { behindOf, otherVersionWords } from '../transport/versions.ts';

@@ -3,8 +3,8 @@
  * stranger was met. So a stranger cannot direct a node into a network that it is not in.
  */
 import { multiaddr, type Multiaddr } from '@multiformats/multiaddr';
-import { addressRanges, rangeOf, type AddressRange } from '../../../kernel/address-ranges.ts';
 import type { Value } from '../../../kernel/codec.ts';
+import { addressRanges, rangeOf, type AddressRange } from '../../../kernel/network/address-ranges.ts';
 import { isOnionAddress } from '../address-form.ts';
 import { hostOf } from '../transport/connection-gater.ts';
 

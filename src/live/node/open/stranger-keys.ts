@@ -6,8 +6,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import { secretBytes } from '../../../crypto/identity.ts';
-import { toHex } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { sha256Node } from '../../../platform/sha256.ts';

@@ -2,7 +2,7 @@
 import type { Connection, PeerId, Stream } from '@libp2p/interface';
 import type { Frame } from '../../../host/frames.ts';
 import { Guard } from '../../../host/guard.ts';
-import type { AddressRange } from '../../../kernel/address-ranges.ts';
+import type { AddressRange } from '../../../kernel/network/address-ranges.ts';
 import { Buffers, outsiderBufferLimits } from '../transport/buffers.ts';
 import { Link, type LinkParts } from '../transport/link.ts';
 import type { KnownPeer } from '../transport/roster.ts';

@@ -6,7 +6,7 @@
  */
 import type { DatabaseSync } from 'node:sqlite';
 import { limits } from '../../../kernel/limits.ts';
-import { allocateBlob } from '../../../kernel/shared-bytes.ts';
+import { allocateBlob } from '../../../kernel/storage/shared-bytes.ts';
 
 const chunkBytes = 8 * 1024 * 1024;
 

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { ed25519Pure } from '../../../crypto/ed25519.ts';
 import { secretBytes } from '../../../crypto/identity.ts';
 import { assert } from '../../../kernel/assert.ts';
-import { concatBytes, equalBytes, fromHex, toHex } from '../../../kernel/bytes.ts';
+import { concatBytes, equalBytes, fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { createFile, syncFolder } from '../../../platform/whole-file.ts';
 import { IdentityRefused, OtherIdentity } from './refused.ts';

@@ -6,8 +6,8 @@
  * The checksum is over length and bytes, so after a power loss a truncated or zero-filled file ends with its
  * last whole entry, and a changed length is detected.
  *
- * In version 2, an entry may refer to parts of earlier ones (kernel/shared-parts), and may be larger than 16 MiB. A
- * journal begins in version 1, and its writer changes the head line before the first such entry.
+ * In version 2, an entry may refer to parts of earlier ones (kernel/encoding/shared-parts), and may be larger than 16
+ * MiB. A journal begins in version 1, and its writer changes the head line before the first such entry.
  */
 import { checksumOf } from './checksum.ts';
 

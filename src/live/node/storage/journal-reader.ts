@@ -6,10 +6,10 @@
  * bytes were changed, the reader stops and reports it: after that point the next entry cannot be found.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { equalBytes } from '../../../kernel/bytes.ts';
 import { decode, type Value } from '../../../kernel/codec.ts';
+import { equalBytes } from '../../../kernel/encoding/bytes.ts';
+import { withSharedParts } from '../../../kernel/encoding/shared-parts.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { withSharedParts } from '../../../kernel/shared-parts.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { fitsFrameHead, frameHeadBytes, journalHead, journalHeadOfVersion2 } from './journal-format.ts';
 import { JournalRefused } from './refused.ts';

@@ -7,8 +7,8 @@
 import { closeSync, fsyncSync, openSync, rmSync, writeSync } from 'node:fs';
 import { assert } from '../../../kernel/assert.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
+import { shareParts } from '../../../kernel/encoding/shared-parts.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { shareParts } from '../../../kernel/shared-parts.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import {
   entryBytesMaxOfVersion1,

@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
-import type { Stored } from '../../../kernel/recovery.ts';
+import type { Stored } from '../../../kernel/storage/recovery.ts';
 import { gitIgnoreName } from '../../../platform/git-ignore.ts';
 import { isFilePresent, readOptionalFile } from '../../../platform/optional-file.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';

@@ -7,9 +7,9 @@
  *     journal/       the inputs and commands of its actor, one file for each life, mode 0600
  *     node.lock      empty; the node's process holds a lock on it, and run.lock names that process
  */
-import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { RecordChange } from '../../../kernel/contract.ts';
+import { forEachBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 
 /** The folder in which a node that has joined again keeps the keys and files of its earlier ids. */
 export const earlierMembershipsName = 'earlier-memberships';

@@ -8,11 +8,11 @@
 import { existsSync } from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 import { assert } from '../../../kernel/assert.ts';
-import { diskBytesFor, namesBlobs } from '../../../kernel/blobs.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import type { RecordChange } from '../../../kernel/contract.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
+import { diskBytesFor, namesBlobs } from '../../../kernel/storage/blobs.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 import { chunksOf, freeChunks, isKeptInChunks, joinChunks, surveyBlobs, type BlobRow } from './blob-chunks.ts';
 import { checksumOf } from './checksum.ts';

@@ -7,11 +7,11 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Stream } from '@libp2p/interface';
-import { isBlobRef, type BlobRef, type BlobStore } from '../../../kernel/blobs.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits as allLimits } from '../../../kernel/limits.ts';
-import { allocateBlob } from '../../../kernel/shared-bytes.ts';
+import { isBlobRef, type BlobRef, type BlobStore } from '../../../kernel/storage/blobs.ts';
+import { allocateBlob } from '../../../kernel/storage/shared-bytes.ts';
 import { collectYoungGarbage } from '../../../platform/memory.ts';
 import { joinPieces, piecesOf, resume } from './framing.ts';
 import type { TransportLimits } from './options.ts';

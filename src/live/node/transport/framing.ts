@@ -5,7 +5,7 @@
  * paused while enough bytes wait, and then the sender has to wait too.
  */
 import type { Stream, StreamMessageEvent } from '@libp2p/interface';
-import { concatBytes } from '../../../kernel/bytes.ts';
+import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 
 const headBytes = 4;
 

@@ -20,7 +20,7 @@ import { yamux } from '@libp2p/yamux';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p, type Libp2pOptions } from 'libp2p';
 import { assert } from '../../../kernel/assert.ts';
-import { toHex } from '../../../kernel/bytes.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { isOnionAddress } from '../address-form.ts';
 import type { ProxyDialer } from '../proxy/proxy-dialer.ts';
 import { memberBufferLimits, outsiderBufferLimits, type BufferLimits, type Buffers } from './buffers.ts';

@@ -1,10 +1,10 @@
 /** The options of a transport, and its limits of time and memory. */
 import { guardLimits, type GuardLimits } from '../../../host/guard.ts';
-import type { BlobStore } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
-import type { Clock } from '../../../kernel/token-bucket.ts';
+import type { Clock } from '../../../kernel/network/token-bucket.ts';
+import type { BlobStore } from '../../../kernel/storage/blobs.ts';
 import { openLimits, type OpenLimits, type OpenOptions } from '../open/options.ts';
 import type { Proxy } from '../proxy/proxy.ts';
 import type { ChangingRoster } from './changing-roster.ts';

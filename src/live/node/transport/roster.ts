@@ -7,7 +7,7 @@
 import { publicKeyFromRaw } from '@libp2p/crypto/keys';
 import type { PeerId } from '@libp2p/interface';
 import { peerIdFromPublicKey } from '@libp2p/peer-id';
-import { toHex } from '../../../kernel/bytes.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
 import type { Peer } from './transport.ts';
 

@@ -10,7 +10,7 @@ import type { Connection, Stream } from '@libp2p/interface';
 import type { Frame } from '../../../host/frames.ts';
 import { bulkBytesOf } from '../../../host/large-messages.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Clock, TokenBucket } from '../../../kernel/token-bucket.ts';
+import type { Clock, TokenBucket } from '../../../kernel/network/token-bucket.ts';
 import { blobsTimeoutMs, stallTimeoutMs } from './blob-exchange.ts';
 import { decodeEnvelope, envelopeBytesMax } from './envelope.ts';
 import { piecesOf, PieceTooLong } from './framing.ts';

@@ -9,10 +9,10 @@
 import type { BlobBounds, Frame } from '../../../host/frames.ts';
 import type { NodeSpecification } from '../../../host/node.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Message } from '../../../kernel/contract.ts';
 import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 
 /** A node as others know it. */
 export interface Peer extends NodeKey {

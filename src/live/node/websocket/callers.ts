@@ -1,5 +1,5 @@
 /** Limits and timed bans for the network addresses that call a node, in bounded memory. */
-import { TokenBucket, type Clock } from '../../../kernel/token-bucket.ts';
+import { TokenBucket, type Clock } from '../../../kernel/network/token-bucket.ts';
 import { isLoopback } from '../control/loopback.ts';
 import type { WebSocketLimits } from './options.ts';
 

@@ -3,7 +3,7 @@ import type { LookupAddress } from 'node:dns';
 import { lookup } from 'node:dns/promises';
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 import { WebSocket } from 'ws';
-import { mayDial, rangeOf, type AddressRange } from '../../../kernel/address-ranges.ts';
+import { mayDial, rangeOf, type AddressRange } from '../../../kernel/network/address-ranges.ts';
 import { ProxyFailed, type ProxyDialer } from '../proxy/proxy-dialer.ts';
 import { hostOf, isEndpoint, isOnion, type Endpoint } from '../proxy/proxy.ts';
 import { socketOptions } from './connection.ts';

@@ -1,8 +1,8 @@
 /** The options of the WebSocket transport, and its limits. */
 import type { Frame } from '../../../host/frames.ts';
-import type { BlobStore } from '../../../kernel/blobs.ts';
 import { limits } from '../../../kernel/limits.ts';
-import type { Clock, Rate } from '../../../kernel/token-bucket.ts';
+import type { Clock, Rate } from '../../../kernel/network/token-bucket.ts';
+import type { BlobStore } from '../../../kernel/storage/blobs.ts';
 import type { Endpoint, Proxy } from '../proxy/proxy.ts';
 import type { SpokenProtocol } from '../transport/options.ts';
 import type { TransportEvents } from '../transport/transport.ts';

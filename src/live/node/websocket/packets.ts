@@ -5,7 +5,7 @@
  * be requested by name, because a stranger could then read any blob whose digest it knows.
  */
 import type { Frame } from '../../../host/frames.ts';
-import { concatBytes } from '../../../kernel/bytes.ts';
+import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import { decodeEnvelope, encodeEnvelope } from '../transport/envelope.ts';
 import type { SpokenProtocol } from '../transport/options.ts';
 import type { ArrivedFrame } from '../transport/transport.ts';

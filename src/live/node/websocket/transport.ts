@@ -21,12 +21,12 @@
  */
 import type { WebSocket } from 'ws';
 import type { Frame } from '../../../host/frames.ts';
-import { readLink } from '../../../kernel/address-ranges.ts';
-import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
-import { toHex } from '../../../kernel/bytes.ts';
-import { mostCrowded, networkOf } from '../../../kernel/crowding.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
-import type { Clock } from '../../../kernel/token-bucket.ts';
+import { readLink } from '../../../kernel/network/address-ranges.ts';
+import { mostCrowded, networkOf } from '../../../kernel/network/crowding.ts';
+import type { Clock } from '../../../kernel/network/token-bucket.ts';
+import { forEachBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 import { ProxyDialer, noProxy, type ProxyStatus } from '../proxy/proxy-dialer.ts';
 import type { Proxy } from '../proxy/proxy.ts';

@@ -1,7 +1,7 @@
 /** Keeps the latest observations of a node for any number of readers. No reader slows the node down. */
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { encodedSize } from '../../../kernel/encoded-size.ts';
+import { encodedSize } from '../../../kernel/encoding/encoded-size.ts';
 import { Changes } from '../supervisor/changes.ts';
 import { ObservationsMissed } from './errors.ts';
 

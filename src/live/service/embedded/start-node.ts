@@ -1,12 +1,12 @@
 /** Starts a node inside a user's program, from a list of addresses or from the configuration of a deployment. */
 import * as Schema from 'effect/Schema';
 import type { RoleDefinition } from '../../../actors/define.ts';
-import { isObject } from '../../../kernel/user-calls.ts';
+import { isObject } from '../../../kernel/user-code/user-calls.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { wrongWithRole } from '../../../scenario/roles/role-files.ts';
 import { OtherIdentity } from '../../node/storage/refused.ts';
-import { newToken } from '../key-files.ts';
-import { logNotes, NodeLog } from '../node-log.ts';
+import { logNotes, NodeLog } from '../monitoring/node-log.ts';
+import { newToken } from '../network/key-files.ts';
 import { NodeRefused } from '../node-refused.ts';
 import { prepareNode, type RunNodeOptions } from '../run-node.ts';
 import { namedMemberOf } from '../supervisor/machine.ts';

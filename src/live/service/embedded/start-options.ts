@@ -7,10 +7,10 @@ import { problemText, type Problem } from '../../../scenario/problems.ts';
 import { decodeStrictly } from '../../../scenario/text/schema-problems.ts';
 import { isLoopback } from '../../node/control/loopback.ts';
 import { addressAt, type NodePlace } from '../../node/node-address.ts';
-import { journalBytesDefault, type NodeConfiguration } from '../node-configuration.ts';
+import { journalBytesDefault, type NodeConfiguration } from '../configuration/node-configuration.ts';
+import { controlAddressOf, nodeSchema } from '../configuration/node-words.ts';
+import { isToken, tokenForm } from '../configuration/secret-file.ts';
 import { NodeRefused } from '../node-refused.ts';
-import { controlAddressOf, nodeSchema } from '../node-words.ts';
-import { isToken, tokenForm } from '../secret-file.ts';
 
 /** The settings of `startNode` for a node without scenario, roster and key file. */
 export interface StartNodeOptions {

@@ -1,13 +1,13 @@
 /** Which keys the sockets of a node admit in a network with `carry`. A transport dials no other node either. */
 import type { RoleDefinition } from '../../../actors/define.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { Ways } from '../../../kernel/machines.ts';
+import { Ways } from '../../../kernel/network/machines.ts';
 import { upstreamOf } from '../../../protocols/roster/placing.ts';
 import { sharesProtocol } from '../../../scenario/machines/carry.ts';
 import { strangeAddresses } from '../../node/strange-addresses.ts';
 import type { TransportOptions } from '../../node/transport/options.ts';
 import type { Guest } from '../../node/transport/roster.ts';
-import type { LiveNetwork } from '../live-network.ts';
+import type { LiveNetwork } from '../network/live-network.ts';
 
 /** No node admits a passenger. Under a signed roster, the carrier beside one talks only to gateways. */
 export function directOptionsOf(

@@ -2,16 +2,16 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import type { Machine } from '../../../kernel/machines.ts';
+import type { Machine } from '../../../kernel/network/machines.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
 import { isTcpAddress } from '../../node/address-form.ts';
 import { readKey } from '../../node/storage/identity.ts';
-import type { LoadedNode } from '../load-node.ts';
-import type { NodeConfiguration } from '../node-configuration.ts';
-import type { LoadedScenario } from '../node-needs.ts';
+import type { NodeConfiguration } from '../configuration/node-configuration.ts';
+import { workOf } from '../control/work.ts';
+import type { LoadedScenario } from '../data/node-needs.ts';
 import { refusalOf } from '../node-refused.ts';
+import type { LoadedNode } from '../start/load-node.ts';
 import type { LoadedMember, LoadMember, MachineLoaded } from '../supervisor/member.ts';
-import { workOf } from '../work.ts';
 import { hasRunIn, machineFolderOf, mountedKeyOf, movedPort } from './member-places.ts';
 
 const journalBytesMin = 65_536;

@@ -11,9 +11,9 @@ import { routeFileOf } from '../../../protocols/roster/route.ts';
 import { loadRoute, readRoute } from '../../../scenario/machines/route-scenario.ts';
 import { openIdentity } from '../../node/storage/identity.ts';
 import { carrierFolderName } from '../../node/storage/node-folder.ts';
+import type { NodeConfiguration } from '../configuration/node-configuration.ts';
+import type { LoadedScenario } from '../data/node-needs.ts';
 import type { Membership } from '../membership/membership.ts';
-import type { NodeConfiguration } from '../node-configuration.ts';
-import type { LoadedScenario } from '../node-needs.ts';
 import type { LoadMember, MachineLoaded } from '../supervisor/member.ts';
 
 interface RoutedSite {

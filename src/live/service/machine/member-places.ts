@@ -2,8 +2,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import type { Machine } from '../../../kernel/machines.ts';
-import type { NodeConfiguration } from '../node-configuration.ts';
+import type { Machine } from '../../../kernel/network/machines.ts';
+import type { NodeConfiguration } from '../configuration/node-configuration.ts';
 
 /** The machine of a node; undefined if it has none with others. */
 export const sharedMachineOf = (machines: readonly Machine[] | undefined, id: NodeId): Machine | undefined =>

@@ -12,9 +12,9 @@ import { endOperation, type OperationOutcome } from '../../../host/operations.ts
 import type { StepCommand } from '../../../host/stepper/stepper.ts';
 import { blobsForActs } from '../../../host/vault-ports.ts';
 import { assert } from '../../../kernel/assert.ts';
-import { toHex } from '../../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand, InputEvent, SaveCommand, SendCommand, Stamp } from '../../../kernel/contract.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
 import { primitivesNode } from '../../../platform/primitives.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
@@ -33,7 +33,7 @@ import { openOperation, type OpenInput, type StewardConfig } from '../../../prot
 import { Mailbox } from '../../node/host/mailbox.ts';
 import { NodeOperations } from '../../node/host/node-vault.ts';
 import { newLiveBlobStore } from '../incarnation.ts';
-import { runClock } from '../live-network.ts';
+import { runClock } from '../network/live-network.ts';
 
 export type AnswerOfPeer = Pick<Answer, 'body' | 'failure'>;
 

@@ -1,8 +1,8 @@
 /** The roster that a node's steward has told its supervisor to admit, as the node's transport and actor see it. */
 import { present, assert } from '../../../kernel/assert.ts';
-import { fromHex } from '../../../kernel/bytes.ts';
+import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { Ways } from '../../../kernel/machines.ts';
+import { Ways } from '../../../kernel/network/machines.ts';
 import { placingUnder } from '../../../protocols/roster/placing.ts';
 import {
   entriesMax,
@@ -17,8 +17,8 @@ import {
 import type { ChangingRoster } from '../../node/transport/changing-roster.ts';
 import type { Guest } from '../../node/transport/roster.ts';
 import type { Peer } from '../../node/transport/transport.ts';
-import type { NodeConfiguration } from '../node-configuration.ts';
-import type { LoadedScenario } from '../node-needs.ts';
+import type { NodeConfiguration } from '../configuration/node-configuration.ts';
+import type { LoadedScenario } from '../data/node-needs.ts';
 import { readStoredRoster, refusalAt, storeRoster, type Refusal, type StoredRoster } from './roster-store.ts';
 
 type Place = Pick<NodeConfiguration, 'id' | 'roster' | 'data'>;

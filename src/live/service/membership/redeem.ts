@@ -1,7 +1,7 @@
 /** Runs the follower of a site that has yet to join (actors/roster/joining.ts), with a connection for each question. */
-import { BlobStore } from '../../../kernel/blobs.ts';
-import { fromHex } from '../../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { fromHex } from '../../../kernel/encoding/bytes.ts';
+import { BlobStore } from '../../../kernel/storage/blobs.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 import { invitationText, publicKeyOf, type Invitation } from '../../../protocols/roster/invitation.ts';

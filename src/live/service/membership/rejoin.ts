@@ -6,9 +6,9 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, matchesGlob } from 'node:path';
-import { fromHex } from '../../../kernel/bytes.ts';
+import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { RecoveryRule } from '../../../kernel/recovery.ts';
+import type { RecoveryRule } from '../../../kernel/storage/recovery.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { gitIgnoreName } from '../../../platform/git-ignore.ts';
 import { orRefuse } from '../../../platform/refused.ts';
@@ -24,9 +24,9 @@ import {
   vaultMarkName,
 } from '../../node/storage/node-folder.ts';
 import { peekVaultFile, settleVaultFile, writeVaultFile } from '../../node/storage/vault-file.ts';
-import type { NodeConfiguration } from '../node-configuration.ts';
+import type { NodeConfiguration } from '../configuration/node-configuration.ts';
+import { allFileNames, systemFiles } from '../data/system-files.ts';
 import { NodeRefused } from '../node-refused.ts';
-import { allFileNames, systemFiles } from '../system-files.ts';
 import { parseRosterText, keptRosterName, versionsName } from './roster-store.ts';
 
 /** What a node's folder was before an invitation. */

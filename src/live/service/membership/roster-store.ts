@@ -21,7 +21,7 @@ import {
 import { readText } from '../../../scenario/load.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import { isTcpAddress } from '../../node/address-form.ts';
-import type { NodeConfiguration } from '../node-configuration.ts';
+import type { NodeConfiguration } from '../configuration/node-configuration.ts';
 
 export const keptRosterName = 'roster.json';
 export const versionsName = 'roster-versions.json';

@@ -2,10 +2,10 @@
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { ControlledMember, ControlServer, ServedApi } from '../../node/control/control-server.ts';
 import type { ServedOperations } from '../../node/control/operation-requests.ts';
+import type { ControlAddress } from '../configuration/node-words.ts';
+import { operationsOfRole } from '../control/role-operations.ts';
+import type { WatchedNode } from '../control/watched-node.ts';
 import { controlRefusalOf } from '../node-refused.ts';
-import type { ControlAddress } from '../node-words.ts';
-import { operationsOfRole } from '../role-operations.ts';
-import type { WatchedNode } from '../watched-node.ts';
 import type { MachineOptions } from './machine.ts';
 import type { Play } from './play.ts';
 
@@ -32,7 +32,7 @@ export class MachineControl {
   async register(play: Play, ofSteward: readonly ServedOperations[]): Promise<void> {
     const { control } = this.#options.configuration;
     if (control === undefined) return;
-    const { WatchedNode } = await import('../watched-node.ts');
+    const { WatchedNode } = await import('../control/watched-node.ts');
     const { specification } = play.loaded;
     const operations = joinOperations([...ofSteward, ...operationsOfRole(specification, play.operate)]);
     this.#registered.get(specification.id)?.node.close();

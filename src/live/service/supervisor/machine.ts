@@ -8,13 +8,13 @@ import type { ServedOperations } from '../../node/control/operation-requests.ts'
 import type { NodeWatcher } from '../../node/host/watcher.ts';
 import { lockFolder } from '../../node/storage/open-node-folder.ts';
 import { NodeFolderRefused } from '../../node/storage/refused.ts';
-import { MemberLinks } from '../member-links.ts';
-import type { NodeConfiguration } from '../node-configuration.ts';
+import type { NodeConfiguration } from '../configuration/node-configuration.ts';
+import type { TraceSettings } from '../configuration/trace-settings.ts';
+import { workOf } from '../control/work.ts';
+import type { NodeLog } from '../monitoring/node-log.ts';
+import { MemberLinks } from '../network/member-links.ts';
 import type { NodeEnd } from '../node-end.ts';
-import type { NodeLog } from '../node-log.ts';
 import { refusalOf } from '../node-refused.ts';
-import type { TraceSettings } from '../trace-settings.ts';
-import { workOf } from '../work.ts';
 import { MachineControl } from './control.ts';
 import type { LoadedMachine, LoadedMember, MemberHandle } from './member.ts';
 import { Play } from './play.ts';

@@ -4,13 +4,13 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import type { ServedOperations } from '../../node/control/operation-requests.ts';
-import type { LoadedNode } from '../load-node.ts';
-import type { LinkLog } from '../log-watcher.ts';
+import type { NodeConfiguration } from '../configuration/node-configuration.ts';
+import type { LoadedScenario } from '../data/node-needs.ts';
 import type { StewardService } from '../membership/supervise-steward.ts';
-import type { NodeConfiguration } from '../node-configuration.ts';
+import type { LinkLog } from '../monitoring/log-watcher.ts';
+import type { NodeLog } from '../monitoring/node-log.ts';
 import type { NodeEnd } from '../node-end.ts';
-import type { NodeLog } from '../node-log.ts';
-import type { LoadedScenario } from '../node-needs.ts';
+import type { LoadedNode } from '../start/load-node.ts';
 import type { Play } from './play.ts';
 
 /** One node of a machine, ready to run. */

@@ -3,12 +3,12 @@ import { createAccelerator } from '../../../compute/backends.ts';
 import { ProgramRunner } from '../../../compute/program-runner.ts';
 import { computeThreads, inlineRunnerOfOneNode, runnersOfOneNode } from '../../../compute/task-runners.ts';
 import type { TaskRunner } from '../../../host/task-runner.ts';
-import type { BlobStore } from '../../../kernel/blobs.ts';
-import type { Placement } from '../../../kernel/tasks.ts';
+import type { Placement } from '../../../kernel/node/tasks.ts';
+import type { BlobStore } from '../../../kernel/storage/blobs.ts';
 import type { Accelerator } from '../../../scenario/services.ts';
 import type { NodeStatus } from '../../node/control/answers.ts';
-import type { LoadedNode } from '../load-node.ts';
-import type { NodeLog } from '../node-log.ts';
+import type { NodeLog } from '../monitoring/node-log.ts';
+import type { LoadedNode } from '../start/load-node.ts';
 
 /** Outlasts the incarnations of one scenario. */
 export class NodeCompute {

@@ -4,7 +4,7 @@
  * Only the directory is read here. A member has the stream, CRC-32 and length that a gzip file has (RFC 1952), so it is
  * framed as one, and the port that unpacks gzip inflates it, bounds its size and checks it.
  */
-import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
+import { concatBytes, equalBytes } from '../../../kernel/encoding/bytes.ts';
 import { DatasetRefused, type NamedFile } from '../dataset.ts';
 import type { Gunzip } from '../datasets.ts';
 import { quoted } from '../table/values.ts';

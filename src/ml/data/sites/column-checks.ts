@@ -1,5 +1,5 @@
 /** Compares a site's columns with what the scenario declares. The sentences are for the site's owner alone. */
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { fewOf } from '../own-samples.ts';
 import { compareWithScale, describeScale } from '../table/scale-check.ts';
 import { quoted } from '../table/values.ts';

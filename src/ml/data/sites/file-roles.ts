@@ -1,5 +1,5 @@
 /** Tells from their paths which files of a site are for training and which for testing. */
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { fewOf, type DataFile } from '../own-samples.ts';
 import type { FolderEntry } from '../packed-folder.ts';
 import { hasWord, splitWords, stemOf, testWords, trainWords } from '../split-names.ts';

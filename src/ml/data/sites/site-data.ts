@@ -5,8 +5,8 @@
  * neither: else categories that leave out one age would show whether a patient has that age.
  */
 import { childKey, drawUniform, numberedKey, seedKey, type DrawKey } from '../../../kernel/draws.ts';
-import { counted } from '../../../kernel/plain-words.ts';
-import { ShortHash } from '../../../kernel/short-hash.ts';
+import { ShortHash } from '../../../kernel/hashing/short-hash.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { permutation, streamOf } from '../../streams.ts';
 import { DatasetRefused, type Dataset } from '../dataset.ts';
 import { labelsOf } from '../labels.ts';

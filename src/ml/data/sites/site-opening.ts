@@ -1,6 +1,6 @@
 /** Reads what a site's policy allows of its files, and splits the rows. No value of a row makes it refuse them. */
-import { counted } from '../../../kernel/plain-words.ts';
-import { ShortHash } from '../../../kernel/short-hash.ts';
+import { ShortHash } from '../../../kernel/hashing/short-hash.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { arraySamples } from '../arrays/array-samples.ts';
 import type { Gunzip } from '../datasets.ts';
 import type { Encoding } from '../encoding.ts';

@@ -1,5 +1,5 @@
 /** Reads a site's table by the columns that the scenario declares. Nothing is inferred from its rows. */
-import { ShortHash } from '../../../kernel/short-hash.ts';
+import { ShortHash } from '../../../kernel/hashing/short-hash.ts';
 import type { Gunzip } from '../datasets.ts';
 import { fewOf, type DataFile } from '../own-samples.ts';
 import { wordsOf } from '../split-names.ts';

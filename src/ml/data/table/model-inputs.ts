@@ -1,6 +1,6 @@
 /** Reads a table as the inputs of a trained model, by the reader of the sites and the rule for gaps that it stores. */
 import { present } from '../../../kernel/assert.ts';
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { DatasetRefused } from '../dataset.ts';
 import type { Gunzip } from '../datasets.ts';
 import { fillOf, placedColumns, type Encoding } from '../encoding.ts';

@@ -4,7 +4,7 @@
  * Spreadsheets write UTF-8 with and without a byte order mark, UTF-16, and Windows-1252. Anything but UTF-8 and UTF-16
  * is read as Windows-1252, which `encoding` reports. Chunks keep memory use low for large files.
  */
-import { encodingOf } from '../../../kernel/text-encoding.ts';
+import { encodingOf } from '../../../kernel/text/text-encoding.ts';
 import { DatasetRefused, type NamedFile } from '../dataset.ts';
 
 export type Encoding = 'UTF-8' | 'UTF-16' | 'Windows-1252';

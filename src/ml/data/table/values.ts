@@ -4,7 +4,7 @@
  * People write 1234.5 as 1,234.5 or 1.234,5, as 1 234,5 or 1'234.5, with a currency sign or a percent sign. Which of
  * comma and point is the decimal mark is decided for a whole file (table-files.ts), never per cell.
  */
-import { truncated } from '../../../kernel/plain-words.ts';
+import { truncated } from '../../../kernel/text/plain-words.ts';
 
 /** The decimal mark of a file. */
 export type Decimal = 'point' | 'comma';

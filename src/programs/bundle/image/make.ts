@@ -1,7 +1,7 @@
 /** Makes the image of a program: its project's modules, and what they may load of its packages. */
 import { readFileSync, realpathSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
-import { grouped } from '../../../kernel/plain-words.ts';
+import { grouped } from '../../../kernel/text/plain-words.ts';
 import { programLimits } from '../../limits.ts';
 import type { Image, Start } from '../../program.ts';
 import { listDataFiles, namesPackage } from '../data-files.ts';

@@ -5,7 +5,7 @@
  * file reaches it in order too, but apart from names and other files, and a write may end at the border of a sector.
  * These are persistence properties in the sense of Pillai et al., "All File Systems Are Not Created Equal", OSDI 2014.
  */
-import type { FileDamage, PowerLoss } from '../../../kernel/saves.ts';
+import type { FileDamage, PowerLoss } from '../../../kernel/storage/saves.ts';
 import { RandomStream } from '../random.ts';
 import { describeChange, pathIn } from './change-words.ts';
 import type { Change, DataChange } from './changes.ts';

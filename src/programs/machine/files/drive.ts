@@ -1,7 +1,7 @@
 /** The time that file calls take, and the saves by which their changes reach the disk of the world. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordChange } from '../../../kernel/contract.ts';
-import { cachedTicket, fullTicket, saveAll, type DiskState } from '../../../kernel/saves.ts';
+import { cachedTicket, fullTicket, saveAll, type DiskState } from '../../../kernel/storage/saves.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { blockingTicket } from '../blocking.ts';
 import type { Machine, MachineInput } from '../machine.ts';

@@ -3,7 +3,7 @@
  * and within a write. Linux looks for a fatal signal before each page that it copies, so a killed write ends at a
  * multiple of 4,096 bytes in its file, and one within a page is never torn.
  */
-import { grouped } from '../../../kernel/plain-words.ts';
+import { grouped } from '../../../kernel/text/plain-words.ts';
 import type { Machine } from '../machine.ts';
 
 const kernelPageBytes = 4_096;

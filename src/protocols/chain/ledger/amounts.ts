@@ -11,7 +11,7 @@ import {
   compareUnsigned,
   isUnsigned,
   type Unsigned,
-} from '../../../kernel/integers.ts';
+} from '../../../kernel/numbers/integers.ts';
 import { CountSchema } from '../../define.ts';
 
 /** 100% in basis points. */

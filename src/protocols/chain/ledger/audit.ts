@@ -1,7 +1,7 @@
 /** Counts tokens where they lie, without the arithmetic that moved them. */
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
 import { plus, sumOf } from './amounts.ts';
 import { digestOf, type Ledger, type LedgerEvent } from './blocks.ts';

@@ -2,8 +2,8 @@
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { merkleTree } from '../../../crypto/merkle.ts';
-import { toHex } from '../../../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { CountSchema, DigestSchema, listOf } from '../../define.ts';
 import { rememberedByIdentity } from '../../remembered.ts';
 import { EpochSchema, EvidenceSchema, ViewSchema, type Digest, type ValidatorSet } from '../simplex/votes.ts';

@@ -1,7 +1,7 @@
 /** The state while a block is executed: writes over the parent's tree, which is hashed once, at the end. */
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { ReplacedRules } from '../../ledger-modules/declarations.ts';
 import { isLess, minus, plus } from './amounts.ts';
 import type { Ledger, LedgerEvent } from './blocks.ts';

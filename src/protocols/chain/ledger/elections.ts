@@ -1,6 +1,6 @@
 /** Candidates, and the election of each epoch's validators. */
 import { compareNodeIds, compareText } from '../../../kernel/ids.ts';
-import { compareUnsigned, type Unsigned } from '../../../kernel/integers.ts';
+import { compareUnsigned, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { SchemeName } from '../simplex/signatures.ts';
 import { epochMax, powerMax, type Member, type ValidatorSet } from '../simplex/votes.ts';
 import { isLess, least, shareOf } from './amounts.ts';

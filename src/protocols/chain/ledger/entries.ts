@@ -3,7 +3,7 @@
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { declarations } from '../../ledger-modules/declarations.ts';
 import { prefixing } from '../../remembered.ts';
 import type { SchemeName } from '../simplex/signatures.ts';

@@ -4,7 +4,7 @@
  * caller verifies signatures.
  */
 import { assert, present } from '../../../kernel/assert.ts';
-import { checkedAdd, compareUnsigned, type Unsigned } from '../../../kernel/integers.ts';
+import { checkedAdd, compareUnsigned, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import type { ReplacedRules } from '../../ledger-modules/declarations.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';

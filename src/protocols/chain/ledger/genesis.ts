@@ -1,7 +1,7 @@
 /** The first ledger. Its digest is the id of the chain. */
 import { assert, present } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { fromBigInt } from '../../../kernel/integers.ts';
+import { fromBigInt } from '../../../kernel/numbers/integers.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
 import type { ValidatorSet } from '../simplex/votes.ts';
 import { sumOf } from './amounts.ts';

@@ -5,9 +5,9 @@
  * kept under its identity with the place of its first report, and the same fact at another place is a violation, in any
  * order of arrival.
  */
-import { toHex } from '../../../kernel/bytes.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
-import { toBigInt as big, type Unsigned } from '../../../kernel/integers.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
+import { toBigInt as big, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import {
   factOf,
   handlerOf,

@@ -6,10 +6,10 @@
  */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { merkleTree } from '../../../crypto/merkle.ts';
-import { toHex } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { compareText } from '../../../kernel/ids.ts';
-import { checkedScale } from '../../../kernel/integers.ts';
+import { checkedScale } from '../../../kernel/numbers/integers.ts';
 import type { Digest } from '../simplex/votes.ts';
 import { minus, shareOf, sumOf } from './amounts.ts';
 import type { Draft, Refusal, Sender } from './draft.ts';

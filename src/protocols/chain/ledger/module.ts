@@ -9,7 +9,7 @@
  */
 import type * as Schema from 'effect/Schema';
 import type { Value } from '../../../kernel/codec.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { Property } from '../../../kernel/properties.ts';
 import type { PrepareInput } from '../../define.ts';
 import type { SignatureCheck } from '../simplex/signatures.ts';

@@ -1,5 +1,5 @@
 /** The parameters of a ledger: their defaults, their ranges, and which of them governance may change. */
-import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { declarations } from '../../ledger-modules/declarations.ts';
 import { validatorsMax } from '../simplex/votes.ts';
 import { isLess, wholeBps } from './amounts.ts';

@@ -1,5 +1,5 @@
 /** The ledger as a protocol. It has no messages: validators apply it to the blocks on which they agree. */
-import { toBigInt } from '../../../kernel/integers.ts';
+import { toBigInt } from '../../../kernel/numbers/integers.ts';
 import type { Property } from '../../../kernel/properties.ts';
 import { defineProtocol } from '../../define.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';

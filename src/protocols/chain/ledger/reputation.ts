@@ -1,5 +1,5 @@
 /** Reputation: pay raises it, a slash lowers it, and it decays with height alone. */
-import { toBigInt, type Unsigned } from '../../../kernel/integers.ts';
+import { toBigInt, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { Draft } from './draft.ts';
 import { reputationKey, type ReputationEntry } from './entries.ts';
 import type { Parameters } from './parameters.ts';

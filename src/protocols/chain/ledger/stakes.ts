@@ -1,5 +1,5 @@
 /** Bonded stake with the history that votes on proposals need, and the queue of unbonding stake. */
-import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { Digest } from '../simplex/votes.ts';
 import { isLess, minus, plus } from './amounts.ts';
 import type { Draft, Refusal, Sender } from './draft.ts';

@@ -13,8 +13,8 @@
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { assert } from '../../../kernel/assert.ts';
-import { compareBytes, equalBytes, toHex } from '../../../kernel/bytes.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
+import { compareBytes, equalBytes, toHex } from '../../../kernel/encoding/bytes.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import { AnyValueSchema } from '../../define.ts';
 import { rememberedByIdentity } from '../../remembered.ts';

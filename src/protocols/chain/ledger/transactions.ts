@@ -2,8 +2,8 @@
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { statementBytes } from '../../../crypto/statements.ts';
-import { toHex } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
 import { declarations, moduleActionSchemas } from '../../ledger-modules/declarations.ts';
 import type { SignatureCheck } from '../simplex/signatures.ts';

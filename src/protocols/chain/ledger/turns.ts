@@ -2,7 +2,7 @@
  * With `ledger.turns`, each election shares out the turns as proposer by stake and by the useful work since the last
  * one. The shares are part of the validator set, so a node that knows an epoch's set knows its leaders.
  */
-import { toBigInt, type Unsigned } from '../../../kernel/integers.ts';
+import { toBigInt, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { Member } from '../simplex/votes.ts';
 import { wholeBps } from './amounts.ts';
 

@@ -3,7 +3,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { parseNodeId } from '../../../kernel/ids.ts';
-import { editDistance } from '../../../kernel/misspelt.ts';
+import { editDistance } from '../../../kernel/text/misspelt.ts';
 import { between, CountSchema, listOf, NodeIdSchema, SectionRefused, type PrepareInput } from '../../define.ts';
 import { described, withDefault } from '../../quantities.ts';
 import { governedFields } from '../ledger/parameters.ts';

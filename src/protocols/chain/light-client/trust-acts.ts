@@ -1,7 +1,7 @@
 /** How a client keeps the validator set that it trusts. A record is too small for a set, so it names a blob. */
 import { defineAct } from '../../../crypto/acts.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { encode } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { blobReader, trustSet } from '../acts.ts';
 import { ValidatorSetSchema, type ValidatorSet } from '../simplex/votes.ts';
 

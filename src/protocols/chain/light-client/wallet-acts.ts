@@ -4,7 +4,7 @@
  * second nonce.
  */
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { publicKeyOf, secretOf, trustIn } from '../acts.ts';
 import { isLess, plus, shareOf } from '../ledger/amounts.ts';
 import type { GenesisPlan } from '../ledger/plan.ts';

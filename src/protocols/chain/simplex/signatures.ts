@@ -4,7 +4,7 @@
  */
 import { blsOf } from '../../../crypto/bls.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
-import { fromHex } from '../../../kernel/bytes.ts';
+import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import { ballotBytes, quorumIn, type Certificate, type Digest, type ValidatorSet } from './votes.ts';
 
 export const schemeNames = ['ed25519', 'bls'] as const;

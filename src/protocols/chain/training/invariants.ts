@@ -1,6 +1,6 @@
 /** Ties what light clients verify to what contributors trained, the sponsor merged, and the ledger paid. */
-import { toHex } from '../../../kernel/bytes.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import {
   factOf,
   irrelevant,

@@ -1,8 +1,8 @@
 /**
  * Weights travel blob by blob, by digest. A server asks each holder for one blob at a time, and gives a few at a time.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { backOff, type Micros } from '../../../kernel/time.ts';
 import { weightBlobs } from '../../../ml/transformer/manifest.ts';
 import { rateMax } from './messages.ts';

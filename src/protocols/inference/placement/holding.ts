@@ -2,9 +2,9 @@
  * A server measures itself, and then follows the plan: it makes room, fetches, loads, and only then announces a span.
  */
 import type { Value } from '../../../kernel/codec.ts';
-import type { DeviceReading } from '../../../kernel/device.ts';
 import { compareNodeIds } from '../../../kernel/ids.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import type { DeviceReading } from '../../../kernel/node/device.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { spanWeights } from '../../../ml/transformer/manifest.ts';
 import type { LoadInput, MeasureInput, MeasureResult } from '../../../ml/transformer/task-inputs.ts';
 import { reportAfter } from '../../device-policy/rules.ts';

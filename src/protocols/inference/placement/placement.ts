@@ -1,9 +1,9 @@
 /** Placement at a layer server: a pure module that the role embeds. A client embeds only `view`. */
-import { equalBytes } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
 import type { HostEvent } from '../../../kernel/contract.ts';
-import type { DeviceReading } from '../../../kernel/device.ts';
+import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import type { DeviceReading } from '../../../kernel/node/device.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { weightBlobs } from '../../../ml/transformer/manifest.ts';
 import { fitReport } from '../../device-policy/rules.ts';

@@ -1,7 +1,7 @@
 /** What a layer server keeps of placement. Nothing is saved: a server that restarts measures and fetches again. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import type { DeviceReading } from '../../../kernel/device.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { DeviceReading } from '../../../kernel/node/device.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { DevicePolicy } from '../../device-policy/options.ts';
 import type { DeviceReport } from '../../device-policy/rules.ts';

@@ -1,6 +1,6 @@
 /** What placement tells people. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import type { DoubtReason, Offer } from './messages.ts';
 import { pinOf, promiseOf, type PlacementOptions } from './options.ts';
 import { memoryOf, type LayerCosts, type Span } from './spans.ts';

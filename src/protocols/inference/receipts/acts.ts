@@ -2,7 +2,7 @@
  * Signs and verifies receipts: with the keys of accounts where there is a ledger, and else with the keys of the roster.
  */
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
-import { fromHex, toHex } from '../../../kernel/bytes.ts';
+import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import { secretOf, trustIn } from '../../chain/acts.ts';
 import type { NamedKeys } from '../../chain/ledger/plan.ts';
 import { accountsOf } from '../../chain/light-client/wallet-acts.ts';

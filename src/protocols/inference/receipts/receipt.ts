@@ -5,8 +5,8 @@
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { statementBytes } from '../../../crypto/statements.ts';
-import { toHex } from '../../../kernel/bytes.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { CountSchema, DigestSchema, NodeIdSchema } from '../../define.ts';
 

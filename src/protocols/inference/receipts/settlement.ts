@@ -4,7 +4,7 @@
  * The ledger remembers what it has paid for the latest serial numbers of each pair of accounts, and refuses older ones,
  * as the anti-replay window of IPsec does (RFC 4303 §3.4.3). So a pair has one entry of bounded size.
  */
-import { toBigInt, type Unsigned } from '../../../kernel/integers.ts';
+import { toBigInt, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { minus, plus, shareOf } from '../../chain/ledger/amounts.ts';
 import type { Draft, Refusal } from '../../chain/ledger/draft.ts';
 import { accountKey, tabKey, type TabEntry } from '../../chain/ledger/entries.ts';

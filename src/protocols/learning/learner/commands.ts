@@ -2,10 +2,10 @@
  * The computations of a node that trains, as commands, and the types of their results. `key` is the role's own name for
  * each.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import type { TrainResult } from '../../../ml/tasks/local-training.ts';
 import { learnersOf, type LearnerOptions } from './options.ts';

@@ -5,7 +5,7 @@
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { printable } from '../../../kernel/plain-words.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import type { RunOutcome } from '../../define.ts';
 import type { DeliveryDefinition } from '../../delivery.ts';
 import { hasPrivacy, trainingArtifact } from '../private-training/artifact.ts';

@@ -3,8 +3,8 @@
  * never holds code.
  */
 import * as Schema from 'effect/Schema';
-import { isModulePath, moduleOf, pathOfModule } from '../../../kernel/modules.ts';
-import { askProgram } from '../../../kernel/programs.ts';
+import { isModulePath, moduleOf, pathOfModule } from '../../../kernel/user-code/modules.ts';
+import { askProgram } from '../../../kernel/user-code/programs.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
 import { ModelRefused } from '../../../ml/models/model-refused.ts';
 import { LayersModel, type DataModel } from '../../../ml/models/models.ts';

@@ -9,10 +9,10 @@
  * A data lease charges all of its persons or none, and enters at persons.ts.
  */
 import { assert, present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ArmCommand, CancelCommand, Command, HostEvent } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
 import type { Revoked } from '../../personal-data/revocation.ts';

@@ -2,9 +2,9 @@
  * What every way of training observes, so that measures, `at: round N`, progress, reports and the model's file serve
  * them all.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Measure, RunOutcome } from '../../define.ts';
 import { trainedModelFile, trainedOf } from '../training/provenance.ts';
 

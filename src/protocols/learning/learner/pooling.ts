@@ -3,9 +3,9 @@
  * a mean weighted by the sites' counts. A report may arrive twice, late, or before the node has the model.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { CountSchema, DigestSchema } from '../../define.ts';
 import {
   evaluationOf,

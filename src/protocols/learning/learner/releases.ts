@@ -3,11 +3,11 @@
  * log from the observations `site-released`.
  */
 import { assert } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { counted } from '../../../kernel/plain-words.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { allows, defaultPolicy } from '../../../ml/data/sites/site-policy.ts';
 import type { HeldOutSums } from '../../../ml/training/held-out-sums.ts';
 import { byName, type Figures, type SiteReport } from '../training/site-figures.ts';

@@ -3,9 +3,9 @@
  * budget and opens the rows, and a task trains on them. The acts are in ../private-training/worker-acts.ts.
  */
 import { present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { AnswerCommand, ComputeCommand, DeclineCommand, RecordCommand } from '../../../kernel/contract.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall, VaultCommand, VaultEvent } from '../../../kernel/vault.ts';
 import { revocationCall, type Revoked } from '../../personal-data/revocation.ts';

@@ -1,9 +1,9 @@
 /** A site evaluates a model on the rows that it has held out. releases.ts decides which figures may leave it. */
 import { present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { ComputeCommand, RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { TrainerReport } from '../../../ml/training/trainer-reports.ts';
 import { figuresRefused } from '../training/site-delivery.ts';
 import { byName, faultOfFigures, figuresOf, type SiteReport } from '../training/site-figures.ts';

@@ -1,7 +1,7 @@
 /** What the local learner knows of its site: the training's options, and the settings of the site's owner. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Model } from '../../../ml/models/models.ts';
 import type { PrivateOptions } from '../private-training/options.ts';
 import type { SiteOptions } from '../training/site-options.ts';

@@ -1,5 +1,5 @@
 /** The upper tail Q of the standard normal distribution, on the scale of a failure detector's suspicion. */
-import { lnOfUpperTail } from '../../../kernel/normal-tail.ts';
+import { lnOfUpperTail } from '../../../kernel/numbers/normal-tail.ts';
 
 const ln10 = 2.302585092994046;
 

@@ -5,7 +5,7 @@
  * equal digests are taken to be the same.
  */
 import { sha256Pure } from '../../../crypto/digest.ts';
-import { toHex } from '../../../kernel/bytes.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { rememberedByText } from '../../remembered.ts';
 

@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { capitalized, counted, printable } from '../../../kernel/plain-words.ts';
+import { capitalized, counted, printable } from '../../../kernel/text/plain-words.ts';
 import { CountSchema, DigestSchema, type ArtifactDefinition, type RunWithModel } from '../../define.ts';
 import { boundWords, Delta, Epsilon, epsilonOf, type Charge } from '../../personal-data/budget.ts';
 import { hasOwnHash, Timestamp, timestampOf, withHash } from '../../personal-data/documents.ts';

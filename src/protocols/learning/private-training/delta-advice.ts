@@ -1,5 +1,5 @@
 /** Warns of a large δ. From δ = 1 / n on, publishing the data of one of n persons would satisfy the guarantee. */
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';

@@ -1,7 +1,7 @@
 /** What the leader of a committee does as the server of a round's secure sum. */
 import { defineAct, type AnyAct } from '../../../crypto/acts.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { isWeightedTotal } from '../../../ml/privacy/contribution.ts';
 import { poissonSample } from '../../../ml/privacy/samplers.ts';
 import { selectedLists } from '../round-commit/worker-lists.ts';

@@ -3,7 +3,7 @@
  * nothing.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { withoutPrefixes, type RecoveryRule } from '../../../kernel/recovery.ts';
+import { withoutPrefixes, type RecoveryRule } from '../../../kernel/storage/recovery.ts';
 import { timestampOf } from '../../personal-data/documents.ts';
 import { entriesAfterRestore, personalRowsKey } from '../../personal-data/store.ts';
 import { everyRoundMasked } from '../secure-sum/client.ts';

@@ -5,10 +5,10 @@
 import * as Schema from 'effect/Schema';
 import { primitivesPure } from '../../../crypto/primitives-pure.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { toHex } from '../../../kernel/bytes.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { countRowsByPerson } from '../../../ml/data/sites/site-split.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { addSums, mergeableMean, type PartialSum, type WeightedUpdate } from '../../../ml/merging/merge.ts';

@@ -1,8 +1,8 @@
 /** A training on made-up rows. Its failure says nothing about a site's own rows, so the site may tell it. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
-import type { TaskContext, TaskDefinition } from '../../../kernel/tasks.ts';
+import type { TaskContext, TaskDefinition } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { decodeDataset, encodeDataset, featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
 import { labelsOf } from '../../../ml/data/labels.ts';
 import { streamOf } from '../../../ml/streams.ts';

@@ -1,10 +1,10 @@
 /** What a worker does with personal rows and with its update, in its vault. */
 import { ActRefused, defineAct, type ActContext, type AnyAct } from '../../../crypto/acts.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { equalBytes } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
+import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { DatasetRefused, decodeDataset, encodeDataset, selectSamples, withSalt } from '../../../ml/data/dataset.ts';
 import { floatsOfBytes } from '../../../ml/floats.ts';

@@ -1,7 +1,7 @@
 /** What a run computes at its end from a data set that was dealt to the workers. No node takes part in that. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { equalBytes } from '../../../kernel/bytes.ts';
+import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { decodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
 import { samplesOfShares } from '../../../ml/data/partitions.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';

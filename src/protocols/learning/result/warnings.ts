@@ -1,5 +1,5 @@
 /** What a user must not overlook in the result of a training. */
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { siteMeanNames } from '../training/site-figures.ts';
 import type { ResultFigures, SiteResult, TrainingResult } from './training-result.ts';

@@ -1,7 +1,7 @@
 /** The result of a training for a terminal or a report. Its texts come from other nodes. */
 import * as Schema from 'effect/Schema';
-import { counted, printable } from '../../../kernel/plain-words.ts';
-import { alignedLines, tableOf, type Table } from '../../../kernel/table.ts';
+import { counted, printable } from '../../../kernel/text/plain-words.ts';
+import { alignedLines, tableOf, type Table } from '../../../kernel/text/table.ts';
 import type { ResultWords } from '../../result.ts';
 import { TrainingResult, type ResultFigures, type SiteResult } from './training-result.ts';
 

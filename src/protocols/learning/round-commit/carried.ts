@@ -1,6 +1,6 @@
 /** What the committee agrees on beside the model. All of it is absent from a training that uses none of it. */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
 import { BlobRefSchema, CountSchema } from '../../define.ts';
 import { BestSchema, type Best } from '../training/early-stopping.ts';

@@ -4,8 +4,8 @@
  * An entry that names a model is saved and acknowledged only after the application has recomputed that model from the
  * evidence that came with it. A leader also announces which members serve workers.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { accept, acceptPlain, advanceCommit, replaceEntry } from '../../raft/commitment.ts';
 import type { FieldsOf, LogContents } from '../../raft/contents.ts';
 import { sendToAll } from '../../raft/leading.ts';

@@ -1,9 +1,9 @@
 /** The leader's selection tasks: drawing the workers of a round, and recording their utilities and durations. */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { isAvailable, spansOf, type Availability } from '../../../ml/selection/availability.ts';
 import {
   firstHistory,

@@ -6,10 +6,10 @@
  * One that is read is checked like a message.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import { NodeIdSchema } from '../../define.ts';
 import { rememberedByIdentity } from '../../remembered.ts';

@@ -13,10 +13,10 @@ import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts'
 import { signatureBytes } from '../../../crypto/identity.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import { assert } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
+import { concatBytes, equalBytes } from '../../../kernel/encoding/bytes.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import {
   advertBytes,
   contextOf,

@@ -9,7 +9,7 @@
  * rotation, so encoding only adds.
  */
 import type { Primitives } from '../../../crypto/primitives.ts';
-import { equalBytes } from '../../../kernel/bytes.ts';
+import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { Group } from './rules.ts';
 import type { Scheme } from './scheme.ts';
 import { addWords, applyMask, bytesOfWords, subtractWords, wordBytes, wordsOf } from './words.ts';

@@ -8,8 +8,8 @@
  */
 import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { joinShares, splitSecret } from '../../../crypto/shamir.ts';
-import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
+import { concatBytes, equalBytes } from '../../../kernel/encoding/bytes.ts';
 import { holdersOf, type Group } from './rules.ts';
 import type { Scheme, Unmasking } from './scheme.ts';
 import { applyMask } from './words.ts';

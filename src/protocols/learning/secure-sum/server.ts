@@ -6,10 +6,10 @@
  */
 import type { ActContext } from '../../../crypto/acts.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { TaskContext } from '../../../kernel/tasks.ts';
+import type { TaskContext } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import {
   contextOf,
   digestOfSum,

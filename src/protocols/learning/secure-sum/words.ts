@@ -3,7 +3,7 @@
  */
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { assert } from '../../../kernel/assert.ts';
-import { loadWasm } from '../../../kernel/web-assembly.ts';
+import { loadWasm } from '../../../kernel/compiling/web-assembly.ts';
 import { assertLittleEndian } from '../../../ml/floats.ts';
 import { wordKernels } from './word-kernels.ts';
 

@@ -5,11 +5,11 @@
  * its rule needs, even if the quorum is smaller.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
-import { isModulePath } from '../../../kernel/modules.ts';
-import { TaskRefused } from '../../../kernel/tasks.ts';
+import { TaskRefused } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { decodeDataset, encodeDataset, selectSamples } from '../../../ml/data/dataset.ts';
 import { parameterCount, type Model } from '../../../ml/models/models.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';

@@ -7,11 +7,11 @@
  */
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
-import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
-import { equalBytes } from '../../../kernel/bytes.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
+import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
+import { forEachBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import type { BlobsByName } from '../../checkpoints.ts';
 import { BlobRefSchema } from '../../define.ts';

@@ -2,8 +2,8 @@
  * Makes the checkpoints of a training from its nodes' observations, so that no node spends time or messages on them.
  */
 import { sha256Pure } from '../../../crypto/digest.ts';
-import { toHex } from '../../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';

@@ -1,7 +1,7 @@
 /** Loads the data of a training, in the encoding of the model that it starts from (docs/learning/data.md). */
 import { present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { printable } from '../../../kernel/plain-words.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset, type DatasetSplit } from '../../../ml/data/dataset.ts';
 import { findDataset } from '../../../ml/data/datasets.ts';
 import { encodingOf, fitTo, type Encoding } from '../../../ml/data/encoding.ts';

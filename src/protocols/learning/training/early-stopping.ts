@@ -2,7 +2,7 @@
  * When a training finishes before its last round: its model has reached a target, or has not improved for some rounds.
  */
 import * as Schema from 'effect/Schema';
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { CountSchema, SectionRefused } from '../../define.ts';
 import { switchable } from '../../quantities.ts';
 

@@ -1,5 +1,5 @@
 /** Keys that have no effect beside certain other values, for all sections that have the keys of `training`. */
-import { isModulePath } from '../../../kernel/modules.ts';
+import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { dataWords, wordsOfFormats } from '../../data-sets/words.ts';
 import { idleIf, notWith, onlyBeside, onlyWith, valueAt, type IdleKeys, type Settings } from '../../idle-keys.ts';

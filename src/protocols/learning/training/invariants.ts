@@ -4,9 +4,9 @@
  * They fold over observations. Round keys start with a letter, so that no object has integer-like keys, and data of
  * past rounds are dropped where possible.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { factOf, irrelevant, satisfied, unmet, violated, type Property } from '../../../kernel/properties.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 
 type Committed = { rounds: { [round: string]: { weights: string; node: string; sequence: number; at: number } } };
 

@@ -6,7 +6,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { mergedSamplesMax } from '../../../ml/merging/merge.ts';

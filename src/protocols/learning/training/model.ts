@@ -4,7 +4,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
-import { isModulePath } from '../../../kernel/modules.ts';
+import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
 import { unfitForConvolution } from '../../../ml/models/convolution-shape.ts';
 import { ModelRefused } from '../../../ml/models/model-refused.ts';

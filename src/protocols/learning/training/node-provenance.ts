@@ -4,8 +4,8 @@
  */
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
-import { toHex } from '../../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Encoding } from '../../../ml/data/encoding.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';

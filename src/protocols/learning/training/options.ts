@@ -5,9 +5,9 @@
  * aggregation.ts. The training seed decides data and initial weights and is separate from the seed of the run.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';

@@ -1,8 +1,8 @@
 /** Scenario options for selecting the workers of a round. The algorithms are in src/ml/selection. */
 import * as Schema from 'effect/Schema';
 import { present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { encode } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import { parseAvailability } from '../../../ml/selection/availability.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';

@@ -1,6 +1,6 @@
 /** The settings that a model file carries in its metadata, and how a later training finds them. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { parseEncoding, parseJson, type Encoding } from '../../../ml/data/encoding.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { modelFileMarks, modelFileOf } from '../../../ml/models/model-file.ts';

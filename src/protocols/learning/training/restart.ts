@@ -1,9 +1,9 @@
 /** Compares the scenario of a deployed node with the provenance of its records, and adapts its data to them. */
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { toHex } from '../../../kernel/bytes.ts';
 import { encode, type ValueMap } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { DatasetRefused, decodeDataset, encodeDataset } from '../../../ml/data/dataset.ts';
 import { fitTo, isSame, parseEncoding, whyUnmatched } from '../../../ml/data/encoding.ts';
 import { recoded } from '../../../ml/data/recoding.ts';

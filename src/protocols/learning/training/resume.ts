@@ -4,9 +4,9 @@
  * A folder without a checkpoint, such as one of the first version, gives its model and the last round of its measures.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { printable } from '../../../kernel/plain-words.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';

@@ -1,7 +1,7 @@
 /** What roles are configured with when a training continues from a checkpoint. resume.ts makes it. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 
 /** Where the committee continues. The model of that round is the option `start`. */
 export type Resumed = {

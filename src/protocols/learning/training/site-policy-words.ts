@@ -1,6 +1,6 @@
 /** The keys of a site's policy.yaml, and the trainings that a policy declines before any file is read. */
 import * as Schema from 'effect/Schema';
-import { isModulePath } from '../../../kernel/modules.ts';
+import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { allows, defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { between } from '../../define.ts';
 import { described, Share, withDefault } from '../../quantities.ts';

@@ -7,7 +7,7 @@
 import { sha256Pure } from '../../../crypto/digest.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
-import { counted, printable } from '../../../kernel/plain-words.ts';
+import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
 import { fitTo, parseEncoding, placedColumns, type Encoding, type Fit } from '../../../ml/data/encoding.ts';
 import { packedFolderName } from '../../../ml/data/folder-names.ts';

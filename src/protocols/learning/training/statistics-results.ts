@@ -1,7 +1,7 @@
 /** The document statistics.json, made from the sums of all sites, and its words for the terminal and the report. */
 import * as Schema from 'effect/Schema';
-import { counted, printable, printableJson } from '../../../kernel/plain-words.ts';
-import { alignedLines, type Cell, type Table } from '../../../kernel/table.ts';
+import { counted, printable, printableJson } from '../../../kernel/text/plain-words.ts';
+import { alignedLines, type Cell, type Table } from '../../../kernel/text/table.ts';
 import { floatsOfBytes } from '../../../ml/floats.ts';
 import type { Model, StatisticsColumn, StatisticsModel } from '../../../ml/models/models.ts';
 import { aucOf, errorOfTies, noiseOnAuc, rocCurveOf, rowsIn } from '../../../ml/statistics/auc.ts';

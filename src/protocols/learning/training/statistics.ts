@@ -5,8 +5,8 @@
  */
 import * as Schema from 'effect/Schema';
 import { present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { parseEncoding, placedColumns, type Encoding, type Scaling } from '../../../ml/data/encoding.ts';
 import {
   parameterCount,

@@ -1,8 +1,8 @@
 /** The provenance among the records of a deployed node that trains, and the model that those records hold. */
 import * as Schema from 'effect/Schema';
-import { equalBytes } from '../../../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
-import { counted } from '../../../kernel/plain-words.ts';
+import { equalBytes } from '../../../kernel/encoding/bytes.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { modelFileOf } from '../../../ml/models/model-file.ts';
 import { Model, parameterCount, tensorsOf } from '../../../ml/models/models.ts';
 import type { Metadata } from '../../../ml/models/safetensors.ts';

@@ -5,11 +5,11 @@
  * tasks get no strategy.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { mayMean } from '../../../kernel/misspelt.ts';
-import { isModulePath } from '../../../kernel/modules.ts';
-import { TaskRefused } from '../../../kernel/tasks.ts';
+import { TaskRefused } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { mayMean } from '../../../kernel/text/misspelt.ts';
+import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { parameterCount, tensorsOf, type Model } from '../../../ml/models/models.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { readsRound, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';

@@ -6,8 +6,8 @@
  */
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
-import { equalBytes } from '../../../kernel/bytes.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
+import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import {
   isAtSites,
   noiseRange,

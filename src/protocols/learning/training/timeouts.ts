@@ -7,7 +7,7 @@
  */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { counted, grouped } from '../../../kernel/plain-words.ts';
+import { counted, grouped } from '../../../kernel/text/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import type { CarriedTimeout, TimedTransfer, TransferInput } from '../../carried-timeouts.ts';

@@ -6,9 +6,14 @@ import * as Schema from 'effect/Schema';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
-import { grouped } from '../../../kernel/plain-words.ts';
-import { parseReply, programFileName, type ProgramReply, type ProgramRequest } from '../../../kernel/programs.ts';
-import { TaskRefused } from '../../../kernel/tasks.ts';
+import { TaskRefused } from '../../../kernel/node/tasks.ts';
+import { grouped } from '../../../kernel/text/plain-words.ts';
+import {
+  parseReply,
+  programFileName,
+  type ProgramReply,
+  type ProgramRequest,
+} from '../../../kernel/user-code/programs.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { sizeOf } from '../../../ml/models/layers.ts';
 import { ProcessModel, TrainerConfig } from '../../../ml/models/models.ts';

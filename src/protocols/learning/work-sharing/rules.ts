@@ -4,10 +4,10 @@
  * Pure functions over plain values in id order. The aggregator's chart decides what to do with the answers;
  * src/ml adds updates up.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { childKey, drawWord, purposes, seedKey } from '../../../kernel/draws.ts';
 import { compareNodeIds, inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { rememberedByText } from '../../remembered.ts';
 import type { SignedFrame } from '../../signed-frames.ts';
 import type { Pulse } from '../membership/suspicion.ts';

@@ -3,7 +3,7 @@ import { assert } from '../../../kernel/assert.ts';
 import type { Draft } from '../../chain/ledger/draft.ts';
 import type { Books } from '../books.ts';
 import { hasRules4 } from '../parameters.ts';
-import { depositFor } from '../prices.ts';
+import { depositFor } from '../pricing/prices.ts';
 import { booksOf } from '../rules.ts';
 import type { DataLease } from './entries.ts';
 

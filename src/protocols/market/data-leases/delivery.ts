@@ -1,5 +1,5 @@
 /** Whether the files of a round are those that a lease names, and whether they follow its terms. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';

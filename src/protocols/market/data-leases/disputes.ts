@@ -6,14 +6,14 @@
  * which fetch the files from the owner. Unless they convict the owner, the round costs its price, and the auditors that
  * got the files pass them on.
  */
-import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { least, minus, shareOf } from '../../chain/ledger/amounts.ts';
 import { digestOf } from '../../chain/ledger/blocks.ts';
 import type { Draft, Refusal } from '../../chain/ledger/draft.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
+import { auditorsWith, drawDeadline, isWithheld, leadOf } from '../audits/panels.ts';
 import type { Books } from '../books.ts';
 import { beaconKey } from '../entries.ts';
-import { auditorsWith, drawDeadline, isWithheld, leadOf } from '../panels.ts';
 import { hasRules4 } from '../parameters.ts';
 import { openBooks } from './bonds.ts';
 import type { DataCalls } from './calls.ts';

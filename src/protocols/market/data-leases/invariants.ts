@@ -1,5 +1,5 @@
 /** Properties of data leases, judged from what validators observe. They share no code with the transitions. */
-import { toBigInt as big, type Unsigned } from '../../../kernel/integers.ts';
+import { toBigInt as big, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { always, short, take, type ById, type Judgement } from '../invariants/history.ts';
 import type { DataEvents } from './events.ts';

@@ -6,7 +6,7 @@
  * ends the lease. So no model is cheaper than its price. Before rules 4, an owner that withholds one gains a single
  * round. Under rules 4 the requester disputes that round (disputes.ts).
  */
-import { checkedScale, compareUnsigned, type Unsigned } from '../../../kernel/integers.ts';
+import { checkedScale, compareUnsigned, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { minus, plus, shareOf } from '../../chain/ledger/amounts.ts';
 import type { Draft, Refusal } from '../../chain/ledger/draft.ts';
 import { moveReputation } from '../../chain/ledger/reputation.ts';

@@ -1,6 +1,6 @@
 /** What a requester's node does with data leases when it is asked. */
 import * as Schema from 'effect/Schema';
-import { isDigest } from '../../../kernel/blobs.ts';
+import { isDigest } from '../../../kernel/storage/blobs.ts';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
 import { chainOperations } from '../../chain/operations.ts';
 import { CountSchema, DigestSchema, listOf } from '../../define.ts';

@@ -4,7 +4,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
-import { toHex } from '../../../kernel/bytes.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { CountSchema, DigestSchema, listOf } from '../../define.ts';
 import { hashedBytesOf } from '../../personal-data/documents.ts';
 

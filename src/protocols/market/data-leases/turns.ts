@@ -3,9 +3,9 @@ import { assert } from '../../../kernel/assert.ts';
 import { digestOf } from '../../chain/ledger/blocks.ts';
 import type { Draft } from '../../chain/ledger/draft.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
+import { seatNextPanel } from '../audits/panels.ts';
 import type { Books } from '../books.ts';
 import { candidatesKey } from '../entries.ts';
-import { seatNextPanel } from '../panels.ts';
 import {
   dataLeaseKey,
   dueLeasesKey,

@@ -3,16 +3,16 @@
  * loses one.
  */
 import { defineAct, type ActContext } from '../../../crypto/acts.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { toHex } from '../../../kernel/bytes.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { publicKeyOf, secretOf, trustIn } from '../../chain/acts.ts';
 import { placeOrder, type Ordered, type Purse } from '../../chain/light-client/wallet-acts.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
-import { commitmentTo } from '../beacon.ts';
+import { commitmentTo } from '../audits/beacon.ts';
 import type { Call, CallOf } from '../calls.ts';
-import { nextPartOf } from '../duties.ts';
 import type { MarketJob } from '../entries.ts';
+import { nextPartOf } from '../jobs/duties.ts';
 
 export function derived(vault: ActContext, name: string, use: string, from: Value): Uint8Array {
   const { primitives } = vault;

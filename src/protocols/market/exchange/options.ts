@@ -2,8 +2,8 @@
  * What a scenario may set under `requesters`: their data, models and consents. Only requesters are configured with it.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { encodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
 import { ledgerOptionsOf } from '../../chain/ledger/options.ts';
 import { simplexOptionsOf, simplexSection } from '../../chain/simplex/options.ts';
@@ -15,12 +15,12 @@ import { dataFiles, loadParts, notesOnData } from '../../learning/training/data.
 import { idleReadingKeys } from '../../learning/training/idle-keys.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { described, DurationUs, withDefault } from '../../quantities.ts';
-import { jobsPerSponsorMax } from '../jobs.ts';
+import { checkTrade, roleOfSide, tradeAdvice } from '../economy/trade.ts';
+import { jobCountOf, providerStakeOf, workloadOf, type Workload } from '../economy/workload.ts';
+import { jobsPerSponsorMax } from '../jobs/jobs.ts';
 import { packTable } from '../posting/material.ts';
-import { checkTrade, roleOfSide, tradeAdvice } from '../trade.ts';
 import { networkLimits } from '../work-proof/contracts.ts';
 import { jobDefaults, JobRefused } from '../work-proof/kinds.ts';
-import { jobCountOf, providerStakeOf, workloadOf, type Workload } from '../workload.ts';
 import { bundleBatchesMax, bundleBytesMax } from './messages.ts';
 import { jobFrom } from './tasks.ts';
 

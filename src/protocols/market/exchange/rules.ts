@@ -1,8 +1,8 @@
 /** Who may have what of a job, and whether a signed call still fits the job. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Call } from '../calls.ts';
-import { dutyOf, trialDutyOf, type Duty } from '../duties.ts';
 import type { MarketJob } from '../entries.ts';
+import { dutyOf, trialDutyOf, type Duty } from '../jobs/duties.ts';
 import type { Wanted } from './messages.ts';
 
 /** `offeredNode` is that of the worker which has the job's offer, if a proof has shown it. */

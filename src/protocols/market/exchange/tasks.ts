@@ -1,15 +1,15 @@
 /** What the parties compute. A task's `work` is its gas, so a device's speed decides how long a lease takes. */
 import { sha256Pure } from '../../../crypto/digest.ts';
-import type { BlobRef, Sha256 } from '../../../kernel/blobs.ts';
-import { concatBytes, equalBytes, fromHex } from '../../../kernel/bytes.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { concatBytes, equalBytes, fromHex } from '../../../kernel/encoding/bytes.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
+import type { BlobRef, Sha256 } from '../../../kernel/storage/blobs.ts';
 import { decodeDataset, selectSamples, type Dataset } from '../../../ml/data/dataset.ts';
 import { permutation, streamOf } from '../../../ml/streams.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 import { partBytes } from '../calls.ts';
-import { claimedCheckpoints, falseSegmentOf } from '../strategies.ts';
+import { claimedCheckpoints, falseSegmentOf } from '../economy/strategies.ts';
 import { checkSegment, openSegment, stateIn, type Finding } from '../work-proof/audits.ts';
 import { solveTicket, ticketDigest, ticketGas } from '../work-proof/difficulty.ts';
 import { accuracyOf, makeJob, type Job, type JobKind } from '../work-proof/kinds.ts';

@@ -3,13 +3,13 @@
  * or lost disk loses it, and it leaves the vault only in the call that publishes it.
  */
 import { defineAct, type ActContext } from '../../../crypto/acts.ts';
-import { toHex } from '../../../kernel/bytes.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { publicKeyOf } from '../../chain/acts.ts';
 import { placeOrder, type Ordered, type Purse } from '../../chain/light-client/wallet-acts.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
+import { hiddenRoot, plantOf, sealOf, type SealedFinding } from '../audits/seals.ts';
 import type { Call, CallOf } from '../calls.ts';
 import type { Challenge } from '../entries.ts';
-import { hiddenRoot, plantOf, sealOf, type SealedFinding } from '../seals.ts';
 import { derived } from './acts.ts';
 
 type OfLease = { readonly job: Digest; readonly lease: number };

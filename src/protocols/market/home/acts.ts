@@ -2,8 +2,8 @@
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { encode } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { orderPersons } from '../../../ml/data/sites/site-split.ts';

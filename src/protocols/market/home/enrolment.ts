@@ -1,10 +1,10 @@
 /** Enrols persons at a running owner. A refusal enters the journal, so it is one word and quotes nothing. */
 import * as Schema from 'effect/Schema';
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { decode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { DatasetRefused, decodeDataset, encodeDataset, joinDatasets } from '../../../ml/data/dataset.ts';
 import { parseJson } from '../../../ml/data/encoding.ts';
 import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';

@@ -1,9 +1,9 @@
 /** Turns the terms of a lease into a model, its first weights and the noise. It sees no row. */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { present } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { toHex } from '../../../kernel/bytes.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { inputsOf, isSame, type Encoding } from '../../../ml/data/encoding.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { firstWeights } from '../../../ml/models/first-weights.ts';

@@ -1,5 +1,5 @@
 /** What a site's policy means for an owner's products and leases. */
-import { pathOfModule } from '../../../kernel/modules.ts';
+import { pathOfModule } from '../../../kernel/user-code/modules.ts';
 import type { Encoding } from '../../../ml/data/encoding.ts';
 import { allows, allowsColumn, defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { heldOutCount } from '../../../ml/data/sites/site-split.ts';

@@ -1,8 +1,8 @@
 /** One round of a lease: DP-SGD on the opened rows, and the two files that leave the owner. */
 import { primitivesPure } from '../../../crypto/primitives-pure.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { decode } from '../../../kernel/codec.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { decodeDataset, encodeDataset } from '../../../ml/data/dataset.ts';
 import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';

@@ -4,7 +4,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { present } from '../../../kernel/assert.ts';
-import { truncated } from '../../../kernel/plain-words.ts';
+import { truncated } from '../../../kernel/text/plain-words.ts';
 import { selectSamples } from '../../../ml/data/dataset.ts';
 import type { Encoding } from '../../../ml/data/encoding.ts';
 import { scalesOf } from '../../../ml/data/recoding.ts';

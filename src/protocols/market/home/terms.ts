@@ -1,8 +1,8 @@
 /** The training that a requester wants on an owner's data. A lease holds its digest, and a message the terms. */
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
-import { concatBytes, toHex } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
+import { concatBytes, toHex } from '../../../kernel/encoding/bytes.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
 import { optimizerNames } from '../../../ml/training/optimizer.ts';
 import { between, DigestSchema, listOf } from '../../define.ts';

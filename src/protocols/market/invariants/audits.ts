@@ -1,5 +1,5 @@
 /** Properties of the beacon and of the audits that it draws. */
-import { toBigInt as big } from '../../../kernel/integers.ts';
+import { toBigInt as big } from '../../../kernel/numbers/integers.ts';
 import { always, leaseWords, short, take, type ById } from './history.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Properties of disputes: who may open one, its deposit, and its verdict. */
-import { toBigInt as big, type Unsigned } from '../../../kernel/integers.ts';
+import { toBigInt as big, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { always, forgetJob, leaseWords, short, take, type ById } from './history.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Properties of a job's life cycle: its moves, who makes them and when, and its escrow. */
-import { toBigInt as big } from '../../../kernel/integers.ts';
+import { toBigInt as big } from '../../../kernel/numbers/integers.ts';
 import type { JobStatus } from '../entries.ts';
 import { always, forgetJob, short, take, type ById, type Observed } from './history.ts';
 

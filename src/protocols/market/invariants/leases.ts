@@ -1,5 +1,5 @@
 /** Properties of leases: their consent, their end, their pay and their stake. */
-import { toBigInt as big, type Unsigned } from '../../../kernel/integers.ts';
+import { toBigInt as big, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { always, forgetJob, leaseWords, short, take, type ById } from './history.ts';
 
 type Use = { sponsor: string; data: string; purpose: string };

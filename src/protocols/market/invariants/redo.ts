@@ -1,5 +1,5 @@
 /** Properties of the work that rules 2 redo after a conviction. */
-import { toBigInt as big } from '../../../kernel/integers.ts';
+import { toBigInt as big } from '../../../kernel/numbers/integers.ts';
 import { always, forgetJob, leaseWords, short, type ById, type Judgement } from './history.ts';
 
 /**

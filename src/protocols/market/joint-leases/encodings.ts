@@ -2,7 +2,7 @@
  * The one encoding in which all owners of a joint lease train. It follows from their declared shapes, which are public,
  * and each owner converts its rows to it.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { classesMax, DatasetRefused, sampleSideMax, type Dataset } from '../../../ml/data/dataset.ts';
 import {
   inputsOf,

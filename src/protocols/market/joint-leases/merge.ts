@@ -5,8 +5,8 @@
  * `orrery privacy verify` repeats it on stored folders, so the bytes of its result must never change.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { compareText } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { samplesMax } from '../../../ml/data/dataset.ts';
 import { parseJson } from '../../../ml/data/encoding.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';

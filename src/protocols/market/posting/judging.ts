@@ -1,12 +1,12 @@
 /** Decides whether the market can do a job and its sponsor can pay for it, before any token is spent. */
-import { checkedScale, toBigInt, type Unsigned } from '../../../kernel/integers.ts';
+import { checkedScale, toBigInt, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { isLess } from '../../chain/ledger/amounts.ts';
+import { tokensOf } from '../economy/profits.ts';
 import type { Member } from '../entries.ts';
-import { estimateOf, type EstimateRefusal } from '../estimates.ts';
-import { jobsPerSponsorMax, lifeBlocksMax } from '../jobs.ts';
+import { jobsPerSponsorMax, lifeBlocksMax } from '../jobs/jobs.ts';
 import type { MarketParameters } from '../parameters.ts';
-import { stakeFor, unitsOf } from '../prices.ts';
-import { tokensOf } from '../profits.ts';
+import { estimateOf, type EstimateRefusal } from '../pricing/estimates.ts';
+import { stakeFor, unitsOf } from '../pricing/prices.ts';
 import { isRefusal, type Refusal } from './refusals.ts';
 import { placesOf, stepsOfPiece, type Sharding } from './shards.ts';
 

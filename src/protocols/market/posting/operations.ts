@@ -6,7 +6,7 @@ import { between, CountSchema, DigestSchema, listOf } from '../../define.ts';
 import { TrainingResult } from '../../learning/result/training-result.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { stepsMax } from '../calls.ts';
-import { lifeBlocksMax } from '../jobs.ts';
+import { lifeBlocksMax } from '../jobs/jobs.ts';
 import { gasMax } from '../parameters.ts';
 import { networkLimits } from '../work-proof/contracts.ts';
 import { rateBounds } from './layer-contract.ts';

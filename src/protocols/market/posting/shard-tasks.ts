@@ -1,6 +1,6 @@
 /** What a requester computes for a job on several providers: its division, each piece, and each round's mean. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { encode } from '../../../kernel/codec.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { defineTask, workOf, type MadeJob } from '../exchange/tasks.ts';
 import { gasMax } from '../parameters.ts';
 import { JobRefused } from '../work-proof/kinds.ts';

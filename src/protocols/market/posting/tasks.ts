@@ -1,10 +1,10 @@
 /** What a requester computes for its owner's jobs, and how bytes pass between its operations and its blobs. */
 import * as Schema from 'effect/Schema';
 import { defineAct } from '../../../crypto/acts.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { concatBytes } from '../../../kernel/bytes.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
-import { TaskRefused, type TaskContext } from '../../../kernel/tasks.ts';
+import { concatBytes } from '../../../kernel/encoding/bytes.ts';
+import { TaskRefused, type TaskContext } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { privateHandle, type PrivateRef } from '../../../kernel/vault.ts';
 import { DatasetRefused, decodeDataset, featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
 import { defineTask, type MadeJob } from '../exchange/tasks.ts';

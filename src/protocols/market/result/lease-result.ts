@@ -1,6 +1,6 @@
 /** The result of a data lease. Its figures come from rows of the requester, or else with noise from the owners. */
 import * as Schema from 'effect/Schema';
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset, type NamedFile } from '../../../ml/data/dataset.ts';
 import type { Gunzip } from '../../../ml/data/datasets.ts';
 import { parseJson, type Encoding } from '../../../ml/data/encoding.ts';

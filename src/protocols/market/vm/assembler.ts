@@ -1,7 +1,7 @@
 /** Turns source text into bytecode: one instruction a line, `label:` before an instruction, and comments from `;`. */
 import { assert } from '../../../kernel/assert.ts';
-import { editDistance } from '../../../kernel/misspelt.ts';
-import { printable } from '../../../kernel/plain-words.ts';
+import { editDistance } from '../../../kernel/text/misspelt.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import { codeHeaderBytes, encodeProgram, instructionBytes, noIntegers, wordsOf, type Instruction } from './bytecode.ts';
 import { instructionKinds, type InstructionKind } from './instructions.ts';
 import { codeBytesMax, integerMax, integerMin, localsMax } from './limits.ts';

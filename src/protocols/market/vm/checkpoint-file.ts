@@ -3,7 +3,7 @@
  * instruction, the steps, the gas in two halves, and the numbers of the locals that are set. Those locals follow, and
  * then the stack.
  */
-import { concatBytes } from '../../../kernel/bytes.ts';
+import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import { bytecodeVersion, decodeProgram } from './bytecode.ts';
 import { heldMax, localsMax, stackMax, stepsMax } from './limits.ts';
 import { decodeTensors, encodeTensors } from './tensor-bytes.ts';

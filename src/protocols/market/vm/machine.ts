@@ -2,7 +2,7 @@
  * Runs programs. Code, inputs and gas limit decide the outcome, bit for bit; no bytes and no tensors make a run throw.
  */
 import { assert } from '../../../kernel/assert.ts';
-import { equalBytes } from '../../../kernel/bytes.ts';
+import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import { decodeProgram, type Instruction, type Program } from './bytecode.ts';
 import type { Checkpoint } from './checkpoint-file.ts';
 import { instructionKinds, prices, type Mnemonic } from './instructions.ts';

@@ -4,8 +4,8 @@
  * the steps again, and checks each product instead of computing it.
  */
 import { sha256Pure } from '../../../crypto/digest.ts';
-import type { Sha256 } from '../../../kernel/blobs.ts';
 import { encode } from '../../../kernel/codec.ts';
+import type { Sha256 } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 import { challengeOf, checkedProduct } from './freivalds.ts';
 import { fitsWitness } from './referee.ts';

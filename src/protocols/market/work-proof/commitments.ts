@@ -4,7 +4,7 @@
  */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { merkleTree, verifyMerkleProof, type MerkleTree } from '../../../crypto/merkle.ts';
-import { fromHex, toHex } from '../../../kernel/bytes.ts';
+import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 import { rememberedByIdentity } from '../../remembered.ts';
 

@@ -1,8 +1,8 @@
 /** The ticket of a new worker: a small proof of work under a 256-bit target, which ASERT adjusts. */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { assertInteger } from '../../../kernel/assert.ts';
-import { concatBytes, toHex } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
+import { concatBytes, toHex } from '../../../kernel/encoding/bytes.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 
 const targetBits = 256n;

@@ -4,7 +4,7 @@
  */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { encode } from '../../../kernel/codec.ts';
-import { loadWasm } from '../../../kernel/web-assembly.ts';
+import { loadWasm } from '../../../kernel/compiling/web-assembly.ts';
 import { assertLittleEndian } from '../../../ml/floats.ts';
 import type { Product } from '../vm/operations.ts';
 import { residueKernels } from './residue-kernels.ts';

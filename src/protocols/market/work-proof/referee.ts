@@ -4,9 +4,9 @@
  */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { verifyMerkleProof } from '../../../crypto/merkle.ts';
-import type { Sha256 } from '../../../kernel/blobs.ts';
-import { fromHex, toHex } from '../../../kernel/bytes.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
+import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
+import type { Sha256 } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 import { isDigest } from './commitments.ts';
 import { dataTreeOf, stateDigest, type Terms, type Work } from './terms.ts';

@@ -2,8 +2,8 @@
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { merkleTree, type MerkleTree } from '../../../crypto/merkle.ts';
 import { assertInteger } from '../../../kernel/assert.ts';
-import type { Sha256 } from '../../../kernel/blobs.ts';
-import { toHex } from '../../../kernel/bytes.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
+import type { Sha256 } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 
 /** Step `t` runs `code` on `batches[t % batches.length]`. */

@@ -6,7 +6,7 @@
 import { ActRefused } from '../../../crypto/acts.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { assert } from '../../../kernel/assert.ts';
-import { concatBytes } from '../../../kernel/bytes.ts';
+import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import { readCommands, writeCommands, type Commands } from './commands.ts';
 import { commandBytes, elementBytes, idBytes, macBytes, versionBytes, type Geometry } from './geometry.ts';
 import { blinded, keysOfMix, type HopKeys } from './keys.ts';

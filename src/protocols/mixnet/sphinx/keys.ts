@@ -1,7 +1,7 @@
 /** How the sender of a Sphinx packet and each mix on its path come to the same keys. */
 import { ActRefused } from '../../../crypto/acts.ts';
 import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
-import { concatBytes } from '../../../kernel/bytes.ts';
+import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import { payloadKeyBytes, type Geometry } from './geometry.ts';
 import { hashesAfter } from './shortcuts.ts';
 

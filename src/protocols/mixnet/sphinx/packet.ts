@@ -6,7 +6,7 @@
 import { ActRefused } from '../../../crypto/acts.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { assert } from '../../../kernel/assert.ts';
-import { concatBytes } from '../../../kernel/bytes.ts';
+import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import { idBytes, payloadCheckBytes, payloadKeyBytes, type Geometry } from './geometry.ts';
 import { openHeader, writeHeader, type Hop } from './header.ts';
 import { keysOfSender, type Random } from './keys.ts';

@@ -9,7 +9,7 @@
  */
 import type { ActContext } from '../../../crypto/acts.ts';
 import { tagBytes, type Primitives } from '../../../crypto/primitives.ts';
-import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
+import { concatBytes, equalBytes } from '../../../kernel/encoding/bytes.ts';
 import { bundleLimits, refuseBundle } from './limits.ts';
 
 export type StimContent = { readonly config: Uint8Array; readonly archive: Uint8Array };

@@ -5,7 +5,7 @@
  * synchronous, because it runs inside the vault. The writer gives the same bytes for the same files: no times, no
  * owners, mode 0644.
  */
-import { concatBytes } from '../../../kernel/bytes.ts';
+import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { bundleLimits, refuseBundle } from './limits.ts';
 

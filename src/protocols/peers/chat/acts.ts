@@ -1,7 +1,7 @@
 /** The acts of chat: one for each operation, one for messages and one for timers. */
 import { ActRefused, defineAct, type ActContext, type ActDefinition } from '../../../crypto/acts.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
-import { toHex } from '../../../kernel/bytes.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { privateHandle, type PrivateRef } from '../../../kernel/vault.ts';
 import { abandon, bidFarewell, depart, endFarewell, eraseRead, present } from './closing.ts';
 import { acknowledge, onAck, onText, transmit, unsentOf, write } from './delivery.ts';

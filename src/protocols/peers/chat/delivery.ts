@@ -3,7 +3,7 @@
  * ciphertext.
  */
 import { ActRefused } from '../../../crypto/acts.ts';
-import { equalBytes, toHex } from '../../../kernel/bytes.ts';
+import { equalBytes, toHex } from '../../../kernel/encoding/bytes.ts';
 import { abandon, eraseWritten, present } from './closing.ts';
 import { earlyMax, textBytesMax, windowSize, type ChatAck, type ChatPlainText, type ChatText } from './messages.ts';
 import { nextReceipt, openText, sealText, type Opened } from './modes.ts';

@@ -4,7 +4,7 @@
  */
 import { ActRefused } from '../../../crypto/acts.ts';
 import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
-import { concatBytes } from '../../../kernel/bytes.ts';
+import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { Encryption } from '../sessions/contacts.ts';
 import {

@@ -8,7 +8,7 @@
 import { joinCiphertext } from '../../../crypto/ciphertext.ts';
 import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { assert } from '../../../kernel/assert.ts';
-import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
+import { concatBytes, equalBytes } from '../../../kernel/encoding/bytes.ts';
 
 export const nonceBytes = 12;
 /** How many keys one message may skip in a chain. */

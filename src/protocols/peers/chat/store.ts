@@ -4,8 +4,8 @@
  */
 import { ActRefused, type ActContext } from '../../../crypto/acts.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
-import { toHex } from '../../../kernel/bytes.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { privateHandle, type Handle } from '../../../kernel/vault.ts';
 import type { ChatMessage, ChatOpen, ChatPrekeys, Departure, Member } from './messages.ts';
 import type { Envelope, Keys, Mode } from './modes.ts';

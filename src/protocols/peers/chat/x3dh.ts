@@ -7,7 +7,7 @@
  */
 import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { verifyStatement, type Statement } from '../../../crypto/statements.ts';
-import { concatBytes } from '../../../kernel/bytes.ts';
+import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 
 export type Prekeys = {
   readonly verifyingKey: Uint8Array;

@@ -1,7 +1,7 @@
 /** The proof that an address comes from the holder of a key: a MAC under the secret that peer and seed share. */
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
-import { fromHex, toHex } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
+import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import { identityOf } from '../handshake/identity.ts';
 import type { AddressProved } from './protocol.ts';
 

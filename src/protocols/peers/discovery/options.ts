@@ -1,6 +1,6 @@
 /** What a scenario may set under `sessions.discovery`, and what a live peer sets in its place. */
 import * as Schema from 'effect/Schema';
-import type { AddressRange } from '../../../kernel/address-ranges.ts';
+import type { AddressRange } from '../../../kernel/network/address-ranges.ts';
 import { NodeIdSchema } from '../../define.ts';
 import { described } from '../../quantities.ts';
 

@@ -23,7 +23,7 @@ import { ActRefused, type ActContext, type SessionCipher } from '../../../crypto
 import { noBytes } from '../../../crypto/noise-cipher.ts';
 import type { PayloadSecurity } from '../../../crypto/noise-patterns.ts';
 import { nonceBytes } from '../../../crypto/primitives.ts';
-import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
+import { concatBytes, equalBytes } from '../../../kernel/encoding/bytes.ts';
 import { identityOf } from './identity.ts';
 import type { Handshaker, HandshakeStep, Progress } from './steps.ts';
 

@@ -4,7 +4,7 @@ import { sha256Pure } from '../../../crypto/digest.ts';
 import type { KeyPair } from '../../../crypto/noise.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import { scenarioKey } from '../../../crypto/scenario-keys.ts';
-import { equalBytes, toHex } from '../../../kernel/bytes.ts';
+import { equalBytes, toHex } from '../../../kernel/encoding/bytes.ts';
 
 export const identityHandle = 'identity';
 

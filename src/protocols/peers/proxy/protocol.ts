@@ -7,7 +7,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import type { WorldData } from '../../../kernel/world-kinds.ts';
+import type { WorldData } from '../../../kernel/verdicts/world-kinds.ts';
 import {
   defineProtocol,
   NodeIdSchema,

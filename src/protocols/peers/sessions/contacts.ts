@@ -1,6 +1,6 @@
 /** How peers and links are named. */
 import * as Schema from 'effect/Schema';
-import { announcedLink, mayDial, rangeOf, type AddressRange } from '../../../kernel/address-ranges.ts';
+import { announcedLink, mayDial, rangeOf, type AddressRange } from '../../../kernel/network/address-ranges.ts';
 
 /**
  * A node's own name for a key: the node id in a scenario, otherwise the name that the owner gave, or the key's

@@ -13,7 +13,7 @@ import {
   type Outcome,
   type Property,
 } from '../../../kernel/properties.ts';
-import { isWorldKind } from '../../../kernel/world-kinds.ts';
+import { isWorldKind } from '../../../kernel/verdicts/world-kinds.ts';
 import { errorCodes } from '../requests/messages.ts';
 import type { PeerTrainingData } from './observations.ts';
 

@@ -1,6 +1,6 @@
 /** What a scenario may set under `peerWork`: the workload that stands in for the owners of the peers. */
 import * as Schema from 'effect/Schema';
-import { counted, grouped } from '../../../kernel/plain-words.ts';
+import { counted, grouped } from '../../../kernel/text/plain-words.ts';
 import type { TimedTransfer, TransferInput } from '../../carried-timeouts.ts';
 import { between, SectionRefused, type SectionDefinition } from '../../define.ts';
 import { notWith } from '../../idle-keys.ts';

@@ -1,6 +1,6 @@
 /** The result of a training among peers, on the rows that its coordinator has held out. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import type { TaskContext } from '../../../kernel/tasks.ts';
+import type { TaskContext } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { floatsOfBytes } from '../../../ml/floats.ts';
 import { modelFileMarks, modelFileOf } from '../../../ml/models/model-file.ts';

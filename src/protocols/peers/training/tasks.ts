@@ -1,10 +1,10 @@
 /** The tasks of training between peers. They combine those of src/ml. */
 import { ActRefused } from '../../../crypto/acts.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { concatBytes, toHex } from '../../../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { concatBytes, toHex } from '../../../kernel/encoding/bytes.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { parseCsv } from '../../../ml/data/csv-file.ts';
 import {
   decodeDataset,

@@ -1,6 +1,6 @@
 /** The result of a run of peers: that of the training which closed a round last. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { describeDocument, makeFileResult, stateResult } from '../../learning/result/file-result.ts';
 import type { DeliveredResult, OrderedWork, OrderedWorkWatch, ReadBlob } from '../../result.ts';
 import type { Workload } from './options.ts';

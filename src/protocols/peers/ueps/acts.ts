@@ -1,6 +1,6 @@
 /** Signs and verifies UEPS packets under a key of the session. */
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { InSession } from '../bundles/acts.ts';
 import { exportedKey } from '../handshake/acts.ts';
 import { packetDefaults, readPacket, writePacket, type Generation, type Packet } from './packet.ts';

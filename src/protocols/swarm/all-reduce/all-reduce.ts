@@ -6,10 +6,10 @@
  * inputs afterwards, because slower members may still ask for something.
  */
 import { assert } from '../../../kernel/assert.ts';
-import { blobBytesIn } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import { blobBytesIn } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { membersMax, partBytesMax, type AllReduceMessage } from './messages.ts';
 import type { AllReduceSettings } from './options.ts';

@@ -1,9 +1,9 @@
 /**
  * The course of one group: cut the vector, reduce, cross-check by sketches, replace the parts that failed, and join.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { AllReduceContext } from './all-reduce.ts';
 import { weightMax } from './messages.ts';
 import { refusalOfGroup } from './options.ts';

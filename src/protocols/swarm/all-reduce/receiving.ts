@@ -1,6 +1,6 @@
 /** What a member does with each message of a group that it has begun. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import {
   sketchBuckets,
   weightMax,

@@ -1,9 +1,9 @@
 /** The state of one member in one group, and the small moves that all phases share. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { ComputeCommand, RecordCommand, RejectCommand, SendCommand } from '../../../kernel/contract.ts';
 import { childKey, numberedKey, seedKey } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { AllReduceMessage, Mean, PartPassed, PartReduced } from './messages.ts';
 import type { AllReduceSettings } from './options.ts';

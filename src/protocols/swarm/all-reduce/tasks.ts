@@ -5,10 +5,10 @@
  * With error feedback a member keeps two vectors in one blob, as in DoubleSqueeze (H. Tang et al., 2019): the error of
  * what it sent as a sender, and then that of what it sent as a reducer. Both are in units of its own vector.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { seedKey } from '../../../kernel/draws.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { CompressionRefused, decompress, type Compression } from '../../../ml/compression/compression.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
 import { aggregateUpdates, refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';

@@ -7,9 +7,9 @@
  * rotation from the round.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import { childKey, numberedKey, seedKey } from '../../../kernel/draws.ts';
-import { TaskRefused, type TaskContext } from '../../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { Compression } from '../../../ml/compression/compression.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { Model, parameterCount } from '../../../ml/models/models.ts';

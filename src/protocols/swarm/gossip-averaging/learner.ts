@@ -8,11 +8,11 @@
  * With sites, noise or consents, site-rounds.ts takes over between the rounds.
  */
 import { assert } from '../../../kernel/assert.ts';
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand, RecordCommand, SaveCommand, SendCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { blindWaitUsMax } from '../../carried-timeouts.ts';
 import {
   compressCommand,

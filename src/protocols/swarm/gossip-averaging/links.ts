@@ -1,7 +1,7 @@
 /** What a node knows of each neighbour, and how a message changes it. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { RecordCommand, RejectCommand, SendCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { updateBytes } from '../../../ml/tasks/compressed-updates.ts';
 import type { Contributions } from '../../learning/training/contributions.ts';
 import { faultOfCount } from '../../learning/training/site-options.ts';

@@ -7,8 +7,8 @@
  * so centered clipping is centred on its own model, as ClippedGossip is (He, Karimireddy, Jaggi, 2022).
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { TaskRefused, type TaskContext } from '../../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { Compression } from '../../../ml/compression/compression.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { Model, parameterCount } from '../../../ml/models/models.ts';

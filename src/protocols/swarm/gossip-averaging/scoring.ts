@@ -5,10 +5,10 @@
  * The owner asks in its status, which counts the copies of the model that it has sent. A stream keeps its order, so a
  * scorer that lacks the model knows that it was lost, and no slow line carries a needless copy.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { finishEvaluation, requestEvaluation } from '../../learning/learner/local-learner.ts';
 import { taskFailed } from '../../learning/learner/observations.ts';
 import { addReport, poolReports, type ModelReport, type Reports } from '../../learning/learner/pooling.ts';

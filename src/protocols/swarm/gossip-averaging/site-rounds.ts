@@ -4,7 +4,7 @@
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { leastUpdates } from '../../../ml/rules/aggregation-rule.ts';
 import {
   describeLackOfSites,

@@ -3,7 +3,7 @@
  * it asked.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { counted } from '../../../kernel/plain-words.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import type { GroupFormed, GroupRefused, Profile } from './messages.ts';
 import { leastMembers, shortfallOf } from './options.ts';
 import { peersOf } from './rules.ts';

@@ -3,7 +3,7 @@
  * their shares.
  */
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
-import { deviceFailed } from '../../../kernel/tasks.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { backOff } from '../../../kernel/time.ts';
 import { sharesOf } from './holding.ts';
 import type { CheckpointShareGiven, CheckpointsOffered } from './messages.ts';

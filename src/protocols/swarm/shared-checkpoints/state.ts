@@ -1,5 +1,4 @@
 /** What a peer knows of shared checkpoints, and the turn that collects the consequences of one input. */
-import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type {
   ComputeCommand,
@@ -9,6 +8,7 @@ import type {
   SendCommand,
 } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { CheckpointMessage, Offer } from './messages.ts';
 import type { CheckpointOptions } from './options.ts';
 import type { CutInput, GivenShare } from './tasks.ts';

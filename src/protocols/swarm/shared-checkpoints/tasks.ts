@@ -5,12 +5,12 @@
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { decodeShares, encodeShares, shareBytesOf } from '../../../crypto/erasure-code.ts';
-import { blobBytesIn, forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
-import { concatBytes, toHex } from '../../../kernel/bytes.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
+import { concatBytes, toHex } from '../../../kernel/encoding/bytes.ts';
 import { compareText, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
+import { blobBytesIn, forEachBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
 import { holdersMax, manifestBytesMax } from './messages.ts';

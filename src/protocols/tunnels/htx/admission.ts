@@ -4,7 +4,7 @@
  */
 import type { ActContext } from '../../../crypto/acts.ts';
 import type { KeyPair } from '../../../crypto/noise.ts';
-import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
+import { concatBytes, equalBytes } from '../../../kernel/encoding/bytes.ts';
 import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
 import { unsigned, unsignedAt } from './fields.ts';
 import type { ProfileName } from './profiles.ts';

@@ -2,7 +2,7 @@
 import { noBytes } from '../../../crypto/noise-cipher.ts';
 import { isFinished, split, type Handshake, type KeyPair } from '../../../crypto/noise.ts';
 import type { Primitives } from '../../../crypto/primitives.ts';
-import { equalBytes } from '../../../kernel/bytes.ts';
+import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { dropped, emptyQueue, front, pushed, type ByteQueue } from './byte-queue.ts';
 import { beginHandshake, nextMessageBytes, readHandshake, writeHandshake, type Limits } from './handshake.ts';

@@ -1,7 +1,7 @@
 /** What the frames of each profile mean: their payloads before sealing. */
 import { noBytes } from '../../../crypto/noise-cipher.ts';
 import { assert } from '../../../kernel/assert.ts';
-import { concatBytes } from '../../../kernel/bytes.ts';
+import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import { unsigned, unsignedAt } from './fields.ts';
 import { profiles, Violation, windowBytesMax, type ProfileName, type WireType } from './profiles.ts';
 

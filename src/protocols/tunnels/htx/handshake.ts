@@ -6,7 +6,7 @@ import { ActRefused } from '../../../crypto/acts.ts';
 import { noBytes } from '../../../crypto/noise-cipher.ts';
 import { readMessage, startHandshake, writeMessage, type Handshake, type KeyPair } from '../../../crypto/noise.ts';
 import { keyBytes, tagBytes, type Primitives } from '../../../crypto/primitives.ts';
-import { concatBytes } from '../../../kernel/bytes.ts';
+import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import { unsigned, unsignedAt } from './fields.ts';
 import { profiles, settingsMax, Violation, type HtxSettings, type ProfileName } from './profiles.ts';
 

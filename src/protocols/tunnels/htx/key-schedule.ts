@@ -6,7 +6,7 @@
  */
 import { noBytes, writeCounter } from '../../../crypto/noise-cipher.ts';
 import { keyBytes, nonceBytes, type Primitives } from '../../../crypto/primitives.ts';
-import { concatBytes } from '../../../kernel/bytes.ts';
+import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import type { ProfileName } from './profiles.ts';
 
 /** One generation of the keys of one direction. `frames` have used it, so that is the counter of the next nonce. */

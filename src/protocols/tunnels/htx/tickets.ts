@@ -5,7 +5,7 @@
 import { noBytes } from '../../../crypto/noise-cipher.ts';
 import type { KeyPair } from '../../../crypto/noise.ts';
 import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
-import { concatBytes, equalBytes } from '../../../kernel/bytes.ts';
+import { concatBytes, equalBytes } from '../../../kernel/encoding/bytes.ts';
 import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
 import { unsigned, unsignedAt } from './fields.ts';
 import type { ProfileName } from './profiles.ts';

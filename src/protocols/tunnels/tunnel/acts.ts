@@ -8,7 +8,7 @@ import { noBytes } from '../../../crypto/noise-cipher.ts';
 import type { KeyPair } from '../../../crypto/noise.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import { scenarioKey } from '../../../crypto/scenario-keys.ts';
-import { concatBytes, fromHex, toHex } from '../../../kernel/bytes.ts';
+import { concatBytes, fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { isPrivateRef, privateHandle, type Handle, type PrivateRef } from '../../../kernel/vault.ts';

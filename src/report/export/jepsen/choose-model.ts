@@ -3,7 +3,7 @@ import { HistoryRefused, ModelRefused } from '../../../checker/history/calls.ts'
 import { mapOperations, verbsOf, type DataType, type Mapping } from '../../../checker/ready/mapping.ts';
 import { parseText } from '../../../checker/ready/results.ts';
 import type { SeenObservation } from '../../../kernel/properties.ts';
-import { fromPlain, isRecord } from '../../../kernel/rich-values.ts';
+import { fromPlain, isRecord } from '../../../kernel/values/rich-values.ts';
 import { builtInName } from '../../../scenario/roles/beside-own.ts';
 import type { StoredScenario } from '../../run-tables/stored-scenario.ts';
 import { parseTransaction, type Input } from './transactions.ts';

@@ -1,7 +1,7 @@
 /** Writes values as EDN, the data notation of Clojure. */
-import { toHex } from '../../../kernel/bytes.ts';
-import { printableJson } from '../../../kernel/plain-words.ts';
-import { isRecord, isTypedArray } from '../../../kernel/rich-values.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
+import { printableJson } from '../../../kernel/text/plain-words.ts';
+import { isRecord, isTypedArray } from '../../../kernel/values/rich-values.ts';
 
 /** A name that is written as a keyword, such as `:read`, or as a string if it has other characters. */
 export class Keyword {

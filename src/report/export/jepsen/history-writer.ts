@@ -1,8 +1,8 @@
 /** Exports the calls and faults of a run as a history of Jepsen: one EDN map in each line, like its history.edn. */
 import { clientOf, isProbe } from '../../../faults/calls/plan.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { fromPlain } from '../../../kernel/rich-values.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import { fromPlain } from '../../../kernel/values/rich-values.ts';
 import { Output } from '../../../platform/output.ts';
 import type { RunAbout } from '../run-about.ts';
 import type { FormatWriter, Strike, TracedEvent, TracedObservation, TracedStep } from '../traced-steps.ts';

@@ -3,7 +3,7 @@ import { HistoryRefused } from '../../../checker/history/calls.ts';
 import { tokenOf, tokenWords } from '../../../checker/history/tokens.ts';
 import { chooseField } from '../../../checker/ready/mapping.ts';
 import { parseText } from '../../../checker/ready/results.ts';
-import { isRecord } from '../../../kernel/rich-values.ts';
+import { isRecord } from '../../../kernel/values/rich-values.ts';
 
 /** A step of a transaction, as Elle has it. The value of a read is null until it is answered. */
 export type MicroOperation = readonly [f: 'r' | 'w' | 'append', key: unknown, value: unknown];

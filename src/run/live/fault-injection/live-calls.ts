@@ -1,4 +1,4 @@
-/** A live run as the owner of its nodes: the world of the driver of calls, like simulator/calls.ts. */
+/** A live run as the owner of its nodes: the world of the driver of calls, like simulator/faults/calls.ts. */
 import { mkdirSync } from 'node:fs';
 import { CallDriver, type CallWorld } from '../../../faults/calls/driver.ts';
 import type { CallPlan } from '../../../faults/calls/plan.ts';
@@ -11,7 +11,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { NodeReport, Standing } from '../../../live/node/host/orders.ts';
 import { FileJournalWriter } from '../../../live/node/storage/journal-writer.ts';
 import { WorkingTimeline } from '../../../live/node/working-time.ts';
-import { castOf, type LiveNetwork } from '../../../live/service/live-network.ts';
+import { castOf, type LiveNetwork } from '../../../live/service/network/live-network.ts';
 import { listFinalReads } from '../../../scenario/properties/ready-properties.ts';
 import { callJournalIn, type CallEntry } from '../call-journal.ts';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fromBackup, ruleFor, storedAfter, type FromBackup } from '../../../faults/backups.ts';
 import type { RestoreFault } from '../../../faults/faults.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { RecoveryRule } from '../../../kernel/recovery.ts';
+import type { RecoveryRule } from '../../../kernel/storage/recovery.ts';
 import { copyStorage, replaceStorage, type StorageCopy } from '../../../live/node/storage/node-copy.ts';
 
 export class NodeBackups {

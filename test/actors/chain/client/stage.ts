@@ -6,9 +6,9 @@ import type { ClientContext } from '../../../../src/actors/chain/client/step.ts'
 import { lightClient } from '../../../../src/actors/chain/light-client.ts';
 import type { RoleDefinition } from '../../../../src/actors/define.ts';
 import { scenarioKey } from '../../../../src/crypto/scenario-keys.ts';
-import { toHex } from '../../../../src/kernel/bytes.ts';
 import { encode, type ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Message } from '../../../../src/kernel/contract.ts';
+import { toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import type { Head } from '../../../../src/protocols/chain/heads.ts';
 import { headerDigest, type Header, type Ledger } from '../../../../src/protocols/chain/ledger/blocks.ts';

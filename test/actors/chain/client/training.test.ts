@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { contributor } from '../../../../src/actors/chain/contributor.ts';
 import { sponsor } from '../../../../src/actors/chain/sponsor.ts';
-import type { BlobRef } from '../../../../src/kernel/blobs.ts';
+import type { BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { quadraticSamplesPerWorker as samples } from '../../../../src/ml/models/quadratic.ts';
 import { entryAt, roundKey } from '../../../../src/protocols/chain/ledger/entries.ts';

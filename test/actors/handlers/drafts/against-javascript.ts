@@ -1,7 +1,7 @@
 /** Draws programs, and runs each on a draft and on real Maps, Sets and arrays. */
 import { expect } from 'vitest';
-import { equalBytes } from '../../../../src/kernel/bytes.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
+import { equalBytes } from '../../../../src/kernel/encoding/bytes.ts';
 import { stepping } from './stepping.ts';
 
 type Item = { n: number; tags: number[]; bytes?: Uint8Array; floats?: Float32Array };

@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import { describe, expect, expectTypeOf, test } from 'vitest';
 import { encode, type Value } from '../../../../src/kernel/codec.ts';
-import { toPlain } from '../../../../src/kernel/rich-values.ts';
+import { toPlain } from '../../../../src/kernel/values/rich-values.ts';
 import { capturePrinted } from '../../../support/printed.ts';
 import { stepping, type Node } from './stepping.ts';
 

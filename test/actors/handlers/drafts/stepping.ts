@@ -3,7 +3,7 @@ import { protocol, role, Schema, type RoleNode } from 'orrery';
 import { actorOf, valuesOf } from '../../../../src/host/actor.ts';
 import { decode, encode, type Value } from '../../../../src/kernel/codec.ts';
 import type { InputEvent } from '../../../../src/kernel/contract.ts';
-import { fromPlain } from '../../../../src/kernel/rich-values.ts';
+import { fromPlain } from '../../../../src/kernel/values/rich-values.ts';
 
 const carry = protocol('carry', { messages: { Carry: { value: Schema.Unknown } } });
 

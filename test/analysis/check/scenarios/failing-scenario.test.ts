@@ -21,7 +21,7 @@ import {
 import { randomWalk } from '../../../../src/checker/random-walk.ts';
 import { TrialRunner } from '../../../../src/run/trial.ts';
 import { loadScenario } from '../../../../src/scenario/load.ts';
-import { encodeRecording, recordingName } from '../../../../src/simulator/recording.ts';
+import { encodeRecording, recordingName } from '../../../../src/simulator/playback/recording.ts';
 import { orrery } from '../../../cli/console.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../../tidy/sources.ts';

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 import { changesBetween } from '../../../../src/analysis/explain/story/changes.ts';
 import { leavesOf, sketchOf } from '../../../../src/analysis/explain/story/sketches.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
-import { toPlain } from '../../../../src/kernel/rich-values.ts';
-import { treeOf } from '../../../../src/kernel/sparse-tree.ts';
+import { treeOf } from '../../../../src/kernel/collections/sparse-tree.ts';
+import { toPlain } from '../../../../src/kernel/values/rich-values.ts';
 
 type Table = Map<string, number>;
 

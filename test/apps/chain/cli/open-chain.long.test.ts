@@ -6,7 +6,7 @@ import { seedKey } from '../../../../src/kernel/draws.ts';
 import { openVisit } from '../../../../src/live/node/open/visit.ts';
 import { openIdentity } from '../../../../src/live/node/storage/identity.ts';
 import { entriesOf } from '../../../../src/live/node/storage/merged-journals.ts';
-import { rosterText } from '../../../../src/live/service/roster.ts';
+import { rosterText } from '../../../../src/live/service/network/roster.ts';
 import { prepareNode, type RunNodeOptions } from '../../../../src/live/service/run-node.ts';
 import {
   namedMemberOf,

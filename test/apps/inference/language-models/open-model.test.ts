@@ -2,7 +2,7 @@ import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { openModel } from '../../../../src/apps/inference/language-models/open-model.ts';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { LanguageModelRefused } from '../../../../src/ml/language/refused.ts';
 import { headerOf, readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
 import { writeSafetensors, type NamedTensor } from '../../../../src/ml/models/safetensors.ts';

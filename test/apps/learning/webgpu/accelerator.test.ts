@@ -5,9 +5,9 @@ import { HeldDevice, silenceMsMax } from '../../../../src/apps/learning/webgpu/h
 import { InlineRunner } from '../../../../src/compute/inline-runner.ts';
 import { taskMemory } from '../../../../src/compute/task-runners.ts';
 import type { TaskAnswer, TaskRunner } from '../../../../src/host/task-runner.ts';
-import { BlobStore, type BlobRef } from '../../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
-import { deviceFailed, type Placement } from '../../../../src/kernel/tasks.ts';
+import { deviceFailed, type Placement } from '../../../../src/kernel/node/tasks.ts';
+import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { encodeDataset } from '../../../../src/ml/data/dataset.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../../src/ml/floats.ts';
 import { firstWeights } from '../../../../src/ml/models/first-weights.ts';

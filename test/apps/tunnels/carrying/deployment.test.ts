@@ -7,7 +7,7 @@ import { parse, stringify } from 'yaml';
 import { makeCertificate } from '../../../../src/apps/tunnels/carriers/certificate.ts';
 import { certificateKeyOf } from '../../../../src/apps/tunnels/carrying/real-routes.ts';
 import { isKeyOf } from '../../../../src/apps/tunnels/key-files.ts';
-import { seedOf } from '../../../../src/live/service/key-files.ts';
+import { seedOf } from '../../../../src/live/service/network/key-files.ts';
 import { runNode } from '../../../../src/live/service/run-node.ts';
 import { scenarioOf } from '../../../../src/testing/run-scenario.ts';
 import { Project } from '../../../deploy/project.ts';

@@ -1,12 +1,15 @@
 /** A site that joins through a tunnel tells its own failures from those of the route. Both its nodes are mocks. */
 import { expect, test, vi } from 'vitest';
 import { askThroughTunnel } from '../../../../src/apps/tunnels/carrying/first-contact.ts';
-import { startRosterNode } from '../../../../src/live/service/roster-node.ts';
-import { startMember } from '../../../../src/live/service/start-member.ts';
+import { startRosterNode } from '../../../../src/live/service/start/roster-node.ts';
+import { startMember } from '../../../../src/live/service/start/start-member.ts';
 
-vi.mock('../../../../src/live/service/roster-node.ts', () => ({ startRosterNode: vi.fn<() => void>() }));
-vi.mock('../../../../src/live/service/start-member.ts', () => ({ startMember: vi.fn<() => void>() }));
-vi.mock('../../../../src/live/service/live-network.ts', () => ({ specificationOf: () => ({}), wallClock: () => {} }));
+vi.mock('../../../../src/live/service/start/roster-node.ts', () => ({ startRosterNode: vi.fn<() => void>() }));
+vi.mock('../../../../src/live/service/start/start-member.ts', () => ({ startMember: vi.fn<() => void>() }));
+vi.mock('../../../../src/live/service/network/live-network.ts', () => ({
+  specificationOf: () => ({}),
+  wallClock: () => {},
+}));
 vi.mock('../../../../src/scenario/machines/route-scenario.ts', () => ({
   loadRoute: async () => ({ scenario: { sections: { tunnels: { routes: [{}] } } } }),
 }));

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { DeviceReading } from '../../../../src/kernel/device.ts';
+import type { DeviceReading } from '../../../../src/kernel/node/device.ts';
 import { NodeDevice } from '../../../../src/live/node/host/node-device.ts';
 
 it("tells each change of the machine within its owner's limits, until it is closed", async () => {

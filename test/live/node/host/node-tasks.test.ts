@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { seedKey } from '../../../../src/kernel/draws.ts';
-import type { TaskDefinition } from '../../../../src/kernel/tasks.ts';
+import type { TaskDefinition } from '../../../../src/kernel/node/tasks.ts';
 import { NodeJournal } from '../../../../src/live/node/host/node-journal.ts';
 import { NodeTasks } from '../../../../src/live/node/host/node-tasks.ts';
 

@@ -2,9 +2,9 @@
 import { role as roleOf } from 'orrery';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { InlineRunner } from '../../../../src/compute/inline-runner.ts';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import { seedKey } from '../../../../src/kernel/draws.ts';
 import { limits } from '../../../../src/kernel/limits.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { LiveNode } from '../../../../src/live/node/host/live-node.ts';
 import { unconducted } from '../../../../src/live/node/host/orders.ts';
 import { openNodeFolder } from '../../../../src/live/node/storage/open-node-folder.ts';

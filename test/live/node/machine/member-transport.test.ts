@@ -1,8 +1,8 @@
 /** What local and carried links add to the contract of transports. */
 import { describe, expect, it } from 'vitest';
 import { withinTraining } from '../../../../src/apps/learning/trainings/training-fence.ts';
-import { equalBytes, toHex } from '../../../../src/kernel/bytes.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
+import { equalBytes, toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { LiveMembers } from '../../../support/carriage/live-members.ts';
 import type { LiveNode } from '../../../support/live/live-nodes.ts';
 import { saidTo } from '../../../support/live/transport-contract.ts';

@@ -1,7 +1,7 @@
 import net from 'node:net';
 import { multiaddr } from '@multiformats/multiaddr';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { addressRanges, type AddressRange } from '../../../../src/kernel/address-ranges.ts';
+import { addressRanges, type AddressRange } from '../../../../src/kernel/network/address-ranges.ts';
 import {
   mayDialAnnounced,
   rangesMetAt,

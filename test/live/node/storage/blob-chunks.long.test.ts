@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, it, onTestFinished } from 'vitest';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import { limits } from '../../../../src/kernel/limits.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { SqliteRecords } from '../../../../src/live/node/storage/records.ts';
 import { temporaryPlace } from '../../../../src/platform/guard.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';

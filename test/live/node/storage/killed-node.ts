@@ -5,7 +5,7 @@
  * `node killed-node.ts FOLDER` prints `life N`, and then `saved KEY NUMBER` and `flushed NUMBER`.
  */
 import { writeSync } from 'node:fs';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { openNodeFolder } from '../../../../src/live/node/storage/open-node-folder.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 

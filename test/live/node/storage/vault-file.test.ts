@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { vault as command } from '../../../../src/actors/define.ts';
 import { forgetEntries } from '../../../../src/crypto/acts.ts';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { openLiveVault } from '../../../../src/live/node/host/node-vault.ts';
 import { readVaultFile } from '../../../../src/live/node/storage/vault-file.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';

@@ -1,7 +1,7 @@
 /** Which announced addresses are dialled. Resolver, sockets and proxy are stand-ins, so no packet leaves. */
 import { isIP } from 'node:net';
 import { expect, it, vi } from 'vitest';
-import { addressRanges, rangeOf, type AddressRange } from '../../../../src/kernel/address-ranges.ts';
+import { addressRanges, rangeOf, type AddressRange } from '../../../../src/kernel/network/address-ranges.ts';
 import { ProxyDialer } from '../../../../src/live/node/proxy/proxy-dialer.ts';
 import { parseProxy } from '../../../../src/live/node/proxy/proxy.ts';
 import { dial, urlOf, type DialParts, type Network } from '../../../../src/live/node/websocket/dial.ts';

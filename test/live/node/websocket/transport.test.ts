@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
-import { announcedLink } from '../../../../src/kernel/address-ranges.ts';
-import type { BlobRef } from '../../../../src/kernel/blobs.ts';
+import { announcedLink } from '../../../../src/kernel/network/address-ranges.ts';
+import type { BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { Callers, callersMax } from '../../../../src/live/node/websocket/callers.ts';
 import { urlOf } from '../../../../src/live/node/websocket/dial.ts';
 import { defaultWebSocketLimits } from '../../../../src/live/node/websocket/options.ts';

@@ -14,7 +14,7 @@ import {
 import { expect, expectTypeOf, test } from 'vitest';
 import { openIdentity } from '../../../../src/live/node/storage/identity.ts';
 import { countLives } from '../../../../src/live/node/storage/journals.ts';
-import { rosterText } from '../../../../src/live/service/roster.ts';
+import { rosterText } from '../../../../src/live/service/network/roster.ts';
 import { ed25519Node } from '../../../../src/platform/ed25519.ts';
 import { mirror, shelf } from '../../../support/actors/shelf-roles.ts';
 import { writeLiveNetwork } from '../../../support/live/live-network-folder.ts';

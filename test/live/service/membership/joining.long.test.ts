@@ -2,7 +2,7 @@
 import { cpSync, existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { ControlClient } from '../../../../src/apps/launch/node-client.ts';
-import { fromHex } from '../../../../src/kernel/bytes.ts';
+import { fromHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { startTransport } from '../../../../src/live/node/transport/start-transport.ts';
 import { peerOf } from '../../../../src/protocols/roster/signed-roster.ts';
 import { simulatedMachine } from '../../../end-to-end/accidents/machines.ts';

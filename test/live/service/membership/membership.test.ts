@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { openMembership } from '../../../../src/live/service/membership/membership.ts';
 import { parseRosterText } from '../../../../src/live/service/membership/roster-store.ts';
-import { rosterText } from '../../../../src/live/service/roster.ts';
+import { rosterText } from '../../../../src/live/service/network/roster.ts';
 import { ed25519Node } from '../../../../src/platform/ed25519.ts';
 import { invitedEntries, parseInvitation, type Invitation } from '../../../../src/protocols/roster/invitation.ts';
 import {

@@ -1,6 +1,6 @@
 /** Hubs that follow the roster, and sites that greet them with signed messages. */
 import { Count, protocol, role, Schema } from 'orrery';
-import { asItWas } from '../../../../src/kernel/recovery.ts';
+import { asItWas } from '../../../../src/kernel/storage/recovery.ts';
 
 const greetings = protocol('greetings', { messages: { Hello: {} }, signed: ['Hello'], observations: { greeted: {} } });
 const Ids = Schema.Array(Schema.String);

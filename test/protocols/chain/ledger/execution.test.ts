@@ -1,7 +1,7 @@
 /** Blocks hold only what succeeds and fits, and every altered block is refused. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { fromBigInt, toBigInt } from '../../../../src/kernel/integers.ts';
+import { fromBigInt, toBigInt } from '../../../../src/kernel/numbers/integers.ts';
 import { blockBytesMax, bodyRoot, type Block, type Header } from '../../../../src/protocols/chain/ledger/blocks.ts';
 import { accountKey, supplyKey } from '../../../../src/protocols/chain/ledger/entries.ts';
 import {

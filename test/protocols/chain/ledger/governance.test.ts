@@ -1,6 +1,6 @@
 /** The life of a proposal, the attacks on it, and the council. */
 import { describe, expect, test } from 'vitest';
-import type { Unsigned } from '../../../../src/kernel/integers.ts';
+import type { Unsigned } from '../../../../src/kernel/numbers/integers.ts';
 import { parametersKey, proposalKey, stakeKey, supplyKey } from '../../../../src/protocols/chain/ledger/entries.ts';
 import { councilPlaces, openProposalsMax } from '../../../../src/protocols/chain/ledger/governance.ts';
 import {

@@ -1,7 +1,7 @@
 /** Random histories of all actions, whose books an oracle keeps too. */
 import * as fc from 'fast-check';
 import { expect } from 'vitest';
-import { fromBigInt, toBigInt as big } from '../../../../src/kernel/integers.ts';
+import { fromBigInt, toBigInt as big } from '../../../../src/kernel/numbers/integers.ts';
 import {
   accountKey,
   candidatesKey,

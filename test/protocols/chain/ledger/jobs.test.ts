@@ -1,7 +1,7 @@
 /** Training jobs, and the reputation that their pay earns. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { fromBigInt, type Unsigned } from '../../../../src/kernel/integers.ts';
+import { fromBigInt, type Unsigned } from '../../../../src/kernel/numbers/integers.ts';
 import {
   contributionsKey,
   jobKey,

@@ -2,7 +2,7 @@
  * Keeps the books of a chain in the plainest way: from its blocks, with the whole history, and without the ledger's
  * code.
  */
-import { toBigInt as big } from '../../../../src/kernel/integers.ts';
+import { toBigInt as big } from '../../../../src/kernel/numbers/integers.ts';
 import type { Block, Ledger } from '../../../../src/protocols/chain/ledger/blocks.ts';
 import type { ParameterChange, Parameters } from '../../../../src/protocols/chain/ledger/parameters.ts';
 import type { GenesisPlan } from '../../../../src/protocols/chain/ledger/plan.ts';

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import * as Schema from 'effect/Schema';
 import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { toHex } from '../../../../src/kernel/bytes.ts';
 import { decode, encode, type Value } from '../../../../src/kernel/codec.ts';
+import { toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import {
   bytesOf,
   emptyTree,

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import * as Schema from 'effect/Schema';
 import { decode, encode, type Value, type ValueMap } from '../../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
-import type { Unsigned } from '../../../../src/kernel/integers.ts';
+import type { Unsigned } from '../../../../src/kernel/numbers/integers.ts';
 import type { Observation, Property } from '../../../../src/kernel/properties.ts';
 import { auditOf } from '../../../../src/protocols/chain/ledger/audit.ts';
 import { digestOf, type Ledger, type LedgerEvent } from '../../../../src/protocols/chain/ledger/blocks.ts';

@@ -1,7 +1,7 @@
 /** A signature covers its chain and every field, and the largest transactions fit their limit. */
 import { expect, test } from 'vitest';
-import { fromHex, toHex } from '../../../../src/kernel/bytes.ts';
-import { fromBigInt } from '../../../../src/kernel/integers.ts';
+import { fromHex, toHex } from '../../../../src/kernel/encoding/bytes.ts';
+import { fromBigInt } from '../../../../src/kernel/numbers/integers.ts';
 import { primitivesNode as primitives } from '../../../../src/platform/primitives.ts';
 import {
   acceptedMax,

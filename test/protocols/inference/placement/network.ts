@@ -4,8 +4,8 @@
  */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
-import { plainDevice, type DeviceReading } from '../../../../src/kernel/device.ts';
 import { makeNodeId, type NodeId } from '../../../../src/kernel/ids.ts';
+import { plainDevice, type DeviceReading } from '../../../../src/kernel/node/device.ts';
 import type { Observation } from '../../../../src/kernel/properties.ts';
 import type { Manifest } from '../../../../src/ml/transformer/manifest.ts';
 import type { LoadInput } from '../../../../src/ml/transformer/task-inputs.ts';

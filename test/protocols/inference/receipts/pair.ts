@@ -2,9 +2,9 @@
 import { scenarioSignatures } from '../../../../src/crypto/scenario-keys.ts';
 import { Vault } from '../../../../src/crypto/vault.ts';
 import { blobsForActs } from '../../../../src/host/vault-ports.ts';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Observation } from '../../../../src/kernel/properties.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { openChain, type Opened } from '../../../../src/protocols/chain/acts.ts';

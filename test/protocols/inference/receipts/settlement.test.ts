@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { scenarioKey } from '../../../../src/crypto/scenario-keys.ts';
-import { toHex } from '../../../../src/kernel/bytes.ts';
+import { toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { reputationKey, supplyKey, tabKey } from '../../../../src/protocols/chain/ledger/entries.ts';
 import { withChanges } from '../../../../src/protocols/chain/ledger/state-tree.ts';

@@ -6,10 +6,10 @@ import { learnerRole, learnerTasks } from '../../../../src/actors/learning/learn
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';
 import { Vault } from '../../../../src/crypto/vault.ts';
 import { blobsForActs } from '../../../../src/host/vault-ports.ts';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Command, ComputeCommand } from '../../../../src/kernel/contract.ts';
-import { asItWas } from '../../../../src/kernel/recovery.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
+import { asItWas } from '../../../../src/kernel/storage/recovery.ts';
 import { decodeDataset, encodeDataset, selectSamples } from '../../../../src/ml/data/dataset.ts';
 import { defaultPolicy } from '../../../../src/ml/data/sites/site-policy.ts';
 import { floatsOfBytes } from '../../../../src/ml/floats.ts';

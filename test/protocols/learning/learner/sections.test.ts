@@ -1,8 +1,8 @@
 /** The keys for sites and privacy in the sections of local steps, and what a node states of its finished model. */
 import * as Schema from 'effect/Schema';
 import { describe, expect, test } from 'vitest';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../../src/kernel/codec.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { asynchronousSection } from '../../../../src/protocols/asynchronous/options.ts';
 import { localLearnerOutcome, observeFinalModel } from '../../../../src/protocols/learning/learner/delivery.ts';

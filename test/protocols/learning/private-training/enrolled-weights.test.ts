@@ -1,7 +1,7 @@
 /** The weights of sites with enrolled rows. test/end-to-end/deployed compares whole trainings with their simulation. */
 import { expect, test } from 'vitest';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { enrolledWeightOf } from '../../../../src/protocols/learning/private-training/enrolled-weights.ts';
 import {

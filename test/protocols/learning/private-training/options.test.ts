@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import {
   chargeOf,

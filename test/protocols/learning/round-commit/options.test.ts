@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { SectionRefused } from '../../../../src/protocols/define.ts';
 import { committeeOptionsOf, committeeSection } from '../../../../src/protocols/learning/round-commit/options.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { runTask } from '../../../../src/compute/inline-runner.ts';
-import { BlobStore, type BlobRef } from '../../../../src/kernel/blobs.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
+import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { spokenWith, streamNameOf } from '../../../../src/live/node/transport/versions.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { roundCommitProtocol } from '../../../../src/protocols/learning/round-commit/protocol.ts';

@@ -2,8 +2,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { joinShares } from '../../../../src/crypto/shamir.ts';
-import { concatBytes, equalBytes } from '../../../../src/kernel/bytes.ts';
 import { encode, type Value } from '../../../../src/kernel/codec.ts';
+import { concatBytes, equalBytes } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import {
   advertBytes,

@@ -4,9 +4,9 @@
  */
 import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
-import { registerModule, type ModuleExports } from '../../../../src/kernel/modules.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
+import { registerModule, type ModuleExports } from '../../../../src/kernel/user-code/modules.ts';
 import { aggregationRuleNames } from '../../../../src/ml/rules/aggregation-rule.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { SectionRefused } from '../../../../src/protocols/define.ts';

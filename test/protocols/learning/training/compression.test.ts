@@ -1,9 +1,9 @@
 /** The key `compression` of federated rounds, and the residuals in checkpoints. */
 import { expect, it } from 'vitest';
-import { BlobStore, type BlobRef } from '../../../../src/kernel/blobs.ts';
-import { concatBytes } from '../../../../src/kernel/bytes.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
+import { concatBytes } from '../../../../src/kernel/encoding/bytes.ts';
 import type { Observation } from '../../../../src/kernel/properties.ts';
+import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { largestModel } from '../../../../src/protocols/learning/training/blob-sizes.ts';

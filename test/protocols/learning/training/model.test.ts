@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import svm from '../../../../examples/own-model/linear-svm.ts';
-import { registerModule } from '../../../../src/kernel/modules.ts';
+import { registerModule } from '../../../../src/kernel/user-code/modules.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { firstWeights } from '../../../../src/ml/models/first-weights.ts';
 import { modelFileOf, parametersOfFile } from '../../../../src/ml/models/model-file.ts';

@@ -1,7 +1,7 @@
 import * as Schema from 'effect/Schema';
 import { describe, expect, it } from 'vitest';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';

@@ -1,9 +1,9 @@
 /** Selection, early stopping and what rounds carry: their words, tasks, ledger and promises. */
 import { describe, expect, it } from 'vitest';
-import { BlobStore, type BlobRef } from '../../../../src/kernel/blobs.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../../src/kernel/codec.ts';
+import type { TaskContext } from '../../../../src/kernel/node/tasks.ts';
 import { satisfied, unmet, type Property } from '../../../../src/kernel/properties.ts';
-import type { TaskContext } from '../../../../src/kernel/tasks.ts';
+import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { fitReport } from '../../../../src/protocols/device-policy/rules.ts';
 import { committeeLog, type HeldEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';

@@ -1,7 +1,7 @@
 /** The ledger's rules for data products and their leases. */
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { fromBigInt } from '../../../../src/kernel/integers.ts';
+import { fromBigInt } from '../../../../src/kernel/numbers/integers.ts';
 import type { DataCall } from '../../../../src/protocols/market/data-leases/calls.ts';
 import {
   dataLeaseIdOf,

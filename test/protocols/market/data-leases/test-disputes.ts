@@ -1,11 +1,11 @@
 /** A market of rules 4 whose owner has delivered a round, and the moves of a dispute about it. */
 import { buildBlock } from '../../../../src/protocols/chain/ledger/execution.ts';
+import { auditorsWith } from '../../../../src/protocols/market/audits/panels.ts';
 import type { Call } from '../../../../src/protocols/market/calls.ts';
 import type { DataCall } from '../../../../src/protocols/market/data-leases/calls.ts';
 import { dataLeaseKey, isDisputed, type DataLease } from '../../../../src/protocols/market/data-leases/entries.ts';
 import { dataLeaseInvariants } from '../../../../src/protocols/market/data-leases/invariants.ts';
 import type { DataRules } from '../../../../src/protocols/market/data-leases/rules.ts';
-import { auditorsWith } from '../../../../src/protocols/market/panels.ts';
 import { soundRules } from '../../../../src/protocols/market/rules.ts';
 import { observed } from '../../../support/simulations/observations.ts';
 import { v0, violationsOf } from '../../chain/ledger/test-chain.ts';

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { BlobStore, type BlobRef } from '../../../../src/kernel/blobs.ts';
 import { encode, type Value, type ValueMap } from '../../../../src/kernel/codec.ts';
+import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { decodeDataset, encodeDataset } from '../../../../src/ml/data/dataset.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { bundleBatchesMax } from '../../../../src/protocols/market/exchange/messages.ts';

@@ -12,7 +12,7 @@ import {
   stepsOfPiece,
 } from '../../../../src/protocols/market/posting/shards.ts';
 import { triedStepGas } from '../../../../src/protocols/market/posting/trial.ts';
-import { unitsOf } from '../../../../src/protocols/market/prices.ts';
+import { unitsOf } from '../../../../src/protocols/market/pricing/prices.ts';
 import { assembled } from '../../../../src/protocols/market/vm/assembler.ts';
 import { decodeTensors, encodeTensors } from '../../../../src/protocols/market/vm/tensor-bytes.ts';
 import { scalar, type Values } from '../../../../src/protocols/market/vm/tensors.ts';

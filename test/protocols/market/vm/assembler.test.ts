@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { toHex } from '../../../../src/kernel/bytes.ts';
+import { toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { assemble, assembled } from '../../../../src/protocols/market/vm/assembler.ts';
 import { decodeProgram } from '../../../../src/protocols/market/vm/bytecode.ts';
 import { disassemble } from '../../../../src/protocols/market/vm/disassembler.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { concatBytes, fromHex, toHex } from '../../../../src/kernel/bytes.ts';
+import { concatBytes, fromHex, toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { decodeTensors, encodeTensors } from '../../../../src/protocols/market/vm/tensor-bytes.ts';
 import { scalar } from '../../../../src/protocols/market/vm/tensors.ts';
 import { forPrograms } from './programs.ts';

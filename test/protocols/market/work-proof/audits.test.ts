@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { concatBytes } from '../../../../src/kernel/bytes.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
+import { concatBytes } from '../../../../src/kernel/encoding/bytes.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import {
   checkSegment,

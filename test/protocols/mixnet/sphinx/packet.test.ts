@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ActRefused } from '../../../../src/crypto/acts.ts';
 import { primitivesPure } from '../../../../src/crypto/primitives-pure.ts';
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';
-import { concatBytes, fromHex, toHex } from '../../../../src/kernel/bytes.ts';
+import { concatBytes, fromHex, toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { primitivesSodium } from '../../../../src/platform/sodium.ts';
 import { readCommands } from '../../../../src/protocols/mixnet/sphinx/commands.ts';

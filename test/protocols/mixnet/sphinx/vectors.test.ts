@@ -1,7 +1,7 @@
 /** Katzenpost's vectors. Their payloads are encrypted by AEZ, so only headers are compared. */
 import { describe, expect, it } from 'vitest';
 import { primitivesPure } from '../../../../src/crypto/primitives-pure.ts';
-import { fromHex, toHex } from '../../../../src/kernel/bytes.ts';
+import { fromHex, toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { primitivesSodium } from '../../../../src/platform/sodium.ts';
 import { readCommands, writeCommands } from '../../../../src/protocols/mixnet/sphinx/commands.ts';

@@ -4,7 +4,7 @@ import { chmodSync, linkSync, mkdirSync, readFileSync, symlinkSync, writeFileSyn
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ActRefused } from '../../../../src/crypto/acts.ts';
-import type { BlobRef } from '../../../../src/kernel/blobs.ts';
+import type { BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { primitivesNode as primitives } from '../../../../src/platform/primitives.ts';
 import { openBox, openStim, sealStim } from '../../../../src/protocols/peers/bundles/stim.ts';
 import { readTar, writeTar, type BundleFile } from '../../../../src/protocols/peers/bundles/tar.ts';

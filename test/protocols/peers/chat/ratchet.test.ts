@@ -2,7 +2,7 @@
 import { createDecipheriv, createHmac, hkdfSync } from 'node:crypto';
 import { array, assert, boolean, constantFrom, nat, property, tuple } from 'fast-check';
 import { expect, test } from 'vitest';
-import { concatBytes, fromHex, toHex } from '../../../../src/kernel/bytes.ts';
+import { concatBytes, fromHex, toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode as primitives } from '../../../../src/platform/primitives.ts';
 import {
   initiatorRatchet,

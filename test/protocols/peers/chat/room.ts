@@ -1,8 +1,8 @@
 /** Vaults that run the acts of chat with real cryptography, joined by a queue that a test can edit. */
 import { Vault, type VaultPorts } from '../../../../src/crypto/vault.ts';
 import { assert } from '../../../../src/kernel/assert.ts';
-import { toHex } from '../../../../src/kernel/bytes.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
+import { toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import type { PrivateRef, VaultCall } from '../../../../src/kernel/vault.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import {

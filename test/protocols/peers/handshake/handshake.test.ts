@@ -2,8 +2,8 @@
 import { createHmac, hash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { Vault } from '../../../../src/crypto/vault.ts';
-import { toHex } from '../../../../src/kernel/bytes.ts';
-import type { TaskContext } from '../../../../src/kernel/tasks.ts';
+import { toHex } from '../../../../src/kernel/encoding/bytes.ts';
+import type { TaskContext } from '../../../../src/kernel/node/tasks.ts';
 import { sessionHandle, type VaultCall } from '../../../../src/kernel/vault.ts';
 import { primitivesNode as primitives } from '../../../../src/platform/primitives.ts';
 import * as acts from '../../../../src/protocols/peers/handshake/acts.ts';

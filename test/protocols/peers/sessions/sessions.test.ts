@@ -1,7 +1,7 @@
 /** The rules, options and properties of sessions. */
 import { describe, expect, test } from 'vitest';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { addressOf } from '../../../../src/protocols/peers/sessions/contacts.ts';
 import { sessionInvariants, sessionPhrases } from '../../../../src/protocols/peers/sessions/invariants.ts';

@@ -2,8 +2,8 @@
 import { beforeAll, expect, test } from 'vitest';
 import type { CurvePoint } from '../../../../src/actors/peers/work/state.ts';
 import { predictorOf } from '../../../../src/apps/learning/cli/data/table-model.ts';
-import type { BlobRef } from '../../../../src/kernel/blobs.ts';
 import { decode, encode, type ValueMap } from '../../../../src/kernel/codec.ts';
+import type { BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { startBackend } from '../../../../src/ml/backend.ts';
 import { bytesOfFloats } from '../../../../src/ml/floats.ts';
 import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';

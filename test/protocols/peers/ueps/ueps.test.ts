@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { concatBytes, equalBytes, fromHex, toHex } from '../../../../src/kernel/bytes.ts';
+import { concatBytes, equalBytes, fromHex, toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode as primitives } from '../../../../src/platform/primitives.ts';
 import { dispatch } from '../../../../src/protocols/peers/ueps/dispatcher.ts';
 import {

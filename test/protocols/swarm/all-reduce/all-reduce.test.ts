@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { blobBytesIn } from '../../../../src/kernel/blobs.ts';
-import { deviceFailed } from '../../../../src/kernel/tasks.ts';
+import { deviceFailed } from '../../../../src/kernel/node/tasks.ts';
+import { blobBytesIn } from '../../../../src/kernel/storage/blobs.ts';
 import type { Compression } from '../../../../src/ml/compression/compression.ts';
 import {
   allReduceWakeUs,

@@ -3,11 +3,11 @@
  */
 import { createHash } from 'node:crypto';
 import * as Schema from 'effect/Schema';
-import { BlobStore, type BlobRef } from '../../../../src/kernel/blobs.ts';
 import type { ComputeCommand, RejectCommand } from '../../../../src/kernel/contract.ts';
 import { seedKey } from '../../../../src/kernel/draws.ts';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
-import { TaskRefused } from '../../../../src/kernel/tasks.ts';
+import { TaskRefused } from '../../../../src/kernel/node/tasks.ts';
+import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import type { Compression } from '../../../../src/ml/compression/compression.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../../src/ml/floats.ts';
 import { streamOf } from '../../../../src/ml/streams.ts';

@@ -3,9 +3,9 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { gossipLearner } from '../../../../src/actors/swarm/gossip-learner.ts';
 import { runTask } from '../../../../src/compute/inline-runner.ts';
-import { BlobStore, type BlobRef } from '../../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
+import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../../src/ml/floats.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import {

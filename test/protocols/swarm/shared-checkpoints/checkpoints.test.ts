@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { blobBytesIn, type BlobRef } from '../../../../src/kernel/blobs.ts';
 import { decode, encode, type ValueMap } from '../../../../src/kernel/codec.ts';
-import { deviceFailed } from '../../../../src/kernel/tasks.ts';
+import { deviceFailed } from '../../../../src/kernel/node/tasks.ts';
+import { blobBytesIn, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import {
   checkpointMessages,
   holdersMax,

@@ -14,7 +14,7 @@ import {
 } from '../../../../src/actors/define.ts';
 import { falseShares } from '../../../../src/actors/swarm/checkpoints-adversary.ts';
 import { checkpointEvents, checkpointInputOf, checkpointTicks } from '../../../../src/actors/swarm/checkpoints.ts';
-import type { TaskDefinition } from '../../../../src/kernel/tasks.ts';
+import type { TaskDefinition } from '../../../../src/kernel/node/tasks.ts';
 import {
   startCheckpoints,
   stepCheckpoints,

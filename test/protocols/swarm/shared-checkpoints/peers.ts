@@ -1,9 +1,9 @@
 /** Peers of shared checkpoints whose commands a test carries out at once, unless it holds them back. */
 import { sha256Pure } from '../../../../src/crypto/digest.ts';
-import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
-import { TaskRefused, type TaskContext } from '../../../../src/kernel/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../../../src/kernel/node/tasks.ts';
+import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import {
   needsTicks,
   startCheckpoints,

@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { primitivesPure } from '../../../../src/crypto/primitives-pure.ts';
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';
-import { concatBytes, fromHex, toHex } from '../../../../src/kernel/bytes.ts';
+import { concatBytes, fromHex, toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { dropped, emptyQueue, front, pushed } from '../../../../src/protocols/tunnels/htx/byte-queue.ts';
 import { leb128, leb128At, quicVarint, quicVarintAt } from '../../../../src/protocols/tunnels/htx/fields.ts';

@@ -3,8 +3,8 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Primitives } from '../../../../src/crypto/primitives.ts';
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';
-import { concatBytes, equalBytes, toHex } from '../../../../src/kernel/bytes.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
+import { concatBytes, equalBytes, toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import type { Frame } from '../../../../src/protocols/tunnels/htx/frames.ts';
 import {

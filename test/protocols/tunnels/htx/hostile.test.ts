@@ -2,8 +2,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';
-import { concatBytes, fromHex, toHex } from '../../../../src/kernel/bytes.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
+import { concatBytes, fromHex, toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { dialConnection } from '../../../../src/protocols/tunnels/htx/connection.ts';
 import type { Frame } from '../../../../src/protocols/tunnels/htx/frames.ts';

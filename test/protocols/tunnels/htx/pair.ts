@@ -3,7 +3,7 @@ import type { KeyPair } from '../../../../src/crypto/noise.ts';
 import { primitivesPure } from '../../../../src/crypto/primitives-pure.ts';
 import type { Primitives } from '../../../../src/crypto/primitives.ts';
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';
-import { concatBytes } from '../../../../src/kernel/bytes.ts';
+import { concatBytes } from '../../../../src/kernel/encoding/bytes.ts';
 import {
   acceptConnection,
   advance,

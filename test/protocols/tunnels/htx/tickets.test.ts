@@ -6,8 +6,8 @@ import type { Primitives } from '../../../../src/crypto/primitives.ts';
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';
 import { Vault } from '../../../../src/crypto/vault.ts';
 import { assert } from '../../../../src/kernel/assert.ts';
-import { concatBytes, fromHex, toHex } from '../../../../src/kernel/bytes.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
+import { concatBytes, fromHex, toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import {
   admissionLimits,

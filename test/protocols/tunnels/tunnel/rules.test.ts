@@ -1,6 +1,6 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, test } from 'vitest';
-import { concatBytes } from '../../../../src/kernel/bytes.ts';
+import { concatBytes } from '../../../../src/kernel/encoding/bytes.ts';
 import { linksWanted, rank, type Candidate, type Situation } from '../../../../src/protocols/tunnels/tunnel/choice.ts';
 import { bytesOf, chunksOf } from '../../../../src/protocols/tunnels/tunnel/messages.ts';
 import { defaultRoute, policies, type Policy, type Route } from '../../../../src/protocols/tunnels/tunnel/options.ts';

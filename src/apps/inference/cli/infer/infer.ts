@@ -4,7 +4,7 @@
 import { isUtf8 } from 'node:buffer';
 import { addAbortSignal, Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { counted, grouped, printableJson, printableLines } from '../../../../kernel/plain-words.ts';
+import { counted, grouped, printableJson, printableLines } from '../../../../kernel/text/plain-words.ts';
 import { generate } from '../../../../ml/language/generation.ts';
 import type { Sampling } from '../../../../ml/transformer/sampling.ts';
 import type { Precision } from '../../../../ml/transformer/shape.ts';

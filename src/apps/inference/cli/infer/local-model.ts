@@ -1,6 +1,6 @@
 /** A language model in this process, for the verbs that run one. */
 import { totalmem } from 'node:os';
-import { grouped } from '../../../../kernel/plain-words.ts';
+import { grouped } from '../../../../kernel/text/plain-words.ts';
 import { ModelRefused } from '../../../../ml/models/model-refused.ts';
 import { layerBytes, layerCount, type Precision } from '../../../../ml/transformer/shape.ts';
 import { Transformer } from '../../../../ml/transformer/transformer.ts';

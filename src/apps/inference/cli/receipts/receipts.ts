@@ -3,11 +3,11 @@
  * if one declines.
  */
 import { parseNodeId } from '../../../../kernel/ids.ts';
-import { grouped, printable, printableJson } from '../../../../kernel/plain-words.ts';
+import { grouped, printable, printableJson } from '../../../../kernel/text/plain-words.ts';
 import { ControlClient } from '../../../../live/client/control-client.ts';
 import { NoAnswer, NodeApiError, Refused } from '../../../../live/client/errors.ts';
-import { readControlAddresses } from '../../../../live/service/control-addresses.ts';
-import { readToken } from '../../../../live/service/secret-file.ts';
+import { readToken } from '../../../../live/service/configuration/secret-file.ts';
+import { readControlAddresses } from '../../../../live/service/control/control-addresses.ts';
 import {
   clientReceiptOperations,
   type ClientStatus,

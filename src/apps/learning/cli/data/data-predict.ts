@@ -1,6 +1,6 @@
 /** `orrery data predict MODEL DATA`: a CSV file with a line for each row of a table or each image, in the same order. */
-import { formatCsvRow } from '../../../../kernel/csv.ts';
-import { printable, printableLines } from '../../../../kernel/plain-words.ts';
+import { formatCsvRow } from '../../../../kernel/text/csv.ts';
+import { printable, printableLines } from '../../../../kernel/text/plain-words.ts';
 import { DatasetRefused } from '../../../../ml/data/dataset.ts';
 import { inputsOf, type Encoding } from '../../../../ml/data/encoding.ts';
 import { withoutOtherTables } from '../../../../ml/data/sites/file-roles.ts';

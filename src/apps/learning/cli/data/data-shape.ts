@@ -1,6 +1,6 @@
 /** `orrery data show FILE --sites`: the shape of one site's data, as a first draft of the scenario that all share. */
 import { Document, isCollection, isPair, visit } from 'yaml';
-import { printable, printableJson } from '../../../../kernel/plain-words.ts';
+import { printable, printableJson } from '../../../../kernel/text/plain-words.ts';
 import type { DatasetSplit } from '../../../../ml/data/dataset.ts';
 import { placedColumns, type Encoding, type Scaling } from '../../../../ml/data/encoding.ts';
 import { ownName } from '../../../../ml/data/own-options.ts';

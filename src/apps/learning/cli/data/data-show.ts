@@ -5,10 +5,10 @@
  * The result has a line for each worker with its samples of each class, as in a run with the same training
  * seed and number of workers. The command reads, splits and divides, and does not train.
  */
-import { toHex } from '../../../../kernel/bytes.ts';
+import { toHex } from '../../../../kernel/encoding/bytes.ts';
 import { makeNodeId } from '../../../../kernel/ids.ts';
 import { limits } from '../../../../kernel/limits.ts';
-import { counted, printable, printableJson } from '../../../../kernel/plain-words.ts';
+import { counted, printable, printableJson } from '../../../../kernel/text/plain-words.ts';
 import { DatasetRefused, encodeDataset, type DatasetSplit, type Scale } from '../../../../ml/data/dataset.ts';
 import { encodingOf, type Encoding } from '../../../../ml/data/encoding.ts';
 import { inNaturalOrder } from '../../../../ml/data/own-samples.ts';

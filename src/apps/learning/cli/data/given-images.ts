@@ -1,7 +1,7 @@
 /** Reads the images that a command line names, in the size and colours that a model was trained on. */
 import { readFileSync, statSync } from 'node:fs';
 import { limits } from '../../../../kernel/limits.ts';
-import { printable } from '../../../../kernel/plain-words.ts';
+import { printable } from '../../../../kernel/text/plain-words.ts';
 import type { Encoding } from '../../../../ml/data/encoding.ts';
 import { levelsOf, planesOf, writeChannels } from '../../../../ml/data/images/pixel-planes.ts';
 import { fewOf } from '../../../../ml/data/own-samples.ts';

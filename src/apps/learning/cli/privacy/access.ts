@@ -1,6 +1,6 @@
 /** `orrery privacy access`: all that a worker holds about one person, as the answer to a request of access. */
 import { parseNodeId } from '../../../../kernel/ids.ts';
-import { counted } from '../../../../kernel/plain-words.ts';
+import { counted } from '../../../../kernel/text/plain-words.ts';
 import { decodeDataset, featuresPerSample, type Dataset, type Scale } from '../../../../ml/data/dataset.ts';
 import { parseEncoding, type Encoding } from '../../../../ml/data/encoding.ts';
 import { scalesOf } from '../../../../ml/data/recoding.ts';

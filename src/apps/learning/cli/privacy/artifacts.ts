@@ -1,6 +1,6 @@
 /** `orrery privacy artifact` and `verify`. */
-import { toHex } from '../../../../kernel/bytes.ts';
-import { counted, printable } from '../../../../kernel/plain-words.ts';
+import { toHex } from '../../../../kernel/encoding/bytes.ts';
+import { counted, printable } from '../../../../kernel/text/plain-words.ts';
 import { parametersOfFile } from '../../../../ml/models/model-file.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../../ml/models/safetensors-reader.ts';
 import { addVersion, removeVersion } from '../../../../platform/model-version.ts';

@@ -1,5 +1,5 @@
 /** `orrery privacy consent`: writes manifests. */
-import { counted } from '../../../../kernel/plain-words.ts';
+import { counted } from '../../../../kernel/text/plain-words.ts';
 import { DatasetRefused } from '../../../../ml/data/dataset.ts';
 import { primitivesNode } from '../../../../platform/primitives.ts';
 import { grantConsent } from '../../../../protocols/personal-data/consent.ts';

@@ -3,8 +3,8 @@
  * line.
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import { printable, printableJson } from '../../../../kernel/plain-words.ts';
-import { decodeText } from '../../../../kernel/text-encoding.ts';
+import { printable, printableJson } from '../../../../kernel/text/plain-words.ts';
+import { decodeText } from '../../../../kernel/text/text-encoding.ts';
 import { keepFileOutOfGit } from '../../../../platform/git-ignore.ts';
 import { primitivesNode } from '../../../../platform/primitives.ts';
 import { orRefuse } from '../../../../platform/refused.ts';

@@ -5,9 +5,9 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { ActRefused, type ActContext } from '../../../../crypto/acts.ts';
-import { equalBytes } from '../../../../kernel/bytes.ts';
+import { equalBytes } from '../../../../kernel/encoding/bytes.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../../../kernel/ids.ts';
-import { counted } from '../../../../kernel/plain-words.ts';
+import { counted } from '../../../../kernel/text/plain-words.ts';
 import { DatasetRefused, decodeDataset, encodeDataset, selectSamples } from '../../../../ml/data/dataset.ts';
 import { fewOf } from '../../../../ml/data/own-samples.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';

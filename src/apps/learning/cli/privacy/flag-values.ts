@@ -1,6 +1,6 @@
 /** Checks the values of flags and arguments. Each function throws `CommandRefused`. */
 import * as Schema from 'effect/Schema';
-import { printableJson } from '../../../../kernel/plain-words.ts';
+import { printableJson } from '../../../../kernel/text/plain-words.ts';
 import { Name, nameForm, Timestamp } from '../../../../protocols/personal-data/documents.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 

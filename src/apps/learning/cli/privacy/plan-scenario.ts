@@ -1,5 +1,5 @@
 /** `orrery privacy plan SCENARIO`: what its training will cost, and how long a budget lasts. */
-import { counted, printableJson } from '../../../../kernel/plain-words.ts';
+import { counted, printableJson } from '../../../../kernel/text/plain-words.ts';
 import {
   assumptionLines,
   epsilonOfRounds,

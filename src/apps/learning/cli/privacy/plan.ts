@@ -1,5 +1,5 @@
 /** `orrery privacy plan`: prints the privacy loss of a planned training for each observer. */
-import { counted, printableJson } from '../../../../kernel/plain-words.ts';
+import { counted, printableJson } from '../../../../kernel/text/plain-words.ts';
 import { noiseFor, privacyLoss, type Accountant, type PrivacyLoss } from '../../../../ml/privacy/accountant.ts';
 import { accountingRanges, type Mechanism } from '../../../../ml/privacy/mechanism.ts';
 import { boundWords } from '../../../../protocols/personal-data/budget.ts';

@@ -6,10 +6,13 @@ import { ControlClient } from '../../../../live/client/control-client.ts';
 import { Declined, NodeApiError } from '../../../../live/client/errors.ts';
 import { membersPath } from '../../../../live/node/control/answers.ts';
 import { ownerTokenName } from '../../../../live/node/storage/node-folder.ts';
-import { readControlAddresses } from '../../../../live/service/control-addresses.ts';
+import {
+  readNodeConfiguration,
+  type NodeConfiguration,
+} from '../../../../live/service/configuration/node-configuration.ts';
+import { readToken } from '../../../../live/service/configuration/secret-file.ts';
+import { readControlAddresses } from '../../../../live/service/control/control-addresses.ts';
 import { membersIn } from '../../../../live/service/machine/member-places.ts';
-import { readNodeConfiguration, type NodeConfiguration } from '../../../../live/service/node-configuration.ts';
-import { readToken } from '../../../../live/service/secret-file.ts';
 import {
   revocationOperations,
   revocationRefusals,

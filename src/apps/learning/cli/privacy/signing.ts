@@ -2,7 +2,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { toHex } from '../../../../kernel/bytes.ts';
+import { toHex } from '../../../../kernel/encoding/bytes.ts';
 import { identityFileName, readKey } from '../../../../live/node/storage/identity.ts';
 import { primitivesNode } from '../../../../platform/primitives.ts';
 import { signWithdrawal } from '../../../../protocols/personal-data/signatures.ts';

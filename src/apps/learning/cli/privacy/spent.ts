@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { TraceRefused } from '../../../../judge/trace-format.ts';
 import { compareText, parseNodeId } from '../../../../kernel/ids.ts';
-import { counted, printable, printableJson } from '../../../../kernel/plain-words.ts';
+import { counted, printable, printableJson } from '../../../../kernel/text/plain-words.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
 import {
   siteAccountIn,

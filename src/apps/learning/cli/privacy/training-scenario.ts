@@ -1,6 +1,6 @@
 /** Loads the training of a scenario as its nodes would. */
-import { BlobStore } from '../../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../../kernel/codec.ts';
+import { BlobStore } from '../../../../kernel/storage/blobs.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
 import { SectionRefused } from '../../../../protocols/define.ts';

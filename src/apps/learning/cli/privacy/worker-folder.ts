@@ -8,11 +8,11 @@ import { basename, join, resolve } from 'node:path';
 import { defineAct, type ActContext } from '../../../../crypto/acts.ts';
 import { Vault, type VaultEntry } from '../../../../crypto/vault.ts';
 import { blobsForActs } from '../../../../host/vault-ports.ts';
-import { BlobStore, type BlobRef } from '../../../../kernel/blobs.ts';
-import { toHex } from '../../../../kernel/bytes.ts';
+import { toHex } from '../../../../kernel/encoding/bytes.ts';
 import { parseNodeId, type NodeId } from '../../../../kernel/ids.ts';
 import { limits } from '../../../../kernel/limits.ts';
-import { printableJson } from '../../../../kernel/plain-words.ts';
+import { BlobStore, type BlobRef } from '../../../../kernel/storage/blobs.ts';
+import { printableJson } from '../../../../kernel/text/plain-words.ts';
 import { isHostRecord } from '../../../../live/node/storage/host-records.ts';
 import { identityFileName } from '../../../../live/node/storage/identity.ts';
 import { readJournal } from '../../../../live/node/storage/journal-reader.ts';
@@ -30,7 +30,7 @@ import {
   writeVaultFile,
 } from '../../../../live/node/storage/vault-file.ts';
 import { markVault } from '../../../../live/node/storage/vault-mark.ts';
-import { configuredIdOf } from '../../../../live/service/control-addresses.ts';
+import { configuredIdOf } from '../../../../live/service/control/control-addresses.ts';
 import { memberFoldersIn } from '../../../../live/service/machine/member-places.ts';
 import { primitivesNode } from '../../../../platform/primitives.ts';
 import { orRefuse } from '../../../../platform/refused.ts';

@@ -1,8 +1,8 @@
 /** `orrery node training approve` and `decline`: a site's owner answers for the training that its node waits with. */
 import { hostname } from 'node:os';
-import { printable, printableLines, shellWord } from '../../../../kernel/plain-words.ts';
+import { printable, printableLines, shellWord } from '../../../../kernel/text/plain-words.ts';
+import { readNodeConfiguration } from '../../../../live/service/configuration/node-configuration.ts';
 import { memberFoldersIn } from '../../../../live/service/machine/member-places.ts';
-import { readNodeConfiguration } from '../../../../live/service/node-configuration.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { yamlText } from '../../../../scenario/text/yaml-text.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';

@@ -1,7 +1,7 @@
 /** Reads the footer of a Parquet file, and refuses one that claims too much before any page is decoded. */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { parquetMetadata, type FileMetaData } from 'hyparquet';
-import { grouped, printable, truncated } from '../../../../kernel/plain-words.ts';
+import { grouped, printable, truncated } from '../../../../kernel/text/plain-words.ts';
 import { samplesMax } from '../../../../ml/data/dataset.ts';
 import { cellsMax } from '../../../../ml/data/table/cells.ts';
 import { checkThrift } from './thrift-bounds.ts';

@@ -5,8 +5,8 @@
  * a property that breaks by what happened long ago is found, too. Once one is broken, nothing more is
  * judged: the exploration ends there.
  */
-import { toHex } from '../../../../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../../../../kernel/codec.ts';
+import { toHex } from '../../../../kernel/encoding/bytes.ts';
 import { parseNodeId, type NodeId } from '../../../../kernel/ids.ts';
 import type { Observation } from '../../../../kernel/properties.ts';
 import { roundCommitProtocol } from '../../../../protocols/learning/round-commit/protocol.ts';

@@ -5,8 +5,8 @@
  * What a member does with an input depends on its seat and the input alone, so it is computed once.
  * Numbers are given in the order of first appearance, so they mean something within one instance only.
  */
-import { toHex } from '../../../../kernel/bytes.ts';
 import { encode, type Value } from '../../../../kernel/codec.ts';
+import { toHex } from '../../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../../kernel/ids.ts';
 import type { Outcome, RoundCommitState } from '../../../../protocols/learning/round-commit/committee.ts';
 import type { RoundCommitMessage } from '../../../../protocols/learning/round-commit/messages.ts';

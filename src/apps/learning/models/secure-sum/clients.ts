@@ -3,11 +3,11 @@ import { defineAct, type NodeSignatures } from '../../../../crypto/acts.ts';
 import { scenarioSignatures } from '../../../../crypto/scenario-keys.ts';
 import { standInPrimitives } from '../../../../crypto/stand-in-primitives.ts';
 import { Vault, type VaultEntry } from '../../../../crypto/vault.ts';
-import { BlobStore } from '../../../../kernel/blobs.ts';
-import { toHex } from '../../../../kernel/bytes.ts';
 import { encode, type Value } from '../../../../kernel/codec.ts';
 import { drawWord, numberedKey, seedKey, type DrawKey } from '../../../../kernel/draws.ts';
+import { toHex } from '../../../../kernel/encoding/bytes.ts';
 import { makeNodeId } from '../../../../kernel/ids.ts';
+import { BlobStore } from '../../../../kernel/storage/blobs.ts';
 import type { VaultCall } from '../../../../kernel/vault.ts';
 import {
   contextOf,

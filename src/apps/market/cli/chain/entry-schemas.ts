@@ -9,8 +9,8 @@ import {
   NodeIdSchema,
 } from '../../../../protocols/define.ts';
 import { DataLeaseSchema, ProductSchema } from '../../../../protocols/market/data-leases/entries.ts';
-import { jobsPerSweepMax } from '../../../../protocols/market/jobs.ts';
-import { rosterMax } from '../../../../protocols/market/members.ts';
+import { jobsPerSweepMax } from '../../../../protocols/market/jobs/jobs.ts';
+import { rosterMax } from '../../../../protocols/market/members/members.ts';
 import { marketParameterRules } from '../../../../protocols/market/parameters.ts';
 
 const { Array: list, NullOr: orNull, String: Text, Struct: struct } = Schema;

@@ -1,6 +1,6 @@
 /** What `orrery chain` shows of the market for training: the whole, or one of its members, sponsors or jobs. */
 import { jobsTable, type JobSummary } from '../../../../actors/chain/explorer/job-summary.ts';
-import { counted } from '../../../../kernel/plain-words.ts';
+import { counted } from '../../../../kernel/text/plain-words.ts';
 import { jobKey } from '../../../../protocols/chain/ledger/entries.ts';
 import {
   beaconKey,

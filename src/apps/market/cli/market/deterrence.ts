@@ -1,14 +1,14 @@
 /** `orrery market deterrence`. It fails if cheating would pay, so a script can use it as a check. */
-import { capitalized, grouped } from '../../../../kernel/plain-words.ts';
+import { capitalized, grouped } from '../../../../kernel/text/plain-words.ts';
 import {
   deterrenceOf,
   deterrenceRefusal,
   percent,
   type Cheat,
   type Deterrence,
-} from '../../../../protocols/market/deterrence.ts';
+} from '../../../../protocols/market/economy/deterrence.ts';
+import { shirkingOf, shirkingRefusal, type Shirking } from '../../../../protocols/market/economy/shirking.ts';
 import type { MarketParameters } from '../../../../protocols/market/parameters.ts';
-import { shirkingOf, shirkingRefusal, type Shirking } from '../../../../protocols/market/shirking.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { show, tableLines } from '../../../chain/cli/outcomes.ts';

@@ -1,23 +1,23 @@
 /** `orrery market estimate`. */
 import type { Value, ValueMap } from '../../../../kernel/codec.ts';
-import type { Unsigned } from '../../../../kernel/integers.ts';
-import { counted, grouped } from '../../../../kernel/plain-words.ts';
+import type { Unsigned } from '../../../../kernel/numbers/integers.ts';
+import { counted, grouped } from '../../../../kernel/text/plain-words.ts';
 import { byteClassesMax } from '../../../../ml/data/labels.ts';
 import { isLess } from '../../../../protocols/chain/ledger/amounts.ts';
 import { ledgerOptionsOf } from '../../../../protocols/chain/ledger/options.ts';
 import { stepsMax } from '../../../../protocols/market/calls.ts';
+import { tokensOf } from '../../../../protocols/market/economy/profits.ts';
+import { shirkingOf } from '../../../../protocols/market/economy/shirking.ts';
+import { rewardOf } from '../../../../protocols/market/economy/workload.ts';
+import { gasMax, type MarketParameters } from '../../../../protocols/market/parameters.ts';
 import {
   estimateOf,
   type Estimate,
   type EstimateRefusal,
   type JobPlan,
-} from '../../../../protocols/market/estimates.ts';
-import { gasMax, type MarketParameters } from '../../../../protocols/market/parameters.ts';
-import { tokensOf } from '../../../../protocols/market/profits.ts';
-import { shirkingOf } from '../../../../protocols/market/shirking.ts';
+} from '../../../../protocols/market/pricing/estimates.ts';
 import { networkLimits } from '../../../../protocols/market/work-proof/contracts.ts';
 import { jobDefaults, JobRefused, makeJob, type JobKind } from '../../../../protocols/market/work-proof/kinds.ts';
-import { rewardOf } from '../../../../protocols/market/workload.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { amountOf, countOf, decimal } from '../../../chain/cli/flags.ts';

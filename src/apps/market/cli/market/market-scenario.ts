@@ -6,13 +6,13 @@ import { featuresPerSample } from '../../../../ml/data/dataset.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { ledgerOptionsOf } from '../../../../protocols/chain/ledger/options.ts';
 import { SectionRefused } from '../../../../protocols/define.ts';
+import { workloadOf, workloadSection, type Workload } from '../../../../protocols/market/economy/workload.ts';
 import {
   requesterDataOf,
   requesterOptionsOf,
   requestersSection,
 } from '../../../../protocols/market/exchange/options.ts';
 import type { MarketOptions } from '../../../../protocols/market/options.ts';
-import { workloadOf, workloadSection, type Workload } from '../../../../protocols/market/workload.ts';
 import { readDataFiles } from '../../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
 import { loadScenario, type Loaded } from '../../../../scenario/load.ts';

@@ -8,8 +8,8 @@ import {
   type Overview,
   type WorkLease,
 } from '../../../../actors/market/explorer/overview.ts';
-import { toBigInt } from '../../../../kernel/integers.ts';
-import { counted, printable } from '../../../../kernel/plain-words.ts';
+import { toBigInt } from '../../../../kernel/numbers/integers.ts';
+import { counted, printable } from '../../../../kernel/text/plain-words.ts';
 import { parametersKey, reputationKey, validatorKey } from '../../../../protocols/chain/ledger/entries.ts';
 import { decayed } from '../../../../protocols/chain/ledger/reputation.ts';
 import {

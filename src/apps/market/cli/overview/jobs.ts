@@ -3,7 +3,7 @@ import { compareJobs, isOpenJob, jobColumns, jobsTable } from '../../../../actor
 import { ownerStandingOf, type Overview } from '../../../../actors/market/explorer/overview.ts';
 import { namingOf, productsTable, shortId } from '../../../../actors/market/explorer/tables.ts';
 import type { ValueMap } from '../../../../kernel/codec.ts';
-import { counted, printable } from '../../../../kernel/plain-words.ts';
+import { counted, printable } from '../../../../kernel/text/plain-words.ts';
 import { productKey, type Product } from '../../../../protocols/market/data-leases/entries.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { localNamesOf } from '../../../chain/cli/accounts.ts';

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { marketMenu, marketPageAt } from '../../../../actors/market/explorer/pages.ts';
 import type { LiveReading, LiveView } from '../../../../explorer/live-view.ts';
-import { printable } from '../../../../kernel/plain-words.ts';
+import { printable } from '../../../../kernel/text/plain-words.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { localNamesOf } from '../../../chain/cli/accounts.ts';

@@ -1,9 +1,9 @@
 /** The view of one job of the market: of work, of work that the ledger has deleted, or a lease of data. */
 import type { ValueMap } from '../../../../kernel/codec.ts';
-import { counted } from '../../../../kernel/plain-words.ts';
+import { counted } from '../../../../kernel/text/plain-words.ts';
 import { dataLeaseKey, type DataLease } from '../../../../protocols/market/data-leases/entries.ts';
 import { marketJobKey, type MarketJob } from '../../../../protocols/market/entries.ts';
-import { outcomeKey, type Outcome } from '../../../../protocols/market/outcomes.ts';
+import { outcomeKey, type Outcome } from '../../../../protocols/market/jobs/outcomes.ts';
 import { decimal } from '../../../chain/cli/flags.ts';
 import { summaryJson, summaryRows } from '../../../chain/cli/job-view.ts';
 import { tableLines, type Shown } from '../../../chain/cli/outcomes.ts';

@@ -1,6 +1,6 @@
 /** What the requesters of the user's folder record of their jobs. No proof stands behind it. */
 import { existsSync } from 'node:fs';
-import { checkedScale } from '../../../../kernel/integers.ts';
+import { checkedScale } from '../../../../kernel/numbers/integers.ts';
 import { leaseOperations, type LeaseReport } from '../../../../protocols/market/data-leases/operations.ts';
 import { requesterOperations, type JobSummary as Recorded } from '../../../../protocols/market/posting/operations.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';

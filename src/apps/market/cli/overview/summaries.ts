@@ -1,10 +1,10 @@
 /** The market's entries as the jobs that commands and pages show. */
 import type { JobSummary } from '../../../../actors/chain/explorer/job-summary.ts';
 import { dataAwaited, disputeAwaited } from '../../../../actors/market/explorer/overview.ts';
-import { toBigInt } from '../../../../kernel/integers.ts';
+import { toBigInt } from '../../../../kernel/numbers/integers.ts';
 import { dataLeaseKey, isDisputed, isOpen, type DataLease } from '../../../../protocols/market/data-leases/entries.ts';
 import { hasEnded, marketJobKey, type MarketJob } from '../../../../protocols/market/entries.ts';
-import { outcomeKey, type Outcome } from '../../../../protocols/market/outcomes.ts';
+import { outcomeKey, type Outcome } from '../../../../protocols/market/jobs/outcomes.ts';
 import type { State } from '../../../chain/cli/state.ts';
 import { awaitedBy, supplyIn } from './waits.ts';
 

@@ -1,11 +1,11 @@
 /** What an open job of the market waits for, in words. */
-import { toBigInt } from '../../../../kernel/integers.ts';
-import { counted } from '../../../../kernel/plain-words.ts';
+import { toBigInt } from '../../../../kernel/numbers/integers.ts';
+import { counted } from '../../../../kernel/text/plain-words.ts';
 import { isLess } from '../../../../protocols/chain/ledger/amounts.ts';
-import { dutyOf, isOverdue, type Duty } from '../../../../protocols/market/duties.ts';
 import { marketKey, memberKey, rosterKey, type MarketJob, type Member } from '../../../../protocols/market/entries.ts';
+import { dutyOf, isOverdue, type Duty } from '../../../../protocols/market/jobs/duties.ts';
 import type { MarketParameters } from '../../../../protocols/market/parameters.ts';
-import { payOf, priceOf, stakeFor } from '../../../../protocols/market/prices.ts';
+import { payOf, priceOf, stakeFor } from '../../../../protocols/market/pricing/prices.ts';
 import type { State } from '../../../chain/cli/state.ts';
 
 type Listed = Member & { readonly account: string };
@@ -28,7 +28,7 @@ export function supplyIn(state: State): Supply | undefined {
   return { parameters, members };
 }
 
-/** The first condition of protocols/market/offers.ts that no member meets. */
+/** The first condition of protocols/market/jobs/offers.ts that no member meets. */
 function lackOf(job: MarketJob, { parameters, members }: Supply): string {
   const active = members.filter(({ standing }) => standing === 'active');
   const auditors = active.filter(({ role }) => role === 'auditor').length;

@@ -1,7 +1,7 @@
 /** The files of `orrery vm`. Their first bytes tell their kind; their names do not. */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { decodeText } from '../../../../kernel/text-encoding.ts';
+import { decodeText } from '../../../../kernel/text/text-encoding.ts';
 import { isEmptyOrBeginsAs, readHead } from '../../../../platform/own-files.ts';
 import { replaceFile as replaceWholeFile } from '../../../../platform/whole-file.ts';
 import { assemble, type Place } from '../../../../protocols/market/vm/assembler.ts';

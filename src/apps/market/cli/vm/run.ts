@@ -1,6 +1,6 @@
 /** `orrery vm run`. */
 import { runInNewContext } from 'node:vm';
-import { printable } from '../../../../kernel/plain-words.ts';
+import { printable } from '../../../../kernel/text/plain-words.ts';
 import { encodeCheckpoint, type Checkpoint } from '../../../../protocols/market/vm/checkpoint-file.ts';
 import { instructionText } from '../../../../protocols/market/vm/disassembler.ts';
 import { trapMeanings } from '../../../../protocols/market/vm/limits.ts';

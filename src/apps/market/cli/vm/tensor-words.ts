@@ -1,5 +1,5 @@
 /** Tensors as people write them: an integer or nested lists of JSON, after an optional type such as `i8:`. */
-import { printable } from '../../../../kernel/plain-words.ts';
+import { printable } from '../../../../kernel/text/plain-words.ts';
 import { dimensionMax, elementsMax } from '../../../../protocols/market/vm/limits.ts';
 import { decodeTensors, isTensorFile } from '../../../../protocols/market/vm/tensor-bytes.ts';
 import { elementsOf, elementTypes, typeOf, type Tensor } from '../../../../protocols/market/vm/tensors.ts';

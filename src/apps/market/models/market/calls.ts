@@ -4,10 +4,10 @@
  */
 import { digestOf } from '../../../../protocols/chain/ledger/blocks.ts';
 import type { Digest } from '../../../../protocols/chain/simplex/votes.ts';
-import { commitmentTo } from '../../../../protocols/market/beacon.ts';
+import { commitmentTo } from '../../../../protocols/market/audits/beacon.ts';
 import type { Call, CallOf } from '../../../../protocols/market/calls.ts';
-import { firstHalfOf, nextPartOf, revealOf } from '../../../../protocols/market/duties.ts';
 import type { Dispute, Lease, MarketJob } from '../../../../protocols/market/entries.ts';
+import { firstHalfOf, nextPartOf, revealOf } from '../../../../protocols/market/jobs/duties.ts';
 import { witnessOf } from '../../../../protocols/market/work-proof/referee.ts';
 import { grantConsent } from '../../../../protocols/personal-data/consent.ts';
 import { rememberedByText } from '../../../../protocols/remembered.ts';

@@ -1,6 +1,7 @@
 /** What rules 2 add to the model: the calls of a trial, what must hold of them, and two faults. */
 import { isLess, shareOf } from '../../../../protocols/chain/ledger/amounts.ts';
 import type { Digest } from '../../../../protocols/chain/simplex/votes.ts';
+import { sealOf } from '../../../../protocols/market/audits/seals.ts';
 import type { MarketRules } from '../../../../protocols/market/books.ts';
 import type { Call } from '../../../../protocols/market/calls.ts';
 import { marketKey, memberKey, type MarketJob } from '../../../../protocols/market/entries.ts';
@@ -11,7 +12,6 @@ import {
   plantsAreDrawn,
 } from '../../../../protocols/market/invariants/trials.ts';
 import { soundRules } from '../../../../protocols/market/rules.ts';
-import { sealOf } from '../../../../protocols/market/seals.ts';
 import type { Plausible } from './calls.ts';
 import { withCalls, withParameters } from './plants.ts';
 import { eventsOf, jobIn, type Step } from './properties.ts';

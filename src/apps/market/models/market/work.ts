@@ -2,8 +2,8 @@
  * One tiny job of the VM, and every way in which a worker may do a lease of it: honestly, or with one step left out.
  */
 import type { Digest } from '../../../../protocols/chain/simplex/votes.ts';
+import { hiddenRoot } from '../../../../protocols/market/audits/seals.ts';
 import type { Lease } from '../../../../protocols/market/entries.ts';
-import { hiddenRoot } from '../../../../protocols/market/seals.ts';
 import { rootOfCheckpoints } from '../../../../protocols/market/work-proof/commitments.ts';
 import { makeJob } from '../../../../protocols/market/work-proof/kinds.ts';
 import { segmentCount, segmentOf, stateDigest, termsOf } from '../../../../protocols/market/work-proof/terms.ts';

@@ -2,7 +2,7 @@
  * `orrery fingerprint`: prints each hello when it is found, so a capture of any size, or one still being written, can
  * be read.
  */
-import { printable, printableJson } from '../../../../kernel/plain-words.ts';
+import { printable, printableJson } from '../../../../kernel/text/plain-words.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';

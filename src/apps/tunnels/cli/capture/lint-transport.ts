@@ -1,5 +1,5 @@
 /** `orrery lint-transport`. */
-import { counted, printable, printableJson } from '../../../../kernel/plain-words.ts';
+import { counted, printable, printableJson } from '../../../../kernel/text/plain-words.ts';
 import { problemText } from '../../../../scenario/problems.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';

@@ -1,5 +1,5 @@
 /** `orrery tunnel classify`: judges a user's own captures with the classifier that labels the carriers. */
-import { counted, printable } from '../../../../kernel/plain-words.ts';
+import { counted, printable } from '../../../../kernel/text/plain-words.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';

@@ -1,4 +1,4 @@
-import { printableJson } from '../../../../kernel/plain-words.ts';
+import { printableJson } from '../../../../kernel/text/plain-words.ts';
 import { NodeFolderRefused } from '../../../../live/node/storage/refused.ts';
 import type { CarrierName } from '../../../../protocols/tunnels/tunnel/addresses.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';

@@ -1,7 +1,7 @@
 /** `orrery tunnel serve` and `orrery tunnel connect`: each runs until the user interrupts, which is its normal end. */
 import { mkdirSync } from 'node:fs';
-import { counted, printable, printableJson } from '../../../../kernel/plain-words.ts';
-import { TokenBucket } from '../../../../kernel/token-bucket.ts';
+import { TokenBucket } from '../../../../kernel/network/token-bucket.ts';
+import { counted, printable, printableJson } from '../../../../kernel/text/plain-words.ts';
 import { lockFolder } from '../../../../live/node/storage/open-node-folder.ts';
 import { keepFolderOutOfGit } from '../../../../platform/git-ignore.ts';
 import { orRefuse } from '../../../../platform/refused.ts';

@@ -1,7 +1,7 @@
 /** `orrery tunnel init` and `orrery tunnel add-client`. */
 import { isIP } from 'node:net';
 import { dirname, join } from 'node:path';
-import { shellWord } from '../../../../kernel/plain-words.ts';
+import { shellWord } from '../../../../kernel/text/plain-words.ts';
 import { isLoopback } from '../../../../live/node/control/loopback.ts';
 import { carrierNames, shapings, type CarrierName } from '../../../../protocols/tunnels/tunnel/addresses.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
-import { printableJson, shellWord } from '../../../../kernel/plain-words.ts';
+import { printableJson, shellWord } from '../../../../kernel/text/plain-words.ts';
 import { livingOwner } from '../../../../live/node/storage/lock.ts';
 import { bearerOf, callerByToken, type Caller, type GatingOptions } from '../../../../platform/http/gated-server.ts';
 import { serveReplies, type Reply } from '../../../../platform/http/serving.ts';

@@ -15,7 +15,7 @@ import { stateOf } from '../../../../../src/apps/chain/cli/state.ts';
 import { marketView } from '../../../../../src/apps/market/cli/chain/market.ts';
 import { overviewOfState } from '../../../../../src/apps/market/cli/overview/from-state.ts';
 import type { Value } from '../../../../../src/kernel/codec.ts';
-import { toBigInt } from '../../../../../src/kernel/integers.ts';
+import { toBigInt } from '../../../../../src/kernel/numbers/integers.ts';
 import { supplyKey } from '../../../../../src/protocols/chain/ledger/entries.ts';
 import { entriesOf } from '../../../../../src/protocols/chain/ledger/state-tree.ts';
 import type { Call } from '../../../../../src/protocols/market/calls.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join as joinPath } from 'node:path';
 import { parseNodeId } from '../../../../../kernel/ids.ts';
-import { toBigInt } from '../../../../../kernel/integers.ts';
+import { toBigInt } from '../../../../../kernel/numbers/integers.ts';
 import { NodeFolderRefused } from '../../../../../live/node/storage/refused.ts';
 import { NodeRefused } from '../../../../../live/service/node-refused.ts';
 import { prepareNode } from '../../../../../live/service/run-node.ts';

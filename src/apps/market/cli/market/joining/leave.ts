@@ -1,7 +1,7 @@
 /** `orrery market leave`. A running node leaves and withdraws by itself; otherwise the command does, by the wallet. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isStrangerId, parseNodeId } from '../../../../../kernel/ids.ts';
-import { counted } from '../../../../../kernel/plain-words.ts';
+import { counted } from '../../../../../kernel/text/plain-words.ts';
 import { isLess } from '../../../../../protocols/chain/ledger/amounts.ts';
 import type { Header } from '../../../../../protocols/chain/ledger/blocks.ts';
 import { accountKey, parametersKey } from '../../../../../protocols/chain/ledger/entries.ts';

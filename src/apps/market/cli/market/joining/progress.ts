@@ -1,7 +1,7 @@
 /** Tells in plain lines what a party's node does. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ValueMap } from '../../../../../kernel/codec.ts';
-import { counted, printable, printableJson } from '../../../../../kernel/plain-words.ts';
+import { counted, printable, printableJson } from '../../../../../kernel/text/plain-words.ts';
 import type { NodeWatcher } from '../../../../../live/node/host/watcher.ts';
 import { jsonOf } from '../../../../../platform/json-value.ts';
 import { isLess } from '../../../../../protocols/chain/ledger/amounts.ts';

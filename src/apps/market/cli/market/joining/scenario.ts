@@ -1,8 +1,8 @@
 /** The scenario of a stranger's node, made from a genesis file and checked against the digest of its chain. */
-import { equalBytes } from '../../../../../kernel/bytes.ts';
 import { encode } from '../../../../../kernel/codec.ts';
+import { equalBytes } from '../../../../../kernel/encoding/bytes.ts';
 import { parseNodeId } from '../../../../../kernel/ids.ts';
-import { nodeIdsOf } from '../../../../../live/service/roster.ts';
+import { nodeIdsOf } from '../../../../../live/service/network/roster.ts';
 import type { MarketParameters } from '../../../../../protocols/market/parameters.ts';
 import { deploymentProblems } from '../../../../../scenario/live-refusals.ts';
 import { loadScenario } from '../../../../../scenario/load.ts';

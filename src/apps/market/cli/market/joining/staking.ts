@@ -1,7 +1,7 @@
 /** What `market join` settles with the ledger before the node of a provider or an auditor starts. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../../../../kernel/ids.ts';
-import { toBigInt } from '../../../../../kernel/integers.ts';
+import { toBigInt } from '../../../../../kernel/numbers/integers.ts';
 import { isLess, minus } from '../../../../../protocols/chain/ledger/amounts.ts';
 import { accountKey } from '../../../../../protocols/chain/ledger/entries.ts';
 import type { Call as MarketCall } from '../../../../../protocols/market/calls.ts';

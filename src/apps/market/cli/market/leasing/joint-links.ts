@@ -1,8 +1,8 @@
 /** Follows the model of a joint lease to every owner's lease and consents, and merges all rounds again. */
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
-import { toHex } from '../../../../../kernel/bytes.ts';
-import { counted, printable } from '../../../../../kernel/plain-words.ts';
+import { toHex } from '../../../../../kernel/encoding/bytes.ts';
+import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
 import { sha256Node } from '../../../../../platform/sha256.ts';
 import { between } from '../../../../../protocols/define.ts';
 import { findSteps } from '../../../../../protocols/learning/private-training/artifact-steps.ts';

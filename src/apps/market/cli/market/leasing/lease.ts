@@ -1,7 +1,7 @@
 /** `orrery market lease`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { toBigInt } from '../../../../../kernel/integers.ts';
-import { counted, printable } from '../../../../../kernel/plain-words.ts';
+import { toBigInt } from '../../../../../kernel/numbers/integers.ts';
+import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
 import { isPersonalStart } from '../../../../../protocols/market/data-leases/delivery.ts';
 import { productKey, type Product } from '../../../../../protocols/market/data-leases/entries.ts';
 import {

@@ -1,9 +1,9 @@
 /** Follows a model to its artifact, its data lease and that lease's consents. It needs only files. */
 import { dirname, join } from 'node:path';
 import * as Schema from 'effect/Schema';
-import { toHex } from '../../../../../kernel/bytes.ts';
-import { counted } from '../../../../../kernel/plain-words.ts';
-import { decodeText } from '../../../../../kernel/text-encoding.ts';
+import { toHex } from '../../../../../kernel/encoding/bytes.ts';
+import { counted } from '../../../../../kernel/text/plain-words.ts';
+import { decodeText } from '../../../../../kernel/text/text-encoding.ts';
 import { sha256Node } from '../../../../../platform/sha256.ts';
 import { Artifact, artifactSchemaId } from '../../../../../protocols/learning/private-training/artifact.ts';
 import { deliveryFaults, faultOfDelivery } from '../../../../../protocols/market/data-leases/delivery.ts';

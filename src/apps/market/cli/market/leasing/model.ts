@@ -1,8 +1,8 @@
 /** `orrery market model` for a data lease: a folder with the model and all that its verification needs. */
 import { existsSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { concatBytes, toHex } from '../../../../../kernel/bytes.ts';
-import { printable } from '../../../../../kernel/plain-words.ts';
+import { concatBytes, toHex } from '../../../../../kernel/encoding/bytes.ts';
+import { printable } from '../../../../../kernel/text/plain-words.ts';
 import { DatasetRefused } from '../../../../../ml/data/dataset.ts';
 import { gunzipData } from '../../../../../platform/gunzip.ts';
 import { sha256Node } from '../../../../../platform/sha256.ts';

@@ -1,8 +1,8 @@
 /** The data leases of a requester's node: finding one, waiting for it, and saying where it stands. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as Schema from 'effect/Schema';
-import { toBigInt } from '../../../../../kernel/integers.ts';
-import { counted, printable } from '../../../../../kernel/plain-words.ts';
+import { toBigInt } from '../../../../../kernel/numbers/integers.ts';
+import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
 import { deliveryFaults } from '../../../../../protocols/market/data-leases/delivery.ts';
 import { leaseOperations, type LeaseReport } from '../../../../../protocols/market/data-leases/operations.ts';
 import { ownerReasons } from '../../../../../protocols/market/home/reasons.ts';

@@ -1,7 +1,7 @@
 /** Reads and checks the files of `orrery market offer`, before the node is asked anything. */
 import { encode } from '../../../../../kernel/codec.ts';
 import { limits } from '../../../../../kernel/limits.ts';
-import { decodeText } from '../../../../../kernel/text-encoding.ts';
+import { decodeText } from '../../../../../kernel/text/text-encoding.ts';
 import { fewOf } from '../../../../../ml/data/own-samples.ts';
 import { SectionRefused } from '../../../../../protocols/define.ts';
 import { largeDelta } from '../../../../../protocols/learning/private-training/delta-advice.ts';

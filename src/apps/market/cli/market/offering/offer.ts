@@ -1,6 +1,6 @@
 /** `orrery market offer`: enrols persons at a running owner, and waits until the chain shows its offer. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { counted, printable } from '../../../../../kernel/plain-words.ts';
+import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
 import { dataLeaseLimits } from '../../../../../protocols/market/data-leases/fields.ts';
 import { memberOperations } from '../../../../../protocols/market/exchange/party-operations.ts';
 import {

@@ -1,6 +1,6 @@
 /** Reads the files of `orrery market post`: a table, images, or a contract with its state and batches. */
 import { existsSync } from 'node:fs';
-import { counted, printable } from '../../../../../kernel/plain-words.ts';
+import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
 import { featuresPerSample } from '../../../../../ml/data/dataset.ts';
 import { findDataset } from '../../../../../ml/data/datasets.ts';
 import { fewOf } from '../../../../../ml/data/own-samples.ts';

@@ -7,7 +7,7 @@ import { isEmptyOrBeginsAs } from '../../../../../platform/own-files.ts';
 import { replaceFile } from '../../../../../platform/whole-file.ts';
 import { listResultLines } from '../../../../../protocols/learning/result/words.ts';
 import { hasEnded, marketJobKey } from '../../../../../protocols/market/entries.ts';
-import { outcomeKey } from '../../../../../protocols/market/outcomes.ts';
+import { outcomeKey } from '../../../../../protocols/market/jobs/outcomes.ts';
 import {
   fileOfState,
   marketMarks,

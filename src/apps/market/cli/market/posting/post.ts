@@ -1,7 +1,7 @@
 /** `orrery market post`: hands a job to the requester's node, and waits until it is funded. */
-import { counted, printable } from '../../../../../kernel/plain-words.ts';
+import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
 import { stepsMax } from '../../../../../protocols/market/calls.ts';
-import { lifeBlocksMax } from '../../../../../protocols/market/jobs.ts';
+import { lifeBlocksMax } from '../../../../../protocols/market/jobs/jobs.ts';
 import { gasMax } from '../../../../../protocols/market/parameters.ts';
 import { rateBounds } from '../../../../../protocols/market/posting/layer-contract.ts';
 import {

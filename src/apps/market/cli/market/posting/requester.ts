@@ -1,7 +1,7 @@
 /** The requester's node as the commands for its jobs use it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ValueMap } from '../../../../../kernel/codec.ts';
-import { printable } from '../../../../../kernel/plain-words.ts';
+import { printable } from '../../../../../kernel/text/plain-words.ts';
 import type { ResultOf } from '../../../../../live/client/control-client.ts';
 import {
   jobsCalled,

@@ -1,0 +1,145 @@
+/**
+ * `orrery deploy SCENARIO --target compose|kubernetes|systemd --out DIR`: files that run a scenario as a live
+ * network, and the keys of its nodes.
+ *
+ * It starts nothing and connects to no cluster. src/deploy has the contents of the files; the keys and the
+ * user's edits in DIR are kept.
+ */
+import { componentLettersMore } from '../../../deploy/kubernetes-sets.ts';
+import { objectName } from '../../../deploy/kubernetes-target.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { unappliedKeyNotes } from '../../../live/service/configuration/unapplied-keys.ts';
+import { hostedOf } from '../../../live/service/control/role-operations.ts';
+import { usesLinks } from '../../../live/service/network/member-links.ts';
+import { nodeIdsOf } from '../../../live/service/network/roster.ts';
+import { routeFileOf, routeText, type Route } from '../../../protocols/roster/route.ts';
+import { dutiesOf, isOperated } from '../../../scenario/invitations/first-roster.ts';
+import { deploymentProblems, deploymentWarnings } from '../../../scenario/live-refusals.ts';
+import { readText } from '../../../scenario/load.ts';
+import { isDialled } from '../../../scenario/machines/invited-machines.ts';
+import { fixedRosterProblems } from '../../../scenario/machines/joining-refusals.ts';
+import { routeOf } from '../../../scenario/machines/route-scenario.ts';
+import { toAsciiName } from '../../../scenario/name.ts';
+import { problemText } from '../../../scenario/problems.ts';
+import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+import { warningText } from '../../../scenario/warnings.ts';
+import { withDrawsNamed } from '../../../scenario/write.ts';
+import { CommandRefused } from '../../../terminal/command-refused.ts';
+import {
+  imageOf,
+  isOwnRepository,
+  keepSecretsOutOfGit,
+  loadForDeployment,
+  refuseForeignFolder,
+  reportDeployment,
+} from '../../../terminal/deployment-folder.ts';
+import { changeFolder, readRecord } from '../../../terminal/deployment-record.ts';
+import type { DeployFlags, Surroundings } from '../../../terminal/surroundings.ts';
+import { codeOverrides } from './deployed-code.ts';
+import { checkCarriedTimeouts } from './deployed-timeouts.ts';
+import { dataWordsOf, findData } from './deployment-data.ts';
+import { chooseKeys, type ChosenKeys } from './deployment-keys.ts';
+import { warnOfPolicies } from './deployment-policies.ts';
+import { addedBySystems, withAddedFiles } from './deployment-systems.ts';
+import { networkTarget } from './network-targets.ts';
+import { signedDeployment } from './signed-deployment.ts';
+
+/** Writes the files of a live network, and the missing keys. */
+export async function deployNetwork(
+  scenarios: readonly string[],
+  flags: DeployFlags,
+  surroundings: Surroundings,
+): Promise<number> {
+  const [file, second] = scenarios;
+  if (second !== undefined) {
+    throw new CommandRefused(`a live network runs one scenario: leave out ${second}, or deploy it by itself`);
+  }
+  refuseForeignFolder(flags.out);
+  const loaded = await loadForDeployment(file!, flags, surroundings, 'network');
+  const [unsafe] = deploymentProblems(loaded);
+  if (unsafe !== undefined) throw new CommandRefused(problemText(unsafe));
+  for (const note of unappliedKeyNotes(loaded, 'deployment')) surroundings.terminal.words(note);
+  const { scenario, registry } = loaded;
+  await warnOfPolicies(loaded, file!, surroundings.terminal);
+  const data = await findData(loaded, file!, flags, surroundings.terminal);
+  await checkCarriedTimeouts(loaded, data, surroundings.terminal);
+  const duties = dutiesOf(registry);
+  const signed = signedDeployment({ scenario, registry, flags, pemOf: (node) => keys.pemOf(node), route: () => route });
+  const [unfixed] = fixedRosterProblems(loaded, signed !== undefined);
+  if (unfixed !== undefined) throw new CommandRefused(problemText(unfixed));
+  const nodes = signed?.ownNodes ?? scenario.nodes;
+  const own = new Set(nodeIdsOf(nodes));
+  const invited = nodeIdsOf(scenario.nodes).filter((id) => !own.has(id));
+  for (const warning of deploymentWarnings(loaded, invited)) surroundings.terminal.words(warningText(warning));
+  const dataWords = dataWordsOf(data, loaded, flags, own);
+  const listens = (id: NodeId): boolean => (signed === undefined ? usesLinks(loaded, id) : isDialled(id, loaded));
+  const plan = {
+    name: nameOf(scenario, flags),
+    scenario: file!,
+    image: imageOf(flags, 'orrery-node:latest'),
+    memoryMib: mebibytesOf(flags.memory ?? '1Gi'),
+    nodes,
+    machines: scenario.machines,
+    ...(scenario.carry && { unlinked: new Set(nodeIdsOf(scenario.nodes).filter((id) => !listens(id))) }),
+    duties,
+    signed,
+    operated: [...registry.roles.values()]
+      .filter((role) => isOperated(role) || hostedOf(role) !== undefined)
+      .map(({ name }) => name),
+    scenarioText: withDrawsNamed(await textOf(file!), registry),
+    overrides: [...flags.set, ...codeOverrides(loaded, file!, flags.target)],
+    folder: flags.out,
+    isCheckout: isOwnRepository(),
+    needsData: false,
+    dataWords,
+  };
+  const target = networkTarget(plan, flags, { file: file!, loaded, data, paths: [] });
+  const record = readRecord(flags.out);
+  const keys: ChosenKeys = chooseKeys(flags.out, record, nodeIdsOf(plan.nodes), target.keyCopies);
+  const ofSystems = await addedBySystems(loaded, keys, flags.out);
+  const route: Route | undefined = signed && routeOf(loaded, ofSystems.files);
+  const routeFiles = route === undefined ? [] : [[routeFileOf('roster.json'), routeText(route)] as const];
+  const added = { ...ofSystems, files: new Map([...ofSystems.files, ...routeFiles]) };
+  const files = withAddedFiles(new Map([...target.otherFiles, ...target.files(keys.publicKeys, added)]), added);
+  const changed = changeFolder(flags.out, { ...record, keys: keys.history }, files, () => {
+    keepSecretsOutOfGit(flags.out);
+    keys.save();
+    signed?.saveInvitations();
+    target.prepareSecrets();
+  });
+  return reportDeployment(
+    files.size,
+    [...keys.words, ...changed, ...(signed?.words ?? []), ...target.words, ...added.words, ...dataWords],
+    flags,
+    surroundings,
+  );
+}
+
+/** Maximum length of a StatefulSet's name: a label of its pods contains it, with a dash and ten more letters. */
+const setLettersMax = 52;
+const roleLettersMax = 40;
+
+/** A name that is short enough for every object's name to be a DNS label, with any of the roles in it. */
+function nameOf({ name, nodes, machines }: ResolvedScenario, { target }: DeployFlags): string {
+  const longest = Object.keys(nodes).reduce((one, other) => (other.length > one.length ? other : one), '');
+  const added = machines !== undefined && target === 'kubernetes' ? componentLettersMore : 0;
+  if (longest.length > roleLettersMax - added) {
+    throw new CommandRefused(`the role ${longest} has a name of more than ${roleLettersMax - added} letters`);
+  }
+  const lettersMax = setLettersMax - 1 - longest.length - added;
+  const label = objectName(toAsciiName(name, lettersMax), lettersMax);
+  // The name of a Service begins with a letter (RFC 1035).
+  return target === 'kubernetes' && /^\d/u.test(label) ? objectName(`orrery-${label}`, lettersMax) : label;
+}
+
+function mebibytesOf(memory: string): number {
+  const [, number, unit] = /^(\d{1,6})([MG])i$/u.exec(memory) ?? [];
+  if (number === undefined) throw new CommandRefused(`--memory ${memory} is not a quantity such as 512Mi or 1Gi`);
+  return Number(number) * (unit === 'G' ? 1_024 : 1);
+}
+
+async function textOf(file: string): Promise<string> {
+  const read = await readText(file);
+  if (read.kind === 'refused') throw new CommandRefused(problemText(read.problems[0]!));
+  return read.text;
+}

@@ -1,0 +1,159 @@
+/** Finds which nodes of a deployment need which data files and models, and makes the summary that spares the others. */
+import { existsSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { summaryBytes } from '../../../live/service/data/data-summary.ts';
+import { needsOf, type LoadedScenario } from '../../../live/service/data/node-needs.ts';
+import { nodeIdsOf } from '../../../live/service/network/roster.ts';
+import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
+import { SectionRefused } from '../../../protocols/define.ts';
+import { readDataFiles } from '../../../scenario/data/data-files.ts';
+import { dataFoldersOf, lastFoldersOf, splitFolders } from '../../../scenario/data/data-folders.ts';
+import { dataSourceOf, isShipped } from '../../../scenario/data/data-sources.ts';
+import { warningsOfProgram } from '../../../scenario/subprocesses/programs.ts';
+import { CommandRefused } from '../../../terminal/command-refused.ts';
+import type { DeployFlags } from '../../../terminal/surroundings.ts';
+import type { Terminal } from '../../../terminal/terminal.ts';
+
+export interface DataItem {
+  /** A file, folder or model, as the scenario names it. */
+  readonly name: string;
+  readonly kind: 'own' | 'published' | 'model';
+  /** Where it is on this machine. A model without a path comes from the hub. */
+  readonly path: string | undefined;
+  readonly nodes: readonly NodeId[];
+}
+
+export interface DeploymentData {
+  readonly items: readonly DataItem[];
+  readonly summary?: Uint8Array;
+  /** The data files and the program's first reply, if they were read. */
+  readonly files?: ReadonlyMap<string, Uint8Array>;
+  /** Why there is no summary, although some nodes could use one. */
+  readonly whyNoSummary?: string;
+}
+
+export const isFromHub = ({ kind, path }: DataItem): boolean => kind === 'model' && path === undefined;
+
+export async function findData(
+  loaded: LoadedScenario,
+  file: string,
+  { target }: DeployFlags,
+  terminal: Terminal,
+): Promise<DeploymentData> {
+  const dataFolders = dataFoldersOf(terminal.environment);
+  const needs = nodeIdsOf(loaded.scenario.nodes).flatMap((node) =>
+    needsOf(loaded, node)
+      .filter(({ isUsed }) => isUsed)
+      .map((need) => ({ ...need, node })),
+  );
+  const sparable = needs.filter(({ summary }) => summary !== undefined);
+  const spared = target === 'kubernetes-job' ? [] : sparable.map(({ node }) => node);
+  // An image needs the files that the program reports.
+  const isRead = spared.length > 0 || (target !== 'systemd' && needs.some(({ hasProgram }) => hasProgram));
+  const read = isRead ? await readData(loaded, file, spared, dataFolders, terminal.interrupted) : {};
+  if (terminal.interrupted.aborted) throw new CommandRefused('interrupted, and nothing was written');
+  for (const warning of warningsOfProgram(read.files ?? new Map())) terminal.words(warning);
+
+  const uses = needs
+    .filter(({ summary }) => summary === undefined || read.summary === undefined)
+    .flatMap(({ files, node }) => files.map((name) => ({ name, node })))
+    .filter(({ name }) => !isShipped(name) && read.files?.has(name) !== false);
+  const items = [...Map.groupBy(uses, ({ name }) => name)].map(([name, all]) => ({
+    ...locate(name, loaded, file, dataFolders),
+    nodes: [...new Set(all.map(({ node }) => node))],
+  }));
+  return { ...read, items };
+}
+
+/** The data need not be on this machine, so a failure only costs the summary. Nothing is downloaded. */
+async function readData(
+  loaded: LoadedScenario,
+  file: string,
+  spared: readonly NodeId[],
+  dataFolders: string | undefined,
+  signal: AbortSignal,
+): Promise<Omit<DeploymentData, 'items'>> {
+  const { scenario, registry, place } = loaded;
+  const [node] = spared;
+  const options = { fresh: true, isOffline: true, signal, ...(node === undefined ? {} : { node }) };
+  const data = await readDataFiles(scenario, registry, place, dataFolders, options).finally(stopIdlePrograms);
+  if (data.kind === 'refused') return node === undefined ? {} : { whyNoSummary: data.problems[0]!.message };
+  const { files } = data;
+  try {
+    return node === undefined ? { files } : { files, summary: summaryBytes(loaded, file, files, spared) };
+  } catch (error) {
+    if (error instanceof SectionRefused) return { files, whyNoSummary: error.message };
+    throw error;
+  }
+}
+
+function locate(
+  request: string,
+  { scenario }: LoadedScenario,
+  file: string,
+  dataFolders: string | undefined,
+): Omit<DataItem, 'nodes'> {
+  const { kind, name } = dataSourceOf(request);
+  const firstIn = (...folders: readonly string[]): string | undefined =>
+    folders.map((folder) => resolve(folder, name)).find(existsSync);
+  const named = scenario.dataFolder === undefined ? [] : [resolve(dirname(file), scenario.dataFolder)];
+  if (kind === 'model') return { name, kind, path: firstIn(...named, dirname(file), '.') };
+  if (kind === 'published') return { name, kind, path: firstIn(...splitFolders(dataFolders)) };
+  return { name, kind: 'own', path: firstIn(...named, ...splitFolders(dataFolders), ...lastFoldersOf(dirname(file))) };
+}
+
+/** `every aggregator, layer-server-00`. */
+function whoOf(nodes: readonly NodeId[], { scenario }: LoadedScenario): string {
+  return [...Map.groupBy(nodes, (node) => parseNodeId(node)?.role ?? node)]
+    .flatMap(([role, some]) => (some.length === scenario.nodes[role]?.length ? [`every ${role}`] : some))
+    .join(', ');
+}
+
+function howToBring(item: DataItem, { target, out }: DeployFlags): readonly [before: string, after: string] {
+  if (isFromHub(item)) return ['the model', 'is downloaded at the first start'];
+  if (target === 'compose' && item.path !== undefined) return ['compose.yaml mounts', 'from this machine'];
+  if (target !== 'systemd') return ['put', 'into the folder of the image that --include adds'];
+  if (item.kind === 'published') return ['get', "with orrery data fetch on each host, as the nodes' user"];
+  return ['copy', `beside scenario.yaml in each ${join(out, 'HOST')}, keeping relative paths`];
+}
+
+function siteWordsOf(loaded: LoadedScenario, { target }: DeployFlags, ownNodes: ReadonlySet<NodeId>): string[] {
+  const { scenario, registry } = loaded;
+  const hasSite = (node: NodeId): boolean =>
+    Object.entries(scenario.sections).some(([key, words]) => registry.sections.get(key)?.siteOf?.(words, node));
+  const nodes = nodeIdsOf(scenario.nodes).filter(hasSite);
+  const isInContainer = target !== 'systemd' && nodes.some((node) => ownNodes.has(node));
+  const how = isInContainer ? 'mount them, and name them in ORRERY_NODE_SITE' : 'name them with site or --site';
+  return nodes.length === 0 ? [] : [`The data of ${whoOf(nodes, loaded)} stay at its site: ${how}.`];
+}
+
+/** Which data files the user must bring where. They are not copied, because they may be private or large. */
+export function dataWordsOf(
+  { items, whyNoSummary }: DeploymentData,
+  loaded: LoadedScenario,
+  flags: DeployFlags,
+  ownNodes: ReadonlySet<NodeId>,
+): string[] {
+  const ownItems = items
+    .map((item) => ({ ...item, nodes: item.nodes.filter((node) => ownNodes.has(node)) }))
+    .filter(({ nodes }) => nodes.length > 0);
+  const lines = [...Map.groupBy(ownItems, ({ nodes }) => whoOf(nodes, loaded))].flatMap(([who, theirs]) => [
+    `orrery deploy copies no data. Only for ${who}:`,
+    ...[...Map.groupBy(theirs, (item) => howToBring(item, flags).join()).values()].map((alike) => {
+      const [before, after] = howToBring(alike[0]!, flags);
+      return `  ${before} ${alike.map(({ name }) => name).join(', ')} ${after}`;
+    }),
+  ]);
+
+  const ofInvited = items.filter(({ nodes }) => nodes.some((node) => !ownNodes.has(node))).map(({ name }) => name);
+  if (ofInvited.length > 0) lines.push(`Invited sites need their own copy of ${ofInvited.join(', ')}.`);
+  lines.push(...siteWordsOf(loaded, flags, ownNodes));
+
+  if (whyNoSummary === undefined) return lines;
+  const model = items.find(isFromHub)?.name;
+  if (model !== undefined) {
+    return [...lines, `To spare most nodes that download, run orrery manifest ${model} here, and deploy again.`];
+  }
+  return [...lines, `Fewer nodes need data and trainer if you deploy where the scenario runs. Here: ${whyNoSummary}`];
+}

@@ -1,0 +1,208 @@
+/** `orrery hunt SCENARIO… --seeds A..B`: runs these seeds, keeps their results in a ledger, and groups the failures. */
+import { dirname, resolve } from 'node:path';
+import type { RoleDefinition } from '../../../actors/define.ts';
+import { memoryOfOneJob } from '../../../analysis/hunt/job-memory.ts';
+import type { WorkMaker } from '../../../analysis/hunt/make-work.ts';
+import { rolesOfPlan } from '../../../analysis/hunt/roles.ts';
+import { runSeeds, type Conducted, type HuntProgress } from '../../../analysis/hunt/seed-runs.ts';
+import { huntSeeds, huntSeedsText } from '../../../analysis/hunt/seeds.ts';
+import { sliceOf } from '../../../analysis/hunt/slice.ts';
+import { HuntTallier } from '../../../analysis/hunt/tally.ts';
+import type { HuntPlan } from '../../../analysis/hunt/work.ts';
+import { Ledger } from '../../../analysis/results/ledger.ts';
+import { IntentTally } from '../../../host/intent.ts';
+import { microsPerSecond } from '../../../kernel/time.ts';
+import { FolderRefused } from '../../../platform/refused.ts';
+import { checkCoveragePaths, writeCoverage } from '../../../report/hunt/coverage-files.ts';
+import { digestLines, shownFailuresMax } from '../../../report/hunt/digest-text.ts';
+import { huntFiles, huntResultsKind } from '../../../report/hunt/files.ts';
+import { storeHuntFailure } from '../../../report/hunt/latest-failure.ts';
+import { defaultLedger, huntSummaryOf, storeRecentHunt } from '../../../report/hunt/recent.ts';
+import { huntClass, huntJson, runsOfClass, type HuntResults, type PasteLines } from '../../../report/hunt/results.ts';
+import { seedsDigest } from '../../../report/hunt/seeds-digest.ts';
+import { huntLastLine, huntLines } from '../../../report/hunt/text.ts';
+import { refuseForeignFolder, writeFolder } from '../../../report/study/files.ts';
+import { CommandRefused } from '../../../terminal/command-refused.ts';
+import type { HuntFlags } from '../../../terminal/surroundings.ts';
+import type { Terminal } from '../../../terminal/terminal.ts';
+import type { HuntKind, HuntReport, HuntSession } from '../../hunt-session.ts';
+import { formatPace } from '../../paced-lines.ts';
+import { pasteLine } from '../../paste-line.ts';
+import { TimeLeft } from '../../time-left.ts';
+
+/** Seeds of one batch of a queue: a few seconds of work, so that the end of a hunt finds every worker busy. */
+const seedsPerBatch = 10;
+
+/** The hunt of seeds that the flags ask for. Throws `CommandRefused` and `FolderRefused`. */
+export function createHunt(flags: HuntFlags, terminal: Terminal): HuntKind {
+  if (flags.out !== undefined) refuseForeignFolder(flags.out, huntResultsKind);
+  if (flags.coverage !== undefined) checkCoveragePaths(flags.coverage);
+  const seeds = seedsOf(flags);
+
+  return {
+    seeds,
+    minutes: flags.minutes ?? Infinity,
+    duringOutage: `finished runs are in ${flags.ledger} or with their workers`,
+    describe: (names) => `Hunting in ${names} with the seeds ${huntSeedsText(seeds)}`,
+    conduct: (session) => conduct(session, flags, terminal),
+  };
+}
+
+async function conduct(session: HuntSession, flags: HuntFlags, terminal: Terminal): Promise<HuntReport> {
+  const { plan, settings, systems, queue, tell, progressLines } = session;
+  const timeLeft = new TimeLeft();
+  const fromMs = terminal.nowMs();
+  const ledger = await Ledger.open(flags.ledger);
+  try {
+    const conducted = await runSeeds(plan, {
+      ...settings,
+      ...(queue && { makeWork: await createQueuedWorkMaker(queue) }),
+      ledger,
+      memoryMebibytes: memoryOfOneJob(settings.jobs),
+      onProgress: (progress) => {
+        const secondsLeft = timeLeft.update(progress);
+        const isLast = progress.done === progress.all && progress.repeated === progress.repeats;
+        progressLines.show(() => huntProgressLine(progress, secondsLeft), isLast);
+      },
+    });
+
+    const results = resultsOf(plan, conducted, await rolesOfPlan(plan, systems), (terminal.nowMs() - fromMs) / 1_000);
+    for (const sentence of earlyEndMessages(results)) tell(sentence);
+    return await writeResults(results, conducted, flags, terminal);
+  } finally {
+    ledger.close();
+  }
+}
+
+async function createQueuedWorkMaker({ serving, ...queue }: NonNullable<HuntSession['queue']>): Promise<WorkMaker> {
+  const { queuedWorkMaker } = await import('../../../analysis/queue/queued-hunt.ts');
+  return queuedWorkMaker({ ...queue, ...serving, seedsPerBatch });
+}
+
+async function writeResults(
+  results: HuntResults,
+  { eachEntry }: Conducted,
+  flags: HuntFlags,
+  terminal: Terminal,
+): Promise<HuntReport> {
+  const digests = seedsDigest(results, flags.out);
+  // The folder of --out may contain nothing but its own files.
+  if (resolve(flags.out ?? '.') !== resolve(dirname(defaultLedger))) storeHuntFailure('.', results);
+  if (flags.out !== undefined) {
+    const { huntPage } = await import('../../../report/hunt/page.ts');
+    const written = new Map([...huntFiles(results, eachEntry), ['report.html', huntPage(digests)]]);
+    writeFolder(flags.out, written, huntResultsKind, terminal.words);
+    if (flags.quiet !== true) terminal.words(`The results are in ${flags.out}.`);
+  }
+  if (flags.coverage !== undefined) writeCoverage(flags.coverage, results.coverage, terminal.words);
+  if (flags.ledger === defaultLedger) storeSummary(results, terminal);
+
+  const result = resultOf(results);
+  const areProjects = results.plan.scenarios.every(({ isProject }) => isProject);
+  const showsAll = digests.every(({ failures }) => failures.length <= shownFailuresMax);
+  const isBrief =
+    (result === 'clean' || result === 'aborted' || (areProjects && showsAll)) && flags.coverage === undefined;
+  const lines = (): string[] => [...(isBrief ? digestLines(digests) : huntLines(results)), huntLastLine(results)];
+  const failedRuns = results.plan.scenarios.map(({ file: path, overrides, namesSeed }, index) =>
+    results.tallies[index]!.failures.map(({ firstSeed: seed }) => {
+      return { path, seed, overrides: namesSeed ? [...overrides, `seed=${seed}`] : overrides };
+    }),
+  );
+  return { result, digests, failedRuns, lines, json: () => huntJson(results) };
+}
+
+/** Only the explorer reads the summary, so a failure to write it must not change the hunt's last line or exit code. */
+function storeSummary(results: HuntResults, terminal: Terminal): void {
+  try {
+    storeRecentHunt('.', huntSummaryOf(results));
+  } catch (error) {
+    if (!(error instanceof FolderRefused)) throw error;
+    terminal.words(`The explorer will not list this hunt: ${error.message}`);
+  }
+}
+
+function resultOf(results: HuntResults): HuntReport['result'] {
+  if (results.interrupted) return 'interrupted';
+  return runsOfClass(results, 'nondeterministic') > 0 ? 'nondeterministic' : huntClass(results);
+}
+
+/** The seeds that the flags name, or the slice of them. */
+export function seedsOf({ seeds: words, slice }: HuntFlags): readonly number[] {
+  const seeds = huntSeeds(words);
+  if (typeof seeds === 'string') throw new CommandRefused(`--seeds ${words}: ${seeds}`);
+  if (slice === undefined) return seeds;
+  const part = sliceOf(seeds, slice);
+  if (typeof part === 'string') throw new CommandRefused(`--slice ${slice}: ${part}`);
+  return part;
+}
+
+function resultsOf(
+  plan: HuntPlan,
+  conducted: Conducted,
+  roles: ReadonlyMap<string, RoleDefinition>,
+  wallSeconds: number,
+): HuntResults {
+  // The chart of a program has one state, and says nothing about its code.
+  const coverage = new IntentTally(new Map([...roles].filter(([, role]) => role.isProgram !== true)));
+  const talliers = plan.scenarios.map(({ faultKinds }) => new HuntTallier(faultKinds));
+  conducted.eachEntry((scenario, entry) => {
+    talliers[scenario]!.add(entry);
+    coverage.add(entry.intent);
+  });
+  const { made, repeated, interrupted, timeIsUp } = conducted;
+  const tallies = talliers.map((tallier) => tallier.tally());
+  // An interrupted hunt has not read all of its known runs from the ledger.
+  const known = tallies.reduce((sum, { runs }) => sum + runs, 0) - made;
+  return {
+    plan,
+    tallies,
+    coverage: coverage.tallies(),
+    known,
+    repeated,
+    interrupted,
+    timeIsUp,
+    wallSeconds,
+    pasteLines,
+  };
+}
+
+/** The commands that repeat and shrink one run. */
+const pasteLines: PasteLines = ({ file, overrides, namesSeed, isProject }, seed) => {
+  const line = (verb: 'run' | 'shrink' | 'why'): string =>
+    pasteLine({
+      verb,
+      scenario: file,
+      seed,
+      overrides: namesSeed ? [...overrides, `seed=${seed}`] : overrides,
+      world: 'sim',
+    });
+  return { replay: line('run'), shrink: line('shrink'), ...(isProject && { why: line('why') }) };
+};
+
+function earlyEndMessages({ interrupted, timeIsUp, plan, tallies }: HuntResults): string[] {
+  const runs = tallies.reduce((sum, tally) => sum + tally.runs, 0);
+  const all = plan.seeds.length * plan.scenarios.length;
+  const rest = `${runs} of ${all} runs are in the ledger, and the same command continues from there.`;
+  if (interrupted) return [`Interrupted: ${rest}`];
+  return timeIsUp && runs < all ? [`Time is up: ${rest}`] : [];
+}
+
+/** `370 of 1000 runs · 12 cached · 9.8 runs/s · 6.2 virtual hours · 2 fail, 1 lost · about 65 s left` */
+export function huntProgressLine(progress: HuntProgress, secondsLeft?: number): string {
+  const { done, all, known, repeated, repeats, failed, virtualUs, wallSeconds } = progress;
+  const made = done - known;
+  const parts = [`${done} of ${all} runs`];
+  if (known > 0) parts.push(`${known} cached`);
+  if (made > 0 && wallSeconds > 0) {
+    if (repeats === 0) parts.push(formatPace(made, wallSeconds));
+    parts.push(`${(virtualUs / microsPerSecond / 3_600).toFixed(1)} virtual hours`);
+    parts.push(failureWords(failed));
+    if (secondsLeft !== undefined && repeats === 0) parts.push(`about ${secondsLeft} s left`);
+  }
+  if (repeats > 0) parts.push(`${repeated} of ${repeats} repeated`);
+  return parts.join(' · ');
+}
+
+function failureWords(failed: HuntProgress['failed']): string {
+  return failed.size === 0 ? 'no failure' : [...failed].map(([verdict, runs]) => `${runs} ${verdict}`).join(', ');
+}

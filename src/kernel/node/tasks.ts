@@ -1,0 +1,93 @@
+/**
+ * Tasks: named pure computations that an actor asks for by `compute`.
+ *
+ * A task is a function of its input and of the blobs that the input names, and of nothing else; so
+ * its result may be cached by content, computed on any thread, and is not needed before its virtual
+ * due time.
+ */
+import type { Value } from '../codec.ts';
+import type { BlobRef, Sha256 } from '../storage/blobs.ts';
+
+/** What a running task may touch. */
+export interface TaskContext {
+  /** Bytes of a blob that the input names. They must not be changed. */
+  read(ref: BlobRef): Uint8Array;
+  /** Keeps a large result and returns its name. */
+  write(bytes: Uint8Array): BlobRef;
+  /** The platform's SHA-256, for a task that hashes much. All implementations give the same bytes. */
+  readonly sha256?: Sha256 | undefined;
+  /** Present where the thread computes for one live node, so that what this node gives up is of use to no other. */
+  readonly ownThread?: OwnThread | undefined;
+}
+
+export interface OwnThread {
+  /** The memory that the machine can still give to this process. */
+  availableBytes(): number;
+  /** Says that the task has dropped much memory, which is then returned to the system at once. */
+  dropped(): void;
+}
+
+/** Slow, pure work that a role requests by `compute`. It runs outside of the role's steps. */
+export interface TaskDefinition {
+  /** Unique name, `area/verb`. */
+  readonly name: string;
+  /** Raised when the same input would give another result; part of the cache key. */
+  readonly version: number;
+  /** Floating-point operations that the input asks for; a device model turns them into time. */
+  work(input: Value): number;
+  /** Whether the input is so small that another thread would cost more than it saves. */
+  small(input: Value): boolean;
+  /**
+   * Whether it keeps what it has loaded between calls, by content. All such tasks then run on one thread, which gets a
+   * large blob only when it reads it, and their answers are not cached.
+   */
+  readonly isResident?: boolean;
+  /** Whether it keeps no view of a blob after a call, so that the blob's memory may be reused. */
+  readonly keepsNoBlobs?: boolean;
+  /** Whether it calls the scenario's program for this input (kernel/user-code/programs). */
+  asksProgram?(input: Value): boolean;
+  /**
+   * For a task whose program keeps something, and names it as `provides` in its reply: the request that makes it again.
+   * It is sent when the reply to another task says that the program `lacks` that name.
+   */
+  replayRequest?(
+    input: Value,
+    context: TaskContext,
+  ): { readonly head: { readonly [key: string]: Value }; readonly body: readonly Uint8Array[] };
+  /**
+   * Computes the result. Throws `TaskRefused` for an input that cannot be served, which the actor
+   * learns as `computeFailed`; any other error is a bug and ends the run as `crash`.
+   */
+  run(input: Value, context: TaskContext): Value;
+}
+
+/**
+ * The reason of `computeFailed` where the device failed and the task did not: the same task may well succeed when
+ * it is asked for again. Every other reason comes from the task itself, which would refuse its input again.
+ */
+export const deviceFailed = 'deviceFailed';
+
+/**
+ * Where a node with an accelerator computed a task: on the device of this name, or without it because of this failure.
+ */
+export type Placement = { readonly device: string } | { readonly failure: string };
+
+/** An operating error of a task: an empty shard, a blob of the wrong shape. */
+export class TaskRefused extends Error {
+  static override readonly name = 'TaskRefused';
+  override readonly name = 'TaskRefused';
+
+  /** The reason enters the trace, whose UTF-8 cannot hold half of a surrogate pair. */
+  constructor(reason?: string, options?: ErrorOptions) {
+    super(reason, options);
+    this.message = this.message.toWellFormed();
+  }
+}
+
+/**
+ * This machine or installation cannot run the kernels of tasks, or has no device for them; the message says what to do.
+ */
+export class BackendUnavailable extends Error {
+  static override readonly name = 'BackendUnavailable';
+  override readonly name = 'BackendUnavailable';
+}

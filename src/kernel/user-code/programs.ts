@@ -1,0 +1,90 @@
+/**
+ * Programs: users' processes that tasks call, such as a trainer. These are their messages, and the call as a task sees
+ * it.
+ *
+ * Tasks are synchronous and a program is not. A call without an answer therefore suspends its task, and the runner
+ * (compute/program-runner) runs the task again from its beginning when the answer has come. A task is pure, so it makes
+ * the same calls in the same order.
+ */
+import type { ValueMap } from '../codec.ts';
+import { TaskRefused } from '../node/tasks.ts';
+import type { AbortCode } from '../verdicts/aborts.ts';
+
+/** On the wire: `head` as a line of JSON, then the parts of `body` without gaps. */
+export interface ProgramRequest {
+  readonly head: ValueMap;
+  readonly body: readonly Uint8Array[];
+}
+
+/** Untrusted: only its framing has been checked. */
+export interface ProgramReply {
+  readonly head: Readonly<Record<string, unknown>>;
+  readonly body: Uint8Array;
+}
+
+/** A reply, or what the program did instead, as the end of a sentence about it: "ended with code 1". */
+export type ProgramAnswer = ProgramReply | ProgramFault;
+
+/** `abort` is set where the fault says nothing about the program, such as after a full disk. */
+export type ProgramFault = { readonly fault: string; readonly abort?: AbortCode };
+
+/** What a run folder keeps of the replies that have a body. */
+export type KeptAnswers = 'whole' | 'checksums';
+
+/** The request is made only when a process is free for it, and never in a replay. */
+export type ProgramCall = (request: () => ProgramRequest) => ProgramAnswer;
+
+/** Among a scenario's data files, the name of its program's first reply. No path has this form. */
+export const programFileName = '/program';
+
+let current: ProgramCall | undefined;
+
+/** Runs a task whose calls go to `call`. */
+export function withProgram<T>(call: ProgramCall, run: () => T): T {
+  current = call;
+  try {
+    return run();
+  } finally {
+    current = undefined;
+  }
+}
+
+/** Calls the scenario's program, from a task whose `asksProgram` says so. */
+export const askProgram: ProgramCall = (request) => {
+  if (current === undefined) {
+    throw new TaskRefused('this task needs the process that the scenario names, and cannot call it here');
+  }
+  return current(request);
+};
+
+export const lineEnd = 0x0a;
+
+/** A head as a line, padded so that numbers behind it are aligned. */
+export function headLine(head: ProgramReply['head']): Uint8Array {
+  const text = new TextEncoder().encode(JSON.stringify(head));
+  const line = new Uint8Array(8 * Math.ceil((text.length + 1) / 8)).fill(0x20);
+  line.set(text);
+  line[line.length - 1] = lineEnd;
+  return line;
+}
+
+/** The JSON object in a line; undefined for anything else. */
+export function parseHead(line: Uint8Array): ProgramReply['head'] | undefined {
+  try {
+    const head: unknown = JSON.parse(new TextDecoder().decode(line));
+    return typeof head === 'object' && head !== null && !Array.isArray(head)
+      ? (head as ProgramReply['head'])
+      : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** A line of JSON with all bytes behind it, which are not copied. */
+export function parseReply(bytes: Uint8Array): ProgramReply | undefined {
+  const end = bytes.indexOf(lineEnd) + 1;
+  const head = parseHead(bytes.subarray(0, end));
+  return head === undefined
+    ? undefined
+    : { head, body: new Uint8Array(bytes.buffer, bytes.byteOffset + end, bytes.length - end) };
+}

@@ -1,0 +1,50 @@
+/** Copies of an immutable record with some fields changed, as roles make them at every step. */
+import { generated, isFieldName, usesBeforeGeneration } from '../compiling/generated-code.ts';
+
+type Merge = (before: object, changes: object) => object;
+
+const keysMax = 64;
+
+/** `{ ...before, ...changes }`. A second spread would define each field again, where this only stores into it. */
+export function merged<Whole extends object>(before: Whole, changes: Partial<Whole>): Whole {
+  const after = { ...before };
+  for (const key in changes) {
+    if (key === '__proto__') return { ...before, ...changes };
+    after[key] = changes[key]!;
+  }
+  return after;
+}
+
+/**
+ * `merged` for one caller, which mostly meets one shape and changes the same keys (generated-code.ts): 0.95 of a hunt's
+ * time.
+ */
+export class Merger {
+  #merge: Merge = merged;
+  #uses = 0;
+  readonly #keys = new Set<string>();
+
+  merge<Whole extends object>(before: Whole, changes: Partial<Whole>): Whole {
+    if (this.#uses < usesBeforeGeneration) this.#learn(changes);
+    return this.#merge(before, changes) as Whole;
+  }
+
+  #learn(changes: object): void {
+    for (const key in changes) if (this.#keys.size < keysMax && isFieldName(key)) this.#keys.add(key);
+    this.#uses += 1;
+    if (this.#uses < usesBeforeGeneration) return;
+    this.#merge =
+      generated<Merge>(
+        {},
+        `return function merge(before, changes) {
+      const after = { ...before };
+      for (const key in changes) {
+        const value = changes[key];
+        ${[...this.#keys].map((key) => `if (key === '${key}') after.${key} = value; else`).join('\n')}
+        if (key === '__proto__') return { ...before, ...changes }; else after[key] = value;
+      }
+      return after;
+    }`,
+      ) ?? merged;
+  }
+}

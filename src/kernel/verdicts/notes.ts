@@ -1,0 +1,19 @@
+/**
+ * Notes: remarks for a run's report that are not part of its trace, so that a new remark changes no trace hash.
+ *
+ * A task puts them into its result under `notesKey`; an actor records them as observations whose kind begins with
+ * `notePrefix`. An actor must do nothing else with them: a trace is folded without them.
+ */
+import type { ValueMap } from '../codec.ts';
+import type { InputEvent } from '../contract.ts';
+
+export const notePrefix: string = 'orrery-note-';
+export const notesKey = 'orreryNotes';
+
+/** A `computed` event as the trace has it. */
+export function withoutNotes(event: InputEvent): InputEvent {
+  const { result } = event;
+  if (typeof result !== 'object' || result === null || !(notesKey in result)) return event;
+  const { [notesKey]: _notes, ...traced } = result as ValueMap;
+  return { ...event, result: traced };
+}

@@ -1,0 +1,37 @@
+/** The work that a node's network does on request: that of the first system that defines any. */
+import type { SystemDefinition, WorkDefinition } from '../../../actors/system.ts';
+import { parseNodeId, type NodeKey } from '../../../kernel/ids.ts';
+import { workingRoleOf, type SignedRoster } from '../../../protocols/roster/signed-roster.ts';
+import { networkId } from '../../../scenario/identity.ts';
+import type { Registry } from '../../../scenario/registry.ts';
+
+/** For a network without such work. */
+const none: WorkDefinition = {
+  name: 'work',
+  asker: { role: '', section: '', stopping: {} },
+  quality: { name: 'quality', about: 'How good the result is.' },
+  gauges: {},
+  follow: () => ({
+    observed: () => {},
+    sent: () => {},
+    heard: () => {},
+    state: { phase: 'unknown', round: null, quality: null },
+  }),
+};
+
+export const workOf = (systems: readonly SystemDefinition[]): WorkDefinition =>
+  systems.find((system) => system.work !== undefined)?.work ?? none;
+
+/** The system whose work the registrar of a roster requests. Its network plays one scenario after another. */
+export function systemAskedBy(
+  roster: SignedRoster,
+  { systems, own }: Pick<Registry, 'systems' | 'own'>,
+): SystemDefinition | undefined {
+  if (workingRoleOf(roster) !== undefined) return systems.find(({ work }) => work !== undefined);
+
+  const role = parseNodeId(roster.registrar)?.role ?? '';
+  return own.has(role) ? undefined : systems.find(({ work }) => work?.asker.role === role);
+}
+
+/** The id of such a network is the same in every scenario. */
+export const lastingNetworkId = (founders: readonly NodeKey[]): string => networkId({}, 0, founders);

@@ -1,0 +1,135 @@
+/**
+ * The file summary.cbor, which `orrery deploy` writes for nodes that read no row of the data and no language model.
+ *
+ * It has prepared sections: shapes, columns, scaling, and the names of blobs. Those depend on the code and the
+ * scenario, so a summary is valid only for the ones that made it. The file is a SHA-256, then canonical bytes.
+ */
+import { readFileSync, statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { decode, encode, type ValueMap } from '../../../kernel/codec.ts';
+import { concatBytes, equalBytes, toHex } from '../../../kernel/encoding/bytes.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { BlobStore, forEachBlobRef } from '../../../kernel/storage/blobs.ts';
+import { abridged, printable } from '../../../kernel/text/plain-words.ts';
+import { programFileName } from '../../../kernel/user-code/programs.ts';
+import { gunzipData } from '../../../platform/gunzip.ts';
+import { sha256Node } from '../../../platform/sha256.ts';
+import { version } from '../../../platform/version.ts';
+import { splitFolders } from '../../../scenario/data/data-folders.ts';
+import { buildName, codeId } from '../../../scenario/identity.ts';
+import { digestOfFile, prepareSections } from '../../../scenario/prepare.ts';
+import { wordsWithoutPaths } from '../../../scenario/registry.ts';
+import { roleFilesOf } from '../../../scenario/roles/role-files.ts';
+import { programFilesOf } from '../../../scenario/subprocesses/programs.ts';
+import { needsOf, type LoadedScenario } from './node-needs.ts';
+
+export const summaryFile = 'summary.cbor';
+
+export type DataSummary = {
+  readonly madeFor: string;
+  /** The build of Orrery. Earlier summaries lack it. */
+  readonly madeBy?: string;
+  readonly sections: Readonly<Record<string, ValueMap>>;
+  /** The few blobs that such nodes do read, such as a tokenizer or the first weights. */
+  readonly blobs: readonly Uint8Array[];
+  /** The SHA-256 of each data file, and of each file of the program. */
+  readonly dataDigests: Readonly<Record<string, string>>;
+  readonly programDigests: Readonly<Record<string, string>>;
+};
+
+const digestBytes = 32;
+const fileBytesMax = 2 * 1024 * 1024 * 1024 - 1;
+
+function identityOf({ scenario, registry, words }: LoadedScenario, file: string): string {
+  const { draws: _, ...settings } = wordsWithoutPaths(words, registry);
+  return toHex(sha256Node(encode([codeId(roleFilesOf(scenario, file).sort()), settings])));
+}
+
+/** The summary for these nodes, from the files that `readDataFiles` gave. Throws `SectionRefused`. */
+export function summaryBytes(
+  loaded: LoadedScenario,
+  file: string,
+  files: ReadonlyMap<string, Uint8Array>,
+  nodes: readonly NodeId[],
+): Uint8Array {
+  const store = new BlobStore(sha256Node);
+  const prepared = prepareSections(loaded.scenario, loaded.registry, { files, gunzip: gunzipData }, store);
+  const sections: Record<string, ValueMap> = {};
+  const blobs = new Map<string, Uint8Array>();
+  for (const { key, summary } of nodes.flatMap((node) => needsOf(loaded, node))) {
+    const section = prepared[key];
+    if (summary === undefined || section === undefined) continue;
+    sections[key] = section;
+    const read = summary.blobsUnder.map((option) => section[option] ?? null);
+    forEachBlobRef(read, (ref) => void blobs.set(ref.blob, store.get(ref)));
+  }
+  const data = [...files].filter(([name]) => name !== programFileName);
+  const summary: DataSummary = {
+    madeFor: identityOf(loaded, file),
+    madeBy: buildName(),
+    sections,
+    blobs: [...blobs.values()],
+    dataDigests: Object.fromEntries(data.map(([name, bytes]) => [name, digestOfFile(bytes, sha256Node)])),
+    programDigests: programFilesOf(files),
+  };
+  const bytes = encode(summary);
+  return concatBytes(sha256Node(bytes), bytes);
+}
+
+function bytesIfReadable(path: string): Uint8Array | undefined {
+  try {
+    return readFileSync(path);
+  } catch {
+    return undefined; // A node that has its data starts without a summary.
+  }
+}
+
+/** The summary beside the scenario or in a data folder, or why there is none to use. */
+export function readSummary(
+  loaded: LoadedScenario,
+  file: string,
+  dataFolders: string | undefined,
+): DataSummary | string {
+  for (const folder of [dirname(file), ...splitFolders(dataFolders)]) {
+    const path = resolve(folder, summaryFile);
+    if (statSync(path, { throwIfNoEntry: false })?.isFile() === true) return readSummaryAt(path, loaded, file);
+  }
+  return `there is no ${summaryFile} beside the scenario`;
+}
+
+function isOfEarlierVersion({ madeBy = '' }: DataSummary): boolean {
+  const made = /^Orrery ([\d.]+) /u.exec(madeBy)?.[1];
+  return made !== undefined && made.localeCompare(version(), 'en', { numeric: true }) < 0;
+}
+
+/**
+ * Every refusal begins with the path. `isSigned` says that the registrar has signed this summary together with the
+ * scenario. It cannot be made again then, so one of an earlier version stays valid through an upgrade.
+ */
+export function readSummaryAt(
+  path: string,
+  loaded: LoadedScenario,
+  file: string,
+  isSigned: boolean = false,
+): DataSummary | string {
+  if (statSync(path).size > fileBytesMax) return `${path} is larger than 2 GiB`;
+  const bytes = bytesIfReadable(path);
+  if (bytes === undefined) return `${path} cannot be read`;
+  const content = bytes.subarray(digestBytes);
+  if (!equalBytes(sha256Node(content), bytes.subarray(0, digestBytes))) return `${path} is damaged`;
+  const summary = decode(content) as DataSummary | undefined;
+  if (summary?.madeFor === identityOf(loaded, file)) return summary;
+  if (isSigned && summary !== undefined && isOfEarlierVersion(summary)) return summary;
+
+  const { madeBy = buildName() } = summary ?? {};
+  if (madeBy === buildName()) return `${path} is of another scenario or other code`;
+  return `${path} was made by ${printable(abridged(madeBy, 80))}, and this is ${buildName()}`;
+}
+
+/** The names of the files that are not as they were when the summary was made. */
+export function changedSince({ dataDigests }: DataSummary, files: ReadonlyMap<string, Uint8Array>): string[] {
+  return [...files]
+    .filter(([name]) => Object.hasOwn(dataDigests, name))
+    .filter(([name, bytes]) => dataDigests[name] !== digestOfFile(bytes, sha256Node))
+    .map(([name]) => name);
+}

@@ -1,0 +1,38 @@
+/** Which of a scenario's data files and programs a deployed node needs. */
+import { present } from '../../../kernel/assert.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import type { SummaryUse } from '../../../protocols/define.ts';
+import type { Loaded } from '../../../scenario/load.ts';
+import { amongRoles } from '../../../scenario/registry.ts';
+
+export type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
+
+export interface SectionNeed {
+  readonly key: string;
+  /** Whether the node's role is configured with the section. If not, it needs nothing of it. */
+  readonly isUsed: boolean;
+  /** The files from which the node would prepare the section. */
+  readonly files: readonly string[];
+  readonly hasProgram: boolean;
+  /** Set if a summary (data-summary.ts) can replace those files. */
+  readonly summary: SummaryUse | undefined;
+}
+
+/** One entry for each section that names files or a program. */
+export function needsOf({ scenario, registry }: LoadedScenario, node: NodeId): SectionNeed[] {
+  const role = registry.roles.get(parseNodeId(node)?.role ?? '');
+  if (role === undefined) return [];
+  const { protocols } = amongRoles(role, new Set(Object.keys(scenario.nodes)));
+  const used = new Set([...protocols, role].map(({ section }) => section?.key));
+  // A user's role or an adversary may read any blob of its sections.
+  const isBuiltIn = !registry.own.has(role.name) && !scenario.wrap.some(({ nodes }) => nodes.includes(node));
+  return Object.entries(scenario.sections).flatMap(([key, section]) => {
+    const definition = present(registry.sections.get(key), `the section "${key}"`);
+    const files = definition.filesOfNode?.(section, node, scenario.nodes) ?? definition.files?.(section) ?? [];
+    const hasProgram = definition.program?.(section) !== undefined;
+    if (files.length === 0 && !hasProgram) return [];
+    const isUsed = used.has(key);
+    const summary = isUsed && isBuiltIn ? definition.summaryFor?.(section, node, scenario.nodes) : undefined;
+    return [{ key, isUsed, files, hasProgram, summary }];
+  });
+}

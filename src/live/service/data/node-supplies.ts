@@ -1,0 +1,135 @@
+/** Reads the data files and opens the program that one deployed node needs, and no others. */
+import { dirname, resolve } from 'node:path';
+import { present } from '../../../kernel/assert.ts';
+import { encode } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { SectionDefinition } from '../../../protocols/define.ts';
+import { readDataFiles, readNamedFiles, type DataFiles } from '../../../scenario/data/data-files.ts';
+import { isModel } from '../../../scenario/data/data-sources.ts';
+import { membersOf } from '../../../scenario/prepare.ts';
+import type { Problem } from '../../../scenario/problems.ts';
+import type { Registry } from '../../../scenario/registry.ts';
+import { hasProgramChanged, programOf, programOfNodes, type Program } from '../../../scenario/subprocesses/programs.ts';
+import { changedSince, readSummary, readSummaryAt, summaryFile, type DataSummary } from './data-summary.ts';
+import { needsOf, type LoadedScenario, type SectionNeed } from './node-needs.ts';
+
+export interface NodeSupplies extends Extract<DataFiles, { kind: 'read' }> {
+  /** Its sections can be prepared from `files`. Those that the node does not use stay as they were decoded. */
+  readonly registry: Registry;
+  readonly program: Program | undefined;
+}
+
+interface Places {
+  /** The scenario's file. */
+  readonly file: string;
+  readonly dataFolders: string | undefined;
+  /** The summary of a submitted scenario, or null if it has none. No file of the node takes precedence over it. */
+  readonly summaryPath?: string | null | undefined;
+  readonly site?: string | undefined;
+}
+
+export async function readSupplies(
+  loaded: LoadedScenario,
+  node: NodeId,
+  places: Places,
+): Promise<NodeSupplies | Extract<DataFiles, { kind: 'refused' }>> {
+  const { scenario, place } = loaded;
+  const { file, dataFolders, site } = places;
+  const needs = needsOf(loaded, node);
+  const found = needs.some(({ isUsed }) => isUsed) ? findSummary(loaded, places) : undefined;
+  if (typeof places.summaryPath === 'string' && typeof found === 'string') {
+    const advice = `${node} needs the build of Orrery, and of each module, that the coordinator has`;
+    const message = `${found.replace(places.summaryPath, 'the summary')}: ${advice}`;
+    return { kind: 'refused', problems: [{ at: { file }, path: '', message }] };
+  }
+  const summary = typeof found === 'object' ? found : undefined;
+  const sections = new Map(loaded.registry.sections);
+  const summarized: SectionNeed[] = [];
+  for (const need of needs) {
+    const definition = present(sections.get(need.key), `the section "${need.key}"`);
+    if (!need.isUsed) {
+      sections.set(need.key, { key: need.key, about: definition.about, schema: definition.schema });
+    } else if (summary !== undefined && (await takesSummary(need, summary, loaded, places))) {
+      sections.set(need.key, fromSummary(definition, summary));
+      summarized.push(need);
+    }
+  }
+  const contradicted = summary && places.summaryPath !== undefined ? contradictions(summary, summarized, loaded) : [];
+  if (contradicted.length > 0) return { kind: 'refused', problems: contradicted };
+  const registry = { ...loaded.registry, sections };
+  const data = await readDataFiles(scenario, registry, place, dataFolders, { fresh: true, node, site });
+  if (data.kind === 'refused') {
+    if (typeof found !== 'string' || needs.every((need) => need.summary === undefined)) return data;
+    const message = `${node} can do without the data, but ${found}: repeat orrery deploy where the data are`;
+    return { kind: 'refused', problems: [...data.problems, { at: { file }, path: '', message }] };
+  }
+  if (summary === undefined) return { ...data, registry, program: programOf(data.files) };
+  const callsProgram = summarized.some((need) => need.summary?.callsProgram);
+  const stale = changedSince(summary, data.files).map(
+    (name) =>
+      `warning: ${name} has changed since orrery deploy. Repeat it: nodes without this file rely on ${summaryFile}.`,
+  );
+  return {
+    kind: 'read',
+    registry,
+    // The cache of prepared sections is keyed by the files.
+    files: summarized.length === 0 ? data.files : new Map([...data.files, [summaryFile, encode(summary.sections)]]),
+    notes: [...data.notes, ...stale],
+    program: callsProgram ? programOfNodes(scenario, loaded.registry, file, { node, site }) : programOf(data.files),
+  };
+}
+
+function contradictions(
+  { sections }: DataSummary,
+  needs: readonly SectionNeed[],
+  { scenario, place }: LoadedScenario,
+): Problem[] {
+  const message = 'the summary contradicts the scenario: submit it again';
+  return needs.flatMap(({ key, summary }) => {
+    const option = summary?.contradictedKey?.(sections[key] ?? {}, membersOf(scenario).counts);
+    return option === undefined ? [] : [{ ...place([key, option]), message }];
+  });
+}
+
+function findSummary(
+  loaded: LoadedScenario,
+  { file, dataFolders, summaryPath }: Places,
+): DataSummary | string | undefined {
+  if (summaryPath === undefined) return readSummary(loaded, file, dataFolders);
+  return summaryPath === null ? undefined : readSummaryAt(summaryPath, loaded, file, true);
+}
+
+/** Files that a node does have take precedence, because they may be newer than the summary. */
+async function takesSummary(
+  need: SectionNeed,
+  summary: DataSummary,
+  { scenario }: LoadedScenario,
+  { file, dataFolders, summaryPath }: Places,
+): Promise<boolean> {
+  if (summaryPath !== undefined) return need.summary !== undefined;
+  if (need.summary === undefined || summary.sections[need.key] === undefined) return false;
+  if (need.summary.isBinding === true) return true;
+  // Looking for a language model would download it.
+  if (need.files.some(isModel)) return true;
+  const beside = dirname(file);
+  const named = scenario.dataFolder === undefined ? undefined : resolve(beside, scenario.dataFolder);
+  const expected = need.files.filter((name) => Object.hasOwn(summary.dataDigests, name));
+  const { files, problems } = await readNamedFiles(expected, { named, folders: dataFolders, beside });
+  if (problems.length > 0) return true;
+  // Opening the program reports a broken one at once.
+  if (need.hasProgram && need.summary.callsProgram) return false;
+  return changedSince(summary, files).length === 0 && !hasProgramChanged(scenario, file, summary.programDigests);
+}
+
+function fromSummary(definition: SectionDefinition, { sections, blobs }: DataSummary): SectionDefinition {
+  return {
+    ...definition,
+    filesOfNode: () => [],
+    notesOnFiles: () => [],
+    program: () => undefined,
+    prepare(_, { write }) {
+      for (const bytes of blobs) write(new Uint8Array(bytes));
+      return present(sections[definition.key], `the summary of "${definition.key}"`);
+    },
+  };
+}

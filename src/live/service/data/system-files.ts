@@ -1,0 +1,25 @@
+/** The files that systems keep in the folders of live nodes. */
+import { nodeFileNames } from '../../node/storage/node-folder.ts';
+import { liveServices, type NodeFiles } from '../live-services.ts';
+
+const declared = liveServices.flatMap(({ nodeFiles }) => nodeFiles ?? []);
+
+/** Those of all systems together. */
+export const systemFiles: NodeFiles = {
+  ofNetwork: declared.flatMap((files) => files.ofNetwork),
+  ofMember: declared.flatMap((files) => files.ofMember),
+  kept: declared.flatMap((files) => files.kept),
+  backedUp: declared.flatMap((files) => files.backedUp),
+  ownPathsUnder: (name, list) => declared.map((files) => files.ownPathsUnder(name, list)).find(Boolean),
+};
+
+const withDrafts = (name: string): string => (name.includes('.') ? `${name}*` : name);
+
+/** All that a deployed node stores in its folder, as patterns of a .gitignore. */
+export const allFileNames: readonly string[] = [
+  ...nodeFileNames,
+  ...[...systemFiles.ofNetwork, ...systemFiles.ofMember, ...systemFiles.kept].map(withDrafts),
+];
+
+/** The files that a backup holds besides key, records and vault. */
+export const backedUpFiles: readonly string[] = ['roster.json', ...systemFiles.backedUp];

@@ -1,0 +1,38 @@
+/** What the nodes of one process share if their scenario has `machines` or `carry`, and which of them need links. */
+import type { RoleDefinition } from '../../../actors/define.ts';
+import { makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { Ways } from '../../../kernel/network/machines.ts';
+import type { LiveMachine } from '../../node/machine/machine.ts';
+import type { LiveNetwork } from './live-network.ts';
+
+type Placed = Pick<LiveNetwork, 'scenario' | 'registry'>;
+
+/** A process gives one to all its nodes. It needs no closing. */
+export class MemberLinks {
+  /** By their first nodes. */
+  readonly machines = new Map<NodeId, LiveMachine>();
+}
+
+/**
+ * Whether a node needs a transport of its own, and so a port. A passenger does not, and neither does a member whose
+ * peers are all local or carried.
+ */
+export function usesLinks(network: Placed, id: NodeId): boolean {
+  const { scenario } = network;
+  const ways = new Ways(scenario);
+  if (ways.carrierOver(id) !== undefined) return false;
+  // Without `carry`, a network may admit further nodes.
+  if (scenario.carry === undefined || ways.machineOf(id).length === 1) return true;
+  return directPeersOf(network, id).length > 0;
+}
+
+/** The nodes that share a protocol with this one, and are neither on its machine nor carried. */
+export function directPeersOf({ scenario, registry }: Placed, id: NodeId): NodeId[] {
+  const ways = new Ways(scenario);
+  const protocolsOf = (role: string): RoleDefinition['protocols'] => registry.roles.get(role)!.protocols;
+  const own = new Set(protocolsOf(parseNodeId(id)!.role).map(({ name }) => name));
+  return Object.entries(scenario.nodes)
+    .filter(([role, { length }]) => length > 0 && protocolsOf(role).some(({ name }) => own.has(name)))
+    .flatMap(([role, indices]) => indices.map((index) => makeNodeId(role, index)))
+    .filter((peer) => ways.between(id, peer).kind === 'direct');
+}

@@ -1,0 +1,47 @@
+/**
+ * What the parties of a trial hide from each other, and how they are bound to it. The ledger and the parties share
+ * this arithmetic; trials.ts has the rules.
+ */
+import { wholeBps } from '../../chain/ledger/amounts.ts';
+import { digestOf } from '../../chain/ledger/blocks.ts';
+import type { Digest } from '../../chain/simplex/votes.ts';
+import type { Challenge, Lease } from '../entries.ts';
+import { drawBelow } from './draws.ts';
+
+/** A worker's commitment under rules 2. Without the secret, an auditor cannot test shown checkpoints against it. */
+export const hiddenRoot = (root: Digest, secret: Digest): Digest => digestOf('market-hidden-root', [root, secret]);
+
+/**
+ * The segment whose end the worker must falsify, or null. The worker fixed its secret before the beacon drew the seed,
+ * so it cannot choose the plant, and only it knows the plant.
+ */
+export function plantOf({ seed, segments }: Challenge, secret: Digest, plantRateBps: number): number | null {
+  const mixed = digestOf('market-plant', [seed, secret]);
+  if (drawBelow(mixed, 'plant', BigInt(wholeBps)) >= plantRateBps) return null;
+  return Number(drawBelow(mixed, 'segment', BigInt(segments.length)));
+}
+
+/** `root` is that of the checkpoints which the auditor holds to be true; null if it got no data. */
+export type SealedFinding = { readonly job: Digest; readonly lease: number; readonly root: Digest | null };
+
+/** A seal names its auditor, as iExec's `resultSeal` does, so that no other can open a copy of it. */
+export const sealOf = (auditor: string, { job, lease, root }: SealedFinding, secret: Digest): Digest =>
+  digestOf('market-seal', [auditor, job, lease, root, secret]);
+
+/** The checkpoints of a lease with a trial, from its first state on: the shown ones, and later the revealed ones. */
+export function publishedCheckpoints({ artifact, challenge, ends }: Lease): Digest[] {
+  return [artifact, ...ends.map((_, segment) => ends[challenge!.segments.indexOf(segment)]!.after)];
+}
+
+/** The first segment whose end differs between two lists of checkpoints; null if they agree. */
+export function firstDifference(some: readonly Digest[], others: readonly Digest[]): number | null {
+  const segment = some.slice(1).findIndex((digest, index) => digest !== others[index + 1]);
+  return segment < 0 ? null : segment;
+}
+
+/**
+ * What a worker shows: its checkpoints, with false digests from the end of the planted segment on. Only the true state
+ * tells such a digest from a true one.
+ */
+export const withPlantedError = (checkpoints: readonly Digest[], plant: number | null): Digest[] =>
+  checkpoints.map((digest, index) => (index > (plant ?? Infinity) ? digestOf('market-planted', digest) : digest));

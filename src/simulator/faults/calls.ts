@@ -1,0 +1,165 @@
+/** The simulator as the owner of its nodes: the world of the driver of calls. Only a run with calls loads it. */
+import type { RoleDefinition } from '../../actors/define.ts';
+import { ActRefused } from '../../crypto/acts.ts';
+import { CallDriver, type CallOptions, type CallWorld, type SavedCalls } from '../../faults/calls/driver.ts';
+import { isAwaited, type MadeCall } from '../../faults/calls/plan.ts';
+import { beginOperation, type Operation, type OperationOutcome } from '../../host/operations.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import type { InputEvent } from '../../kernel/contract.ts';
+import type { DrawKey } from '../../kernel/draws.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { Chance } from '../chance.ts';
+import type { Intake } from '../node/intake.ts';
+import type { Lifecycle } from '../node/lifecycle.ts';
+import type { SimNode } from '../node/sim-node.ts';
+import type { Supervisor } from '../supervisor/supervisor.ts';
+import type { SimEvent, Timeline } from '../timeline.ts';
+import type { Recorder } from '../watching/recorder.ts';
+
+export interface CallParts {
+  readonly timeline: Timeline;
+  readonly chance: Chance;
+  readonly nodes: ReadonlyMap<NodeId, SimNode>;
+  readonly recorder: Recorder;
+  readonly intake: Intake;
+  readonly lifecycle: Pick<Lifecycle, 'isAbsent'>;
+  readonly supervisor?: Supervisor | undefined;
+  readonly world: { triggerFaults(kind: string, data: ValueMap, node: NodeId): void };
+}
+
+export interface SimCallOptions extends Omit<CallOptions, 'nodes'> {
+  /** How long a call may wait for its observation while no other call or fault happens; null for ever. */
+  readonly stalledAfterUs: Micros | null;
+  readonly virtualTimeMaxUs: Micros;
+  readonly onMade: (call: MadeCall) => void;
+}
+
+function isChange(event: SimEvent): boolean {
+  const { kind } = event;
+  if (kind === 'restart') return event.isAwaited;
+  return kind === 'faultBegin' || kind === 'faultEnd' || kind === 'start' || kind === 'leaving';
+}
+
+export class SimCalls implements CallWorld {
+  readonly driver: CallDriver;
+  readonly #parts: CallParts;
+  readonly #options: SimCallOptions;
+  /** Whether the run lasts until some nodes have finished. */
+  readonly #awaitsNodes: boolean;
+  /** The time of the last start or fault that is known; it may be in the future. */
+  #changeAt: Micros = 0;
+
+  constructor(parts: CallParts, options: SimCallOptions) {
+    this.#parts = parts;
+    this.#options = options;
+    this.#awaitsNodes = [...parts.nodes.values()].some(({ hosted }) => isAwaited(hosted, true));
+    const nodes = [...parts.nodes.keys()].filter((id) => parts.supervisor?.isSteward(id) !== true);
+    this.driver = new CallDriver(this, { ...options, nodes });
+  }
+
+  get owners(): CallWorld['owners'] {
+    return this.#parts.supervisor?.owners;
+  }
+
+  get now(): Micros {
+    return this.#parts.timeline.now;
+  }
+
+  get root(): DrawKey {
+    return this.#parts.chance.root;
+  }
+
+  /** The key outlasts reseeds, because a written call is queued earlier than the same call of a workload. */
+  schedule(at: Micros, moment: string): void {
+    this.#parts.timeline.push(at, this.#parts.chance.standing(moment), { kind: 'call', moment });
+  }
+
+  nodesInState(role: string, state: string): NodeId[] {
+    return [...this.#parts.nodes.values()]
+      .filter((node) => node.up && node.role === role && node.isIn(state))
+      .map(({ id }) => id);
+  }
+
+  isUp(node: NodeId): boolean {
+    return this.#parts.nodes.get(node)!.up;
+  }
+
+  isAbsent(node: NodeId): boolean {
+    return this.#parts.lifecycle.isAbsent(node) || this.#parts.supervisor?.isOutside(node) === true;
+  }
+
+  isHonest(node: NodeId): boolean {
+    return this.#parts.nodes.get(node)!.hosted.honest;
+  }
+
+  lastChangeAt(): Micros {
+    return this.#parts.timeline.entries().findLast(({ value }) => isChange(value))?.at ?? this.#changeAt;
+  }
+
+  roleOf(node: NodeId): RoleDefinition {
+    return this.#parts.nodes.get(node)!.hosted.role;
+  }
+
+  drawsOf(node: NodeId): number {
+    return Number(this.#parts.nodes.get(node)!.hosted.config['draws'] ?? 1);
+  }
+
+  deliver(id: NodeId, operation: Operation): void {
+    const { nodes, intake, chance } = this.#parts;
+    const node = nodes.get(id)!;
+    let event: InputEvent;
+    try {
+      event = beginOperation(node.secrets?.vault, operation);
+    } catch (error) {
+      if (error instanceof ActRefused) return this.driver.answered(operation.id, { declined: error.message });
+      throw error;
+    }
+    intake.inform(node, event, chance.named(`operation ${operation.id}`));
+  }
+
+  observe(node: NodeId, kind: string, data: ValueMap): void {
+    this.#parts.recorder.observe(node, kind, data, true);
+    this.#parts.world.triggerFaults(kind, data, node);
+  }
+
+  made(call: MadeCall): void {
+    this.#options.onMade(call);
+  }
+
+  /** An id may travel in messages, but only the called node has a client to answer. */
+  answered(node: NodeId, call: string, outcome: OperationOutcome, shown?: Value): void {
+    if (outcome.report !== undefined) this.driver.takeReport(call, outcome.report);
+    if (this.driver.nodeOf(call) === node) this.driver.answered(call, outcome, shown);
+  }
+
+  /** Ends the run's time if its calls and faults are long over when the next event is due, at `at`. */
+  endsBefore(at: Micros): boolean {
+    const { timeline } = this.#parts;
+    if (isChange(timeline.peek()!)) this.#changeAt = Math.max(this.#changeAt, at);
+    if (this.#parts.supervisor?.isBusy === true) return false;
+    if (this.#awaitsNodes || this.driver.isBusy || Math.min(at, this.#options.virtualTimeMaxUs) <= this.#endAt()) {
+      return false;
+    }
+    const coming = timeline.entries().findLast(({ value }) => isChange(value));
+    if (coming === undefined) timeline.skipTo(this.#endAt());
+    else this.#changeAt = coming.at;
+    return coming === undefined;
+  }
+
+  #endAt(): Micros {
+    const { plan, stalledAfterUs } = this.#options;
+    const waitUs = this.driver.isWaiting ? (stalledAfterUs ?? Infinity) : 0;
+    return Math.max(this.#changeAt, this.driver.lastEndAt) + Math.max(plan.endsAfterUs ?? Infinity, waitUs);
+  }
+
+  save(): Value {
+    return { driver: this.driver.save(), changeAt: this.#changeAt };
+  }
+
+  load(saved: Value): void {
+    const { driver, changeAt } = saved as { driver: SavedCalls; changeAt: Micros };
+    this.driver.load(driver);
+    this.#changeAt = changeAt;
+  }
+}

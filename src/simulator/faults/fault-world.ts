@@ -1,0 +1,79 @@
+/** The simulated world as the fault engine and restart policies see it. */
+import type { FaultWorld } from '../../faults/fault-engine.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { DnsFault } from '../../kernel/user-code/program-chart.ts';
+import type { Chance } from '../chance.ts';
+import type { Network } from '../network/network.ts';
+import type { Proxying } from '../network/proxying.ts';
+import type { Intake } from '../node/intake.ts';
+import type { Lifecycle } from '../node/lifecycle.ts';
+import { withFault, type SimNode } from '../node/sim-node.ts';
+import type { Playback } from '../playback/playback.ts';
+import type { Timeline } from '../timeline.ts';
+import type { Recorder } from '../watching/recorder.ts';
+import type { RestartedRole, RestartParts, Restarts } from '../world-options.ts';
+import type { Attackers } from './attackers.ts';
+import type { Floods } from './floods.ts';
+
+interface EarlierParts {
+  readonly timeline: Timeline;
+  readonly chance: Chance;
+  readonly recorder: Recorder;
+  readonly lifecycle: Lifecycle;
+  readonly playback: Playback | undefined;
+}
+
+/** The parts that are built after the engine. */
+interface LaterParts {
+  readonly network: Network;
+  readonly proxying: Proxying | undefined;
+  readonly attackers: Attackers | undefined;
+  readonly floods: Floods | undefined;
+}
+
+export function faultWorldOf(
+  { timeline, chance, recorder, lifecycle, playback }: EarlierParts,
+  later: () => LaterParts,
+): FaultWorld {
+  const ports = lifecycle.faultPorts();
+  // A paused proxy holds up the connections that it carries.
+  const rerouted = <Result>(node: NodeId, result: Result): Result => {
+    if (node === later().proxying?.node) later().network.cutsChanged();
+    return result;
+  };
+  return {
+    get now() {
+      return timeline.now;
+    },
+    schedule: (at, fault, kind) => timeline.push(at, chance.named(`fault ${fault} ${kind}`), { kind, fault }),
+    ...ports,
+    pauseNode: (node, fault) => rerouted(node, ports.pauseNode(node, fault)),
+    resumeNode: (node, fault) => rerouted(node, ports.resumeNode(node, fault)),
+    attack: (node, fault) => later().attackers?.of(fault)?.strike?.(node) === true,
+    flood: (node, fault, flood) => later().floods!.fault(node, fault, flood),
+    hasRecordedEnd: (node) => playback?.hasEndAt(node, timeline.now) === true,
+    cutsChanged: () => later().network.cutsChanged(),
+    release: (fault) => later().network.release(fault),
+    hit: (fault, what, node) => recorder.hit(fault, what, node),
+  };
+}
+
+/** Makes the supervisor of programs, if one of these nodes has a restart policy. */
+export function makeRestarts(nodes: readonly { role: RestartedRole }[], parts: RestartParts): Restarts | undefined {
+  return nodes.find(({ role }) => role.makeRestarts !== undefined)?.role.makeRestarts?.(parts);
+}
+
+/** The faults of a program's look-ups, as a field of its input. Where two differ, the later one counts. */
+export function dnsStateOf({ dnsFaults }: SimNode): { dns: DnsFault } | undefined {
+  return dnsFaults.size === 0 ? undefined : { dns: Object.assign({}, ...dnsFaults.values()) };
+}
+
+/** Begins or ends a fault of look-ups. The input goes through the mailbox, as the fault may strike within a step. */
+export function faultDns(intake: Intake, node: SimNode, fault: string, dns: DnsFault | null): void {
+  if (node.hosted.role.isProgram !== true) return;
+  node.dnsFaults = withFault(node.dnsFaults, fault, dns);
+  if (!node.up) return;
+
+  node.enqueue({ kind: 'host', event: { type: 'dnsChanged', ...dnsStateOf(node) }, drawKey: node.wakeKey });
+  intake.scheduleWake(node);
+}

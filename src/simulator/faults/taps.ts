@@ -1,0 +1,75 @@
+/**
+ * The frames that adversaries overhear: those that their declared tap covers, at the moment when they are sent.
+ *
+ * A tap also hears frames that are lost on the way, and delays nothing. What it heard is an input of the adversary like
+ * any other, so that it is in the trace and a fold needs no tap. The tap `traffic` differs: it sees a frame when it
+ * arrives, so it misses lost ones.
+ */
+import type { Sighting, Tap, Wrapping } from '../../actors/adversaries/define.ts';
+import type { Frame } from '../../host/frames.ts';
+import type { NodeSpecification } from '../../host/node.ts';
+import { childKey } from '../../kernel/draws.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { Timeline } from '../timeline.ts';
+
+interface Listener {
+  readonly node: NodeId;
+  readonly kinds: ReadonlySet<string>;
+  /** The nodes whose frames it hears; undefined means all. */
+  readonly senders: ReadonlySet<NodeId> | undefined;
+}
+
+export class Taps {
+  readonly #listeners: readonly Listener[];
+  readonly #ofTraffic: readonly Listener[];
+  readonly #timeline: Timeline;
+
+  constructor(nodes: readonly NodeSpecification[], timeline: Timeline) {
+    this.#timeline = timeline;
+    const withTap = (...taps: readonly Tap[]): Listener[] =>
+      nodes.flatMap(({ id, wrapping }) =>
+        wrapping !== undefined && taps.includes(wrapping.definition.tap) ? [listenerOf(id, wrapping)] : [],
+      );
+    this.#listeners = withTap('colluders', 'allHonest');
+    this.#ofTraffic = withTap('traffic');
+  }
+
+  /** Tells every observer of traffic that a frame has arrived. */
+  sight(frame: Frame, sentAt: Micros): void {
+    if (this.#ofTraffic.length > 0) this.#show(frame, sentAt);
+  }
+
+  #show(frame: Frame, sentAt: Micros): void {
+    for (const { node, kinds } of this.#ofTraffic) {
+      if (!kinds.has(frame.kind)) continue;
+      const { now } = this.#timeline;
+      const sighting: Sighting = { from: frame.from, to: frame.to, sentAt, arrivedAt: now, bytes: frame.sizeBytes };
+      const key = childKey(frame.drawKey, `tap ${node}`);
+      this.#timeline.push(now, key, { kind: 'overheard', node, event: { type: 'overheard', ...sighting } });
+    }
+  }
+
+  /** Tells every adversary whose tap covers this frame. */
+  overhear(frame: Frame): void {
+    if (this.#listeners.length > 0) this.#tell(frame);
+  }
+
+  #tell(frame: Frame): void {
+    for (const { node, kinds, senders } of this.#listeners) {
+      if (!kinds.has(frame.kind) || frame.from === node || senders?.has(frame.from) === false) continue;
+      const { from, to, message } = frame;
+      const key = childKey(frame.drawKey, `tap ${node}`);
+      this.#timeline.push(this.#timeline.now, key, {
+        kind: 'overheard',
+        node,
+        event: { type: 'overheard', from, to, message },
+      });
+    }
+  }
+}
+
+function listenerOf(node: NodeId, { definition, liars }: Wrapping): Listener {
+  const kinds = new Set(definition.overhears);
+  return { node, kinds, senders: definition.tap === 'colluders' ? new Set(liars) : undefined };
+}

@@ -1,0 +1,302 @@
+/**
+ * Connections between pairs of nodes, as libp2p keeps them over TCP.
+ *
+ * Each end has a view of its own: after a partition or a silent death one end may believe in a connection
+ * that is gone. A direction counts its frames, so that a break can deliver an unknown prefix of
+ * those in flight by remembering one number.
+ */
+import type { Frame } from '../../host/frames.ts';
+import { assert } from '../../kernel/assert.ts';
+import type { Value } from '../../kernel/codec.ts';
+import { NameTable } from '../../kernel/collections/name-table.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { FrameEvent } from '../timeline.ts';
+
+/** One protocol's frames in one direction: they arrive in the order in which they were sent. */
+export interface Channel {
+  /** When the message of its last frame arrives, without blobs; urgent frames follow it. */
+  lastWords: Micros;
+  /** When its last frame arrives with its blobs; all that is not urgent comes behind it. */
+  lastArrival: Micros;
+  /** When the receiver's ingress is through with the last frame that was not urgent. */
+  lastAdmission: Micros;
+  /** Frames that a rule holds back, and all that were sent behind them. */
+  held: { frame: Frame; fault: string }[];
+}
+
+export interface CarriedBlob {
+  readonly name: string;
+  /** The first letters of its name as a number, by which most others are passed over without comparing texts. */
+  readonly tag: number;
+  /** When its last bit leaves the sender, and when it arrives. */
+  readonly left: Micros;
+  readonly arrival: Micros;
+}
+
+/** Blobs that a direction remembers: a node keeps a model for a round or two, and its share. */
+export const carriedBlobsMax = 32;
+
+export interface Direction {
+  sent: number;
+  delivered: number;
+  /** The last order that may still be delivered; set when the connection breaks. */
+  cut: number;
+  /** No frame of the pair arrives before a lost one has been retransmitted. */
+  lossUntil: Micros;
+  /** When the connection broke: blobs that were still on their way then are lost. */
+  severedAt: Micros;
+  /** Frames that arrived at a partition and wait for its end, and those behind them, in order. */
+  stalled: FrameEvent[];
+  /**
+   * The newest blobs that it carried, the last one last: a live node asks for none that it has, or that is on its way.
+   */
+  carried: CarriedBlob[];
+  /** The large messages that may still be on their way. */
+  large: readonly { readonly arrival: Micros; readonly bulkBytes: number }[];
+  channels: NameTable<Channel>;
+}
+
+export interface Connection {
+  readonly a: NodeId;
+  readonly b: NodeId;
+  number: number;
+  /** Whether both ends really talk over it. */
+  alive: boolean;
+  /** Whether each end believes that it is up. */
+  viewA: boolean;
+  viewB: boolean;
+  dialing: boolean;
+  dialStartedAt: Micros;
+  attempt: number;
+  /** Since when the pair is cut without a break; −1 when it is not. */
+  cutSince: Micros;
+  /** Frames that wait for a dial. */
+  pending: Frame[];
+  /** The end that left gracefully, whose last frames are still delivered; empty when none did. */
+  closedBy: NodeId | '';
+  forth: Direction;
+  back: Direction;
+}
+
+const noLargeMessages: Direction['large'] = [];
+
+function freshDirection(): Direction {
+  const never = Number.MAX_SAFE_INTEGER;
+  return {
+    sent: 0,
+    delivered: 0,
+    cut: never,
+    lossUntil: 0,
+    severedAt: never,
+    stalled: [],
+    carried: [],
+    large: noLargeMessages,
+    channels: new NameTable(),
+  };
+}
+
+export function directionOf(connection: Connection, from: NodeId): Direction {
+  return from === connection.a ? connection.forth : connection.back;
+}
+
+export function viewOf(connection: Connection, node: NodeId): boolean {
+  return node === connection.a ? connection.viewA : connection.viewB;
+}
+
+export function setView(connection: Connection, node: NodeId, up: boolean): void {
+  if (node === connection.a) connection.viewA = up;
+  else connection.viewB = up;
+}
+
+export function peerOf(connection: Connection, node: NodeId): NodeId {
+  return node === connection.a ? connection.b : connection.a;
+}
+
+/** Starts a new connection between the same two nodes. */
+export function renew(connection: Connection): void {
+  connection.number += 1;
+  connection.alive = true;
+  connection.viewA = true;
+  connection.viewB = true;
+  connection.dialing = false;
+  connection.cutSince = -1;
+  connection.closedBy = '';
+  connection.forth = freshDirection();
+  connection.back = freshDirection();
+}
+
+/** The channel of a protocol in one direction. */
+export function channelOf({ channels }: Direction, protocol: string): Channel {
+  return channels.get(protocol) ?? channels.add(protocol, { lastWords: 0, lastArrival: 0, lastAdmission: 0, held: [] });
+}
+
+/** Every pair that ever talked, found by either end. */
+export class ConnectionTable {
+  readonly #indexOf: (node: NodeId) => number;
+  /** Each connection is stored under the indexes of both endpoints. */
+  readonly #byEnds: (Map<number, Connection> | undefined)[];
+  readonly #all: Connection[] = [];
+
+  constructor(nodes: number, indexOf: (node: NodeId) => number) {
+    this.#indexOf = indexOf;
+    this.#byEnds = Array.from({ length: nodes }, () => undefined);
+  }
+
+  /** The connection that carries a frame. */
+  under({ from, to, sender, receiver }: Frame): Connection {
+    // Both directions use one entry, which is then more often in the processor's cache.
+    return this.#byEnds[Math.max(sender!, receiver!)]?.get(Math.min(sender!, receiver!)) ?? this.between(from, to);
+  }
+
+  /** The connection of a pair, made on first use. */
+  between(left: NodeId, right: NodeId): Connection {
+    const known = this.#byEnds[this.#indexOf(left)]?.get(this.#indexOf(right));
+    if (known !== undefined) return known;
+    assert(left !== right, () => `${left} needs no connection to itself`);
+    const [a, b] = this.#indexOf(left) < this.#indexOf(right) ? [left, right] : [right, left];
+    const connection: Connection = {
+      a,
+      b,
+      number: 0,
+      alive: false,
+      viewA: false,
+      viewB: false,
+      dialing: false,
+      dialStartedAt: 0,
+      attempt: 0,
+      cutSince: -1,
+      pending: [],
+      closedBy: '',
+      forth: freshDirection(),
+      back: freshDirection(),
+    };
+    this.#add(connection);
+    return connection;
+  }
+
+  #add(connection: Connection): void {
+    this.#all.push(connection);
+    const a = this.#indexOf(connection.a);
+    const b = this.#indexOf(connection.b);
+    (this.#byEnds[a] ??= new Map()).set(b, connection);
+    (this.#byEnds[b] ??= new Map()).set(a, connection);
+  }
+
+  /** Connections of a node, by the id of the other end. */
+  of(node: NodeId): Connection[] {
+    return this.#inOrder([...(this.#byEnds[this.#indexOf(node)]?.values() ?? [])]);
+  }
+
+  /** The connections for which something holds, in id order. */
+  where(holds: (connection: Connection) => boolean): Connection[] {
+    return this.#inOrder(this.#all.filter(holds));
+  }
+
+  #inOrder(connections: Connection[]): Connection[] {
+    const indexOf = this.#indexOf;
+    return connections.sort((one, other) =>
+      one.a === other.a ? indexOf(one.b) - indexOf(other.b) : indexOf(one.a) - indexOf(other.a),
+    );
+  }
+
+  *values(): Generator<Value> {
+    for (const connection of this.#all) {
+      for (const frame of connection.pending) yield frame.message;
+      for (const direction of [connection.forth, connection.back]) {
+        for (const { frame } of direction.stalled) yield frame.message;
+        for (const channel of direction.channels.values()) for (const { frame } of channel.held) yield frame.message;
+      }
+    }
+  }
+
+  save(): Value {
+    const plainDirection = (direction: Direction): unknown => ({
+      ...direction,
+      stalled: [...direction.stalled],
+      carried: [...direction.carried],
+      channels: direction.channels
+        .entries()
+        .map(([protocol, channel]) => ({ protocol, ...channel, held: [...channel.held] })),
+    });
+    const plain = this.where(() => true).map((connection) => ({
+      ...connection,
+      pending: [...connection.pending],
+      forth: plainDirection(connection.forth),
+      back: plainDirection(connection.back),
+    }));
+    return plain as unknown as Value;
+  }
+
+  load(saved: Value): void {
+    this.#all.length = 0;
+    this.#byEnds.fill(undefined);
+    // Fields are written out, so that a loaded connection has the shape of a new one, which the engine's compiled code
+    // expects.
+    for (const plain of saved as unknown as (Omit<Connection, 'forth' | 'back'> &
+      Record<'forth' | 'back', SavedDirection>)[]) {
+      const {
+        a,
+        b,
+        number,
+        alive,
+        viewA,
+        viewB,
+        dialing,
+        dialStartedAt,
+        attempt,
+        cutSince,
+        pending,
+        closedBy,
+        forth,
+        back,
+      } = plain;
+      this.#add({
+        a,
+        b,
+        number,
+        alive,
+        viewA,
+        viewB,
+        dialing,
+        dialStartedAt,
+        attempt,
+        cutSince,
+        pending: pending.slice(),
+        closedBy,
+        forth: loadedDirection(forth),
+        back: loadedDirection(back),
+      });
+    }
+  }
+}
+
+type SavedDirection = Omit<Direction, 'channels'> & { channels: (Channel & { protocol: string })[] };
+
+function loadedDirection({
+  sent,
+  delivered,
+  cut,
+  lossUntil,
+  severedAt,
+  stalled,
+  carried,
+  large,
+  channels: saved,
+}: SavedDirection): Direction {
+  const channels = new NameTable<Channel>();
+  for (const { protocol, lastWords, lastArrival, lastAdmission, held } of saved) {
+    channels.add(protocol, { lastWords, lastArrival, lastAdmission, held: held.slice() });
+  }
+  return {
+    sent,
+    delivered,
+    cut,
+    lossUntil,
+    severedAt,
+    stalled: stalled.slice(),
+    carried: carried.slice(),
+    large,
+    channels,
+  };
+}

@@ -1,0 +1,259 @@
+/**
+ * Streams: frames in order over a connection, as libp2p carries them over TCP.
+ *
+ * Loss delays a frame and those behind it by retransmission; what a fault holds back is held with
+ * everything behind it on its channel; a partition stalls both directions until it heals or an end gives
+ * up. A stream never reorders, doubles or corrupts; only what is urgent passes frames that wait for their blobs.
+ */
+import { alter, alterPayload } from '../../faults/alter.ts';
+import { judgeFrame, lossOf, type Judgement } from '../../faults/rules.ts';
+import type { Frame } from '../../host/frames.ts';
+import { bulkBytesOf } from '../../host/large-messages.ts';
+import { pow } from '../../kernel/arithmetic.ts';
+import { drawUniform, purposes, runLength } from '../../kernel/draws.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { limits } from '../../kernel/limits.ts';
+import { forEachBlobRef } from '../../kernel/storage/blobs.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { FrameEvent } from '../timeline.ts';
+import type { Breaks } from './breaks.ts';
+import {
+  carriedBlobsMax,
+  channelOf,
+  directionOf,
+  viewOf,
+  type CarriedBlob,
+  type Channel,
+  type Connection,
+  type Direction,
+} from './connections.ts';
+import { leaveSender, refuse, type NetworkParts } from './network-parts.ts';
+
+/** What a frame names, as its direction has to carry it. */
+interface BlobsToCarry {
+  /** Names of those that have yet to be carried. */
+  readonly fresh: readonly string[];
+  readonly blobBytes: number;
+  /** When the last of the others has left, and is there. */
+  readonly before: Pick<CarriedBlob, 'left' | 'arrival'>;
+}
+
+const noBlobs: BlobsToCarry = { fresh: [], blobBytes: 0, before: { left: 0, arrival: 0 } };
+
+const tagOf = (name: string): number => (name.charCodeAt(0) << 16) | (name.charCodeAt(1) << 8) | name.charCodeAt(2);
+
+/** No connection carries a blob twice: a node that is told of one again has it, or waits for the first copy. */
+function blobsToCarry({ carried }: Direction, { message, bulkBytes = 0, isData }: Frame): BlobsToCarry {
+  if (isData === true) return { ...noBlobs, blobBytes: bulkBytes };
+  const fresh: string[] = [];
+  let blobBytes = bulkBytes;
+  let left = 0;
+  let arrival = 0;
+  forEachBlobRef(message, ({ blob, bytes }) => {
+    const tag = tagOf(blob);
+    const known = carried.find((one) => one.tag === tag && one.name === blob);
+    if (known !== undefined) {
+      left = Math.max(left, known.left);
+      arrival = Math.max(arrival, known.arrival);
+    } else if (!fresh.includes(blob)) {
+      fresh.push(blob);
+      blobBytes += bytes;
+    }
+  });
+  return { fresh, blobBytes, before: { left, arrival } };
+}
+
+function noteCarried({ carried }: Direction, names: readonly string[], left: Micros, arrival: Micros): void {
+  for (const name of names) carried.push({ name, tag: tagOf(name), left, arrival });
+  while (carried.length > carriedBlobsMax) carried.shift();
+}
+
+/** Losses in a row that are told apart; 2^30 retransmission time-outs are beyond any stall limit. */
+const lossesMax = 30;
+
+export class Streams {
+  readonly #parts: NetworkParts;
+  readonly #breaks: Breaks;
+
+  constructor(parts: NetworkParts, breaks: Breaks) {
+    this.#parts = parts;
+    this.#breaks = breaks;
+  }
+
+  /** Sends over a connection that the sender considers open. */
+  send(connection: Connection, frame: Frame): void {
+    const { world } = this.#parts;
+    if (!connection.alive) {
+      // The other end may be gone without this one knowing: then the frame goes nowhere.
+      world.fate(frame, 'lost');
+      return this.#breaks.sentIntoNothing(connection, frame);
+    }
+    const direction = directionOf(connection, frame.from);
+    const channel = channelOf(direction, frame.protocol);
+    const waiting = direction.sent - direction.delivered + channel.held.length;
+    if (waiting >= limits.sendQueueFramesMax) return refuse(this.#parts, frame, 'queueFull');
+    if (frame.bulkBytes !== undefined && this.#queuedBytes(direction, channel) >= limits.sendQueueBytesMax) {
+      return refuse(this.#parts, frame, 'queueFull');
+    }
+    this.#offer(connection, direction, channel, frame);
+  }
+
+  /** The bytes of the large messages that are on their way, stalled or held. */
+  #queuedBytes(direction: Direction, { held }: Channel): number {
+    direction.large = direction.large.filter(({ arrival }) => arrival > this.#parts.world.now);
+    return bulkBytesOf(direction.large) + bulkBytesOf([...held, ...direction.stalled].map(({ frame }) => frame));
+  }
+
+  /** Asks the rules about a frame and sends it on, or holds it back. */
+  #offer(connection: Connection, direction: Direction, channel: Channel, frame: Frame): void {
+    const { world } = this.#parts;
+    const judgement = judgeFrame(world.rules, world.named, frame);
+    const { verdict, fault } = judgement;
+    if (verdict.kind === 'hold' || channel.held.length > 0) {
+      // A frame queued behind a held one is judged when it is released.
+      if (verdict.kind === 'hold') world.hit(fault, frame, 'hold');
+      channel.held.push({ frame, fault: verdict.kind === 'hold' ? fault : '' });
+      return world.fate(frame, 'held');
+    }
+    if (fault !== '') world.hit(fault, frame, verdict.kind);
+    if (verdict.kind === 'drop') {
+      world.tellOfLoss(frame);
+      return world.fate(frame, 'dropped');
+    }
+    if (verdict.kind === 'break') {
+      world.fate(frame, 'broke');
+      if (!judgement.named) world.struck(frame, { fault, verdict: 'break', delayUs: 0 });
+      return this.#breaks.break(connection, frame.from, 'broken', frame.drawKey);
+    }
+    if (judgement.delayedBy.length > 0) for (const delaying of judgement.delayedBy) world.hit(delaying, frame, 'delay');
+    if (verdict.kind !== 'tamper') return this.#launch(connection, direction, channel, frame, judgement);
+    world.fate(frame, 'altered');
+    if (!judgement.named) world.struck(frame, { fault, verdict: 'tamper', delayUs: judgement.delayUs });
+    const altered = world.isProgram(frame.from) ? alterPayload(frame) : alter(frame);
+    this.#launch(connection, direction, channel, altered, judgement);
+  }
+
+  #launch(
+    connection: Connection,
+    direction: Direction,
+    channel: Channel,
+    frame: Frame,
+    { delayUs, named }: Judgement,
+  ): void {
+    const { world, links, environment } = this.#parts;
+    direction.sent += 1;
+    const { fresh, blobBytes, before } = frame.blobBytes === 0 ? noBlobs : blobsToCarry(direction, frame);
+    if (blobBytes < frame.blobBytes) world.spared(frame, frame.blobBytes - blobBytes);
+    const left = leaveSender(this.#parts, frame, blobBytes);
+    // A named frame that is late holds up what is behind it, as one that is retransmitted does.
+    const wait = named ? delayUs : this.#retransmissionWait(frame, delayUs);
+    const travel =
+      links.latency(frame.drawKey, frame.from, frame.to, frame.sender, frame.receiver) + (named ? 0 : delayUs);
+    let words = left.words + travel + wait;
+    if (wait > environment.stallLimitUs) {
+      const giveUpAt = left.words + environment.stallLimitUs;
+      this.#giveUpAt(giveUpAt, connection, frame, direction.sent);
+      words = giveUpAt + 1; // Nothing gets past this frame any more.
+    }
+    words = Math.max(words, direction.lossUntil + 1, channel.lastWords + 1);
+    if (wait > 0) direction.lossUntil = words;
+    channel.lastWords = words;
+    let arrival = words;
+    if (!frame.urgent) {
+      // Its blobs follow its message, delayed by their transmission time.
+      arrival = Math.max(words + left.whole - left.words, before.arrival, channel.lastArrival + 1);
+      channel.lastArrival = arrival;
+    }
+    if (frame.bulkBytes !== undefined) direction.large = [...direction.large, { arrival, bulkBytes: frame.bulkBytes }];
+    const wholeLeft = Math.max(left.whole, before.left);
+    if (fresh.length > 0) noteCarried(direction, fresh, wholeLeft, arrival);
+    world.push(arrival, frame.drawKey, {
+      kind: 'frame',
+      frame,
+      connection: connection.number,
+      order: direction.sent,
+      blobBytes,
+      left: wholeLeft,
+      admitted: false,
+    });
+  }
+
+  #giveUpAt(at: Micros, { number }: Connection, { from, to, drawKey }: Frame, order: number): void {
+    this.#parts.world.push(at, drawKey, { kind: 'giveUp', from, to, connection: number, order });
+  }
+
+  /** The k-th retransmission waits rto · 2^k, so k losses in a row cost rto · (2^k − 1). */
+  #retransmissionWait(frame: Frame, delayUs: Micros): Micros {
+    const { world, environment } = this.#parts;
+    const ofLink = world.isLocal(frame) ? 0 : environment.loss;
+    const { loss, fault } = lossOf(world.rules, frame, ofLink);
+    if (loss === 0) return 0;
+    const u = drawUniform(frame.drawKey, purposes.loss);
+    const losses = runLength(u, loss, lossesMax);
+    if (losses === 0) return 0;
+    const byFault = fault !== '' && losses > runLength(u, ofLink, lossesMax);
+    if (byFault) world.hit(fault, frame, 'loss');
+    world.fate(frame, 'retransmitted');
+    const wait = environment.retransmitUs * (pow(2, losses) - 1);
+    world.struck(frame, { fault: byFault ? fault : '', verdict: 'delay', delayUs: delayUs + wait });
+    return wait;
+  }
+
+  /** Whether a frame that has travelled may be delivered; one that may not is lost or stalls. */
+  passes(connection: Connection, event: FrameEvent): boolean {
+    const { world } = this.#parts;
+    const { frame, order } = event;
+    const direction = directionOf(connection, frame.from);
+    // What it names may be on its way with a frame before it.
+    const isHalf = frame.blobBytes > 0 && event.left > direction.severedAt;
+    if (event.connection !== connection.number || order > direction.cut || isHalf || !viewOf(connection, frame.to)) {
+      world.fate(frame, 'lost');
+      return false;
+    }
+    if (event.admitted) return true; // It had crossed before any cut and waited for the ingress only.
+    const isCut = connection.cutSince >= 0;
+    if (!isCut && direction.stalled.length === 0) return true;
+    if (isCut) {
+      world.hit(world.cutBy(frame.from, frame.to), frame, 'cut');
+      world.fate(frame, 'stalled');
+    }
+    direction.stalled.push(event);
+    return false;
+  }
+
+  /** A partition is over: each direction retransmits what stalled, within one retransmission time-out. */
+  scheduleResume(connection: Connection): void {
+    const { world, environment } = this.#parts;
+    for (const { stalled } of [connection.forth, connection.back]) {
+      const first = stalled[0];
+      if (first === undefined) continue;
+      const { from, to, drawKey } = first.frame;
+      const wait = Math.ceil(drawUniform(drawKey, purposes.keepAlive) * environment.retransmitUs);
+      world.push(world.now + wait, drawKey, { kind: 'resume', from, to, connection: connection.number });
+    }
+  }
+
+  /** Takes what stalled on its way from a node, in order; nothing while it is cut again. */
+  resume(connection: Connection, from: NodeId, number: number): readonly FrameEvent[] {
+    if (connection.number !== number || connection.cutSince >= 0) return [];
+    const direction = directionOf(connection, from);
+    const { stalled } = direction;
+    direction.stalled = [];
+    return stalled;
+  }
+
+  /** Frames that a fault held go on in order; frames that another rule holds stay. */
+  release(connection: Connection, fault: string): void {
+    for (const direction of [connection.forth, connection.back]) {
+      for (const channel of direction.channels.values()) {
+        if (!channel.held.some((held) => held.fault === fault)) continue;
+        const { held } = channel;
+        channel.held = [];
+        for (const { frame } of held) {
+          if (connection.alive) this.#offer(connection, direction, channel, frame);
+          else this.#parts.world.fate(frame, 'lost'); // One of those before it broke the connection.
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,170 @@
+/**
+ * Computation in virtual time.
+ *
+ * A task's duration comes from a device model, not from the machine at hand; its result is not
+ * needed before its due time, so it is begun at once on the threads of the pool and joined when it
+ * is due. The order of events never depends on which thread was faster.
+ */
+import type { DeviceEnvironment } from '../../faults/environment.ts';
+import { taskAskedFor, type Caller, type Job, type TaskRunner } from '../../host/task-runner.ts';
+import { assert } from '../../kernel/assert.ts';
+import type { Value } from '../../kernel/codec.ts';
+import { NameTable } from '../../kernel/collections/name-table.ts';
+import type { ComputeCommand } from '../../kernel/contract.ts';
+import { drawUniform, logNormal, purposes } from '../../kernel/draws.ts';
+import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
+import { limits } from '../../kernel/limits.ts';
+import type { Ways } from '../../kernel/network/machines.ts';
+import { deviceFailed, type TaskDefinition } from '../../kernel/node/tasks.ts';
+import { microsPerSecond, type Micros } from '../../kernel/time.ts';
+import type { Chance } from '../chance.ts';
+
+interface UnderWay {
+  readonly incarnation: number;
+  readonly command: ComputeCommand;
+  job: Job;
+}
+
+const clearedJob: Job = { answer: () => ({ refused: deviceFailed }), ready: () => Promise.resolve() };
+
+export class SimCompute {
+  readonly #environment: DeviceEnvironment;
+  readonly #chance: Chance;
+  readonly #taskOf: (node: NodeId, name: string) => TaskDefinition | undefined;
+  readonly #runner: TaskRunner;
+  readonly #ways: Ways | undefined;
+  /** By node; a node has few at a time. */
+  readonly #underWay = new Map<NodeId, UnderWay[]>();
+  /** What the names of tasks mean, by node. */
+  readonly #meant = new Map<NodeId, NameTable<TaskDefinition | undefined>>();
+  readonly #speeds = new Map<NodeId, number>();
+  /** The nodes that have called the scenario's program. */
+  readonly #callers = new Map<NodeId, Caller>();
+
+  constructor(
+    environment: DeviceEnvironment,
+    chance: Chance,
+    tasks: ReadonlyMap<string, TaskDefinition>,
+    runner: TaskRunner,
+    versionOf: (node: NodeId) => string | undefined = () => undefined,
+    ways?: Ways,
+  ) {
+    this.#ways = ways;
+    this.#taskOf = (node, name) => taskAskedFor(tasks, node, name, versionOf(node));
+    this.#environment = environment;
+    this.#chance = chance;
+    this.#runner = runner;
+  }
+
+  /** A node's own speed: nodes differ, and a node keeps its speed for the whole run. */
+  #flopsPerSecond(node: NodeId, flopsPerSecond = this.#environment.flopsPerSecond): number {
+    const { sigma } = this.#environment;
+    let speed = this.#speeds.get(node);
+    if (speed === undefined) {
+      const key = this.#chance.standing(`${this.#ways?.firstOf(node) ?? node} device`);
+      speed = logNormal(drawUniform(key, purposes.device), flopsPerSecond, sigma);
+      this.#speeds.set(node, speed);
+    }
+    return speed;
+  }
+
+  /** Begins a task and returns its virtual duration. `medianSpeed` is that of the node's device, if it has its own. */
+  begin(node: NodeId, incarnation: number, command: ComputeCommand, slowFactor: number, medianSpeed?: number): Micros {
+    let meant = this.#meant.get(node);
+    if (meant === undefined) this.#meant.set(node, (meant = new NameTable()));
+    const task = meant.get(command.task) ?? meant.add(command.task, this.#taskOf(node, command.task));
+    assert(task !== undefined, () => `${node} asked for the task "${command.task}", which is not defined`);
+    const tasks = this.#tasksOf(node);
+    const isNew = placeOf(tasks, incarnation, command.task, command.key) < 0;
+    assert(isNew, () => `${node} asked for ${command.task} "${command.key}" while it was under way`);
+    assert(
+      tasks.length < limits.tasksPerNodeMax,
+      () => `${node} has more than ${limits.tasksPerNodeMax} tasks under way`,
+    );
+    if (task.asksProgram?.(command.input) && !this.#callers.has(node)) this.#callers.set(node, { node, clears: 0 });
+    tasks.push({ incarnation, command, job: this.#runner.begin(task, command.input, this.#callers.get(node)) });
+    const seconds = (task.work(command.input) / this.#flopsPerSecond(node, medianSpeed)) * slowFactor;
+    return Math.max(1, Math.ceil(seconds * microsPerSecond));
+  }
+
+  /** The job that is due, which may not be ready yet; undefined when its node has died since. */
+  due(node: NodeId, incarnation: number, task: string, key: string): Job | undefined {
+    const tasks = this.#tasksOf(node);
+    const place = placeOf(tasks, incarnation, task, key);
+    return place < 0 ? undefined : tasks[place]!.job;
+  }
+
+  /** Takes the job that is due out; undefined when its node has died since. */
+  finish(node: NodeId, incarnation: number, task: string, key: string): Job | undefined {
+    const tasks = this.#tasksOf(node);
+    const place = placeOf(tasks, incarnation, task, key);
+    return place < 0 ? undefined : tasks.splice(place, 1)[0]!.job;
+  }
+
+  #tasksOf(node: NodeId): UnderWay[] {
+    let tasks = this.#underWay.get(node);
+    if (tasks === undefined) this.#underWay.set(node, (tasks = []));
+    return tasks;
+  }
+
+  /** See `ComputePort.clear`. The tasks fail when they are due. */
+  clear(node: NodeId): void {
+    for (const task of this.#tasksOf(node)) task.job = clearedJob;
+    const caller = this.#callers.get(node);
+    if (caller !== undefined) this.#callers.set(node, { node, clears: caller.clears + 1 });
+  }
+
+  /** Forgets what a dead incarnation had asked for. */
+  abandon(node: NodeId): void {
+    this.clear(node);
+    this.#underWay.delete(node);
+    this.#meant.delete(node);
+  }
+
+  *values(): Generator<Value> {
+    for (const tasks of this.#underWay.values()) for (const { command } of tasks) yield command.input;
+  }
+
+  /** The callers, then the pending tasks, which a restored world computes again. */
+  save(): Value {
+    const callers = inIdOrder(this.#callers.keys()).map((node) => ({ node, clears: this.#callers.get(node)!.clears }));
+    const tasks = inIdOrder(this.#underWay.keys()).flatMap((node) =>
+      this.#tasksOf(node).map(({ incarnation, job, command: { task, key, input } }) => ({
+        node,
+        incarnation,
+        task,
+        key,
+        input,
+        ...(job === clearedJob && { isCleared: true }),
+      })),
+    );
+    return [...callers, ...tasks];
+  }
+
+  load(saved: Value): void {
+    type SavedTask = { node: NodeId; incarnation: number; task: string; key: string; input: Value; isCleared?: true };
+    this.#underWay.clear();
+    this.#meant.clear();
+    this.#callers.clear();
+    for (const entry of saved as (SavedTask | { node: NodeId; clears: number })[]) {
+      if ('clears' in entry) {
+        this.#callers.set(entry.node, { ...entry });
+        continue;
+      }
+      const { node, incarnation, task, key, input, isCleared } = entry;
+      const definition = this.#taskOf(node, task);
+      assert(definition !== undefined, () => `a checkpoint names the task "${task}", which is not defined`);
+      this.#tasksOf(node).push({
+        incarnation,
+        command: { type: 'compute', task, key, input },
+        job: isCleared ? clearedJob : this.#runner.begin(definition, input, this.#callers.get(node)),
+      });
+    }
+  }
+}
+
+function placeOf(tasks: readonly UnderWay[], incarnation: number, task: string, key: string): number {
+  return tasks.findIndex(
+    (one) => one.command.task === task && one.command.key === key && one.incarnation === incarnation,
+  );
+}
