@@ -116,7 +116,7 @@ def answer_requests(server):
     memory = _Memory()
     while (request := channel.receive(memory.take)) is not None:
         head, body = request
-        if head["call"] == "restart":
+        if head.get("call") == "restart":
             # Only a new start would read the files that the trainer has written meanwhile.
             if restart is None or _copy.has_written:
                 return
