@@ -38,8 +38,10 @@ const missingFrom = <Item>(list: readonly Item[], items: readonly Item[] = []): 
   items.filter((item) => !list.some((other) => isSame(item, other)));
 
 /** The parts of an `allOf` without their descriptions, which Effect puts there. */
-const constraintsOf = (allOf: unknown = []): JsonSchema[] =>
-  (allOf as JsonSchema[]).map(({ description: _, ...rest }) => rest).filter((part) => Object.keys(part).length > 0);
+const constraintsOf = (allOf: unknown = []): object[] =>
+  (allOf as JsonSchema[])
+    .map((part) => Object.fromEntries(Object.entries(part).filter(([keyword]) => keyword !== 'description')))
+    .filter((part) => Object.keys(part).length > 0);
 
 /** The keywords by which `wide` refuses a value that `narrow` takes, without those of its parts. */
 function stricterKeywords(wide: JsonSchema, narrow: JsonSchema): string[] {
