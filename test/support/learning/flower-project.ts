@@ -75,7 +75,7 @@ export function writeFlowerProject(folder: string): string {
 }
 
 /** Puts a text before the first occurrence of `place` in a file of the project. */
-export function insertBefore(folder: string, name: keyof typeof files, place: string, text: string): void {
+export function insertBefore(folder: string, name: string, place: string, text: string): void {
   const before = readFileSync(join(folder, name), 'utf8');
   assert(before.includes(place), `${name} has "${place}"`);
   writeFileSync(join(folder, name), before.replace(place, text + place));
