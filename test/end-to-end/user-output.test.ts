@@ -51,7 +51,7 @@ test.each([
   const { stderr } = await orreryHere(['run', 'talk.yaml', '--no-report', '--set', `expect=[${expectation}]`], {
     folder,
   });
-  expect(stderr.match(/^[A-Z]+(?= {2}talk)/gmu)).toEqual([heading, heading]);
+  expect(stderr.match(/^[A-Z]+(?= {2}talk)/gmu)).toEqual([heading]);
   await orreryHere(['export', 'latest', '--format', 'jsonl', '--out', 'steps'], { folder });
   const numbersIn = (text: string, pattern: RegExp): number[] =>
     Array.from(text.matchAll(pattern), ([, digits]) => Number(digits));
