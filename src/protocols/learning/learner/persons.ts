@@ -1,42 +1,70 @@
 /**
- * How a learner uses the rows of enrolled persons, within its vault. A training takes all persons who can pay, and a
+ * The learner's one entry to enrolled rows, within its vault. A training takes all persons who can pay, and a
  * data lease all of its cohort or none.
  */
 import type { ActContext } from '../../../crypto/acts.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { decodeDataset, joinDatasets, type Dataset } from '../../../ml/data/dataset.ts';
 import { epsilonOf, type Budget, type Charge, type Limit } from '../../personal-data/budget.ts';
-import type { Use } from '../../personal-data/consent.ts';
+import { isConsent, type AnyConsent, type Use } from '../../personal-data/consent.ts';
 import {
   chargedBudget,
   personalHandles,
   openRows,
+  readBudget,
   type Exclusion,
   type Person,
   type SealedRows,
 } from '../../personal-data/store.ts';
 
-/** What one training costs each person. `limit` holds beside the person's own. */
-export type Cost = { readonly charge: Charge; readonly limit?: Limit };
+/** Whose rows are opened, and for what. Without a `purpose`, that of the first usable person holds. */
+export type PersonsOrder = Omit<Use, 'purpose'> & {
+  readonly node: NodeId;
+  readonly purpose: string | null;
+  readonly takes: (person: SealedRows, place: number) => boolean;
+  /** What the training costs each person. `limit` holds beside the person's own. */
+  readonly cost?: { readonly charge: Charge; readonly limit: Limit | undefined } | null;
+  /** With this, a budget is read even without a cost, and must pass. */
+  readonly hasBudgetLeft?: (budget: Budget) => boolean;
+  readonly personsMax?: number;
+};
 
-/** A person's plaintext rows, and the budget with the training's charge in it; null for a training without cost. */
-export type OpenedPerson = { readonly person: Person; readonly rows: Uint8Array; readonly budget: Budget | null };
+/** A person's plaintext rows, and the budget with the training's charge in it. `place` is that among the sealed rows. */
+export type OpenedPerson = { person: Person; place: number; rows: Uint8Array; budget: Budget | null };
 
-/** Decrypts a person's rows if their consent covers the use and their budget the cost. It stores nothing. */
-export function openPerson(
-  vault: ActContext,
-  node: NodeId,
-  person: SealedRows,
-  { use, cost }: { readonly use: Use; readonly cost: Cost | null },
-): OpenedPerson | Exclusion {
-  const rows = openRows(vault, person, use);
-  if (typeof rows === 'string') return rows;
-  const budget = cost && chargedBudget(vault, node, person, cost.charge, cost.limit);
-  return typeof budget === 'string' ? budget : { person, rows, budget };
+/** A person's stored consent; undefined if it is missing or malformed. */
+export function readConsent(vault: ActContext, person: Person): AnyConsent | undefined {
+  const consent = vault.get(personalHandles.consent(person));
+  return isConsent(consent) ? consent : undefined;
+}
+
+function checkBudget(vault: ActContext, person: Person, order: PersonsOrder): Budget | Exclusion | null {
+  const { node, cost, hasBudgetLeft } = order;
+  if (cost) return chargedBudget(vault, node, person, cost.charge, cost.limit);
+  if (hasBudgetLeft === undefined) return null;
+  const budget = readBudget(vault, node, person);
+  return typeof budget === 'string' || hasBudgetLeft(budget) ? budget : 'spentBudget';
+}
+
+/** Decrypts the rows of those whose consent covers the use and whose budget the cost, and counts the others. */
+export function openPersons(vault: ActContext, sealed: readonly SealedRows[], order: PersonsOrder) {
+  const opened: OpenedPerson[] = [];
+  const excluded = new Map<Exclusion, number>();
+  const exclude = (reason: Exclusion) => excluded.set(reason, (excluded.get(reason) ?? 0) + 1);
+  for (const [place, person] of sealed.entries()) {
+    if (!order.takes(person, place)) continue;
+    const purpose = order.purpose ?? readConsent(vault, opened[0]?.person ?? person)?.purpose ?? '';
+    const rows = openRows(vault, person, { dataProduct: order.dataProduct, purpose, at: order.at });
+    const budget = typeof rows === 'string' ? null : checkBudget(vault, person, order);
+    if (typeof rows === 'string') exclude(rows);
+    else if (typeof budget === 'string') exclude(budget);
+    else if (opened.push({ person, place, rows, budget }) === order.personsMax) break;
+  }
+  return { opened, excluded };
 }
 
 /** Puts the charged budgets on disk. An act must do so before it gives out the rows. */
-export function storeCharges(vault: ActContext, persons: readonly Omit<OpenedPerson, 'rows'>[]): void {
+export function storeCharges(vault: ActContext, persons: readonly Pick<OpenedPerson, 'person' | 'budget'>[]): void {
   for (const { person, budget } of persons) {
     if (budget !== null) vault.put(personalHandles.budget(person), budget, 'disk');
   }

@@ -3,24 +3,17 @@
  * unmasked totals.
  */
 import * as Schema from 'effect/Schema';
-import { primitivesPure } from '../../../crypto/primitives-pure.ts';
-import { keyBytes } from '../../../crypto/primitives.ts';
-import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { countRowsByPerson } from '../../../ml/data/sites/site-split.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { addSums, mergeableMean, type PartialSum, type WeightedUpdate } from '../../../ml/merging/merge.ts';
 import { forwardOperations, parameterCount, type Model } from '../../../ml/models/models.ts';
-import { clearRanges, unreleasedRangesOf, untrainedTensorsOf } from '../../../ml/models/tensor-kinds.ts';
+import { clearRanges, unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
 import { contributionLength, decodeClipped, decodeWeighted } from '../../../ml/privacy/contribution.ts';
-import { trainPrivately, type DpSgdOptions } from '../../../ml/privacy/dp-sgd.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import { sumAtSite } from '../../../ml/statistics/site-sums.ts';
 import { addTotal } from '../../../ml/statistics/tallies.ts';
-import { beginTraining, finishTraining, type BegunTraining } from '../../../ml/tasks/local-training.ts';
 import { applyMean, applyRule, lengthOf } from '../../../ml/tasks/merging-tasks.ts';
 import { workOfRule } from '../../../ml/tasks/rule-merging.ts';
 import { readVector } from '../../../ml/tasks/task-blobs.ts';
@@ -28,12 +21,10 @@ import { defineLearningTask } from '../../../ml/tasks/task-definition.ts';
 import { Blob, integer, MergeInput, TrainInput } from '../../../ml/tasks/task-inputs.ts';
 import { samplesOf } from '../../../ml/tasks/training-tasks.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
-import { trainLocally } from '../../../ml/training/local-training.ts';
-import type { TrainingResult } from '../../../ml/training/training.ts';
+import { trainOnOrder } from '../learner/training.ts';
 import { clientsMax, type SecureSumOptions } from '../secure-sum/options.ts';
 import { addMasked } from '../secure-sum/server.ts';
 import { wordBytes } from '../secure-sum/words.ts';
-import { entropyOf } from './entropy.ts';
 
 const number = (minimum: number, maximum: number): Schema.Finite =>
   Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
@@ -55,49 +46,6 @@ const PrivateTrainInput = Schema.Struct({
   }),
 });
 
-type NoisedTraining = {
-  readonly model: Model;
-  readonly privacy: Omit<(typeof PrivateTrainInput.Type)['privacy'], 'entropy'> & Pick<DpSgdOptions, 'skipsUnfit'>;
-};
-
-function trainInKernels({ model, privacy }: NoisedTraining, begun: BegunTraining, seed: Uint8Array): TrainingResult {
-  const { rowsOfPersons = Array<number>(begun.samples).fill(1) } = privacy;
-  const entropy = entropyOf(primitivesPure, seed);
-  return trainPrivately(model, begun.weights, begun.data, begun.options, { ...privacy, rowsOfPersons, entropy });
-}
-
-/** A trainer's metrics and untrained tensors have no noise, and are dropped. Its count is public. */
-function trainInProcess({ model, privacy }: NoisedTraining, begun: BegunTraining, seed: Uint8Array): TrainingResult {
-  const { clip, noiseMultiplier, samplingRate, steps, rowsOfPersons = [] } = privacy;
-  // A trainer that knows only rows will not confirm `persons`.
-  const grouping = rowsOfPersons.some((rows) => rows > 1) && { persons: rowsOfPersons.length, rowsOfPersons };
-  const wanted = { mechanism: 'dp-sgd', clip, noiseMultiplier, samplingRate, steps, secret: toHex(seed) } as const;
-  const options = { ...begun.options, privacy: { ...wanted, ...grouping } };
-  const trained = trainLocally(model, begun.weights, begun.data, options);
-  const weights = trained.weights.slice();
-  for (const { offset, length } of untrainedTensorsOf(model)) {
-    weights.set(begun.weights.subarray(offset, offset + length), offset);
-  }
-  return {
-    weights,
-    loss: 0,
-    lossRms: 0,
-    accuracy: 0,
-    steps,
-    ...('samples' in trained && { samples: trained.samples }),
-  };
-}
-
-/** DP-SGD with any model. `seed` is secret. Throws `TaskRefused`. */
-export function trainByDpSgd(training: NoisedTraining, begun: BegunTraining, seed: Uint8Array): TrainingResult {
-  const { rowsOfPersons } = training.privacy;
-  if (rowsOfPersons !== undefined && begun.data !== null && addUp(rowsOfPersons) !== begun.data.labels.length) {
-    throw new TaskRefused("rowsOfPersons: they do not add up to the shard's rows");
-  }
-  const train = training.model.name === 'process' ? trainInProcess : trainInKernels;
-  return train(training, begun, seed);
-}
-
 /** The floating-point operations of DP-SGD on so many rows. */
 export function workOfDpSgd(model: Model, rows: number, samplingRate: number, steps: number): number {
   const batch = samplingRate * rows;
@@ -113,31 +61,7 @@ export const trainPrivatelyTask = defineLearningTask({
     const rows = rowsOfPersons === undefined ? samplesOf(model, shard) : addUp(rowsOfPersons);
     return workOfDpSgd(model, rows, samplingRate, steps);
   },
-  run(input, context) {
-    const { model, privacy } = input;
-    if (privacy.entropy.bytes !== keyBytes) throw new TaskRefused(`entropy: a seed has ${keyBytes} bytes`);
-    const seed = context.read(privacy.entropy);
-
-    if (model.name === 'statistics') {
-      // A lower rate would be charged as if it hid who takes part.
-      if (privacy.samplingRate !== 1) throw new TaskRefused('samplingRate: statistics take all rows');
-      const noise = { noiseMultiplier: privacy.noiseMultiplier, entropy: entropyOf(primitivesPure, seed) };
-      return sumAtSite({ ...input, model }, context, noise);
-    }
-
-    // A selection of rows would lose their persons.
-    if (input.heldOut || input.steps !== undefined) throw new TaskRefused('DP-SGD draws its own rows, from all');
-    const begun = beginTraining(input, context);
-    if (privacy.rowsOfPersons !== undefined) {
-      return finishTraining(input, begun, trainByDpSgd(input, begun, seed), context);
-    }
-
-    const rowsOfPersons = begun.data?.owners && [...countRowsByPerson(begun.data.owners).values()];
-    // A site's refusal would tell the coordinator of one row, at no cost of budget.
-    const training = { model, privacy: { ...privacy, ...(rowsOfPersons && { rowsOfPersons }), skipsUnfit: true } };
-    const samples = rowsOfPersons?.length ?? begun.samples;
-    return finishTraining(input, { ...begun, samples }, trainByDpSgd(training, begun, seed), context);
-  },
+  run: trainOnOrder,
 });
 
 /** The result of a training that changes nothing, and counts so many samples. */

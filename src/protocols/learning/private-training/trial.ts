@@ -6,7 +6,9 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { decodeDataset, encodeDataset, featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
 import { labelsOf } from '../../../ml/data/labels.ts';
 import { streamOf } from '../../../ml/streams.ts';
+import type { TrainInput } from '../../../ml/tasks/task-inputs.ts';
 import { trainTask } from '../../../ml/tasks/training-tasks.ts';
+import { keepInMemory, trainOnOrder } from '../learner/training.ts';
 
 /** The reason that aggregators hear after a failed trial. */
 export const failedTrialReason = 'the trainer fails even on made-up rows (the log of its site says why)';
@@ -38,7 +40,7 @@ function makeUpRows(like: Dataset, batch: number): Dataset {
   };
 }
 
-type TrialInput = ValueMap & { readonly shard: BlobRef; readonly batch: number };
+type TrialInput = ValueMap & typeof TrainInput.Type & { readonly shard: BlobRef };
 
 /** `learning/train` with made-up rows in place of the shard. It gives nothing. */
 export const tryTrainerTask: TaskDefinition = {
@@ -50,10 +52,8 @@ export const tryTrainerTask: TaskDefinition = {
   run(input: TrialInput, context: TaskContext) {
     const { shard, batch } = input;
     const rows = encodeDataset(makeUpRows(decodeDataset(context.read(shard), 'shard'), batch));
-    trainTask.run(input, {
-      read: (ref) => (ref.blob === shard.blob ? rows : context.read(ref)),
-      write: (bytes) => context.write(bytes),
-    });
+    const memory = keepInMemory(context);
+    trainOnOrder({ ...input, shard: memory.write(rows) }, memory);
     return {};
   },
 };

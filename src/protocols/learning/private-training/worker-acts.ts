@@ -28,10 +28,9 @@ import {
   revokePerson,
   sealRows,
   writeSealedRows,
-  type Exclusion,
   type SealedRows,
 } from '../../personal-data/store.ts';
-import { joinPersons, mostSpent, openPerson, storeCharges, type OpenedPerson } from '../learner/persons.ts';
+import { joinPersons, mostSpent, openPersons, storeCharges, type OpenedPerson } from '../learner/persons.ts';
 import { answerRequest, awaitingVector, maskVector, sumRefusals } from '../secure-sum/client.ts';
 import type { Sum } from '../secure-sum/rules.ts';
 import { wordsOfIntegers } from '../secure-sum/words.ts';
@@ -175,10 +174,8 @@ export type Paid = Pick<OpenedShard, 'persons'>;
 /** With `paid`, a training that gave no result is repeated at no cost, by those of its persons who still consent. */
 type Opening = Holding & { readonly paid?: Paid };
 
-type Usable = OpenedPerson & { readonly place: number };
-
 /** Up to `most` persons that a consent and a budget cover. Without any, it refuses with the most common reason. */
-function usablePersons(input: Opening, vault: ActContext, most: number): readonly Usable[] {
+function usablePersons(input: Opening, vault: ActContext, most: number): readonly OpenedPerson[] {
   const { node, privacy } = input;
   const { purpose, dataProduct } = input.consent;
   const sealed = sealedRowsOf(input, vault);
@@ -187,16 +184,10 @@ function usablePersons(input: Opening, vault: ActContext, most: number): readonl
   const payers = input.paid && new Set(input.paid.persons);
   const cost =
     privacy === null || privacy.mock || payers ? null : { charge: chargeOf(privacy, persons), limit: privacy };
-  const usable: Usable[] = [];
-  const excluded = new Map<Exclusion, number>();
-  for (const [place, person] of sealed.entries()) {
-    if (payers?.has(place) === false) continue;
-    const opened = openPerson(vault, node, person, { use, cost });
-    if (typeof opened === 'string') excluded.set(opened, (excluded.get(opened) ?? 0) + 1);
-    else if (usable.push({ ...opened, place }) === most) break;
-  }
-  if (usable.length === 0) throw new ActRefused([...excluded].sort(([, a], [, b]) => b - a)[0]?.[0] ?? 'noRows');
-  return usable;
+  const takes = (_: SealedRows, place: number): boolean => payers?.has(place) ?? true;
+  const { opened, excluded } = openPersons(vault, sealed, { ...use, node, takes, cost, personsMax: most });
+  if (opened.length === 0) throw new ActRefused([...excluded].sort(([, a], [, b]) => b - a)[0]?.[0] ?? 'noRows');
+  return opened;
 }
 
 /** Refuses if `openShard` would, and charges nothing. */

@@ -8,15 +8,21 @@ import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { orderPersons } from '../../../ml/data/sites/site-split.ts';
 import { fittedTo } from '../../../ml/models/models.ts';
-import { mostSpent, openPerson, storeCharges, type Cost, type OpenedPerson } from '../../learning/learner/persons.ts';
+import {
+  mostSpent,
+  openPersons,
+  readConsent,
+  storeCharges,
+  type OpenedPerson,
+  type PersonsOrder,
+} from '../../learning/learner/persons.ts';
 import { budgetOf, isWithin, withCharge, type Budget, type Charge, type Limit } from '../../personal-data/budget.ts';
 import { withoutCharge } from '../../personal-data/charges.ts';
-import { isConsent, type AnyConsent } from '../../personal-data/consent.ts';
+import type { AnyConsent } from '../../personal-data/consent.ts';
 import { withHash } from '../../personal-data/documents.ts';
 import {
   deleteExpired,
   hasPersonalData,
-  personalHandles,
   readBudget,
   readRowEncodings,
   readSealedRows,
@@ -62,10 +68,7 @@ export type Survey = {
 };
 
 type Stored = { readonly sealed: readonly SealedRows[]; readonly encodings: ReadonlyMap<string, string> };
-type Member = OpenedPerson & { readonly consent: AnyConsent; readonly budget: Budget };
-
-/** With a `cost`, a member's budget includes it. */
-type Access = Home & { readonly cost?: Cost | null };
+type Access = Home & Pick<PersonsOrder, 'cost'>;
 
 const paidRoundPrefix = 'personal/paid-round/';
 
@@ -73,26 +76,6 @@ function storedOf({ held }: Home, vault: ActContext): Stored {
   const bytes = held !== null && hasPersonalData(vault) ? vault.blobs.read(held) : undefined;
   const sealed = bytes && readSealedRows(bytes);
   return bytes && sealed ? { sealed, encodings: readRowEncodings(bytes) } : { sealed: [], encodings: new Map() };
-}
-
-function consentOf(person: SealedRows, vault: ActContext): AnyConsent | undefined {
-  const consent = vault.get(personalHandles.consent(person));
-  return isConsent(consent) ? consent : undefined;
-}
-
-function memberOf(
-  { node, at, cost = null }: Access,
-  person: SealedRows,
-  purpose: string | null,
-  vault: ActContext,
-): Member | Exclusion {
-  const consent = consentOf(person, vault);
-  if (consent === undefined) return 'invalidConsent';
-  const use = { dataProduct: person.dataProduct, purpose: purpose ?? consent.purpose, at };
-  const opened = openPerson(vault, node, person, { use, cost });
-  if (typeof opened === 'string') return opened;
-  const budget = opened.budget ?? readBudget(vault, node, person);
-  return typeof budget === 'string' ? budget : { ...opened, consent, budget };
 }
 
 /** It costs next to nothing, but makes the accountant use the looser bound that a lease with other noise would meet. */
@@ -106,23 +89,24 @@ function isNearlySpent({ charges, limit }: Budget, { policy }: Home): boolean {
   return charges.length > 0 && ![limit, limitOfPolicy(policy) ?? []].flat().every(isUsable);
 }
 
-function stockOf(members: readonly Member[], encodingText: string | undefined, { blobs }: ActContext): Stock | null {
+function stockOf(members: readonly OpenedPerson[], encodingText: string | undefined, vault: ActContext): Stock | null {
   const [first] = members;
   const encoding = parseEncoding(encodingText);
   if (first === undefined || encoding === undefined) return null;
   const { shape: inputs, classes, vocabulary = null } = fittedTo(decodeDataset(first.rows, 'rows'));
   const rows = members.reduce((sum, member) => sum + decodeDataset(member.rows, 'rows').labels.length, 0);
+  const consents = members.map(({ person }) => readConsent(vault, person)!);
   return {
     cohort: {
-      product: first.consent.dataProduct,
-      purpose: first.consent.purpose,
-      manifests: blobs.write(manifestsFile(members.map(({ consent }) => consent.hash))),
-      encoding: blobs.write(new TextEncoder().encode(encodingText)),
+      product: first.person.dataProduct,
+      purpose: consents[0]!.purpose,
+      manifests: vault.blobs.write(manifestsFile(consents.map(({ hash }) => hash))),
+      encoding: vault.blobs.write(new TextEncoder().encode(encodingText)),
     },
     shape: { persons: members.length, rows, inputs, classes },
     vocabulary,
     about: shapeWords(encoding),
-    delta: Math.min(...members.map(({ budget }) => budget.limit.delta)),
+    delta: Math.min(...members.map(({ budget }) => budget!.limit.delta)),
   };
 }
 
@@ -137,15 +121,14 @@ function whyWithheld({ policy }: Home, persons: number, encodingText: string | u
 }
 
 function surveyProduct(input: Surveying, stored: Stored, name: string, vault: ActContext): Survey['products'][number] {
-  const members: Member[] = [];
-  const excluded: Record<string, number> = {};
-  const offeredFor = new Map(input.purposes).get(name);
-  for (const person of stored.sealed.filter(({ dataProduct }) => dataProduct === name)) {
-    const member = memberOf(input, person, offeredFor ?? members[0]?.consent.purpose ?? null, vault);
-    const judged = typeof member === 'object' && isNearlySpent(member.budget, input) ? 'spentBudget' : member;
-    if (typeof judged === 'string') excluded[judged] = (excluded[judged] ?? 0) + 1;
-    else members.push(judged);
-  }
+  const { opened: members, excluded: reasons } = openPersons(vault, stored.sealed, {
+    ...input,
+    dataProduct: name,
+    purpose: new Map(input.purposes).get(name) ?? null,
+    takes: ({ dataProduct }) => dataProduct === name,
+    hasBudgetLeft: (budget) => !isNearlySpent(budget, input),
+  });
+  const excluded = Object.fromEntries(reasons);
   const withheld = whyWithheld(input, members.length, stored.encodings.get(name));
   if (withheld !== undefined) return { name, stock: null, excluded: { ...excluded, [withheld]: members.length } };
   return { name, stock: stockOf(members, stored.encodings.get(name), vault), excluded };
@@ -157,20 +140,18 @@ const reasonsOfExclusions: Partial<Record<Exclusion, OwnerReason>> = {
   spentBudget: 'budgetSpent',
 };
 
-/** All persons of a cohort by their places, or why one is missing. A revocation changes the hash of a consent. */
-function membersOf(home: Access, stored: Stored, cohort: Cohort, vault: ActContext): Map<number, Member> | OwnerReason {
+/** All persons of a cohort, or why one is missing. A revocation changes the hash of a consent. */
+function membersOf(home: Access, stored: Stored, cohort: Cohort, vault: ActContext): OpenedPerson[] | OwnerReason {
   const encoding = new TextDecoder().decode(vault.blobs.read(cohort.encoding));
   if (stored.encodings.get(cohort.product) !== encoding) return 'dataLost';
   const hashes = new Set(hashesIn(vault.blobs.read(cohort.manifests)));
   if (whyWithheld(home, hashes.size, encoding) !== undefined) return 'againstPolicy';
-  const members = new Map<number, Member>();
-  for (const [place, person] of stored.sealed.entries()) {
-    if (!hashes.has(consentOf(person, vault)?.hash ?? '')) continue;
-    const member = memberOf(home, person, cohort.purpose, vault);
-    if (typeof member === 'string') return reasonsOfExclusions[member] ?? 'dataLost';
-    members.set(place, member);
-  }
-  return members.size === hashes.size ? members : 'consentRevoked';
+  const takes = (person: SealedRows): boolean => hashes.has(readConsent(vault, person)?.hash ?? '');
+  const order = { ...home, dataProduct: cohort.product, purpose: cohort.purpose, takes, hasBudgetLeft: () => true };
+  const { opened, excluded } = openPersons(vault, stored.sealed, order);
+  const [exclusion] = excluded.keys();
+  if (exclusion !== undefined) return reasonsOfExclusions[exclusion] ?? 'dataLost';
+  return opened.length === hashes.size ? opened : 'consentRevoked';
 }
 
 /** Also destroys the keys of persons whose retentions have ended, and forgets the leases that are not named. */
@@ -185,7 +166,7 @@ export const surveyPersons = defineAct('home/survey', (input: Surveying, vault):
     return typeof members === 'string' ? [[lease, members] as const] : [];
   });
   const names = new Set(stored.sealed.map(({ dataProduct }) => dataProduct));
-  const times = stored.sealed.flatMap((person) => Object.values<string>(consentOf(person, vault)?.retention ?? {}));
+  const times = stored.sealed.flatMap((person) => Object.values<string>(readConsent(vault, person)?.retention ?? {}));
   return {
     products: Array.from(names, (name) => surveyProduct(input, stored, name, vault)),
     faults: Object.fromEntries(faults),
@@ -207,8 +188,12 @@ export type RoundSecrets = SeededRows & { readonly heldOut?: SeededRows };
 type SeededRows = { readonly seed: Uint8Array; readonly rows: readonly Uint8Array[] };
 
 /** An owner holds out the same persons as a site would. */
-function splitMembers(members: readonly Member[], { heldOut = 0 }: RoundOpening, vault: ActContext): RoundSecrets {
-  const withSeed = (some: readonly Member[]): SeededRows => ({
+function splitMembers(
+  members: readonly OpenedPerson[],
+  { heldOut = 0 }: RoundOpening,
+  vault: ActContext,
+): RoundSecrets {
+  const withSeed = (some: readonly OpenedPerson[]): SeededRows => ({
     seed: vault.random(keyBytes),
     rows: some.map(({ rows }) => rows),
   });
@@ -237,18 +222,17 @@ export type OpenedRound = {
 export const openRound = defineAct('home/open-round', (input: RoundOpening, vault): OpenedRound => {
   const { lease, round, cohort, charge } = input;
   const isPaid = vault.get(paidRoundPrefix + lease) === round;
-  const ofPolicy = limitOfPolicy(input.policy);
-  const cost = isPaid ? null : { charge, ...(ofPolicy && { limit: ofPolicy }) };
+  const cost = isPaid ? null : { charge, limit: limitOfPolicy(input.policy) };
   const members = membersOf({ ...input, cost }, storedOf(input, vault), cohort, vault);
   if (typeof members === 'string') throw new ActRefused(members);
-  if (!isPaid) storeCharges(vault, [...members.values()]);
+  if (!isPaid) storeCharges(vault, members);
   vault.put(paidRoundPrefix + lease, round, 'disk');
-  const secrets = splitMembers([...members.values()], input, vault);
-  const budgets = Array.from(members.values(), ({ budget }) => budget);
+  const secrets = splitMembers(members, input, vault);
+  const budgets = members.map(({ budget }) => budget!);
   const most = (figureOf: (budget: Budget) => number): number => Math.max(...budgets.map(figureOf));
   return {
     secrets: vault.blobs.write(encode(secrets)),
-    persons: [...members.keys()],
+    persons: members.map(({ place }) => place),
     epsilon: mostSpent(budgets),
     limit: { epsilon: most(({ limit }) => limit.epsilon), delta: most(({ limit }) => limit.delta) },
     isSimulated: vault.primitives.isDeployed !== true,
@@ -269,7 +253,7 @@ export const undoRound = defineAct('home/undo-round', (input: RoundOpening, vaul
   vault.forget(paidRoundPrefix + lease);
   const hashes = new Set(hashesIn(vault.blobs.read(cohort.manifests)));
   for (const person of storedOf(input, vault).sealed) {
-    const consent = consentOf(person, vault);
+    const consent = readConsent(vault, person);
     if (consent === undefined || !hashes.has(grantedHashOf(consent))) continue;
     const charged = readBudget(vault, node, person);
     if (typeof charged === 'string') continue;

@@ -1,4 +1,4 @@
-/** One round of a lease: DP-SGD on the opened rows, and the two files that leave the owner. */
+/** One round of a lease: its order to the learner, and the two files that leave the owner. */
 import { primitivesPure } from '../../../crypto/primitives-pure.ts';
 import { decode } from '../../../kernel/codec.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
@@ -6,7 +6,7 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { decodeDataset, encodeDataset } from '../../../ml/data/dataset.ts';
 import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
-import { bytesOfFloats } from '../../../ml/floats.ts';
+import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import type { DataModel } from '../../../ml/models/models.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
@@ -14,10 +14,10 @@ import { asTaskRefusal } from '../../../ml/tasks/task-definition.ts';
 import { outputsOf } from '../../../ml/training/local-training.ts';
 import { scorePrivately, type NoisedScores } from '../../learning/learner/noised-scores.ts';
 import { joinPersons } from '../../learning/learner/persons.ts';
+import { keepInMemory, trainOnOrder, type TrainingOrder } from '../../learning/learner/training.ts';
 import { isStepsAssumption } from '../../learning/private-training/artifact-steps.ts';
 import { artifactUnder, noRefusalAssumption, type Artifact } from '../../learning/private-training/artifact.ts';
 import { entropyOf } from '../../learning/private-training/entropy.ts';
-import { trainByDpSgd } from '../../learning/private-training/tasks.ts';
 import { termsText } from '../../learning/private-training/terms.ts';
 import { provenanceMarks, trainedModelFile } from '../../learning/training/provenance.ts';
 import { withHash } from '../../personal-data/documents.ts';
@@ -72,19 +72,6 @@ function inCommonEncoding(rows: RoundSecrets['rows'], input: RoundInput, { read 
   return rows.map((bytes) => encodeDataset(convertRows(decodeDataset(bytes, 'rows'), own, common)));
 }
 
-function trainedWeights(input: RoundInput, context: TaskContext): Float32Array {
-  const { secrets, training, plan, before, round } = input;
-  const { seed: secret, rows } = decode(context.read(secrets)) as RoundSecrets;
-  const { data, rowsOfPersons } = joinPersons(inCommonEncoding(rows, input, context));
-  const samples = data.labels.length;
-  const { seed, rate, momentum, optimizer, localEpochs: epochs, samplingRate } = training;
-  const batch = Math.ceil(samplingRate * samples);
-  const options = { seed, worker: 'owner', round, epochs, batch, rate, momentum, optimizer };
-  const begun = { weights: parametersOfFile(plan.model, context.read(before)), data, heldOut: null, samples, options };
-  const privacy = { ...plan.terms.privacy, rowsOfPersons, skipsUnfit: true };
-  return trainByDpSgd({ model: plan.model, privacy }, begun, secret).weights;
-}
-
 const isOfModel = (error: unknown): boolean =>
   asTaskRefusal(error) instanceof TaskRefused || error instanceof SafetensorsRefused;
 
@@ -110,16 +97,35 @@ function scoreLastRound(input: RoundInput, trained: Float32Array, context: TaskC
   }
 }
 
+/** The learner's order for a round. */
+function writeOrder(input: RoundInput, memory: TaskContext): TrainingOrder {
+  const { secrets, training, plan, before, round } = input;
+  const { seed: secret, rows } = decode(memory.read(secrets)) as RoundSecrets;
+  const { data, rowsOfPersons } = joinPersons(inCommonEncoding(rows, input, memory));
+  const { seed, rate, momentum, optimizer, localEpochs: epochs, samplingRate } = training;
+  const batch = Math.ceil(samplingRate * data.labels.length);
+  const steps = { seed, worker: 'owner', round, epochs, batch, rate, momentum, optimizer };
+  const weights = memory.write(bytesOfFloats(parametersOfFile(plan.model, memory.read(before))));
+  const privacy = { ...plan.terms.privacy, rowsOfPersons, skipsUnfit: true, entropy: memory.write(secret) };
+  return {
+    ...steps,
+    model: plan.model,
+    weights,
+    shard: memory.write(encodeDataset(data)),
+    privacy,
+    givesWeights: true,
+  };
+}
+
 /** The reason of a failure enters the journal, and that of a model or trainer may quote a row. */
-function checkedWeights(input: RoundInput, context: TaskContext): Float32Array {
-  let weights: Float32Array;
+function trainRound(input: RoundInput, memory: TaskContext): Float32Array {
   try {
-    weights = trainedWeights(input, context);
+    const weights = floatsOfBytes(memory.read(trainOnOrder(writeOrder(input, memory), memory).update));
+    if (weights.every(Number.isFinite)) return weights;
   } catch (error) {
     if (!isOfModel(error)) throw error;
     throw new TaskRefused('trainingFailed: try the model on public rows with `orrery run` to see why');
   }
-  if (weights.every(Number.isFinite)) return weights;
   throw new TaskRefused('trainingFailed: the weights are not finite');
 }
 
@@ -148,7 +154,7 @@ export const trainRoundTask: TaskDefinition = {
   run(input: RoundInput, context: TaskContext): RoundResult {
     const { plan, round, before, previous = null } = input;
     const lineage: Lineage | undefined = plan.joint && { rows: plan.joint.rows, from: before.blob, previous };
-    const weights = checkedWeights(input, context);
+    const weights = trainRound(input, keepInMemory(context));
     const scores = scoreLastRound(input, weights, context);
     const marks = {
       [provenanceMarks.encoding]: new TextDecoder().decode(context.read(plan.joint?.encoding ?? input.encoding)),

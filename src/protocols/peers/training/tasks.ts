@@ -30,6 +30,7 @@ import { asTaskRefusal } from '../../../ml/tasks/task-definition.ts';
 import { evaluateTask, firstWeightsTask, trainTask } from '../../../ml/tasks/training-tasks.ts';
 import { SectionRefused } from '../../define.ts';
 import { buildModel, trainerModel, type OrderedModel } from '../../learning/learner/installed-models.ts';
+import { trainOnOrder } from '../../learning/learner/training.ts';
 import { readTar } from '../bundles/tar.ts';
 import { makeModelFile, makePeerResult, type TalliedModel } from './result.ts';
 import {
@@ -220,7 +221,7 @@ type TrainInput = {
   readonly allowed?: Allowed;
 };
 
-function localTraining({ order, weights }: TrainInput, model = builtModelOf(order)): ValueMap {
+function localTraining({ order, weights }: TrainInput, model = builtModelOf(order)) {
   const { seed, round, epochs, batch, rate } = order;
   const shard = { blob: order.shard, bytes: order.shardBytes };
   return { model, weights, shard, seed, worker: order.shard, round, epochs, batch, rate, momentum: 0 };
@@ -253,7 +254,7 @@ export const trainShardTask = defineTask(
           );
     if (shard.blob !== order.shard || shard.bytes !== order.shardBytes) throw new TaskRefused(missingShard);
     const built = buildOrdered(input, shard, context);
-    const trained = trainTask.run(localTraining(input, built), context) as Trained;
+    const trained: Trained = trainOnOrder(localTraining(input, built), context);
     requireFinite(trained.loss);
     return { ...trained, ...(built && { built }) };
   },
