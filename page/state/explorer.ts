@@ -4,7 +4,7 @@
  */
 import { batch, computed, signal } from '@preact/signals';
 import type { Difference, RunSummary } from '../../src/explorer/api.ts';
-import type { StoryStep } from '../../src/report/story/story.ts';
+import type { StoryStep } from '../../src/report/story/view.ts';
 import type { ColourName } from '../../src/report/theme.ts';
 import { clampView, panView, revealing, zoomView, type TimeView } from '../diagram/time-scale.ts';
 import type { PageSimulator } from '../simulator/simulator.ts';

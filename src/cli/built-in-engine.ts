@@ -19,7 +19,7 @@ const executeScenario: Engine['executeScenario'] = async (scenario, registry, op
     const { simulateScenario } = await import('../run/simulate.ts');
     const result = await simulateScenario(scenario, registry, options);
     if (options.writeReport === undefined || !isOwnFailure(result.verdict.verdict)) return result;
-    return (await import('./failure-stories.ts')).addRunStory(result, registry, options);
+    return (await import('./failure-stories.ts')).addRunStory(result, options);
   }
   const { runLive } = await import('../run/live/run-live.ts');
   return runLive(scenario, registry, options);

@@ -43,8 +43,8 @@
  * styles, pictures, workers and WebAssembly from this server alone.
  */
 import * as Schema from 'effect/Schema';
+import { FailureStory } from '../analysis/results/story.ts';
 import { HuntSummary } from '../report/hunt/summary.ts';
-import { FailureStory } from '../report/story/story.ts';
 import { CallOutcome } from '../run/folder/event-format.ts';
 import { TimelineEntry } from '../run/folder/verdict-file.ts';
 import { eventSources } from './event-columns.ts';

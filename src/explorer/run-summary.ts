@@ -2,6 +2,7 @@
  * The summary of a run: its nodes and their lives, its faults as time spans, its findings. It reads only the
  * heads and tails of files.
  */
+import { sketchStory } from '../analysis/results/story.ts';
 import type { Selection } from '../faults/faults.ts';
 import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { Ways } from '../kernel/network/machines.ts';
@@ -9,7 +10,6 @@ import { microsPerSecond, type Micros } from '../kernel/time.ts';
 import { FaultTimes, type FaultTime } from '../report/run-tables/fault-times.ts';
 import { isMap } from '../report/run-tables/reading.ts';
 import { storedScenarioOf, type StoredScenario } from '../report/run-tables/stored-scenario.ts';
-import { sketchStory } from '../report/story/story.ts';
 import { listedCallsMax, livesMax } from '../run/folder/event-format.ts';
 import type { EventReader } from '../run/folder/event-reader.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';

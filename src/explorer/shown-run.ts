@@ -7,11 +7,11 @@
  * still be shown.
  */
 import type { SystemDefinition } from '../actors/system.ts';
+import type { FailureStory } from '../analysis/results/story.ts';
 import { NodeStates } from '../analysis/time-travel/node-states.ts';
 import { TraceRecords } from '../analysis/time-travel/trace-records.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import { inIdOrder, type NodeId } from '../kernel/ids.ts';
-import type { FailureStory } from '../report/story/story.ts';
 import type { EventReader } from '../run/folder/event-reader.ts';
 import type { StoredTrace } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';

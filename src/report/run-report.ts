@@ -6,6 +6,7 @@
  */
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
+import { sketchStory, type FailureStory } from '../analysis/results/story.ts';
 import { TraceRefused } from '../judge/trace-format.ts';
 import { capitalized, counted } from '../kernel/text/plain-words.ts';
 import { toSecondsText } from '../kernel/time.ts';
@@ -43,7 +44,6 @@ import {
 import { statisticsCharts, statisticsSections, statisticsWordsIn } from './statistics-words.ts';
 import { storedRunOf } from './stored-run.ts';
 import { readStory } from './story/story-file.ts';
-import { sketchStory, type FailureStory } from './story/story.ts';
 import { StoryNeeds, StoryView } from './story/view.ts';
 
 /** The data of a run for its report. */

@@ -72,6 +72,8 @@ export interface JudgedEnd {
   readonly unfinished?: readonly string[];
 }
 
+type FirstHit = Pick<Observation, 'at' | 'node'> & { readonly fault: string };
+
 /** What was found. */
 export interface Judged {
   readonly summary: EvaluationSummary;
@@ -88,6 +90,8 @@ export interface Judged {
   readonly stopReason?: string | undefined;
   /** In a run with programs, how many observations each property has judged. */
   readonly timesApplied?: ReadonlyMap<string, number>;
+  /** The first hit of each fault and adversary, in their order. */
+  readonly firstHits?: readonly FirstHit[];
   /** What led to an event, nearest first. */
   readonly ancestors: (sequence: number, count: number) => readonly Cause[];
 }
@@ -132,6 +136,7 @@ export class JudgedRun {
   /** The scenario's bounds on measures, by the names of their properties. */
   readonly #bounds: ReadonlyMap<string, MeasureExpectation>;
   readonly #faultIds: ReadonlySet<unknown>;
+  readonly #firstHits = new Map<string, FirstHit>();
   readonly #awaitsNodes: boolean;
   #dueAfterFault: RunEvidence['dueAfterFault'] = null;
   /** How often each property had applied when the first fault hit. */
@@ -227,15 +232,20 @@ export class JudgedRun {
     this.#calls?.observe(observation);
     this.#callOutcomes?.observe(observation);
     this.#exits?.observe(observation);
-    if (observation.kind === 'world-fault-hit' && this.#faultIds.has(observation.data['fault'])) {
-      this.#dueAfterFault ??= this.#listPending();
-      this.#appliedBeforeFault ??= this.#evaluation.timesApplied();
-    }
+    if (observation.kind === 'world-fault-hit') this.#noteHit(observation);
     this.#evaluation.observe(observation);
     this.#outcome.observe(observation);
     this.#ports.recorder?.observe(observation);
     this.#ports.onObservation?.(observation);
     if (this.#checkpoints?.observe(observation) === true) this.#writeCheckpoint(true);
+  }
+
+  #noteHit({ at, node, data }: Observation): void {
+    const fault = String(data['fault']);
+    if (!this.#firstHits.has(fault)) this.#firstHits.set(fault, { fault, at, node });
+    if (!this.#faultIds.has(fault)) return;
+    this.#dueAfterFault ??= this.#listPending();
+    this.#appliedBeforeFault ??= this.#evaluation.timesApplied();
   }
 
   #followWaits(observation: Observation): void {
@@ -319,6 +329,7 @@ export class JudgedRun {
       traceWithoutHeader: this.#writer.hashWithoutHeader,
       outcome,
       lastEvent: this.lastEvent,
+      firstHits: [...this.#firstHits.values()],
       ...(calls && { calls }),
       evidence: { ...evidence, expectations },
       stopReason: stopped?.words,

@@ -5,6 +5,7 @@ import { h } from 'preact';
 import { renderToStaticMarkup } from 'preact-render-to-string';
 import { afterEach, expect, test, vi } from 'vitest';
 import { addHuntStories } from '../../src/cli/failure-stories.ts';
+import { allowStoryTime } from '../../src/cli/story-time.ts';
 import { describeNeeds } from '../../src/report/story/need-words.ts';
 import { readStory } from '../../src/report/story/story-file.ts';
 import { StoryView } from '../../src/report/story/view.ts';
@@ -18,8 +19,8 @@ const lease = [join(repositoryRoot, 'examples/lease/lease.yaml'), '--seed', '5']
 const hasty = [...lease, '--set', 'lease.answer=beforeSaving'];
 const needed = 'Needed (without it, nothing breaks): kill lease-keeper-00 (crash)';
 
-const readReport = (folder: string): string =>
-  readFileSync(join(folder, 'run/report.html'), 'utf8').replaceAll(/<(script|style)\b.*?<\/\1>|<[^>]*>/gsu, '');
+const readReport = (folder: string, name = 'run'): string =>
+  readFileSync(join(folder, name, 'report.html'), 'utf8').replaceAll(/<(script|style)\b.*?<\/\1>|<[^>]*>/gsu, '');
 
 async function run(words: readonly string[], seconds: number, folder = temporaryFolder()) {
   vi.stubEnv('ORRERY_STORY_SECONDS', String(seconds));
@@ -38,11 +39,46 @@ test('a failed run names the crash that it needs, on the terminal and in its rep
 
 test('a run that was not repeated calls no fault needed, until `why` has shown it', async () => {
   const { folder } = await run(hasty, 0);
-  expect(readReport(folder)).toContain('Not tested whether needed: kill lease-keeper-00 (crash)');
+  expect(readReport(folder)).toContain('Faults, not yet tested whether needed: kill lease-keeper-00 (crash)');
   expect(readReport(folder)).not.toContain('Needed');
   await orreryHere(['why', 'run', '--seconds', '600'], { folder });
   await orreryHere(['why', 'run', '--seconds', '0'], { folder });
   expect(readReport(folder)).toContain(needed);
+});
+
+test.each([
+  [undefined, 39, 0],
+  [undefined, 60, 3_000],
+  [undefined, 3_600, 30_000],
+  [undefined, undefined, 30_000],
+  ['90', 1, 90_000],
+  ['0', 3_600, 0],
+])('with ORRERY_STORY_SECONDS=%s, stories after a hunt of %s s get %i ms', (given, huntSeconds, limitMs) => {
+  vi.stubEnv('ORRERY_STORY_SECONDS', given);
+  expect(allowStoryTime(huntSeconds).limitMs).toBe(limitMs);
+});
+
+test.each([
+  ['seeds', ['--seeds', '5..5', '--out', 'hunted'], 'hunted'],
+  ['guided', ['--search', 'guided', '--runs', '2000'], 'hunts/lease'],
+])('the page of a hunt (%s) has a sketch without a repetition, and `why` completes it', async (_, flags, name) => {
+  const folder = temporaryFolder();
+  const orrery = (...words: string[]) => orreryHere(words, { folder });
+  // The second hunt has its failure from the ledger, or from the earlier find.
+  for (const __ of [1, 2]) {
+    await orrery('hunt', lease[0]!, ...hasty.slice(3), '--first', '--jobs', '1', ...flags);
+    expect(readReport(folder, name)).toMatch(/What broke.*not yet tested.*kill lease-keeper-00.*sends LeaseLent/su);
+    expect(readReport(folder, name)).not.toMatch(/Needed|LOSES/u);
+  }
+
+  const sketched = readReport(folder, name);
+  expect((await orrery('why', ...hasty, '--set', 'faults.0.id=other')).stdout).toContain('why=told');
+  expect(readReport(folder, name)).toBe(sketched);
+
+  expect((await orrery('why', '--seconds', '600')).stderr).toContain('report.html now shows this story.');
+  await orrery('why', '--seconds', '0');
+  expect(readReport(folder, name)).toMatch(/Needed.*kill lease-keeper-00.*LOSES lease.*The hunt/su);
+  expect(readReport(folder, name)).not.toContain('not yet tested');
 });
 
 test('the sound twin has no story', async () => {
@@ -65,11 +101,11 @@ test.each([
   ['a step did not end within 30 s', false],
   ['a step threw', true],
 ])('whether a hunt repeats "%s" for its story is %s, and no process stays', async (message, isRepeated) => {
-  vi.stubEnv('ORRERY_STORY_SECONDS', '600');
   const project = new TrainerProject({ rounds: 1 });
-  const digests = [{ failures: [{ verdict: 'crash', property: '', message }] }];
+  const digests = [{ page: 'report.html', failures: [{ verdict: 'crash', message, sketch: {} }] }];
   const failedRuns = [[{ path: join(project.folder, 'small.yaml'), overrides: [] }]];
-  await addHuntStories({ digests, failedRuns } as never, false, new AbortController().signal);
+  const time = { limitMs: 600_000, isUsers: true };
+  await addHuntStories({ digests, failedRuns } as never, time, new AbortController().signal);
   expect(project.starts().length > 0).toBe(isRepeated);
   expect(project.leftBehind()).toEqual([]);
 });
@@ -80,7 +116,7 @@ test.each([
   ['replaceable', 'fails alike', true, 'Needed, or another fault in its place'],
   ['spare', 'fails alike', true, 'No fault is needed'],
   ['spare', 'fails alike', false, 'Not needed if the rest stay'],
-  ['untested', null, false, 'Not tested whether needed'],
+  ['untested', null, false, 'Faults, not yet tested whether needed'],
 ] as const)('a fault that is %s, where the run %s', (need, without, areEnough, heading) => {
   const lines = describeNeeds({ faults: [{ id: 'a', words: 'b', need, without }], areEnough, steps: [], notes: [] });
   expect(lines.map(([first]) => first)).toEqual([heading]);

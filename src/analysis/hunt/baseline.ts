@@ -80,7 +80,7 @@ async function runAndLearn(
   const lesson = learner.learn(run);
   if (lesson === 'failed') {
     const faultless = await planWithoutFaults(subject, own);
-    const failedBaseline = { ...figuresOf(faultless.subject.scenario, execution, [], []), intent: {} };
+    const failedBaseline = { ...figuresOf(faultless.subject.scenario, execution, [], [], true), intent: {} };
     const baselineFinding = trialEnd(execution).findings[0]!;
     return { ...faultless, scenario: { ...faultless.scenario, failedBaseline }, baselineFinding };
   }

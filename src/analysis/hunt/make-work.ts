@@ -102,7 +102,7 @@ function confirmed(first: LedgerEntry, full: LedgerEntry): LedgerEntry {
   // The advice comes first, because a hunt's summary shortens the message.
   return asNondeterministic(
     full,
-    'look for state that a role, property or trainer keeps between runs: ' +
+    'look for state that a role, expectation or trainer keeps between runs: ' +
       `the run ended as ${endWordsOf(first)}, but its full rerun ended as ${endWordsOf(full)} ` +
       `(they differ in ${differing.join(', ')}); orrery run --twice may show where`,
   );

@@ -15,6 +15,7 @@ import { faultKindCounts } from '../../scenario/faults/fault-kinds.ts';
 import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { countEvidence } from '../results/evidence.ts';
+import { sketchFailure } from '../results/sketch.ts';
 import { figureName, type ChosenMeasure, type MeasureWatch } from '../study/measures/define.ts';
 import { studyMeasures } from '../study/measures/registry.ts';
 import { refusedFigures } from './lost.ts';
@@ -28,6 +29,8 @@ export interface MakeRunOptions {
   readonly watchIntent?: boolean;
   /** See `TrialOptions.quick`. */
   readonly quick?: boolean;
+  /** Whether a failure gets a sketch for a hunt's page. */
+  readonly isSketched?: boolean;
 }
 
 /** Executes runs one after another, with a shared cache of task results. */
@@ -51,7 +54,7 @@ export class RunMaker {
         ...(allWatches.length === 0 ? {} : { watch: togetherOf(allWatches) }),
         ...(watchIntent ? { intent: this.#intent } : {}),
       });
-      const figures = figuresOf(scenario, execution, measures, watches);
+      const figures = figuresOf(scenario, execution, measures, watches, options.isSketched);
       const reach = struck && { evidence: { ...figures.evidence!, struckRounds: [...struck.rounds] } };
       return { ...figures, ...reach, intent: watchIntent ? this.#intent.take() : {} };
     } catch (error) {
@@ -103,10 +106,11 @@ function togetherOf(watches: readonly Pick<MeasureWatch, 'observe'>[]): RunWatch
 
 /** What a ledger keeps of an execution. */
 export function figuresOf(
-  { faults }: ResolvedScenario,
+  scenario: ResolvedScenario,
   execution: Execution,
   measures: readonly ChosenMeasure[],
   watches: readonly MeasureWatch[],
+  isSketched = false,
 ): Omit<RunFigures, 'intent'> {
   const { verdict, findings, shape } = trialEnd(execution);
   const { faultHits, sometimes, unexercised } = execution.summary;
@@ -121,16 +125,17 @@ export function figuresOf(
     events: execution.events,
     virtualUs: execution.virtualUs,
     wallSeconds: execution.wallSeconds,
-    findings: findings.map(({ class: verdictClass, property, message }) => ({
+    findings: findings.map(({ class: verdictClass, property, message }, place) => ({
       class: verdictClass,
       property,
       message,
+      ...(isSketched && place === 0 && sketchFailure(scenario, execution, findings[0])),
     })),
     shape: shape === null ? null : shapeText(shape),
     faultHits,
     sometimes,
     unexercised,
-    faultKinds: faultKindCounts(faults, faultHits),
+    faultKinds: faultKindCounts(scenario.faults, faultHits),
     measures: Object.fromEntries(figures),
     evidence: countEvidence(execution),
   };

@@ -58,6 +58,7 @@ async function makeRun(order: RunOrder): Promise<FromProcess> {
     measures,
     watchIntent: watchIntent && order.mutant === undefined,
     quick: order.inFull !== true,
+    isSketched: order.inFull === true,
   };
   const figures = await maker.make(resolved.scenario, options);
   return { kind: 'ended', id, figures };

@@ -9,6 +9,7 @@ import { truncated } from '../../kernel/text/plain-words.ts';
 import type { LaneNews } from '../hunt/guided/lane-messages.ts';
 import { VerdictClassSchema } from '../results/entry.ts';
 import { Evidence } from '../results/evidence.ts';
+import { FailureSketch } from '../results/story.ts';
 
 /** Maximum characters of one row. Quoting can double the size of a corpus. */
 export const newsLettersMax = 3 * limits.corpusBytesMax;
@@ -59,6 +60,7 @@ const Find = Schema.Struct({
   faults: Count,
   run: Count,
   text: Schema.String,
+  sketch: Schema.optional(FailureSketch),
 });
 
 const QueuedNews = Schema.Union([

@@ -8,6 +8,7 @@
 import * as Schema from 'effect/Schema';
 import { exitCodes, type VerdictClass } from '../../judge/verdict.ts';
 import { Evidence } from './evidence.ts';
+import { FailureSketch } from './story.ts';
 
 const Digest = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));
 /** A SHA-256, or the fingerprint of 128 bits that a hunt keeps of a run that did not fail. */
@@ -34,6 +35,8 @@ const FindingEntry = Schema.Struct({
   class: VerdictClassSchema,
   property: Schema.String,
   message: Schema.String,
+  /** Only on the first finding of a run that a hunt has confirmed. */
+  sketch: Schema.optionalKey(FailureSketch),
 });
 
 /** Figures of a run by name; null where the run produced no value. */

@@ -1,4 +1,5 @@
 /** What a hunt of either kind has to say about a scenario. Its text, page, JUnit file and annotations all show this. */
+import type { FailureSketch } from '../../analysis/results/story.ts';
 import type { SearchTally } from '../../analysis/search/types.ts';
 import { builtInInvariants } from '../../judge/built-in-invariants.ts';
 import { grouped, shellWord } from '../../kernel/text/plain-words.ts';
@@ -47,6 +48,7 @@ export interface DigestFailure {
   readonly commands: readonly string[];
   /** What a terminal shows in their place, if they are long. */
   readonly briefCommands?: readonly string[];
+  readonly sketch?: FailureSketch | undefined;
 }
 
 /** The aborted runs of one cause. */

@@ -89,7 +89,8 @@ function firstWords(spent: SpentTime | null): string {
 function failuresOf(outcome: SearchOutcome): DigestFailure[] {
   const { finds, lost, subject } = outcome;
   const isProject = findProjectSystem(subject.root, subject.registry.systems) !== undefined;
-  const found = finds.map(({ verdict, finding: { property, message }, shape, faults, run, path }) => ({
+  const found = finds.map(({ verdict, finding: { property, message }, shape, faults, run, path, sketch }) => ({
+    sketch,
     verdict,
     property,
     shape,

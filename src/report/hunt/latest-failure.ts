@@ -14,16 +14,23 @@ const HuntFailure = Schema.Struct({
   file: Schema.String,
   seed: Schema.Int,
   set: Schema.Array(Schema.String),
+  /** The hunt's page, which `why` completes. */
+  page: Schema.optional(Schema.String),
 });
 export type HuntFailure = typeof HuntFailure.Type;
 
 /** Stores the first failure of a hunt; a hunt without one removes the stored one. */
-export function storeHuntFailure(root: string, { plan, tallies }: Pick<HuntResults, 'plan' | 'tallies'>): void {
+export function storeHuntFailure(
+  root: string,
+  { plan, tallies }: Pick<HuntResults, 'plan' | 'tallies'>,
+  page?: string,
+): void {
   const [failure] = plan.scenarios.flatMap(({ file, overrides, namesSeed }, index) =>
     tallies[index]!.failures.filter(({ verdict }) => verdict !== 'lost').map(({ firstSeed: seed }): HuntFailure => ({
       format,
       file,
       seed,
+      page,
       set: namesSeed ? [...overrides, `seed=${seed}`] : overrides,
     })),
   );
@@ -32,8 +39,11 @@ export function storeHuntFailure(root: string, { plan, tallies }: Pick<HuntResul
 
 /** The same for the first find of a guided hunt. */
 export function storeFind(root: string, find: { readonly path: string; readonly seed: number } | undefined): void {
-  store(root, find && { format, file: find.path, seed: find.seed, set: [] });
+  store(root, find && { format, file: find.path, seed: find.seed, set: [], page: locatePageOfFind(find.path) });
 }
+
+/** The page of the guided hunt that has written this file. */
+export const locatePageOfFind = (path: string): string => join(path, '../../report.html');
 
 function store(root: string, failure: HuntFailure | undefined): void {
   const path = join(root, failurePath);

@@ -2,27 +2,21 @@
 import { html } from 'htm/preact';
 import type { ComponentChildren } from 'preact';
 import { openWords } from '../../judge/failure-shape.ts';
-import { isOwnFailure } from '../../judge/verdict.ts';
 import { withTimerNames } from '../../kernel/node/timer-names.ts';
 import { abridged, capitalized, grouped } from '../../kernel/text/plain-words.ts';
 import { maskerOfSource } from '../../scenario/programs/program-secrets.ts';
 import { behaviourScript } from '../page-behaviour.ts';
 import { documentOf } from '../page-document.ts';
-import type { FailureStory } from '../story/story.ts';
-import { FailureMessage, StoryView } from '../story/view.ts';
+import { FailureMessage } from '../story/view.ts';
 import { curveFigure } from './curve.ts';
 import { failureTitle, type DigestFact, type DigestFailure, type DigestTable, type ScenarioDigest } from './digest.ts';
-
-/** A failure, with its story if there was time to find that. */
-export type ToldFailure = DigestFailure & { readonly story?: FailureStory };
+import { renderPageStory } from './page-story.ts';
 
 const tones = { found: 'bad', clean: 'good', vacuous: 'alert', unfinished: 'alert', aborted: 'alert' } as const;
 
 /** A longer line is folded, so that a list of hundreds of transitions does not push the failures out of sight. */
 const unfoldedLettersMax = 600;
 const previewLetters = 100;
-
-const untoldNote = 'Its story is not on this page. The first command below repeats it, and writes a report.';
 
 const isLong = (line: string): boolean => line.length > unfoldedLettersMax;
 
@@ -76,7 +70,7 @@ function factLine(line: string): ComponentChildren {
   return html`<details><summary>${abridged(line, previewLetters)}</summary>${line}</details>`;
 }
 
-function failurePart(failure: ToldFailure, id: string): ComponentChildren {
+function failurePart(failure: DigestFailure, id: string): ComponentChildren {
   const commands = failure.commands.map(
     (command, index) => html`
       <li class="paste">
@@ -88,7 +82,7 @@ function failurePart(failure: ToldFailure, id: string): ComponentChildren {
     <div class="finding bad">
       <div class="what">${failureTitle(failure)}</div>
       <${FailureMessage} text=${withTimerNames(failure.message)} />
-      ${failure.story ? html`<${StoryView} story=${failure.story} />` : isOwnFailure(failure.verdict) && html`<p class="story-note">${untoldNote}</p>`}
+      ${failure.sketch && renderPageStory(failure.sketch)}
       <div class="where">${failure.origin}: ${withTimerNames(failure.shape)}</div>
       <ul>${commands}</ul>
     </div>`;

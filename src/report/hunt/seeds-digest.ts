@@ -17,6 +17,7 @@ import {
   vacuousAdvice,
   withoutBuiltIn,
   type DigestFact,
+  type DigestFailure,
   type DigestTable,
   type ScenarioDigest,
 } from './digest.ts';
@@ -27,7 +28,11 @@ import { huntClass, huntCounts, listAborts, type HuntResults } from './results.t
 const commandsAfterRun = ['then: npx orrery shrink', 'then: npx orrery why'];
 
 /** `folder` is that of `--out`. */
-export function seedsDigest(results: HuntResults, folder: string | undefined): ScenarioDigest[] {
+export function seedsDigest(
+  results: HuntResults,
+  folder: string | undefined,
+  findSketch?: (scenario: number, seed: number) => DigestFailure['sketch'],
+): ScenarioDigest[] {
   const { plan, tallies, pasteLines, wallSeconds } = results;
   return plan.scenarios.map((scenario, index) => {
     const { name, file, text, overrides, roleFiles } = scenario;
@@ -48,6 +53,7 @@ export function seedsDigest(results: HuntResults, folder: string | undefined): S
       headline: headlineOf(results, tally) + describeStop(results, scenario, tally),
       failures: tally.failures.map((failure) => ({
         ...failure,
+        sketch: findSketch?.(index, failure.firstSeed),
         ...(scenario.isProject && { message: describeProjectFailure(failure) }),
         origin: `${amount(failure.runs, 'run')}, first with seed ${failure.firstSeed}`,
         commands: Object.values(pasteLines(scenario, failure.firstSeed)),

@@ -2,10 +2,10 @@
 import type { Explanation } from '../../analysis/explain/explain.ts';
 import { rankOf, type Moment } from '../../analysis/explain/story/moments.ts';
 import { standstillLines } from '../../analysis/explain/words.ts';
+import { storyStepsMax, type FailureStory, type StoryStep } from '../../analysis/results/story.ts';
 import { withTimerNames } from '../../kernel/node/timer-names.ts';
 import { abridged } from '../../kernel/text/plain-words.ts';
 import { maskText } from '../../platform/masking.ts';
-import { storyStepsMax, type FailureStory, type StoryStep } from './story.ts';
 
 const kinds = { '*': 'fact', '!': 'fault', '>': 'call', '-': 'loss', ' ': 'step' } as const;
 /** A story with fewer main steps also gets their causes. */

@@ -1,6 +1,6 @@
 /** Says which faults a failure needs, and no more than runs without them have shown. */
+import type { FailureStory, StoryFault } from '../../analysis/results/story.ts';
 import { abridged, counted } from '../../kernel/text/plain-words.ts';
-import type { FailureStory, StoryFault } from './story.ts';
 
 const listedFaultsMax = 12;
 
@@ -9,7 +9,7 @@ const headings = {
   'fails otherwise': 'Needed (without it, the run fails in another way)',
   replaceable: 'Needed, or another fault in its place',
   'fails by other steps': 'Not needed, but it shapes the steps',
-  untested: 'Not tested whether needed',
+  untested: 'Faults, not yet tested whether needed',
 } as const;
 
 /** One line for each kind of need, the needed faults first. */
@@ -22,6 +22,7 @@ export function describeNeeds({ faults, areEnough }: FailureStory): (readonly [h
   if (lines.length === 0 && areEnough) {
     return [['No fault is needed', faults.length === 0 ? 'the run injects none' : `it fails without its ${spare} too`]];
   }
+  if (faults.length === 0) return [['Faults', 'none has hit before the failure']];
   return groups.has('spare') ? [...lines, [areEnough ? 'Not needed' : 'Not needed if the rest stay', spare]] : lines;
 }
 

@@ -2,11 +2,11 @@
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
+import { FailureStory } from '../../analysis/results/story.ts';
 import { isOwnFailure } from '../../judge/verdict.ts';
 import { writeOwnFiles } from '../../platform/own-files.ts';
 import { runFiles } from '../../run/folder/place.ts';
 import { jsonKind } from '../file-kinds.ts';
-import { FailureStory } from './story.ts';
 
 const fileBytesMax = 4_194_304;
 const StoryFile = Schema.Struct({ format: Schema.Literal(1), trace: Schema.String, story: FailureStory });

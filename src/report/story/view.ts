@@ -1,9 +1,11 @@
 /** The parts of a story, for a run's report, a hunt's page and the explorer. */
 import { h, type JSX } from 'preact';
+import type { FailureStory, StoryStep } from '../../analysis/results/story.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
 import { toSecondsText } from '../../kernel/time.ts';
 import { describeNeeds } from './need-words.ts';
-import type { FailureStory, StoryStep } from './story.ts';
+
+export type { StoryStep };
 
 /** With `onSelect`, the steps can be clicked. */
 type StoryProps = { readonly story: FailureStory; readonly onSelect?: (step: StoryStep) => void };

@@ -62,9 +62,12 @@ async function explore(folder: string): Promise<string> {
 }
 
 test('no story and no page has a credential or a control character', async () => {
+  const folder = folderWith(login);
+  await outputOf(folder, 'hunt', 's.yaml', '--seeds', '1..1', '--jobs', '1', '--out', 'hunt');
+  const sketch = readFileSync(join(folder, 'hunt/report.html'), 'utf8');
+  expect(sketch).toContain('This is a sketch');
   vi.stubEnv('ORRERY_STORY_SECONDS', '600');
   onTestFinished(() => void vi.unstubAllEnvs());
-  const folder = folderWith(login);
   await outputOf(folder, 'run', 's.yaml', '--out', 'run');
   await outputOf(folder, 'hunt', 's.yaml', '--seeds', '1..1', '--jobs', '1', '--out', 'hunt');
   const story = await outputOf(folder, 'why', 'run', '--out', 'why');
@@ -78,7 +81,7 @@ test('no story and no page has a credential or a control character', async () =>
   expect(json).toContain('its connection is refused by server-00:80');
   expect(explorer).toContain(String.raw`\nAuthorization: ***\ncontent-length: 23`);
 
-  for (const shown of [story, json, explorer, read('run/report.html'), read('hunt/report.html')]) {
+  for (const shown of [story, json, explorer, sketch, read('run/report.html'), read('hunt/report.html')]) {
     expect(shown).toContain('no entry with ***');
     // It is also sought in hexadecimal and in Base64.
     expect(shown.match(/.{0,60}(?:hush|48555348|SFVTS|hVU0|IVVNI)/giu)).toBeNull();

@@ -9,6 +9,7 @@ import { loadScenario, type LoadRequest } from '../../../scenario/load.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { systemsOnDemand } from '../../../scenario/systems-on-demand.ts';
 import { answerParent } from '../../processes/answer-parent.ts';
+import { sketchFailure } from '../../results/sketch.ts';
 import { GuidedSearch, SearchRefused } from '../../search/search.ts';
 import type { Find } from '../../search/types.ts';
 import { causeOf, WholeRuns, type WholeRun } from '../../search/whole-runs.ts';
@@ -67,7 +68,8 @@ async function repeated({ file, causeKey, overrides }: Extract<ToLane, { kind: '
   const shape = shapeText(failureShape(finding, run.execution.ancestors(finding.event, shapeDepth)));
   const { seed, faults } = scenario;
   const failure = { verdict: finding.class, finding, cause: causeOf(finding), shape, seed, faults: faults.length };
-  return { kind: 'repeated', failure, isExcused: false };
+  const sketched = sketchFailure(scenario, run.execution, finding);
+  return { kind: 'repeated', failure: { ...failure, ...sketched }, isExcused: false };
 }
 
 /** Runs the text of a find, since that is what the user gets. */
@@ -76,11 +78,12 @@ async function confirmed({ scenario, finding, verdict, shape, run }: Find, lane:
   const { seed, faults } = scenario;
   const find = { scenario, text, finding, cause: causeOf(finding), verdict, shape, run, seed, faults: faults.length };
   if (verdict === 'nondeterministic') return find;
-  const { failures } = await coldRun(await load({ file: lane.file, text, overrides: [] }));
-  if (failures.length > 0) return find;
+  const cold = await coldRun(await load({ file: lane.file, text, overrides: [] }));
+  const same = cold.failures.find((one) => causeOf(one) === find.cause);
+  if (cold.failures.length > 0) return { ...find, ...sketchFailure(cold.scenario, cold.execution, same) };
   const message =
     `a run ended as ${verdict} (${finding.message}), but its scenario file does not fail: ` +
-    'look for state that a role, property or trainer keeps between runs';
+    'look for state that a role, expectation or trainer keeps between runs';
   return { ...find, verdict: 'nondeterministic', finding: { ...finding, class: 'nondeterministic', message } };
 }
 

@@ -4,6 +4,7 @@ import { counted } from '../../../kernel/text/plain-words.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
 import { findUnjudged } from '../../results/evidence.ts';
+import type { FailureSketch } from '../../results/story.ts';
 import type { SearchSubject, SearchTally } from '../../search/types.ts';
 import type { HuntStop } from '../conduct.ts';
 
@@ -22,6 +23,7 @@ export interface FindFailure {
   readonly seed: number;
   /** The number of faults in that file. */
   readonly faults: number;
+  readonly sketch?: FailureSketch | undefined;
 }
 
 /** A scenario file in found/ that fails. */

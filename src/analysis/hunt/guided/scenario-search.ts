@@ -154,7 +154,10 @@ class ScenarioSearch implements SharedSearch {
     const { scenario } = subject;
     const failure = { finding, verdict: finding.class, cause: causeOf(finding), shape: shape ?? '' };
     this.#options.tell('The run without faults has failed, so no other is made.');
-    this.#keep({ ...failure, scenario, text: '', run: 0, seed: scenario.seed, faults: 0 }, 0);
+    this.#keep(
+      { ...failure, scenario, text: '', run: 0, seed: scenario.seed, faults: 0, sketch: findings[0]!.sketch },
+      0,
+    );
     this.stop('first');
   }
 
@@ -258,12 +261,12 @@ class ScenarioSearch implements SharedSearch {
   }
 
   #keep(find: LaneFind, run: number | null): void {
-    const { verdict, finding, cause, shape, seed, faults } = find;
+    const { verdict, finding, cause, shape, seed, faults, sketch } = find;
     this.#causes.set(shape, cause);
     const known = this.#finds.get(cause);
     if (known === undefined) {
       const path = this.#folder.writeFind(find);
-      this.#finds.set(cause, { verdict, finding, shape, seed, faults, run, path });
+      this.#finds.set(cause, { verdict, finding, shape, seed, faults, sketch, run, path });
       this.#options.tell(`Found a failure: ${path}`);
     } else if (known.run === null) {
       this.#finds.set(cause, { ...known, run });

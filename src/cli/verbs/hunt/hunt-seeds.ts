@@ -8,7 +8,7 @@ import { runSeeds, type Conducted, type HuntProgress } from '../../../analysis/h
 import { huntSeeds, huntSeedsText } from '../../../analysis/hunt/seeds.ts';
 import { sliceOf } from '../../../analysis/hunt/slice.ts';
 import { HuntTallier } from '../../../analysis/hunt/tally.ts';
-import type { HuntPlan } from '../../../analysis/hunt/work.ts';
+import { huntKey, type HuntPlan } from '../../../analysis/hunt/work.ts';
 import { Ledger } from '../../../analysis/results/ledger.ts';
 import { IntentTally } from '../../../host/intent.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
@@ -68,7 +68,7 @@ async function conduct(session: HuntSession, flags: HuntFlags, terminal: Termina
 
     const results = resultsOf(plan, conducted, await rolesOfPlan(plan, systems), (terminal.nowMs() - fromMs) / 1_000);
     for (const sentence of earlyEndMessages(results)) tell(sentence);
-    return await writeResults(results, conducted, flags, terminal);
+    return await writeResults(results, conducted, ledger, flags, terminal);
   } finally {
     ledger.close();
   }
@@ -82,12 +82,14 @@ async function createQueuedWorkMaker({ serving, ...queue }: NonNullable<HuntSess
 async function writeResults(
   results: HuntResults,
   { eachEntry }: Conducted,
+  ledger: Ledger,
   flags: HuntFlags,
   terminal: Terminal,
 ): Promise<HuntReport> {
-  const digests = seedsDigest(results, flags.out);
+  const findRun = (scenario: number, seed: number) => ledger.find(huntKey(results.plan, scenario, seed));
+  const digests = seedsDigest(results, flags.out, (scenario, seed) => findRun(scenario, seed)?.findings[0]?.sketch);
   // The folder of --out may contain nothing but its own files.
-  if (resolve(flags.out ?? '.') !== resolve(dirname(defaultLedger))) storeHuntFailure('.', results);
+  if (resolve(flags.out ?? '.') !== resolve(dirname(defaultLedger))) storeHuntFailure('.', results, digests[0]?.page);
   if (flags.out !== undefined) {
     const { huntPage } = await import('../../../report/hunt/page.ts');
     const written = new Map([...huntFiles(results, eachEntry), ['report.html', huntPage(digests)]]);

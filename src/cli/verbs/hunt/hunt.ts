@@ -22,6 +22,7 @@ import { budgetTime } from '../../hunt-time.ts';
 import { PacedLines } from '../../paced-lines.ts';
 import { progressLine } from '../../progress.ts';
 import { queueOfHunt } from '../../queue-address.ts';
+import { allowStoryTime } from '../../story-time.ts';
 import { invalidHuntLine } from '../../usage-end.ts';
 
 const exitCodeOf: Readonly<Record<HuntReport['result'], number>> = {
@@ -52,12 +53,9 @@ export async function hunt(files: readonly string[], flags: HuntFlags, surroundi
     for (const note of await describeCredentialFiles(places)) terminal.words(inertLine(note));
     reportToCi(report.digests, flags.junit, terminal);
     for (const line of flags.json === true ? [inertJson(report.json())] : report.lines()) terminal.result(line);
-    const isHurried = flags.first === true && flags.out === undefined;
-    // A person can read the results meanwhile, but a script would wait for a page that it has not asked for.
-    const wantsStories = !isHurried || process.stderr.isTTY || process.env['ORRERY_STORY_SECONDS'] !== undefined;
-    if (wantsStories && report.digests.some(({ page, failures }) => page !== undefined && failures.length > 0)) {
-      const { addHuntStories } = await import('../../failure-stories.ts');
-      await addHuntStories(report, isHurried, terminal.interrupted);
+    const time = allowStoryTime(report.digests.reduce((sum, { wallSeconds }) => sum + wallSeconds, 0));
+    if (time.limitMs > 0 && report.result === 'found') {
+      await (await import('../../failure-stories.ts')).addHuntStories(report, time, terminal.interrupted);
     }
     return exitCodeOf[report.result];
   } catch (error) {

@@ -37,7 +37,7 @@ import { refusalOfVariants } from '../../../scenario/subprocesses/programs.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
 import type { Surroundings, WhyFlags } from '../../../terminal/surroundings.ts';
-import { storeRunStory } from '../../failure-stories.ts';
+import { storeStory } from '../../failure-stories.ts';
 import { PacedLines } from '../../paced-lines.ts';
 import { progressLine } from '../../progress.ts';
 
@@ -103,10 +103,9 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
   }
   const { explanation } = answer;
   if (flags.json !== true) for (const line of explanationLines(explanation, subject)) terminal.result(line);
-  if (subject.stored !== undefined && explanation.shape !== null) {
-    const refuse = (error: Error): void => terminal.words(`The run's pages will not show this: ${error.message}`);
-    await storeRunStory(subject.stored.folder, explanation, subject.registry).catch(refuse);
-  }
+  const refuse = (error: Error): void => terminal.words(`Its pages will not show this: ${error.message}`);
+  const pages = (await storeStory({ subject, explanation }).catch(refuse)) ?? [];
+  if (flags.quiet !== true) for (const page of pages) terminal.words(`${page} now shows this story.`);
   const certainty =
     flags.inevitable === true ? await findCertainty(subject, explanation, flags, surroundings, dataFolder) : undefined;
   if (certainty === 'interrupted') return finish({ why: 'interrupted', scenario, explanation }, exitCodes.interrupted);

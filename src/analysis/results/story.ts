@@ -1,0 +1,100 @@
+/** The story of a failure as pages show it and story.json stores it: the main part of what `why` prints. */
+import * as Schema from 'effect/Schema';
+import { isOwnFailure } from '../../judge/verdict.ts';
+import { withTimerNames } from '../../kernel/node/timer-names.ts';
+import type { VerdictFile } from '../../run/folder/verdict-file.ts';
+import type { Judged } from '../../run/judged-run.ts';
+
+/** The most steps of a story. */
+export const storyStepsMax = 40;
+const sketchedMax = { faults: 8, facts: 8 };
+
+/** An input of a node, a fault, a call or a lost message. */
+export type StoryStep = typeof StoryStep.Type;
+const StoryStep = Schema.Struct({
+  atUs: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)),
+  event: Schema.NullOr(Schema.Int),
+  node: Schema.String,
+  kind: Schema.Literals(['fact', 'fault', 'call', 'loss', 'step']),
+  words: Schema.String,
+  effects: Schema.Array(Schema.String),
+  /** The step that sent the message which this one received. */
+  sender: Schema.optionalKey(Schema.Struct({ node: Schema.String, event: Schema.Int, atUs: Schema.Int })),
+});
+
+/** A fault or an adversary, with what runs without it have shown (analysis/explain/needed-faults.ts). */
+export type StoryFault = typeof StoryFault.Type;
+const StoryFault = Schema.Struct({
+  id: Schema.String,
+  words: Schema.String,
+  need: Schema.Literals(['needed', 'replaceable', 'spare', 'untested']),
+  without: Schema.NullOr(Schema.Literals(['passes', 'fails otherwise', 'fails by other steps', 'fails alike'])),
+});
+
+/** The story of a run's most severe finding. */
+export type FailureStory = typeof FailureStory.Type;
+export const FailureStory = Schema.Struct({
+  faults: Schema.Array(StoryFault),
+  /** Whether a run without all the spare faults together has failed alike. */
+  areEnough: Schema.Boolean,
+  steps: Schema.Array(StoryStep).check(Schema.isMaxLength(storyStepsMax)),
+  notes: Schema.Array(Schema.String),
+});
+
+/** A story with the key of its failure, as a hunt keeps it for its page. */
+export type FailureSketch = typeof FailureSketch.Type;
+export const FailureSketch = Schema.Struct({ key: Schema.String, story: FailureStory });
+
+/** How many questions a story leaves open about its faults. */
+export const countUntested = ({ faults, areEnough }: FailureStory): number =>
+  faults.filter(({ need }) => need === 'untested').length + Number(!areEnough);
+
+type TimedFault = Readonly<{ id: string; words: string; beginUs: number; hits: number; nodes: readonly string[] }>;
+
+/** What can be told without repeating a run: its facts, and the last faults before them. None is called needed. */
+export function sketchStory(
+  { findings: [finding], world }: Pick<VerdictFile, 'findings' | 'world'>,
+  faults: readonly TimedFault[],
+  ancestors: Judged['ancestors'] = () => [],
+): FailureStory | undefined {
+  if (finding === undefined || !isOwnFailure(finding.class)) return undefined;
+
+  const own = { ...finding, sequence: finding.event, words: finding.message.split('\n')[0]! };
+  const stated = finding.facts?.length ? finding.facts.slice(-sketchedMax.facts) : [own];
+  const facts = stated.map(({ at, sequence, node, words }): StoryStep => {
+    return { atUs: at, event: sequence, node, kind: 'fact', words, effects: [] };
+  });
+  // A history is judged only at the end of its run.
+  const endUs = finding.timeline === undefined ? finding.at : Math.max(...facts.map(({ atUs }) => atUs));
+  const earlier = faults.filter(({ beginUs, hits }) => hits > 0 && beginUs <= endUs);
+  const strikes = earlier.slice(-sketchedMax.faults).map(({ id, words, beginUs: atUs, nodes: [node = ''] }) => {
+    return { atUs, event: null, node, kind: 'fault', words: `fault ${id}: ${words}`, effects: [] } as const;
+  });
+  const steps = [...strikes, ...addSenders(facts, ancestors)]
+    .map((step) => ({ ...step, words: withTimerNames(step.words) }))
+    .sort((a, b) => a.atUs - b.atUs || (a.event ?? 0) - (b.event ?? 0));
+  const next = world === 'sim' ? 'why" adds the other steps, and tests the faults' : 'run --from-journal" finds more';
+  return {
+    faults: earlier.map(({ id, words }) => ({ id, words, need: 'untested', without: null })),
+    areEnough: false,
+    steps,
+    notes: [`This is a sketch of the failure and the last faults before it: "orrery ${next}.`],
+  };
+}
+
+/** The facts, and the steps whose messages led straight to them. A program's messages are only bytes here. */
+function addSenders(facts: readonly StoryStep[], ancestors: Judged['ancestors']): StoryStep[] {
+  const shown = new Set(facts.map(({ event }) => event));
+  const withSender = (step: StoryStep): StoryStep[] => {
+    const [own, cause] = ancestors(step.event!, 2);
+    if (own?.node !== step.node || cause === undefined || cause.node === own.node) return [step];
+
+    const sender = { node: cause.node, event: cause.sequence, atUs: cause.at };
+    const isOfProgram = (own.happening ?? cause.happening) !== undefined;
+    if (step.kind !== 'fact' || isOfProgram || shown.has(sender.event)) return [{ ...step, sender }];
+    shown.add(sender.event);
+    const sending = { ...sender, kind: 'step', words: cause.event, effects: [`sends ${own.event}`] } as const;
+    return [...withSender(sending), { ...step, sender }];
+  };
+  return facts.flatMap(withSender);
+}
