@@ -192,15 +192,15 @@ export class ProgramRunner {
     origin: Origin,
   ): Promise<Computed> {
     await (this.#backendsStarted ??= startBackends());
-    const isSingleRun = this.#answers instanceof AnswersInFolder;
+    const areAnswersInFolder = this.#answers instanceof AnswersInFolder;
     const answers: ProgramAnswer[] = [];
     for (;;) {
       const reached = attempt(task, input, given, answers);
-      const willCollect = collectSoonAfter([...given], isSingleRun);
+      const willCollect = collectSoonAfter([...given], areAnswersInFolder);
       if (typeof reached !== 'function') {
         this.#noteProvider(task, input, given, answers.at(-1));
-        releaseReplies(answers, reached, !isSingleRun);
-        if (isSingleRun && !willCollect) eventLoopGarbage.count(reached.made);
+        releaseReplies(answers, reached, !areAnswersInFolder);
+        if (areAnswersInFolder && !willCollect) eventLoopGarbage.count(reached.made);
         return reached;
       }
       const key = this.#keyOf([task.name, task.version, input, answers.length], origin);
