@@ -192,7 +192,7 @@ export interface NodeMetricsDefinition {
 
 export interface ReportReader {
   observation(observation: SeenObservation): void;
-  /** What the charts show, by their names; one without rows is left out. */
+  /** What the charts show, by their names; one without rows is left out. `siteUpdates` gives each site's share. */
   tables(): Readonly<Record<string, Table>>;
   /** A row of the timeline, in the order of time. */
   spans(endUs: Micros): readonly TimelineSpan[];

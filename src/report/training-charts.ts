@@ -34,8 +34,9 @@ function labelFault({ id, words, nodes, fault }: FaultTime): string {
 }
 
 /** A bar for each site: its weight in the model or, where that is unknown, its part of the updates. */
-export function planSiteShares({ faults }: RunTables, result?: ResultWords): Omit<PageChart, 'specification'> {
-  const sites = result?.tables.filter(({ columns }) => columns[0] === 'site').flatMap(recordsOf) ?? [];
+export function planSiteShares(tables: RunTables, result?: ResultWords): Omit<PageChart, 'specification'> {
+  const { faults, siteUpdates = [] } = tables;
+  const sites = (result?.tables ?? siteUpdates).filter(({ columns }) => columns[0] === 'site').flatMap(recordsOf);
   const adversaries = new Set<unknown>(faults.flatMap(({ fault, nodes }) => (fault === undefined ? nodes : [])));
   const struck = new Set<unknown>(faults.flatMap(({ nodes }) => nodes));
   const hasWeights = sites.some(({ share }) => share !== undefined);

@@ -43,6 +43,8 @@ export interface RunTables {
   }[];
   /** One entry for each system whose nodes recorded metrics. */
   readonly nodeMetrics: readonly NodeMetrics[];
+  /** For systems without a result that tells this. Columns: site, rounds. */
+  readonly siteUpdates?: readonly Table[];
   readonly trafficByTime: Table;
   readonly trafficByKind: Table;
   readonly deliveryDelays: Table;
@@ -131,6 +133,7 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
       ({ table }) => table.rows.length > 0,
     ),
     nodeMetrics: nodeMetrics.filter(({ fields }) => fields.length > 0),
+    siteUpdates: read.flatMap(({ tables }) => tables['siteUpdates'] ?? []),
     trafficByTime: traffic.byTime(),
     trafficByKind: traffic.byKind(),
     deliveryDelays: traffic.delays(),
