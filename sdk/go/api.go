@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input 15507a0d0f3489545f1f0bc45e10c1c77894a367e171d091df1a99c88e74f43a.
+// Written by `npm run freeze` from the input 18dfe5d8b794bdb8589bbdbefb891cfb886cd0ce4d7b961f76bbdd4490646542.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -3619,6 +3619,12 @@ type InferenceReadJSONBody struct {
 // InferenceRead200JSONResponseBodyResultEnd defines model for InferenceRead200JSONResponseBody.Result.End.
 type InferenceRead200JSONResponseBodyResultEnd string
 
+// MarketApproveJSONBody defines body for MarketApprove for application/json ContentType.
+type MarketApproveJSONBody struct {
+	Lease   any `json:"lease"`
+	Product any `json:"product"`
+}
+
 // MarketCancelJSONBody defines body for MarketCancel for application/json ContentType.
 type MarketCancelJSONBody struct {
 	Job string `json:"job"`
@@ -4054,6 +4060,9 @@ type InferenceModelJSONRequestBody = InferenceModelJSONBody
 
 // InferenceReadJSONRequestBody defines body for InferenceRead for application/json ContentType.
 type InferenceReadJSONRequestBody InferenceReadJSONBody
+
+// MarketApproveJSONRequestBody defines body for MarketApprove for application/json ContentType.
+type MarketApproveJSONRequestBody MarketApproveJSONBody
 
 // MarketCancelJSONRequestBody defines body for MarketCancel for application/json ContentType.
 type MarketCancelJSONRequestBody MarketCancelJSONBody
@@ -8127,6 +8136,20 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/operations/inference.read (the `InferenceRead` operationId).
 	InferenceRead(ctx context.Context, body InferenceReadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// MarketApproveWithBody Approves a lease that waits because of the owner's policy, and answers when that is on disk.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.approve (the `MarketApprove` operationId).
+	MarketApproveWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketApprove Approves a lease that waits because of the owner's policy, and answers when that is on disk.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.approve (the `MarketApprove` operationId).
+	MarketApprove(ctx context.Context, body MarketApproveJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// MarketCancelWithBody Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid.
 	//
 	// Takes any type of body and a specified content type.
@@ -9127,6 +9150,40 @@ func (c *Client) InferenceReadWithBody(ctx context.Context, contentType string, 
 // Corresponds with POST /v1/operations/inference.read (the `InferenceRead` operationId).
 func (c *Client) InferenceRead(ctx context.Context, body InferenceReadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewInferenceReadRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketApproveWithBody Approves a lease that waits because of the owner's policy, and answers when that is on disk.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.approve (the `MarketApprove` operationId).
+func (c *Client) MarketApproveWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketApproveRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketApprove Approves a lease that waits because of the owner's policy, and answers when that is on disk.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.approve (the `MarketApprove` operationId).
+func (c *Client) MarketApprove(ctx context.Context, body MarketApproveJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketApproveRequest(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -10968,6 +11025,46 @@ func NewInferenceReadRequestWithBody(server string, contentType string, body io.
 	return req, nil
 }
 
+// NewMarketApproveRequest calls the generic MarketApprove builder with application/json body
+func NewMarketApproveRequest(server string, body MarketApproveJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketApproveRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketApproveRequestWithBody constructs an http.Request for the MarketApprove method, with any body, and a specified content type
+func NewMarketApproveRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.approve"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewMarketCancelRequest calls the generic MarketCancel builder with application/json body
 func NewMarketCancelRequest(server string, body MarketCancelJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -12651,6 +12748,20 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/operations/inference.read (the `InferenceRead` operationId).
 	InferenceReadWithResponse(ctx context.Context, body InferenceReadJSONRequestBody, reqEditors ...RequestEditorFn) (*InferenceReadResponse, error)
 
+	// MarketApproveWithBodyWithResponse Approves a lease that waits because of the owner's policy, and answers when that is on disk.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.approve (the `MarketApprove` operationId).
+	MarketApproveWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketApproveResponse, error)
+
+	// MarketApproveWithResponse Approves a lease that waits because of the owner's policy, and answers when that is on disk.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.approve (the `MarketApprove` operationId).
+	MarketApproveWithResponse(ctx context.Context, body MarketApproveJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketApproveResponse, error)
+
 	// MarketCancelWithBodyWithResponse Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -14100,6 +14211,55 @@ func (r InferenceReadResponse) ContentType() string {
 	return ""
 }
 
+type MarketApproveResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Lease string `json:"lease"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketApproveResponse) GetJSON200() *struct {
+	Result struct {
+		Lease string `json:"lease"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketApproveResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketApproveResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketApproveResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketApproveResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type MarketCancelResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -15097,6 +15257,7 @@ type MarketModelResponse struct {
 				Format        MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
 				HasMoved      *bool                                            `json:"hasMoved,omitempty"`
 				Note          *string                                          `json:"note,omitempty"`
+				Privacy       *string                                          `json:"privacy,omitempty"`
 				ResumedRounds *int64                                           `json:"resumedRounds,omitempty"`
 				Round         int64                                            `json:"round"`
 				Sites         *[]struct {
@@ -15172,6 +15333,7 @@ func (r MarketModelResponse) GetJSON200() *struct {
 			Format        MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
 			HasMoved      *bool                                            `json:"hasMoved,omitempty"`
 			Note          *string                                          `json:"note,omitempty"`
+			Privacy       *string                                          `json:"privacy,omitempty"`
 			ResumedRounds *int64                                           `json:"resumedRounds,omitempty"`
 			Round         int64                                            `json:"round"`
 			Sites         *[]struct {
@@ -15301,6 +15463,7 @@ type MarketOffersResponse struct {
 				RoundsMin  any              `json:"roundsMin"`
 				Status     any              `json:"status"`
 				TurnBlocks any              `json:"turnBlocks"`
+				Unapproved any              `json:"unapproved,omitempty"`
 			} `json:"products"`
 			Stake *Amount `json:"stake,omitempty"`
 		} `json:"result"`
@@ -15323,6 +15486,7 @@ func (r MarketOffersResponse) GetJSON200() *struct {
 			RoundsMin  any              `json:"roundsMin"`
 			Status     any              `json:"status"`
 			TurnBlocks any              `json:"turnBlocks"`
+			Unapproved any              `json:"unapproved,omitempty"`
 		} `json:"products"`
 		Stake *Amount `json:"stake,omitempty"`
 	} `json:"result"`
@@ -16909,6 +17073,32 @@ func (c *ClientWithResponses) InferenceReadWithResponse(ctx context.Context, bod
 	return ParseInferenceReadResponse(rsp)
 }
 
+// MarketApproveWithBodyWithResponse Approves a lease that waits because of the owner's policy, and answers when that is on disk.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.approve (the `MarketApprove` operationId).
+func (c *ClientWithResponses) MarketApproveWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketApproveResponse, error) {
+	rsp, err := c.MarketApproveWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketApproveResponse(rsp)
+}
+
+// MarketApproveWithResponse Approves a lease that waits because of the owner's policy, and answers when that is on disk.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.approve (the `MarketApprove` operationId).
+func (c *ClientWithResponses) MarketApproveWithResponse(ctx context.Context, body MarketApproveJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketApproveResponse, error) {
+	rsp, err := c.MarketApprove(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketApproveResponse(rsp)
+}
+
 // MarketCancelWithBodyWithResponse Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -18381,6 +18571,36 @@ func ParseInferenceReadResponse(rsp *http.Response) (*InferenceReadResponse, err
 	return response, nil
 }
 
+// ParseMarketApproveResponse parses an HTTP response from a MarketApproveWithResponse call
+func ParseMarketApproveResponse(rsp *http.Response) (*MarketApproveResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketApproveResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Lease string `json:"lease"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseMarketCancelResponse parses an HTTP response from a MarketCancelWithResponse call
 func ParseMarketCancelResponse(rsp *http.Response) (*MarketCancelResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -18980,6 +19200,7 @@ func ParseMarketModelResponse(rsp *http.Response) (*MarketModelResponse, error) 
 					Format        MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
 					HasMoved      *bool                                            `json:"hasMoved,omitempty"`
 					Note          *string                                          `json:"note,omitempty"`
+					Privacy       *string                                          `json:"privacy,omitempty"`
 					ResumedRounds *int64                                           `json:"resumedRounds,omitempty"`
 					Round         int64                                            `json:"round"`
 					Sites         *[]struct {
@@ -19079,6 +19300,7 @@ func ParseMarketOffersResponse(rsp *http.Response) (*MarketOffersResponse, error
 					RoundsMin  any              `json:"roundsMin"`
 					Status     any              `json:"status"`
 					TurnBlocks any              `json:"turnBlocks"`
+					Unapproved any              `json:"unapproved,omitempty"`
 				} `json:"products"`
 				Stake *Amount `json:"stake,omitempty"`
 			} `json:"result"`

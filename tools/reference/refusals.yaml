@@ -245,6 +245,8 @@ Data leases:
   invalidArtifact: the artifact is altered, or contradicts itself
   leaseEnded wrongLeaseState roundDisputed: the lease has ended, is in another phase, or its round is disputed
   madeUpConsents: made-up persons are only for simulations
+  masksRequired: the owner's policy requires masks, which no lease has, and does not set `leaseMasks` to `optional`
+  notAwaited: no single lease of that name waits for approval
   noModel unknownFile unknownLease: the node has no such model, file or lease
   noPrice: a new product needs a price
   noProductLeft: every product of a joint lease was left out

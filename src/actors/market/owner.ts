@@ -35,6 +35,7 @@ import { read } from '../chain/client/reader.ts';
 import type { Step } from '../chain/client/step.ts';
 import { accountOf, mayOrder, pendingOf, placeAction, withdrawLate } from '../chain/client/wallet.ts';
 import { defineRole } from '../define.ts';
+import { approve } from './owner/approvals.ts';
 import { giveShape, takeCommonModel } from './owner/joint.ts';
 import { advanceLease, handleTaskEnd, takeLease } from './owner/leases.ts';
 import { enrol, enrolled, renewSurvey, revoke, revoked, surveyEnded } from './owner/persons.ts';
@@ -165,6 +166,7 @@ export const owning = definePart<State>({
     ...stakeOperations,
     'market.enrol': serving(ownerOperations['market.enrol'], enrol),
     'market.offer': serving(ownerOperations['market.offer'], takeOffer),
+    'market.approve': serving(ownerOperations['market.approve'], approve),
     'market.offers': serving(ownerOperations['market.offers'], showOffers),
     'privacy.revoke': serving(ownerOperations['privacy.revoke'], revoke),
   },

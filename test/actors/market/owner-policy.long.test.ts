@@ -1,10 +1,14 @@
 /** A lease obeys its owner's policy, and tells the requester how good the model is. */
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
+import { owner } from '../../../src/actors/market/owner.ts';
+import type { Value } from '../../../src/kernel/codec.ts';
 import type { TrainingResult } from '../../../src/protocols/learning/result/training-result.ts';
+import { surveyPersons } from '../../../src/protocols/market/home/acts.ts';
+import { boundWords } from '../../../src/protocols/personal-data/budget.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import { orderLease } from '../../support/learning/ordered-work.ts';
-import { afterEnd, clinicRun, lease, offering, shape } from './owner-stories.ts';
+import { afterEnd, clinicRun, inRound, lease, offering, revocation, rows, shape } from './owner-stories.ts';
 
 const under = (policy: object) => ({ owner: { policy: { personsMin: 4, ...policy } } });
 
@@ -37,8 +41,73 @@ test('epsilonMax limits all leases together', async () => {
   expect(run.ends.map(([reason]) => reason)).toEqual(['allRounds', 'budgetSpent']);
 });
 
-test.each(['masks', 'approval'])('a policy that requires %s is refused', async (key) => {
-  await expect(clinicRun(offering(), under({ [key]: 'required' }))).rejects.toThrow(`requires ${key}`);
+test.each([
+  [{ masks: 'required' }, 'masksRequired', 0],
+  [{ leaseMasks: 'required' }, 'masksRequired', 0],
+  [{ masks: 'required', leaseMasks: 'optional' }, undefined, 2],
+])('under %j an offer gets the refusal %s', async (policy, refusal, rounds) => {
+  const run = await clinicRun([...offering(), lease()], under(policy));
+  expect([run.calls[1]!.reason, run.seen('lease-rows-opened').length]).toEqual([refusal, rounds]);
+});
+
+const approval = (name: string) => ({
+  at: { observe: 'lease-awaits-approval' },
+  name: 'market.approve',
+  input: { product: 'vitals', lease: name },
+});
+
+test('an approval holds for one lease, also through a kill', async () => {
+  const operate = [...offering(), lease(), approval('requester-00'), lease({}, afterEnd, { name: 'again' })];
+  const faults = [{ id: 'crash', at: inRound(1), kill: { owner: 1 }, restart: '10ms' }];
+  const run = await clinicRun([...operate, { at: '30s', name: 'market.offers' }], {
+    ...under({ approval: 'required' }),
+    faults,
+  });
+  expect([run.findings, ...run.ends]).toEqual([[], ['allRounds', 2, 0], ['notApproved', 0, 200]]);
+  expect(run.seen('lease-awaits-approval')).toHaveLength(2);
+});
+
+test('no row is opened for a lease that the approval does not name', async () => {
+  const run = await clinicRun([...offering(), lease(), approval('requester-01')], under({ approval: 'required' }));
+  expect([run.calls[3]!.reason, run.seen('lease-rows-opened')]).toEqual(['notAwaited', []]);
+});
+
+test.each([
+  [{ draws: 5 }, 4 / 8],
+  [under({}), 4 / 8],
+  [{ draws: 5, owner: { counts: 'rows' } }, 12 / 16],
+  [{}, 12 / 16],
+])('under %j, four persons with twelve rows have the share %d beside four with four', async (sections, share) => {
+  const offers = [rows + 'bo,90,ill\n'.repeat(8), rows].flatMap((table, place) =>
+    offering({ rows: table }).map((call) => ({
+      ...call,
+      node: `owner-0${place}`,
+      input: { ...call.input, product: `p${place}` },
+    })),
+  );
+  const operate = [...offers, lease({}, '2s', { product: 'p0', moreProducts: ['p1'] })];
+  const { execution } = await clinicRun(operate, { nodes: { validator: 1, requester: 1, owner: 2 }, ...sections });
+  const { sites, privacy } = execution.outcome.result!.document as TrainingResult;
+  expect(sites![0]!.share).toBe(share);
+  expect(privacy).toMatch(/ε ≤ (?:1\.99\d|2) at δ = 0.00001 for a person in one product, and ε ≤ 2\.9\d* in all 2/u);
+});
+
+test('a run prints the ε of the rounds that a stopped lease has delivered', async () => {
+  const { execution, seen } = await clinicRun([...offering(), lease(), revocation(inRound(2))]);
+  const spent = seen('lease-rows-opened')[0]!['epsilon'] as number;
+  expect(execution.outcome.result!.lines.join()).toContain(`${boundWords(spent)} at δ = 0.00001 for a person.`);
+});
+
+test('the end of a retention clears tasks and trainer, once', async () => {
+  const operate = [...offering({ madeUp: { purpose: 'triage', until: '1970-01-01T00:00:04Z' } }), lease()];
+  const cleared: boolean[] = [];
+  const clearsCompute = (result: Value): boolean => {
+    cleared.push(surveyPersons.clearsCompute!(result, {}));
+    return cleared.at(-1)!;
+  };
+  const acts = owner.acts!.map((act) => (act.name === surveyPersons.name ? { ...act, clearsCompute } : act));
+  await clinicRun([...operate, { at: '6s', name: 'market.offers' }], { draws: 5 }, { roles: [{ ...owner, acts }] });
+  expect([cleared[0], cleared.filter(Boolean).length]).toEqual([false, 1]);
 });
 
 const subjects = Array.from({ length: 200 }, (_, place) => `s${place + 1}`);
@@ -47,11 +116,11 @@ const ranked = subjects.toSorted((a, b) => (hashOf(a) < hashOf(b) ? -1 : 1));
 
 /** A patient with a high pulse is ill, except among the `contrary`. */
 async function leaseFrom(owners: number, policy: object, contrary: readonly string[] = []) {
-  const rows = subjects.map((subject, place) => {
+  const lines = subjects.map((subject, place) => {
     const isHigh = place % 2 === 0;
     return `${isHigh ? 95 : 65},${isHigh === contrary.includes(subject) ? 'well' : 'ill'}`;
   });
-  const tables = Array<string>(owners).fill(['pulse,outcome', ...rows].join('\n'));
+  const tables = Array<string>(owners).fill(['pulse,outcome', ...lines].join('\n'));
   const scenario = orderLease(tables, shape, { rounds: 2, epsilon: 8, samplingRate: 1, localEpochs: 10 });
   const { execution, findings } = await runScenario({ ...scenario, requesters: {}, owner: { policy } });
   expect(findings).toEqual([]);

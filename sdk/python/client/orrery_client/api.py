@@ -1564,6 +1564,7 @@ class _MarketModelResultResult(TypedDict, total=False):
     stopped: str
     evaluation: MarketModelResultResultEvaluation
     note: str
+    privacy: str
     hasMoved: bool
     sites: List[MarketModelResultResultSitesItem]
     warnings: List[str]
@@ -1634,7 +1635,15 @@ class MarketOfferResult(TypedDict):
     product: str
 
 
-class MarketOffersResultProductsItem(TypedDict):
+class MarketApproveResult(TypedDict):
+    lease: str
+
+
+class _MarketOffersResultProductsItem(TypedDict, total=False):
+    unapproved: List[str]
+
+
+class MarketOffersResultProductsItem(_MarketOffersResultProductsItem):
     price: int
     epsilonMax: float
     roundsMin: int
@@ -2063,6 +2072,11 @@ class NodeClient(Connection):
             "market.offer",
             {"product": product, **({} if price is None else {"price": price}), **({} if epsilon_max is None else {"epsilonMax": epsilon_max}), **({} if rounds_min is None else {"roundsMin": rounds_min}), **({} if turn_blocks is None else {"turnBlocks": turn_blocks}), **({} if purpose is None else {"purpose": purpose}), **({} if withdraw is None else {"withdraw": withdraw})},
         )
+        return result
+
+    def market_approve(self, *, product: str, lease: str) -> MarketApproveResult:
+        """Approves a lease that waits because of the owner's policy, and answers when that is on disk. Roles: owner."""
+        result: MarketApproveResult = self._operate(MarketApproveResult, "market.approve", {"product": product, "lease": lease})
         return result
 
     def market_offers(self) -> MarketOffersResult:

@@ -10,7 +10,7 @@ import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
 import type { RoundInput } from '../../../protocols/market/home/round.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { askingForTerms, giveUp, storeRun } from './runs.ts';
+import { askingForTerms, giveUp, isTurnEnding, storeRun } from './runs.ts';
 import { finish, mayBegin, postpone, stockOf, type Run, type State } from './state.ts';
 
 function refusalOf(state: State, { product, training }: ShapeWanted): OwnerReason | null {
@@ -36,10 +36,10 @@ export function giveShape(step: Step, { state }: Own<State>, from: NodeId, wante
 export const lacksCommonModel = ({ training, common }: Run, { done }: DataLease): boolean =>
   training.joint !== undefined && done > (common?.round ?? 0);
 
-/** Ends the lease when an eighth of the turn is left, so that the ledger does not blame the owner for the delay. */
+/** Asks once in each status period, until the turn is nearly over. */
 export function askForCommonModel(step: Step, own: Own<State>, lease: DataLease): void {
-  const { id, node, done, deadline, turnBlocks } = lease;
-  if (deadline - step.height <= turnBlocks / 8) return giveUp(step, own, id, 'noCommonModel');
+  const { id, node, done } = lease;
+  if (isTurnEnding(step, lease)) return giveUp(step, own, id, 'noCommonModel');
   if (!mayBegin(step, own, askingForTerms(id))) return;
 
   postpone(step, own, askingForTerms(id));

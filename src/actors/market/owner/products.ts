@@ -1,6 +1,7 @@
 /** Keeps an owner's products on the chain equal to its offers and to the persons that it may use. */
 import { encode } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
+import { forbidsLeases } from '../../../ml/data/sites/site-policy.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { installedModels } from '../../../protocols/learning/learner/installed-models.ts';
 import { productIdOf, type Product } from '../../../protocols/market/data-leases/entries.ts';
@@ -15,6 +16,7 @@ import { limitOfPolicy } from '../../../protocols/market/home/policy.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { without } from '../party/state.ts';
+import { describeRequest, lacksApproval, listPlanned } from './approvals.ts';
 import { mayTrade, stakingCall } from './stake.ts';
 import { answerWhenSaved, idsOf, offersKey, stockOf, surveyed, type Due, type State } from './state.ts';
 
@@ -33,6 +35,7 @@ export function listingOf(step: Step, state: State, id: Digest): Listing | undef
   const { name, price, roundsMin, turnBlocks } = offer;
   const installed = installedModels(state.options);
   const models = installed.length === 0 ? '' : ` Installed models: ${installed.join(', ')}.`;
+  const approval = state.options.policy?.approval === 'required' ? ' Leases need approval.' : '';
   return {
     name,
     node: step.profile.self,
@@ -40,7 +43,7 @@ export function listingOf(step: Step, state: State, id: Digest): Listing | undef
     price,
     epsilonMaxMilli: Math.round(1_000 * epsilonMaxOf(state, id)),
     roundsMin,
-    about: `${stock.about} δ ≤ ${stock.delta}.${models}`,
+    about: `${stock.about} δ ≤ ${stock.delta}.${models}${approval}`,
     turnBlocks,
     manifests: stock.cohort.manifests.blob,
     shape: stock.shape,
@@ -87,6 +90,7 @@ export function takeOffer(step: Step, own: Own<State>, call: string, input: Inpu
   if ((isWithdrawn ? offers[id] : surveyed(own.state, name)) === undefined) return step.decline(call, 'unknownProduct');
   const isForbidden = surveyed(own.state, name)?.excluded['forbiddenColumns'] !== undefined;
   if (isForbidden && !isWithdrawn) return step.decline(call, 'forbiddenColumns');
+  if (forbidsLeases(own.state.options.policy) && !isWithdrawn) return step.decline(call, 'masksRequired');
   if (price === undefined) return step.decline(call, 'noPrice');
   const others = idsOf(offers).filter((other) => other !== id && !offers[other]!.isWithdrawn);
   if (!isWithdrawn && others.length >= productsOfOwnerMax) return step.decline(call, 'tooManyProducts');
@@ -102,8 +106,11 @@ function viewOf(step: Step, state: State, id: Digest): ProductView {
   const awaitsStake = !mayTrade(state) && listingOf(step, state, id) !== undefined;
   const isUnbonding = awaitsStake && state.bond?.member?.standing === 'left' && state.bond.member.stake !== 0;
   const shown = proved?.entry?.isOffered === true ? 'offered' : 'withdrawn';
+  const waiting = listPlanned(state, offer.name).filter((lease) => lacksApproval(state, lease));
+  const unapproved = waiting.map((lease) => describeRequest(state, lease));
   return {
     ...offer,
+    ...(state.options.policy?.approval === 'required' && { unapproved }),
     epsilonMax: epsilonMaxOf(state, id),
     product: id,
     status: isCurrent && !awaitsStake && dueOfProduct(step, state, id) === undefined ? shown : 'pending',

@@ -11,6 +11,7 @@ import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
 import { trainingDigest, type LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
+import { awaitApproval, lacksApproval } from './approvals.ts';
 import { epsilonMaxOf, listingOf } from './products.ts';
 import { askingForTerms, giveUp, storeRun } from './runs.ts';
 import { mayTrade } from './stake.ts';
@@ -91,6 +92,7 @@ export function answerRequest(step: Step, own: Own<State>, lease: DataLease): Da
   if (fault !== undefined) return giveUp(step, own, id, fault);
 
   const run = own.state.runs[id];
+  if (run?.plan && lacksApproval(own.state, lease)) return awaitApproval(step, own, lease);
   if (run?.plan && mayTrade(own.state) && isSaved(own.state, runPrefix + id)) {
     return { type: 'accept-lease', lease: id };
   }

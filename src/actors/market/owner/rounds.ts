@@ -14,6 +14,7 @@ import { trainRoundTask, type RoundInput, type RoundResult } from '../../../prot
 import { trainingDigest } from '../../../protocols/market/home/terms.ts';
 import { askVault, type Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
+import { awaitApproval, lacksApproval } from './approvals.ts';
 import { askForCommonModel, beginJointRound, lacksCommonModel } from './joint.ts';
 import { beginCheck } from './results.ts';
 import { findResult, giveUp, givingResult, provedLease, storeRun } from './runs.ts';
@@ -29,6 +30,7 @@ export function runRound(step: Step, own: Own<State>, lease: DataLease): DataCal
   // The owner may have changed its policy since it accepted the lease.
   const declined = whyLeaseIsDeclined(own.state.options, run.training);
   if (declined !== undefined) return giveUp(step, own, id, 'againstPolicy', declined);
+  if (lacksApproval(own.state, lease)) return awaitApproval(step, own, lease);
 
   const newest = run.results.at(-1);
   if (newest !== undefined && newest.round > done) {

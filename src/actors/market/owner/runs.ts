@@ -29,6 +29,10 @@ export function giveUp(step: Step, own: Own<State>, lease: Digest, reason: Owner
   step.observe('lease-given-up', { lease, reason, details });
 }
 
+/** An owner that waits ends a lease with an eighth of the turn left, so that the ledger does not blame it. */
+export const isTurnEnding = ({ height }: Step, { deadline, turnBlocks }: DataLease): boolean =>
+  deadline - height <= turnBlocks / 8;
+
 /** Replaces the run of a lease. A run that has a plan also goes to the disk. */
 export function storeRun(own: Own<State>, id: Digest, run: Omit<Run, 'height'>): void {
   const height = provedLease(own.state, id).at;

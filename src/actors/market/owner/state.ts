@@ -40,6 +40,7 @@ export type Run = {
   /** That of the lease's proof when this last changed. */
   readonly height: number;
   readonly plan: Plan | null;
+  readonly isApproved?: true;
   /** In a joint lease, the newest model that the requester gave. */
   readonly common?: CommonStart;
   /** Of the last two rounds. */
@@ -99,11 +100,12 @@ export const firstState = (options: OwnerOptions): State => ({
 
 export const idsOf = (items: ById<Value>): Digest[] => Object.keys(items).sort();
 
-export const homeOf = (step: Step, { held, options: { policy } }: State): Home => ({
+export const homeOf = (step: Step, { held, options: { policy, counts } }: State): Home => ({
   node: step.profile.self,
   held,
   at: timeOfUse(step.at),
   ...(policy && { policy }),
+  ...(counts && { counts }),
 });
 
 export const surveyed = ({ survey }: State, name: string): Survey['products'][number] | undefined =>

@@ -23,6 +23,7 @@ export type SitePolicy = {
   readonly trainers?: readonly string[];
   readonly metrics?: readonly string[];
   readonly masks?: 'required' | 'optional';
+  readonly leaseMasks?: 'required' | 'optional';
   readonly epsilonMax?: number | 'off';
   readonly approval?: 'required' | 'optional';
 };
@@ -33,6 +34,10 @@ export const defaultPolicy: SitePolicy = { personsMin: 5, groupMin: 3 };
 export const openPolicy: SitePolicy = { personsMin: 1, groupMin: 1 };
 
 export const allows = (list: readonly string[] | undefined, name: string): boolean => list?.includes(name) ?? true;
+
+/** No data lease has masks: its requester gets this owner's own noised model. */
+export const forbidsLeases = ({ masks, leaseMasks = masks }: Partial<SitePolicy> = {}): boolean =>
+  leaseMasks === 'required';
 
 /** Columns are found in any letter case, so they are allowed in any. */
 const isSameColumn = (a: string, b: string): boolean => a.trim().toLowerCase() === b.trim().toLowerCase();

@@ -55,6 +55,8 @@ export const TrainingResult = Schema.Struct({
   stopped: optional(Schema.String),
   evaluation: optional(ResultFigures),
   note: optional(Schema.String),
+  /** The ε of a simulated lease, as a sentence. */
+  privacy: optional(Schema.String),
   /** Whether the weights differ from the first ones. */
   hasMoved: optional(Schema.Boolean),
   sites: optional(Schema.Array(SiteResult)),

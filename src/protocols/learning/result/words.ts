@@ -51,14 +51,14 @@ function tabulateSites(sites: readonly SiteResult[]): Table {
 }
 
 /** All that the result states. */
-export function describeResult({ evaluation, note, sites = [], warnings = [] }: TrainingResult): ResultWords {
+export function describeResult({ evaluation, note, privacy, sites = [], warnings = [] }: TrainingResult): ResultWords {
   const classes = (evaluation?.classes ?? []).map((one) => ({
     class: printable(one.class),
     rows: one.samples,
     recall: rounded(one.recall),
   }));
   return {
-    sentences: [...describeFigures(evaluation), ...(note === undefined ? [] : [note])].map((text) => printable(text)),
+    sentences: [describeFigures(evaluation), note ?? [], privacy ?? []].flat().map((text) => printable(text)),
     tables: [tableOf(['class', 'rows', 'recall'], classes), tabulateSites(sites)].filter(({ rows }) => rows.length > 0),
     warnings: warnings.map((text) => printable(text)),
   };

@@ -35,6 +35,7 @@ export const PolicyWords = Schema.Struct({
   trainers: described(optional(Names), 'The commands and modules that are allowed.'),
   metrics: described(optional(Names), 'The figures that may leave.'),
   masks: described(optional(Demand), 'Whether updates must be masked.'),
+  leaseMasks: described(optional(Demand), 'Replaces masks for data leases, which have noise but no masks.'),
   epsilonMax: described(
     optional(
       Schema.Union([

@@ -1,5 +1,5 @@
 /** What an owner's vault decides: which persons a product has, and whether a round may use those of a lease. */
-import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
+import { ActRefused, defineAct, type ActContext, type ActDefinition } from '../../../crypto/acts.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import { encode } from '../../../kernel/codec.ts';
@@ -44,10 +44,12 @@ export type Cohort = {
   readonly encoding: BlobRef;
 };
 
-/** What a product can offer now. All of it is public. */
+/** What a product can offer now. All of it is public. Where persons count, `shape.rows` is their number. */
 export type Stock = {
   readonly cohort: Cohort;
   readonly shape: Listing['shape'];
+  /** The mean rows of a person then, rounded down to a power of two: a refusal for too much work would tell it. */
+  readonly rowsEach?: number;
   readonly vocabulary: number | null;
   readonly about: string;
   /** The least of the persons' budgets. */
@@ -65,6 +67,8 @@ export type Survey = {
   readonly faults: Readonly<Record<string, OwnerReason>>;
   /** When the next consent begins or ends. */
   readonly changesAt: string | null;
+  /** Set if a retention has ended since the last survey. */
+  readonly isErased?: true;
 };
 
 type Stored = { readonly sealed: readonly SealedRows[]; readonly encodings: ReadonlyMap<string, string> };
@@ -89,12 +93,23 @@ function isNearlySpent({ charges, limit }: Budget, { policy }: Home): boolean {
   return charges.length > 0 && ![limit, limitOfPolicy(policy) ?? []].flat().every(isUsable);
 }
 
-function stockOf(members: readonly OpenedPerson[], encodingText: string | undefined, vault: ActContext): Stock | null {
+/** Released traces contain the surveys of simulated owners that have neither a policy nor `counts`. */
+const keepsReleasedSurvey = ({ policy, counts }: Home, vault: ActContext): boolean =>
+  (policy ?? counts) === undefined && vault.primitives.isDeployed !== true;
+
+function stockOf(
+  home: Home,
+  members: readonly OpenedPerson[],
+  encodingText: string | undefined,
+  vault: ActContext,
+): Stock | null {
   const [first] = members;
   const encoding = parseEncoding(encodingText);
   if (first === undefined || encoding === undefined) return null;
   const { shape: inputs, classes, vocabulary = null } = fittedTo(decodeDataset(first.rows, 'rows'));
   const rows = members.reduce((sum, member) => sum + decodeDataset(member.rows, 'rows').labels.length, 0);
+  const persons = members.length;
+  const countsRows = home.counts === 'rows' || keepsReleasedSurvey(home, vault);
   const consents = members.map(({ person }) => readConsent(vault, person)!);
   return {
     cohort: {
@@ -103,7 +118,8 @@ function stockOf(members: readonly OpenedPerson[], encodingText: string | undefi
       manifests: vault.blobs.write(manifestsFile(consents.map(({ hash }) => hash))),
       encoding: vault.blobs.write(new TextEncoder().encode(encodingText)),
     },
-    shape: { persons: members.length, rows, inputs, classes },
+    shape: { persons, rows: countsRows ? rows : persons, inputs, classes },
+    ...(!countsRows && { rowsEach: 1 << (31 - Math.clz32(rows / persons)) }),
     vocabulary,
     about: shapeWords(encoding),
     delta: Math.min(...members.map(({ budget }) => budget!.limit.delta)),
@@ -131,7 +147,7 @@ function surveyProduct(input: Surveying, stored: Stored, name: string, vault: Ac
   const excluded = Object.fromEntries(reasons);
   const withheld = whyWithheld(input, members.length, stored.encodings.get(name));
   if (withheld !== undefined) return { name, stock: null, excluded: { ...excluded, [withheld]: members.length } };
-  return { name, stock: stockOf(members, stored.encodings.get(name), vault), excluded };
+  return { name, stock: stockOf(input, members, stored.encodings.get(name), vault), excluded };
 }
 
 const reasonsOfExclusions: Partial<Record<Exclusion, OwnerReason>> = {
@@ -154,10 +170,9 @@ function membersOf(home: Access, stored: Stored, cohort: Cohort, vault: ActConte
   return opened.length === hashes.size ? opened : 'consentRevoked';
 }
 
-/** Also destroys the keys of persons whose retentions have ended, and forgets the leases that are not named. */
-export const surveyPersons = defineAct('home/survey', (input: Surveying, vault): Survey => {
+function survey(input: Surveying, vault: ActContext): Survey {
   const stored = storedOf(input, vault);
-  deleteExpired(vault, input.at);
+  const isErased = deleteExpired(vault, input.at).size > 0 && !keepsReleasedSurvey(input, vault);
   for (const handle of vault.list(paidRoundPrefix)) {
     if (!(handle.slice(paidRoundPrefix.length) in input.cohorts)) vault.forget(handle);
   }
@@ -171,8 +186,15 @@ export const surveyPersons = defineAct('home/survey', (input: Surveying, vault):
     products: Array.from(names, (name) => surveyProduct(input, stored, name, vault)),
     faults: Object.fromEntries(faults),
     changesAt: times.filter((time) => time > input.at).sort()[0] ?? null,
+    ...(isErased && { isErased }),
   };
-});
+}
+
+/** Also erases the persons whose retentions have ended, and forgets the leases that are not named. */
+export const surveyPersons: ActDefinition<Surveying, Survey> = {
+  ...defineAct('home/survey', survey),
+  clearsCompute: (result) => (result as Survey).isErased === true,
+};
 
 export type RoundOpening = Home & {
   readonly lease: string;

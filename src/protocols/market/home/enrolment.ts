@@ -36,6 +36,7 @@ export type Home = {
   readonly held: BlobRef | null;
   readonly at: string;
   readonly policy?: SitePolicy;
+  readonly counts?: 'persons' | 'rows';
 };
 
 type Enrolment = Home & InputOf<'market.enrol'>;

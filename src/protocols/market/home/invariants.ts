@@ -22,6 +22,7 @@ export type OwnerData = {
   };
   'lease-round-trained': { readonly lease: string; readonly round: number };
   'lease-round-dropped': { readonly lease: string; readonly round: number };
+  'lease-awaits-approval': { readonly lease: string; readonly warning: string };
   'lease-given-up': { readonly lease: string; readonly reason: string; readonly details: string };
 };
 
@@ -32,6 +33,7 @@ export const ownerRecords: Readonly<Record<keyof OwnerData, string>> = {
   'lease-rows-opened': 'an owner charged a round and decrypted rows; epsilon is the most that a person has spent',
   'lease-round-trained': 'an owner kept the model of a round, to deliver it',
   'lease-round-dropped': 'a lease ended before this round was trained, so its owner takes back any charge for it',
+  'lease-awaits-approval': "an owner's policy requires approval, and this lease waits for it",
   'lease-given-up': 'an owner will refuse or stop a lease, and why',
 };
 

@@ -37,6 +37,7 @@ const ProductView = Schema.Struct({
   refusal: described(Schema.NullOr(Schema.String), 'Why the chain refused the last try. The node tries again.'),
   persons: described(CountSchema, 'Those whose consent and budget allow a training.'),
   excluded: described(Schema.Record(Schema.String, CountSchema), 'The other persons, counted by reason.'),
+  unapproved: optional(Schema.Array(Schema.String), 'If the policy requires approval: the leases that wait, in words.'),
 });
 export type ProductView = typeof ProductView.Type;
 
@@ -77,6 +78,15 @@ export const ownerOperations = {
     }),
     result: Schema.Struct({ product: DigestSchema }),
   },
+  'market.approve': {
+    about: "Approves a lease that waits because of the owner's policy, and answers when that is on disk.",
+    changes: true,
+    input: Schema.Struct({
+      product,
+      lease: described(Name, "Eight or more digits of its id, or its requester's node."),
+    }),
+    result: Schema.Struct({ lease: DigestSchema }),
+  },
   'market.offers': {
     about: "The owner's data products.",
     changes: false,
@@ -113,6 +123,10 @@ export const ownerAdvice = {
   badRows: 'the rows do not fit the shape: `orrery market offer` says where',
   noPersonColumn: "the rows need the column `subject`, or the one that the policy's `person` names",
   forbiddenColumns: 'the shape has a column that the policy does not allow: enrol the rows with a shape without it',
+  masksRequired:
+    'its policy requires masks, and a lease has noise but no masks: to allow that, add `leaseMasks: optional` to the ' +
+    'policy, and restart the node',
+  notAwaited: 'no single lease of that name waits for approval: `orrery market offer PRODUCT` lists those that do',
   rowsWithoutConsent: 'a person with rows has no consent: add the manifest, or remove the rows',
   consentWithoutRows: 'a person with a consent has no rows: give them, or leave the manifest out',
   tooManyPersons: `an owner holds ${personsMax} persons and 256 MiB of rows: enrol the others at another owner`,

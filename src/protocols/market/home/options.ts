@@ -1,12 +1,13 @@
 /** What a scenario may set under `owner`: the code that an owner has installed, its policy, and how much it computes. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
-import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
+import { forbidsLeases, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
+import { between, type SectionDefinition } from '../../define.ts';
 import { installingHooks, ModelFiles, trainerModel } from '../../learning/learner/installed-models.ts';
 import { PolicyWords } from '../../learning/training/site-policy-words.ts';
 import { trainerWords } from '../../learning/training/trainer.ts';
 import { described, withDefault } from '../../quantities.ts';
+import { ownerAdvice } from './operations.ts';
 
 const Words = Schema.Struct({
   models: described(
@@ -29,6 +30,10 @@ const Words = Schema.Struct({
     Schema.optionalKey(Schema.Literals(['full', 'brief'])),
     "With full, an owner holds persons out, and gives the model's noised score on them. The default with a policy, and from draws 5 on.",
   ),
+  counts: described(
+    Schema.optionalKey(Schema.Literals(['persons', 'rows'])),
+    'What a product publishes as its size, and weighs in a joint lease. By default persons; rows only in a simulation before draws 5 without a policy.',
+  ),
   roundGflopMax: described(
     withDefault(between(1, 1_000_000_000), 100),
     'Billions of floating-point operations of one round. A larger lease is refused.',
@@ -38,24 +43,11 @@ const Words = Schema.Struct({
 /** In a prepared section, `models` has the ids of modules in place of their paths. */
 export type OwnerOptions = typeof Words.Type;
 
-const wordsOf = (section: ValueMap): OwnerOptions => section as OwnerOptions;
-
-/** A protection that leases lack is refused, and never dropped. */
-function findUnmetDemand({ masks, approval }: Partial<SitePolicy> = {}): string | undefined {
-  if (masks === 'required') {
-    return 'its policy requires masks, which no lease has: give the owner a policy without them';
-  }
-  if (approval !== 'required') return undefined;
-  return 'its policy requires approval, but an offer approves all leases on its terms: give the owner a policy without it';
-}
-
-const warnOfIdleKeys = ({ files }: Partial<SitePolicy> = {}): string[] =>
-  files === undefined ? [] : ["An owner reads only the rows that it enrols, so its policy's files have no effect."];
-
-function prepare(section: ValueMap, input: PrepareInput): ValueMap {
-  const unmet = findUnmetDemand(wordsOf(section).policy);
-  if (unmet !== undefined) throw new SectionRefused(unmet, ['policy']);
-  return installingHooks.prepare(section, input);
+/** What an owner must know of its policy before it offers a product. */
+function listPolicyWarnings(policy: Partial<SitePolicy> = {}): string[] {
+  const ofFiles = "An owner reads only the rows that it enrols, so its policy's files have no effect.";
+  const ofMasks = `This owner offers nothing, because ${ownerAdvice.masksRequired}.`;
+  return [...(policy.files === undefined ? [] : [ofFiles]), ...(forbidsLeases(policy) ? [ofMasks] : [])];
 }
 
 export const ownerSection: SectionDefinition = {
@@ -63,14 +55,12 @@ export const ownerSection: SectionDefinition = {
   about: 'The models that an owner of data has installed. It runs no code of a requester.',
   schema: Words,
   ...installingHooks,
-  prepare,
-  withDefaults: (section, { draws = 1 }) => (draws >= 5 ? { result: 'full', ...section } : section),
-  advise: (section) => warnOfIdleKeys(wordsOf(section).policy),
-  followPolicy(policy) {
-    const refused = findUnmetDemand(policy);
-    const notes = warnOfIdleKeys(policy).map((warning) => `warning: ${warning}`);
-    return refused === undefined ? { options: { policy }, notes } : { refused, notes };
-  },
+  withDefaults: (section, { draws = 1 }) => (draws >= 5 ? { result: 'full', counts: 'persons', ...section } : section),
+  advise: (section) => listPolicyWarnings((section as OwnerOptions).policy),
+  followPolicy: (policy) => ({
+    options: { policy },
+    notes: listPolicyWarnings(policy).map((text) => `warning: ${text}`),
+  }),
 };
 
 export const ownerOptionsOf = (config: ValueMap): OwnerOptions => config[ownerSection.key] as OwnerOptions;

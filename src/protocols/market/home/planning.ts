@@ -47,7 +47,7 @@ export type Plan = {
   readonly work: number;
   /** How many persons are not trained on. */
   readonly heldOut?: number;
-  /** In a joint lease: the common encoding, and the number of the owner's rows. */
+  /** In a joint lease: the common encoding, and the owner's weight in a merge. */
   readonly joint?: { readonly encoding: BlobRef; readonly rows: number };
 };
 
@@ -83,6 +83,8 @@ function checkStart(file: Uint8Array, model: Model, { columns, outputs }: Encodi
   refuse('unfitWeights', 'they were trained on other columns or classes');
 }
 
+const estimateRows = ({ shape, rowsEach = 1 }: Stock): number => shape.rows * rowsEach;
+
 /** A late round is not paid, so many small steps must count against the owner's limit. */
 function overheadOf({ training, stock }: Planning, model: Model): number {
   const ofStep = model.name === 'process' ? overhead.trainerStep : overhead.step;
@@ -101,7 +103,7 @@ function encodingOf({ stock, encoding }: Planning, { read }: TaskContext): Encod
 
   const common = readEncoding(read(encoding));
   if (common === undefined || !isConvertible(own, common)) refuse('otherColumns');
-  if (stock.shape.rows * inputsOf(common) > convertedValuesMax) refuse('tooMuchWork', 'too many categories');
+  if (estimateRows(stock) * inputsOf(common) > convertedValuesMax) refuse('tooMuchWork', 'too many categories');
   return common;
 }
 
@@ -114,7 +116,7 @@ function planOf(planning: Planning, context: TaskContext): Plan {
   const { model, weights } = buildModel(options, order, probeOf(encoding, stock.vocabulary ?? undefined));
   const unfit = whyNotPrivate(model);
   if (unfit !== undefined) refuse('modelNotPrivate', unfit);
-  const work = workOfDpSgd(model, stock.shape.rows, training.samplingRate, stepsOfRound(training));
+  const work = workOfDpSgd(model, estimateRows(stock), training.samplingRate, stepsOfRound(training));
   const operations = work + overheadOf(planning, model);
   if (parameterCount(model) > parametersMax || operations > 1e9 * options.roundGflopMax) {
     refuse('tooMuchWork', `${parameterCount(model)} parameters, and ${operations} operations a round`);

@@ -1,12 +1,19 @@
 /** What a site's policy means for an owner's products and leases. */
 import { pathOfModule } from '../../../kernel/user-code/modules.ts';
 import type { Encoding } from '../../../ml/data/encoding.ts';
-import { allows, allowsColumn, defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
+import {
+  allows,
+  allowsColumn,
+  defaultPolicy,
+  forbidsLeases,
+  type SitePolicy,
+} from '../../../ml/data/sites/site-policy.ts';
 import { heldOutCount } from '../../../ml/data/sites/site-split.ts';
 import { findCode, hasModel, trainerModel } from '../../learning/learner/installed-models.ts';
 import { siteDelta } from '../../learning/private-training/site-budget.ts';
 import { whyPolicyDeclines } from '../../learning/training/site-policy-words.ts';
 import type { Limit } from '../../personal-data/budget.ts';
+import { ownerAdvice } from './operations.ts';
 import type { OwnerOptions } from './options.ts';
 import type { LeaseTraining } from './terms.ts';
 
@@ -14,6 +21,7 @@ import type { LeaseTraining } from './terms.ts';
 export const policyExclusions = {
   tooFewPersons: "they are fewer than the policy's personsMin",
   forbiddenColumns: 'the shape has a column that the policy does not allow',
+  masksRequired: ownerAdvice.masksRequired,
 } as const;
 
 /** Undefined if a product of so many persons may be used. */
@@ -22,6 +30,7 @@ export function whyProductIsWithheld(
   persons: number,
   { columns, label, predicts, outputs }: Encoding,
 ): keyof typeof policyExclusions | undefined {
+  if (forbidsLeases(policy)) return 'masksRequired';
   if (persons < policy.personsMin) return 'tooFewPersons';
   // Without named columns, all of the file's are features.
   if (columns === null) return policy.columns && 'forbiddenColumns';
@@ -47,7 +56,8 @@ export function whyLeaseIsDeclined(options: OwnerOptions, { model }: LeaseTraini
 
   const code = findCode(options, model);
   const named = code !== null && { trainer: model === trainerModel ? code : spellAsListed(policy, code) };
-  return whyPolicyDeclines(policy, { model, ...named, privacy: { mechanism: 'dp-sgd' } });
+  const masks = forbidsLeases(policy) ? 'required' : 'optional';
+  return whyPolicyDeclines({ ...policy, masks }, { model, ...named, privacy: { mechanism: 'dp-sgd' } });
 }
 
 /** Noise hides the scores of fewer persons, so they are trained on, unless the policy has `heldOut`. */

@@ -12,6 +12,7 @@ export const ownerReasons = {
   modelNotPrivate: 'DP-SGD cannot train the model: it has running statistics, or its trainer adds no noise',
   severalRows: "the owner's Orrery is too old to give a trainer several rows of a person: take another model",
   againstPolicy: "the owner's policy does not allow this model, or no longer allows the product",
+  notApproved: 'the owner approves each lease, and did not in time: agree on a time, and lease it again',
   unfitWeights: 'the first weights are not those of this model and product',
   weightsNotHeld: 'the requester named first weights that it does not have',
   weightsForTrainer:

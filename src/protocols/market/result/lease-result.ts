@@ -12,6 +12,7 @@ import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { estimateScores, NoisedScores } from '../../learning/learner/noised-scores.ts';
 import { joinPersons } from '../../learning/learner/persons.ts';
 import { readPersonalRows } from '../../learning/private-training/personal-rows.ts';
+import { RecordedTerms } from '../../learning/private-training/terms.ts';
 import {
   makeFileResult,
   parseModelWords,
@@ -23,6 +24,7 @@ import type { TrainingResult } from '../../learning/result/training-result.ts';
 import type { Contributions } from '../../learning/training/contributions.ts';
 import { encodingIn, marksIn, provenanceMarks } from '../../learning/training/provenance.ts';
 import { probeOf } from '../../learning/training/site-shape.ts';
+import { boundWords, epsilonOf, withCharge, type Charge } from '../../personal-data/budget.ts';
 import { makeRowForm } from '../home/shape.ts';
 import type { LeaseTraining } from '../home/terms.ts';
 import { lineageMark, readLineage } from '../joint-leases/merge.ts';
@@ -113,6 +115,24 @@ function poolScores({ file, members }: LeaseFacts, round: number, remedy: string
   const model = scored === round ? '' : ` It is of round ${scored}, as no owner sees the last model.`;
   const note = `That is the mean over ${counted(persons, 'person')}, with noise of ±${margin.toFixed(3)}.${model} ${remedy}`;
   return { scores: { ...scores, round: scored, sites: all.length }, note };
+}
+
+/** The ε of the rounds in the model, by the terms in the owners' files. Undefined if a file lacks them. */
+export function describePrivacy({ file, members }: LeaseFacts): string | undefined {
+  const charges: Charge[] = [];
+  let delta = 0;
+  for (const { part = file, rounds } of members.filter((member) => member.rounds > 0)) {
+    const [terms] = [parseJson(marksIn(part)?.[provenanceMarks.privacy])].flat();
+    if (!Schema.is(RecordedTerms)(terms) || !terms?.privacy) return undefined;
+    if (terms.origin.isPersonal) return 'No ε holds, because the first weights have learned from personal rows.';
+    const { samplingRate, noiseMultiplier, steps } = terms.privacy;
+    charges.push({ samplingRate, noiseMultiplier, steps: rounds * steps });
+    ({ delta } = terms.privacy);
+  }
+  const atOne = boundWords(Math.max(...charges.map((charge) => epsilonOf([charge], delta))));
+  const atAll = boundWords(epsilonOf(charges.reduce<readonly Charge[]>(withCharge, []), delta));
+  const joint = charges.length > 1 ? ` in one product, and ${atAll} in all ${charges.length}` : '';
+  return `Deployed, the model has ${atOne} at δ = ${delta} for a person${joint}.`;
 }
 
 /** Makes the result of an ended lease. Throws `DatasetRefused` for a table that does not fit the model. */

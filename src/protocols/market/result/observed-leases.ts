@@ -7,7 +7,7 @@ import type { LeaseInput } from '../data-leases/operations.ts';
 import type { RequesterOptions } from '../exchange/options.ts';
 import { trainingDefaults } from '../home/terms.ts';
 import type { JointData } from '../joint-leases/properties.ts';
-import { makeLeaseResult, type LeaseMember } from './lease-result.ts';
+import { describePrivacy, makeLeaseResult, type LeaseMember } from './lease-result.ts';
 import type { Delivery } from './observed-jobs.ts';
 import { adviseEpochs } from './tuning.ts';
 
@@ -117,13 +117,15 @@ export class ObservedLeases {
     const bytes = read(options.leaseTest?.blob ?? '');
     // The section has refused a compressed file.
     const table = bytes && { name: 'requesters.leaseTestData', bytes, gunzip: (unpacked: Uint8Array) => unpacked };
+    const privacy = describePrivacy(facts);
+    const stated = privacy !== undefined && { privacy };
     try {
-      return { file, result: makeLeaseResult(facts, table ?? noLeaseRows) };
+      return { file, result: { ...makeLeaseResult(facts, table ?? noLeaseRows), ...stated } };
     } catch (error) {
       if (!(error instanceof DatasetRefused)) throw error;
       // The owners' noised figures must not meet a bound that was written for these rows.
       const { evaluation: _, ...result } = makeLeaseResult(facts, '');
-      return { file, result: { ...result, note: `There are no figures: ${error.message}.` } };
+      return { file, result: { ...result, ...stated, note: `There are no figures: ${error.message}.` } };
     }
   }
 }

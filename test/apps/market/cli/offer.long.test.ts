@@ -167,13 +167,18 @@ test("an owner's PyTorch trainer trains and scores a lease under its policy (nee
   needs(context, 'opacus');
   const script =
     'from orrery_trainer import serve_torch\nfrom torch import nn\nserve_torch(lambda job: nn.Linear(1, 2))\n';
-  const files = clinicFiles(800, { 'train.py': script, 'policy.yaml': 'person: patient\nmodels: []\n' });
+  const policy = '{ person: patient, models: [], masks: required, leaseMasks: optional, approval: required }';
+  const files = clinicFiles(800, { 'train.py': script, 'policy.yaml': policy });
   writeFileSync(files.file('rows'), readFileSync(files.file('rows'), 'utf8').replace('subject', 'patient'));
   const installed = ['--trainer', `${python} train.py`, '--policy', 'policy.yaml'];
-  const { fund, offer, lease, model } = await marketWith(files, ...installed);
+  const { owner, fund, offer, lease, model } = await marketWith(files, ...installed);
   await fund();
   expect(await offer(...files.flags, ...terms)).toMatchObject({ exitCode: 0 });
-  const id = await lease('--model', 'trainer', '--rounds', '2');
+  const leasing = lease('--model', 'trainer', '--rounds', '2');
+  await owner.says('orrery market offer vitals --approve');
+  const [request] = (await offer()).json['unapproved'] as string[];
+  expect(await offer(...request!.split(' ').slice(-2))).toMatchObject({ exitCode: 0 });
+  const id = await leasing;
   expect(await model(id)).toMatchObject({ exitCode: 0 });
   expectLearned(files.file(id));
   const evaluation = { samples: 160, accuracy: expect.toSatisfy((accuracy: number) => accuracy > 0.7) };

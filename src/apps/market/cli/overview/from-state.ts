@@ -54,7 +54,8 @@ export function leaseOfData({ id: job, name, owner, manifests, confirmed }: Data
 
 export function offerOf(entry: Product): Required<OfferedProduct> {
   const { id: product, name, owner, purpose, price, shape, epsilonMaxMilli, roundsMin, about } = entry;
-  const size = `${counted(shape.rows, 'row')} of ${counted(shape.persons, 'person')}`;
+  const rows = shape.rows === shape.persons ? '' : `${counted(shape.rows, 'row')} of `;
+  const size = rows + counted(shape.persons, 'person');
   const limits = `ε up to ${epsilonMaxMilli / 1_000}, at least ${counted(roundsMin, 'round')}`;
   const details = printable(`${size}; ${limits}. ${about}`).trimEnd();
   return { product, name: printable(name), owner, purpose: printable(purpose), price: toBigInt(price), details };

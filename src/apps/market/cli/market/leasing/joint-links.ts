@@ -149,7 +149,7 @@ function sortConsents(members: readonly Member[], given: Given): Found<AnyConsen
 function leaseWords({ lease, height, round, parts }: Member): string {
   const status =
     lease.reason === null || lease.status === 'settled' ? lease.status : `${lease.status} (${lease.reason})`;
-  const work = `${counted(round, 'round')} on ${counted(readLineage(parts[0]!.file)!.rows, 'row')}`;
+  const work = `${counted(round, 'round')} on ${readLineage(parts[0]!.file)!.rows} rows or persons`;
   return `${work}; at final block ${height} lease ${shortId(lease.id)} was ${status}, and had paid ${decimal(lease.spent)}`;
 }
 

@@ -24,6 +24,7 @@ interface OfferFlags extends EnrolmentFlags {
   readonly roundsMin?: string;
   readonly turnBlocks?: string;
   readonly withdraw?: boolean;
+  readonly approve?: string;
   readonly timeout: string;
 }
 
@@ -116,6 +117,12 @@ function exclusionLines({ excluded }: ProductView): string[] {
   );
 }
 
+function approvalLines({ name, turnBlocks, unapproved }: ProductView): string[] {
+  if (unapproved === undefined) return [];
+  const rule = `Each lease waits nearly ${turnBlocks} blocks (--turn-blocks) for your approval.`;
+  return [`${rule} \`orrery market offer ${name}\` lists them.`, ...unapproved.map((text) => printable(text))];
+}
+
 /** Takes the column of persons from the owner's policy. A node that is down is reported after the files' faults. */
 async function withPersonColumn(call: Call<OfferFlags>, name: string, timeoutMs: number): Promise<OfferFlags> {
   const { flags } = call;
@@ -136,6 +143,11 @@ export async function offer(call: Call<OfferFlags>, name: string): Promise<Shown
   const { flags, terminal } = call;
   const input = offerOf(name, flags);
   const timeoutMs = 1_000 * countOf(flags.timeout, '--timeout', 1, 86_400);
+  if (flags.approve !== undefined) {
+    const approval = { product: input.product, lease: nameOf('--approve', flags.approve) };
+    const { lease } = await patientOwner(call, timeoutMs).ask('market.approve', approval);
+    return { json: { lease }, lines: [`Lease ${lease} is approved.`] };
+  }
   const enrolment = readEnrolment(name, await withPersonColumn(call, name, timeoutMs), terminal.words, () =>
     ownerFolderOf(call),
   );
@@ -164,6 +176,7 @@ export async function offer(call: Call<OfferFlags>, name: string): Promise<Shown
     `${counted(view.persons, 'person')}; ${view.price} a round; a lease has ε ≤ ${view.epsilonMax} and ` +
       `at least ${counted(view.roundsMin, 'round')}.`,
     ...exclusionLines(view),
+    ...approvalLines(view),
     ...staked,
     ...(folder === null ? [] : [`The folder for \`orrery privacy spent\` and \`revoke\` is ${folder}.`]),
   ];

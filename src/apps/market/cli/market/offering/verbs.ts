@@ -19,9 +19,14 @@ function offerFlags(): Option[] {
       'the blocks that a round or its confirmation may take (default: as before, or 600)',
     ),
   ];
+  const names = ofOffer.map((flag) => flag.attributeName());
   return [
     ...ofOffer,
-    new Option('--withdraw', 'take no further leases').conflicts(ofOffer.map((flag) => flag.attributeName())),
+    new Option('--withdraw', 'take no further leases').conflicts(names),
+    new Option('--approve <lease>', 'allow a lease that waits because the policy requires approval').conflicts([
+      ...names,
+      'withdraw',
+    ]),
     new Option('--timeout <seconds>', 'how long to wait for the chain').default('60'),
     new Option('--party <node>', "the owner's node, where the folder has several"),
     new Option('--token-file <file>', "the token of its control server (default: that of the network's folder)"),
