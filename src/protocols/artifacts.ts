@@ -1,8 +1,13 @@
 /** How a protocol makes and describes the document that states what holds for a run's final model. */
 import type { ValueMap } from '../kernel/codec.ts';
 
-/** What a deployed node has heard of all sites: the most rounds that one paid for, and the weakest protected unit. */
-export type Spent = { readonly mostPaid: number; readonly unit: 'row' | 'person' | null };
+/** What the sites behind an update or a model have paid for it. */
+export type Spending = {
+  /** The most noisy steps of one site. Federated rounds leave it out where the round's number bounds it. */
+  readonly stepsCharged?: number;
+  /** Set if all steps of all these sites protect whole persons. */
+  readonly isByPerson?: true;
+};
 
 /** A run that has ended with a model. */
 export interface RunWithModel {
@@ -14,7 +19,7 @@ export interface RunWithModel {
   readonly round: number;
   /** The most observations of the artifact's `kind` that one node made. */
   readonly mostOfOneNode: number;
-  readonly spent?: Spent | undefined;
+  readonly spent?: Spending | undefined;
   readonly isSimulated: boolean;
   /** Whether a peer has stated other settings than those of the section. */
   readonly hasOtherSettings?: boolean;

@@ -6,6 +6,7 @@ import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { Spending } from '../../protocols/artifacts.ts';
 import type { AsynchronousOptions } from '../../protocols/asynchronous/options.ts';
 import { endingIn, endingKey, type Ending } from '../../protocols/asynchronous/records.ts';
 import {
@@ -24,6 +25,7 @@ import {
   type Reports,
 } from '../../protocols/learning/learner/pooling.ts';
 import { guardsRows } from '../../protocols/learning/learner/site.ts';
+import { joinSpending } from '../../protocols/learning/private-training/spending.ts';
 import { addReasons, failingReason } from '../../protocols/learning/training/contributions.ts';
 import { wordsOf } from '../../protocols/learning/training/messages.ts';
 import { hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
@@ -190,11 +192,15 @@ export function closePool(step: ServerStep): void {
 // Ending
 
 /** The server has seen an update even if it never applies it, so the artifact must count its steps. */
-export function noteStepsCharged(step: ServerStep, stepsCharged: number = 0): void {
-  const ending = step.state.attendance?.ending;
-  if (ending === undefined || stepsCharged <= (ending.stepsCharged ?? 0)) return;
-  change(step, { ending: { ...ending, stepsCharged } });
+export function noteSpending(step: ServerStep, update: Spending): void {
+  const before = step.state.attendance?.ending;
+  if (before === undefined || !update.stepsCharged) return;
+  const { isByPerson: _, ...ending } = before;
+  change(step, { ending: { ...ending, ...joinSpending([{ stepsCharged: 0, ...before }, update]) } });
 }
+
+const totalSpending = (server: Server): Spending =>
+  joinSpending([server.model!, attendanceOf(server).ending].map((part) => ({ stepsCharged: 0, ...part })));
 
 /** Keeps the reason of an early end for the sites. */
 export function keepStopReason(step: ServerStep, reason: string): void {
@@ -224,9 +230,11 @@ function freezeLineage(step: ServerStep): void {
 /** The sites leave once they have the model, so a restarted server could not ask them again. */
 export function saveEnding(step: ServerStep): void {
   freezeLineage(step);
-  const { version, stepsCharged: stepsInModel = 0 } = step.state.model!;
-  const { stepsCharged = 0, ...ending } = attendanceOf(step.state).ending;
-  step.save(endingKey, { ...ending, version, ...(stepsCharged > stepsInModel && { stepsCharged }) });
+  const { version, stepsCharged = 0, isByPerson } = step.state.model!;
+  const { stepsCharged: _, isByPerson: __, ...ending } = attendanceOf(step.state).ending;
+  const total = totalSpending(step.state);
+  const addsToModel = total.stepsCharged !== stepsCharged || total.isByPerson !== isByPerson;
+  step.save(endingKey, { ...ending, version, ...(addsToModel && total) });
 }
 
 /** The training goes on if `rounds` has changed, or if it had stopped without a model. */
@@ -240,12 +248,13 @@ export function restoreEnding(step: ServerStep, records: ValueMap): void {
 /** Undefined if nothing was learned. */
 function finalModelOf(server: Server): (FinalModel & { stepsCharged: number }) | undefined {
   if (server.model === null || server.model.version === 0) return undefined;
-  const { version: round, weights, stepsCharged: stepsInModel = 0 } = server.model;
-  const { evaluation, stopped, stepsCharged = 0, lineage = server.model.lineage } = attendanceOf(server).ending;
+  const { version: round, weights } = server.model;
+  const { evaluation, stopped, lineage = server.model.lineage } = attendanceOf(server).ending;
   return {
     round,
     weights,
-    stepsCharged: Math.max(stepsInModel, stepsCharged),
+    stepsCharged: 0,
+    ...totalSpending(server),
     ...(evaluation?.round === round && { evaluation }),
     ...(stopped !== undefined && { stopped }),
     ...(lineage && { lineage }),

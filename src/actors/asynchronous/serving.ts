@@ -35,6 +35,7 @@ import { applyBufferTask, checkUpdateTask, readTallyTask } from '../../protocols
 import { evaluateCommand, firstWeightsCommand } from '../../protocols/learning/learner/commands.ts';
 import { roundEvaluated, roundFinished, roundOpened } from '../../protocols/learning/learner/observations.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
+import { joinSpending } from '../../protocols/learning/private-training/spending.ts';
 import { countRound, firstLineage, type Lineage } from '../../protocols/learning/training/contributions.ts';
 import { hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
 import { faultOfCount } from '../../protocols/learning/training/site-options.ts';
@@ -266,7 +267,7 @@ export function receive(step: ServerStep, { from, message }: EventOf<'ResultSubm
   const { state } = step;
   const { assignment, version } = message;
   const [submission, latest] = [submissionOf({ ...message, worker: from }), state.latest[from]];
-  sites.noteStepsCharged(step, message.stepsCharged);
+  sites.noteSpending(step, message);
   if (!awaits(state, from, assignment)) {
     const isRepeated = assignment === state.counted[from] || assignment === latest?.number;
     if (!isRepeated) {
@@ -416,10 +417,9 @@ export function applyBuffer(step: ServerStep): void {
 
 export function holdNext(step: ServerStep, { result }: EventOf<'computed'>): void {
   const { state } = step;
-  const stepsCharged = Math.max(...[state.model!, ...fullBuffer(state)].map((part) => part.stepsCharged ?? 0));
   const next = {
     ...(result as SavedModel),
-    ...(state.options.privacy && { stepsCharged }),
+    ...(state.options.privacy && joinSpending([{ stepsCharged: 0, ...state.model! }, ...fullBuffer(state)])),
     ...(weighsAcrossBuffers(state) && { bufferRowsMax: chooseDivisor(state) }),
   };
   step.set({ next: hasFullResult(state.options) ? { ...next, lineage: extendLineage(state, next) } : next });

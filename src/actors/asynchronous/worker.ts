@@ -29,6 +29,7 @@ import {
 import { taskFailed } from '../../protocols/learning/learner/observations.ts';
 import { localLearnerProtocol } from '../../protocols/learning/learner/protocol.ts';
 import { endsRevocation } from '../../protocols/learning/learner/row-access.ts';
+import { spendingOf } from '../../protocols/learning/private-training/spending.ts';
 import { defineRole, roleSetup } from '../define.ts';
 import { retryDelayMs } from '../delays.ts';
 import { learnerRole, learnerTasks } from '../learning/learner-role.ts';
@@ -119,7 +120,7 @@ function holdResult(step: WorkerStep, event: EventOf<'computed'>): void {
   site.countFailedTrainings(step, event);
   site.leaveIfFinal(step, checkUpdate(step, { samples }));
 
-  const counts = { ...(options.sites && { samples }), ...(options.privacy && { stepsCharged: local!.stepsCharged }) };
+  const counts = { ...(options.sites && { samples }), ...(options.privacy && spendingOf(local!)) };
   const ifCounted = { ...carried, state: kept?.state ?? null };
   step.set({ result: { assignment, version, update, turn: turn + 1, ifCounted, ifDiscarded: carried, ...counts } });
 }

@@ -7,7 +7,7 @@ import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { whySiteDeclines } from '../../protocols/learning/learner/site-limit.ts';
 import { guardsRows } from '../../protocols/learning/learner/site.ts';
 import { workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
-import { countSteps } from '../../protocols/learning/private-training/site-budget.ts';
+import { countSpending, countSteps } from '../../protocols/learning/private-training/spending.ts';
 import {
   applyWithdrawals,
   chargeSite,
@@ -31,7 +31,7 @@ export function learnerRole(
   ownRecovery: Pick<RecoveryRule, 'about' | 'omits'>,
 ): Pick<RoleDefinition, LearnerFields> {
   return {
-    acts: [sealShard, applyWithdrawals, openShard, chargeSite, countSteps, revokeSubject],
+    acts: [sealShard, applyWithdrawals, openShard, chargeSite, countSpending, countSteps, revokeSubject],
     operations: revocationOperations,
     hasOwnToken: true,
     needsVault: (config) => guardsRows((config[sectionKey] ?? {}) as ValueMap),

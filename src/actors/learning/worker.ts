@@ -10,6 +10,7 @@ import { membershipProtocol } from '../../protocols/learning/membership/protocol
 import { isAtSites, isPrivate } from '../../protocols/learning/private-training/options.ts';
 import { privateTrainingProtocol } from '../../protocols/learning/private-training/protocol.ts';
 import { workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
+import { countSpending } from '../../protocols/learning/private-training/spending.ts';
 import { workerActs } from '../../protocols/learning/private-training/worker-acts.ts';
 import { trainingOptionsOf } from '../../protocols/learning/training/options.ts';
 import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
@@ -267,6 +268,7 @@ const working = {
 const vaultAnswers = [
   { guard: 'isOfSum', actions: 'answerSum' },
   { guard: 'isRevocation', actions: 'answerRevocation' },
+  { guard: 'isCounting', actions: 'takeSpending' },
 ] as const;
 
 function workerChart() {
@@ -321,7 +323,7 @@ export const worker = defineRole({
   describeWait: (context) => describeWait(context as WorkerContext),
   ticks: true,
   tasks: workerTasks,
-  acts: [...workerActs, revokeSubject],
+  acts: [...workerActs, countSpending, revokeSubject],
   operations: revocationOperations,
   hasOwnToken: true,
   needsVault: (config) => isPrivate(config) || isAtSites((config['training'] ?? {}) as ValueMap),

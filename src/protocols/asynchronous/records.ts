@@ -8,6 +8,7 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { acceptanceOf } from '../acceptance.ts';
 import { BlobRefSchema, CountSchema, NodeIdSchema } from '../define.ts';
+import { spendingFields, spendingOf } from '../learning/private-training/spending.ts';
 import { LineageSchema } from '../learning/training/contributions.ts';
 import { PooledEvaluationSchema } from '../learning/training/site-figures.ts';
 
@@ -16,14 +17,14 @@ const BlobOrNone = Schema.NullOr(BlobRefSchema);
 /** What goes with an update: at sites the count of rows, and with privacy the noisy steps that its site has paid for. */
 export const updateCounts = {
   samples: Schema.optionalKey(CountSchema),
-  stepsCharged: Schema.optionalKey(CountSchema),
+  ...spendingFields,
 } as const;
 type UpdateCounts = Schema.Struct.Type<typeof updateCounts>;
 
 /** Those of the counts that a result or submission has. */
-export const countsOf = ({ samples, stepsCharged }: UpdateCounts): UpdateCounts => ({
+export const countsOf = ({ samples, ...spending }: UpdateCounts): UpdateCounts => ({
   ...(samples !== undefined && { samples }),
-  ...(stepsCharged !== undefined && { stepsCharged }),
+  ...spendingOf(spending),
 });
 
 const SavedModel = Schema.Struct({
@@ -37,8 +38,8 @@ const SavedModel = Schema.Struct({
    * For each worker in id order, as a float64, the last assignment whose update is in this model. Null in version 0.
    */
   tally: BlobOrNone,
-  /** The highest count among the updates in this model. */
-  stepsCharged: updateCounts.stepsCharged,
+  /** The spending of the updates in this model. */
+  ...spendingFields,
   lineage: Schema.optionalKey(LineageSchema),
   /** Under `weighting: across-buffers`: the most rows that one buffer has had. */
   bufferRowsMax: Schema.optionalKey(CountSchema),
@@ -83,8 +84,8 @@ const Ending = Schema.Struct({
   version: CountSchema,
   evaluation: Schema.optionalKey(PooledEvaluationSchema),
   stopped: Schema.optionalKey(Schema.String),
-  /** The highest count among all updates that have arrived. It is saved only if the model's is lower. */
-  stepsCharged: updateCounts.stepsCharged,
+  /** The spending of all updates that have arrived. It is saved only if it adds to the model's. */
+  ...spendingFields,
   /** That of the model, with the reasons of the sites that were left out. */
   lineage: SavedModel.fields.lineage,
 });

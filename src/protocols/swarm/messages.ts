@@ -10,6 +10,7 @@ import {
   type Writable,
 } from '../define.ts';
 import { ModelReportSchema } from '../learning/learner/pooling.ts';
+import { spendingFields } from '../learning/private-training/spending.ts';
 import { WordsSchema } from '../learning/training/messages.ts';
 import { swarmOptionsOf } from './options.ts';
 import { missesMax, speedMax } from './rules.ts';
@@ -20,6 +21,7 @@ export type SiteStanding = typeof SiteStandingSchema.Type;
 const SiteStandingSchema = Schema.Struct({
   /** The most noisy steps that it knows any site to have paid for. */
   stepsCharged: CountSchema,
+  isByPerson: spendingFields.isByPerson,
   /** Why it trains no more. */
   leftOut: Schema.optionalKey(WordsSchema),
   /** Under `result: full`: its latest training has failed. */

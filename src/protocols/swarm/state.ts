@@ -5,7 +5,7 @@
  * and the moments of the shared optimiser as float32. Its SHA-256 thus covers everything on which peers agree.
  *
  * A private training has version 2, with `stepsCharged` as a float64 after the samples. So no checkpoint or transfer can
- * separate the weights from their cost.
+ * separate the weights from their cost. Version 3 is the same, and says that all steps protect whole persons.
  *
  * Under `result: full` the header ends with two float64 for each peer in id order: its rounds, and its summed shares.
  */
@@ -22,6 +22,7 @@ import { Blob, integer } from '../../ml/tasks/task-inputs.ts';
 import { optimizerNames } from '../../ml/training/optimizer.ts';
 import { takeSharedStep, type SharedState } from '../../ml/training/shared-step.ts';
 import { acceptanceOf } from '../acceptance.ts';
+import { joinSpending, spendingFields } from '../learning/private-training/spending.ts';
 import {
   countRound,
   findContribution,
@@ -37,12 +38,14 @@ export type Held = {
   readonly samples: number;
   /** In a private training: the most noisy steps that a site had paid for when it contributed to the state. */
   readonly stepsCharged?: number;
+  readonly isByPerson?: true;
   readonly contributions?: Contributions;
 };
 
-type Counts = Pick<Held, 'samples' | 'stepsCharged' | 'contributions'>;
+type Counts = Pick<Held, 'samples' | 'stepsCharged' | 'isByPerson' | 'contributions'>;
 
 const contributionBytes = 16;
+const byPersonVersion = 3;
 
 function formatOf(countsSteps: boolean = false, sites: number = 0) {
   const [formatVersion, fixedBytes] = countsSteps ? [2, 24] : [1, 16];
@@ -64,7 +67,7 @@ function writeState({ weights, moments, steps: round }: SharedState, counts: Cou
   const { samples, stepsCharged, contributions = [] } = counts;
   const { formatVersion, fixedBytes, headerBytes } = formatOf(stepsCharged !== undefined, contributions.length);
   const header = new DataView(new ArrayBuffer(headerBytes));
-  header.setUint32(0, formatVersion, true);
+  header.setUint32(0, counts.isByPerson ? byPersonVersion : formatVersion, true);
   header.setUint32(4, round, true);
   header.setFloat64(8, samples, true);
   if (stepsCharged !== undefined) header.setFloat64(16, stepsCharged, true);
@@ -90,7 +93,8 @@ function readState(
   const bytes = context.read(state);
   const header = new DataView(bytes.buffer, bytes.byteOffset, headerBytes);
   const [version, steps, samples] = [header.getUint32(0, true), header.getUint32(4, true), header.getFloat64(8, true)];
-  if (version !== formatVersion) {
+  const isByPerson = countsSteps === true && version === byPersonVersion;
+  if (version !== formatVersion && !isByPerson) {
     throw new TaskRefused(`the state has format ${version}, and this release reads format ${formatVersion}`);
   }
   if (!Number.isSafeInteger(samples) || samples < steps) {
@@ -112,7 +116,12 @@ function readState(
     weights: vectorAt(0),
     moments: Array.from({ length: moments }, (_, place) => vectorAt(place + 1)),
     steps,
-    counts: { samples, ...(countsSteps && { stepsCharged }), ...(contributions && { contributions }) },
+    counts: {
+      samples,
+      ...(countsSteps && { stepsCharged }),
+      ...(isByPerson && { isByPerson }),
+      ...(contributions && { contributions }),
+    },
   };
 }
 
@@ -171,6 +180,7 @@ const stepState = defineLearningTask({
     mean: Blob,
     samples: integer(1, Number.MAX_SAFE_INTEGER),
     stepsCharged: Schema.optionalKey(integer(0, Number.MAX_SAFE_INTEGER)),
+    isByPerson: spendingFields.isByPerson,
     counted: Schema.optionalKey(Schema.Array(WeighedSiteSchema)),
     optimizer: Schema.Literals([...optimizerNames, 'nesterov']),
     rate: Schema.Finite,
@@ -190,9 +200,9 @@ const stepState = defineLearningTask({
       throw new TaskRefused('training diverged: the step gives numbers that are not finite; lower the learning rate');
     }
     const samples = Math.min(Number.MAX_SAFE_INTEGER, before.counts.samples + input.samples);
-    const stepsCharged = Math.max(before.counts.stepsCharged ?? 0, input.stepsCharged ?? 0);
+    const spending = input.countsSteps && joinSpending([before.counts, input]);
     const contributions = countRound(before.counts.contributions ?? null, input.counted ?? []);
-    const counts = { samples, ...(input.countsSteps && { stepsCharged }), ...(contributions && { contributions }) };
+    const counts = { samples, ...spending, ...(contributions && { contributions }) };
     return writeState(after, counts, context);
   },
 });

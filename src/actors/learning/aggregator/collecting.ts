@@ -9,6 +9,7 @@ import { assert, present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { addMaskedTask } from '../../../protocols/learning/private-training/tasks.ts';
 import type { CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import { countedLists } from '../../../protocols/learning/round-commit/worker-lists.ts';
@@ -63,6 +64,7 @@ export const takeUpdate = step((draft, event) => {
   const row = rowOf(draft.context.workers, from);
   const fault = faultOfUpdate(message, row, awaitedRound(draft.context), updateBytesOf(draft.context));
   const { options } = draft.context;
+  if (row && options.privacy) patch(draft, { spending: joinSpending([draft.context.spending, message]) });
   const wrongCount = row && options.sites && faultOfCount(message.samples, options.sites);
   if (wrongCount !== undefined) return refuseSite(draft, from, wrongCount);
   // Its sender compresses in another way and would only repeat it, so the round does not wait.
@@ -270,6 +272,7 @@ function offer(
     fingerprint,
     ...(list === undefined ? { counted: taken } : { counted: [], list }),
     ...selectionFields(draft.context, taken),
+    ...draft.context.spending,
   };
   const offered = { node: agreement.self, ...part, counted: taken };
   const offers = draft.context.offers.filter(({ round }) => round === making.round);

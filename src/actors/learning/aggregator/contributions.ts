@@ -1,6 +1,8 @@
 /** How a committee finds out which sites count in a round, and whether any does. */
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
+import type { Spending } from '../../../protocols/artifacts.ts';
+import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
 import type { RoundSites } from '../../../protocols/learning/round-commit/messages.ts';
 import { listedSitesMax } from '../../../protocols/learning/training/contributions.ts';
 import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
@@ -36,6 +38,16 @@ export function listRoundSites(
   const updates = isMaskedZero(context, merged) ? [] : parts.flatMap((part) => part.counted);
   const counted = updates.map(({ worker, samples }) => ({ site: worker, weight: samples }));
   return { sites: { counted, failed: parts.flatMap(({ failed }) => failed?.sites ?? []).slice(0, listedSitesMax) } };
+}
+
+/** Joins the spending of earlier rounds, of these parts, and of the updates that the leader has seen itself. */
+export function totalSpending(
+  { ledger, options, spending }: AggregatorContext,
+  parts: readonly OfferedPart[],
+): Spending {
+  const hasLearned = hasFullResult(options) ? ledger.lineage !== undefined : ledger.round > 0;
+  const stating = parts.filter(({ counted, stepsCharged }) => counted.length > 0 || stepsCharged !== undefined);
+  return joinSpending([hasLearned ? ledger : undefined, spending, ...stating]);
 }
 
 /** Whether no site has contributed so far. A model that has moved may also stand still because it has converged. */

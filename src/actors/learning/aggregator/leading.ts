@@ -37,7 +37,7 @@ import {
   type OfferedPart,
   type Summing,
 } from './context.ts';
-import { listRoundSites } from './contributions.ts';
+import { listRoundSites, totalSpending } from './contributions.ts';
 import { fetchUpdates, heldUpdates } from './exchanging.ts';
 import { noteFailedWorkers } from './failures.ts';
 import { enoughApplied } from './joining.ts';
@@ -270,6 +270,7 @@ export const proposeRound = step((draft, event) => {
       admitted,
       ...findings,
       ...listRoundSites(draft.context, parts, weights),
+      ...totalSpending(draft.context, parts),
     },
     evidence,
     weights,
@@ -337,7 +338,11 @@ export const proposeStop = step((draft) => {
   const refusal = isAbandoned(draft.context) ? tooFewLeft(draft.context) : undefined;
   const reason = present(stopReason ?? refusal, 'the reason of a stop');
   patch(draft, { stopReason: reason });
-  proposeCommand(draft, { kind: 'trainingStopped', reason });
+  proposeCommand(draft, {
+    kind: 'trainingStopped',
+    reason,
+    ...totalSpending(draft.context, offeredParts(draft.context)),
+  });
 });
 
 /** Too few workers have come in time. At the beginning it waits for more; where all have left, the training is over. */

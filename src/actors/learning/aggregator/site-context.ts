@@ -1,6 +1,7 @@
-/** What an aggregator holds only in a training of sites, or where rounds wait for workers that compute. */
+/** What an aggregator holds only in a private training or one of sites, or where rounds wait for workers that compute. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import type { Spending } from '../../../protocols/artifacts.ts';
 import type { Pool, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import type { Errand } from '../../../protocols/learning/training/site-messages.ts';
 
@@ -20,6 +21,8 @@ export type OfferedPool = Errand & {
 
 export interface SiteContext {
   readonly survey?: Survey;
+  /** Under `privacy`: that of all updates which it has seen, late ones too. */
+  readonly spending?: Spending;
 
   // As the leader.
   readonly pools?: { readonly [member: NodeId]: OfferedPool };

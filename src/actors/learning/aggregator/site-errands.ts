@@ -5,6 +5,7 @@
  * repeats its own to whichever member asks. The delivery never ends, so a site that returns or joins later is served.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
+import { spendingOf } from '../../../protocols/learning/private-training/spending.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { figuresRefused } from '../../../protocols/learning/training/site-delivery.ts';
@@ -42,6 +43,7 @@ export function finishedModelOf(context: AggregatorContext): FinishedModel | und
     round,
     weights: model,
     ...defined({ best: bestModel, evaluation, lineage, stopped: stopReason ?? undefined }),
+    ...spendingOf(context.ledger),
   };
 }
 

@@ -48,6 +48,7 @@ import {
   type Draft,
   type Summing,
 } from './context.ts';
+import { totalSpending } from './contributions.ts';
 import { serverOf } from './dividing.ts';
 import { offeredParts } from './leadership.ts';
 import { makeQuorum, nothingIsProposed, requestIsAnswered, roundIsComplete } from './leading.ts';
@@ -367,6 +368,7 @@ function skipRound(draft: Draft, reason: string, isFailure: boolean = true): voi
     attendance: 0,
     admitted: countTakingPart(ledger),
     ...unchanged,
+    ...totalSpending(draft.context, offeredParts(draft.context)),
   } as const;
   proposeCommand(draft, closed, { kind: 'model', model, ...server }, model, server);
 }

@@ -20,7 +20,7 @@ import {
   type WorkerContext,
   type WorkerEvent,
 } from './context.ts';
-import { failureWords, storePrivately, trainPrivately } from './privacy.ts';
+import { failureWords, statedSpending, storePrivately, trainPrivately } from './privacy.ts';
 import { signOfWork } from './site-errands.ts';
 import { sendOut } from './site-gate.ts';
 import { selectionMetrics, trainingInput, trainTask } from './training.ts';
@@ -225,7 +225,8 @@ export const submit = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   const { round, samples, witness, submitted } = context;
   const to = toAggregator(context);
   const update = present(context.update, 'the update to be sent');
-  const message = { kind: 'UpdateSubmitted', round, update, samples, ...selectionMetrics(context) } as const;
+  const beside = { ...selectionMetrics(context), ...statedSpending(context) };
+  const message = { kind: 'UpdateSubmitted', round, update, samples, ...beside } as const;
   const claim = { kind: 'UpdateClaimed', round, digest: update.blob, samples } as const;
   const commands = [...sendOut(context, to, message), ...(witness === null ? [] : sendOut(context, witness, claim))];
   const transfer = sentNow(submitted?.to === to ? submitted : null, update.bytes, stampOf(event).mono);

@@ -12,6 +12,7 @@ import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
 import type { Opened } from '../../../protocols/learning/learner/row-access.ts';
 import { hostSettingsOf, type HostSettings, type Site } from '../../../protocols/learning/learner/site.ts';
 import type { MembershipMessage } from '../../../protocols/learning/membership/messages.ts';
+import type { OwnSpending } from '../../../protocols/learning/private-training/spending.ts';
 import type { Basis } from '../../../protocols/learning/private-training/worker-acts.ts';
 import type { SecureSumMessage } from '../../../protocols/learning/secure-sum/messages.ts';
 import { onlyWithinRounds } from '../../../protocols/learning/training/idle-keys.ts';
@@ -103,6 +104,8 @@ export interface WorkerContext extends WithPresence, HostSettings {
   readonly enrolled?: BlobRef;
   /** What its vault opened for a round, until the training ends. */
   readonly opened?: Opened | null;
+  /** What its vault has counted for the artifact. */
+  readonly spending?: OwnSpending;
   /** Its update of that round, once it is computed. */
   readonly update: BlobRef | null;
   readonly samples: number;

@@ -7,9 +7,10 @@ import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import type { VaultEvent } from '../../../kernel/vault.ts';
+import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
+import type { Spending } from '../../../protocols/artifacts.ts';
 import {
   beginAccess,
   beginRevocation,
@@ -20,6 +21,8 @@ import {
   sealingCall,
   type Access,
 } from '../../../protocols/learning/learner/row-access.ts';
+import { countingTicket, requestSpending, spendingCalls } from '../../../protocols/learning/learner/site-limit.ts';
+import { spendingOf, type OwnSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { trainPrivatelyTask, zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { checkSum, maskUpdate, refusalWords } from '../../../protocols/learning/private-training/worker-acts.ts';
 import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
@@ -56,6 +59,7 @@ const resultOf = <Result>(event: WorkerEvent): Result =>
 export const isSealing = hasTicket('seal');
 export const isWithdrawal = hasTicket('withdraw');
 export const isOpening = hasTicket('withdraw', 'open');
+export const isCounting = hasTicket(countingTicket);
 export const isMasking = hasTicket('mask');
 export const isOfSum = ({ event }: WorkerArguments): boolean => typeof ticketOf(event) === 'object';
 export const sumsSecurely = ({ context }: WorkerArguments): boolean => context.options.secureAggregation !== undefined;
@@ -64,13 +68,16 @@ export const isRevocation = ({ event }: WorkerArguments): boolean => isOfVault(e
 
 /** A refusal that the disk caused may not recur. */
 export const diskRefused = (given: WorkerArguments): boolean =>
-  given.event.type === 'vaultRefused' && given.event.call < 0 && !isOfSum(given) && !isRevocation(given);
+  given.event.type === 'vaultRefused' &&
+  given.event.call < 0 &&
+  ![isOfSum, isRevocation, isCounting].some((is) => is(given));
 
 // Keeping rows.
 
-export const restoreEnrolled = act<WorkerContext, WorkerEvent>(({ event }) => {
+/** Restores the enrolled rows, and asks the vault what has been spent. */
+export const restoreEnrolled = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   const enrolled = event.type === 'restored' ? (event.records[personalRowsKey] as BlobRef | undefined) : undefined;
-  return enrolled === undefined ? {} : { context: { enrolled } };
+  return { ...(enrolled && { context: { enrolled } }), commands: requestSpending(siteOf(context), false) };
 });
 
 /**
@@ -111,6 +118,33 @@ export const answerRevocation = act<WorkerContext, WorkerEvent>(({ context: { ro
   return { context: { opened: { ...opened, rows: null, paid: { persons } } }, commands };
 });
 
+// Spending.
+
+const paidOf = ({ opened, round }: WorkerContext): Access['paid'] =>
+  opened?.round === round ? opened.paid : undefined;
+
+function countingCalls(context: WorkerContext): VaultCall[] {
+  const { options, round } = context;
+  // Only sites are told of a training's end.
+  const isFinished = options.sites === undefined && round > 1 && round === options.rounds;
+  return paidOf(context)
+    ? []
+    : spendingCalls(siteOf(context), { steps: options.privacy?.steps ?? 0, round, isFinished });
+}
+
+const countIn = (event: WorkerEvent): Pick<WorkerContext, 'spending'> =>
+  event.type === 'vaultDone' ? { spending: event.results[0] as OwnSpending } : {};
+
+/** Takes the vault's answer to `requestSpending`. */
+export const takeSpending = act<WorkerContext, WorkerEvent>(({ event }) => ({ context: countIn(event) }));
+
+/** What goes with an update. Earlier releases reject these fields, so they are left out if the round says as much. */
+export function statedSpending({ spending, round, options }: WorkerContext): Spending {
+  if (spending === undefined || spending.stepsCharged === 0) return {};
+  const hasRepeated = spending.stepsCharged > round * options.privacy!.steps;
+  return hasRepeated || spending.spansReset || spending.isByPerson ? spendingOf(spending) : {};
+}
+
 // Training.
 
 const accessOf = (context: WorkerContext, event: WorkerEvent): Access => ({
@@ -119,8 +153,11 @@ const accessOf = (context: WorkerContext, event: WorkerEvent): Access => ({
   key: `round-${context.round}`,
   input: trainingInput(context),
   clock: stampOf(event),
-  callsWithCharge: context.options.secureAggregation === undefined ? [] : [checkSum.call(basisOf(context))],
-  paid: context.opened?.round === context.round ? context.opened.paid : undefined,
+  callsWithCharge: [
+    ...countingCalls(context),
+    ...(context.options.secureAggregation ? [checkSum.call(basisOf(context))] : []),
+  ],
+  paid: paidOf(context),
   ticketOf: (stage) => (stage === 'withdrawals' ? 'withdraw' : 'open'),
 });
 
@@ -133,7 +170,8 @@ export const trainPrivately = (context: WorkerContext, event: WorkerEvent): Effe
 export const continueTraining = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   const stage = isWithdrawal({ context, event }) ? 'withdrawals' : 'opening';
   const { commands, opened } = continueAccess(accessOf(context, event), stage, resultOf(event));
-  return { commands, ...(opened && { context: { opened } }) };
+  if (opened === undefined) return { commands };
+  return { commands, context: { opened, ...(countingCalls(context).length > 0 && countIn(event)) } };
 });
 
 export const noteRefusal = act<WorkerContext, WorkerEvent>(({ context: { round }, event }) =>

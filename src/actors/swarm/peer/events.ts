@@ -20,7 +20,7 @@ import { canStopWaiting } from './joining.ts';
 import { announce, forget, noteStanding, othersOf, peersAhead, silentPeers } from './presence.ts';
 import { isStranded, retreatIfStranded } from './retreats.ts';
 import { match, proceed, reduce, rest, reviseSearch } from './rounds.ts';
-import { lineageField, localStep, stepsChargedOf, stoppedField } from './site.ts';
+import { lineageField, localStep, knownSpending, stoppedField } from './site.ts';
 import {
   finishSaving,
   finishTask,
@@ -192,12 +192,11 @@ function deliverModel({ peer, commands }: Turn): void {
   const evaluation = pooledFiguresOf(peer, { round, weights });
   if (evaluation !== undefined) commands.push(roundPooled(round, weights, evaluation));
 
-  const stepsCharged = stepsChargedOf(peer);
   commands.push(
     ...observeFinalModel(peer, {
       round,
       weights,
-      stepsCharged,
+      ...knownSpending(peer),
       ...(evaluation && { evaluation }),
       ...stoppedField(peer),
       ...lineageField(peer),

@@ -4,6 +4,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import { releaseUpdate, requestTraining } from '../../../protocols/learning/learner/local-learner.ts';
 import { roundOpened } from '../../../protocols/learning/learner/observations.ts';
+import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
 import type { WeighedSite } from '../../../protocols/learning/training/contributions.ts';
 import { stepAllReduce, type AllReduceInput } from '../../../protocols/swarm/all-reduce/all-reduce.ts';
 import type { Reduced } from '../../../protocols/swarm/all-reduce/session.ts';
@@ -16,7 +17,7 @@ import { beginGrace, endGrace, extendIfAllWork, reducingTimeUs } from './grace.t
 import { awaitLateSites } from './joining.ts';
 import { warnAndLeaveOut } from './leaving.ts';
 import { announce, candidatesOf, othersOf, peersAhead } from './presence.ts';
-import { areTooFewAble, isLeftOut, localStep, stepsChargedOf } from './site.ts';
+import { areTooFewAble, isLeftOut, localStep, knownSpending } from './site.ts';
 import { catchUp } from './transfers.ts';
 import { awaitKey, awaitTask, enter, isLast, stateCommand, type Peer, type Turn } from './turn.ts';
 
@@ -66,7 +67,7 @@ function seek(turn: Turn): void {
   } = peer;
   const bitsPerSecond =
     typeof bandwidth === 'number' ? bandwidth : bandwidth[setup.peers.indexOf(self) % bandwidth.length]!;
-  const charged = countsSteps && { stepsCharged: stepsChargedOf(peer) };
+  const charged = countsSteps && knownSpending(peer);
   const weight = countedSites && { weight: update!.rows! };
   const profile = { bitsPerSecond, speed, samples: update!.samples, digest: held!.state.blob, ...charged, ...weight };
   enter(turn, 'grouping');
@@ -167,8 +168,7 @@ function step(turn: Turn, { mean, lostLength, contributors }: Reduced, isWhole: 
   const offered = group!.members.reduce((sum, member) => sum + Math.min(member.samples, mostOfOne), 0);
   const samples = Math.max(1, Math.floor(offered * (1 - lostLength / options.allReduce.length)));
   enter(turn, 'stepping');
-  const stepsCharged = Math.max(...group!.members.map((member) => member.stepsCharged ?? 0));
-  const charged = options.countsSteps && { stepsCharged };
+  const charged = options.countsSteps && joinSpending(group!.members);
   const counts = { samples, ...charged, ...listCounted(turn.peer, contributors) };
   const input = { state: held!.state, mean, ...counts, ...sharedOptimizerOf(options, group!.step) };
   awaitTask(turn, { purpose: 'step', isWhole }, stateCommand(options, 'step', input));

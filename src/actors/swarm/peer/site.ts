@@ -2,9 +2,11 @@
 import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
+import type { Spending } from '../../../protocols/artifacts.ts';
 import { siteRefused } from '../../../protocols/learning/learner/delivery.ts';
 import type { LocalStep } from '../../../protocols/learning/learner/local-learner.ts';
 import { addReport } from '../../../protocols/learning/learner/pooling.ts';
+import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { addReasons, failingReason, type Lineage } from '../../../protocols/learning/training/contributions.ts';
 import { hasFullResult, sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
@@ -55,9 +57,11 @@ export function lineageField({ self, site, held }: Peer): { readonly lineage?: L
   return { lineage: addReasons(lineage, reasons) };
 }
 
-/** The most noisy steps that any site is known to have paid for, also in rounds whose state was given up. */
-export const stepsChargedOf = ({ site, local, held }: Peer): number =>
-  Math.max(site?.stepsCharged ?? 0, local?.stepsCharged ?? 0, held?.stepsCharged ?? 0);
+/** All spending that the peer knows of, also in rounds whose state was given up. */
+export const knownSpending = ({ site, local, held }: Peer): Spending & { readonly stepsCharged: number } => ({
+  stepsCharged: 0,
+  ...joinSpending([site, local, held ?? undefined]),
+});
 
 /** Whether the others should stay for figures that this site is still computing. */
 export const owesFigures = ({ options, evaluations }: Peer): boolean =>
@@ -68,7 +72,7 @@ export function siteStandingOf(peer: Peer, { leftOut, reports, chargedFailures }
   const reason = leftOut[peer.self];
   const evaluated = reports[peer.self]?.at(-1);
   return {
-    stepsCharged: stepsChargedOf(peer),
+    ...knownSpending(peer),
     ...(reason !== undefined && { leftOut: reason }),
     ...(evaluated && { evaluated }),
     ...(hasFullResult(peer.options) && chargedFailures > 0 && { isFailing: true }),
@@ -79,7 +83,8 @@ export function siteStandingOf(peer: Peer, { leftOut, reports, chargedFailures }
 export function noteSiteStanding(turn: Turn, from: NodeId, standing: SiteStanding): void {
   const { site, options } = turn.peer;
   if (site === undefined) return;
-  changeSite(turn, { stepsCharged: Math.max(site.stepsCharged, standing.stepsCharged) });
+  const { isByPerson: _, ...rest } = site;
+  turn.peer.site = { ...rest, ...joinSpending([site, standing]) };
   if (standing.evaluated !== undefined && options.sites !== undefined) {
     changeSite(turn, { reports: addReport(site.reports, from, standing.evaluated, options.sites) });
   }

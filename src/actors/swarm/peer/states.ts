@@ -22,7 +22,7 @@ import { evaluate, openPool } from './evaluation.ts';
 import { leaveOut } from './leaving.ts';
 import { announce, isCredible, othersOf, yieldsTo } from './presence.ts';
 import { proceed } from './rounds.ts';
-import { changeSite, isLeftOut, localStep, stepsChargedOf, stoppedField } from './site.ts';
+import { changeSite, isLeftOut, localStep, knownSpending, stoppedField } from './site.ts';
 import { openState, serveWanted } from './transfers.ts';
 import { awaitTask, enter, isLast, rankOf, stateCommand, type Awaited, type SiteState, type Turn } from './turn.ts';
 import { finishTraining } from './updates.ts';
@@ -34,7 +34,7 @@ type LastState = Held & { readonly stopped?: string };
 
 /** What a site delivers beside the model. It has a record of its own, so that a torn write cannot cost the model. */
 const lastReportsKey = 'swarm/last-reports/1';
-type LastReports = Pick<SiteState, 'stepsCharged' | 'reports'>;
+type LastReports = Pick<SiteState, 'stepsCharged' | 'isByPerson' | 'reports'>;
 
 export function restore(turn: Turn, records: ValueMap): void {
   const { peer } = turn;
@@ -100,7 +100,7 @@ export function saveIfLast({ peer, commands }: Turn): void {
 /** Saves the others' last figures and charges, which a site could not get again after a restart. */
 export function saveLastReports({ peer, commands }: Turn): void {
   if (peer.site === undefined) return;
-  const record: LastReports = { stepsCharged: stepsChargedOf(peer), reports: peer.site.reports };
+  const record: LastReports = { ...knownSpending(peer), reports: peer.site.reports };
   commands.push(save(lastReportsKey, record, 'reports'));
 }
 

@@ -53,6 +53,7 @@ export type SiteState = {
   readonly leftOut: Readonly<Record<NodeId, string>>;
   /** The highest count that a heartbeat has named. */
   readonly stepsCharged: number;
+  readonly isByPerson?: true;
   /** Consecutive failed trainings. Under `result: full` uncharged ones count too; the name is a stored key. */
   readonly chargedFailures: number;
   readonly reports: Reports;

@@ -3,11 +3,13 @@ import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { parseJson } from '../../../ml/data/encoding.ts';
 import { removeVersion } from '../../../platform/model-version.ts';
 import { version } from '../../../platform/version.ts';
 import { publishDraft, replaceThrough, writing } from '../../../platform/whole-file.ts';
-import type { Spent } from '../../../protocols/artifacts.ts';
 import type { RunOutcome } from '../../../protocols/define.ts';
+import type { Artifact } from '../../../protocols/learning/private-training/artifact.ts';
+import { spendingOf } from '../../../protocols/learning/private-training/spending.ts';
 import type { RunStatistics } from '../../../protocols/statistics.ts';
 
 export interface DeliveredModel {
@@ -18,7 +20,6 @@ export interface DeliveredModel {
   /** The data of the observation that reported the model. */
   readonly data: ValueMap;
   readonly hasOtherSettings?: boolean;
-  readonly spent?: Spent | undefined;
   readonly fileOf: (blob: string) => Uint8Array | undefined;
 }
 
@@ -63,7 +64,7 @@ function hasUnprotectedModel(folder: string): boolean {
   );
 }
 
-function artifactOf(folder: string, delivered: DeliveredModel, model: Uint8Array): Uint8Array | undefined {
+function artifactOf(folder: string, delivered: DeliveredModel, model: Uint8Array): object | undefined {
   const { outcome, section, job, data, hasOtherSettings = false } = delivered;
   if (outcome.artifact?.isWanted(section) !== true) return undefined;
   const { document } = outcome.artifact.make(section, {
@@ -74,23 +75,18 @@ function artifactOf(folder: string, delivered: DeliveredModel, model: Uint8Array
     mostOfOneNode: outcome.delivery!.roundsBegun(data, section),
     isSimulated: false,
     hasOtherSettings,
-    spent: delivered.spent,
+    spent: spendingOf(data),
     followsUnprotected: hasUnprotectedModel(folder),
     atUs: Date.now() * 1_000,
   });
-  return jsonOf(document);
+  return document;
 }
 
-/** The rounds that an artifact accounts for; 0 if it states none. */
-const roundsIn = (artifact: Uint8Array | undefined): number =>
-  Number(/"rounds":\s*(\d+)/u.exec(new TextDecoder().decode(artifact))?.[1] ?? 0);
-
 /** Whether a stored artifact has at least the rounds of another, and no stronger unit. */
-function claimsNoMore(stored: Uint8Array, other: Uint8Array | undefined): boolean {
-  const [wasOfRows, isOfRows] = [stored, other].map((bytes) =>
-    new TextDecoder().decode(bytes).includes('the unit is a row'),
-  );
-  return roundsIn(stored) >= roundsIn(other) && (wasOfRows === true || isOfRows === false);
+function claimsNoMore(text: string, other: Partial<Artifact> = {}): boolean {
+  const stored = (parseJson(text) ?? {}) as Partial<Artifact>;
+  const isOfRows = ({ guarantees }: Partial<Artifact>): boolean => guarantees?.[0]?.unit === 'row';
+  return (stored.rounds ?? 0) >= (other.rounds ?? 0) && (isOfRows(stored) || !isOfRows(other));
 }
 
 /** The model comes last, so a reader of it finds the other files too. Returns its path. Throws the system's errors. */
@@ -105,8 +101,8 @@ export function writeDelivered(folder: string, delivered: DeliveredModel): strin
   const artifact = artifactOf(folder, delivered, model);
   // A restarted node receives its model again. The artifact keeps its first date, unless more has been charged since.
   const stored = join(folder, 'artifact.json');
-  const hasArtifact = existsSync(stored) && holds(path, model) && claimsNoMore(readFileSync(stored), artifact);
-  if (!hasArtifact) put(folder, 'artifact.json', artifact);
+  const hasArtifact = existsSync(stored) && holds(path, model) && claimsNoMore(readFileSync(stored, 'utf8'), artifact);
+  if (!hasArtifact) put(folder, 'artifact.json', artifact && jsonOf(artifact));
   put(folder, 'metrics.json', jsonOf(metrics(data, delivered.section)));
   put(folder, 'best-model.safetensors', preferStored(join(folder, 'best-model.safetensors'), bestModel));
   put(folder, 'model.safetensors', model);

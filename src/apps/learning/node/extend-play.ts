@@ -5,7 +5,6 @@ import type { Play } from '../../../live/service/supervisor/play.ts';
 import { ModelKeeper } from './model-keeper.ts';
 import { openProvenance, type ProvenanceKeeper } from './provenance-keeper.ts';
 import { ReleaseLog } from './release-log.ts';
-import { keepSpending } from './spending-keeper.ts';
 
 /** Throws `NodeRefused` if the node's records are those of another training. */
 export async function extendPlay(play: Play): Promise<PlayExtension> {
@@ -27,9 +26,7 @@ export async function extendPlay(play: Play): Promise<PlayExtension> {
   });
   play.watch(models);
 
-  const ofProvenance = keeper && exchangeOf(keeper, play);
-  const settings = 'privacy' in models.section ? keepSpending(play, models, keeper, ofProvenance) : ofProvenance;
-  const transportOptions = { ...loaded.transportOptions, ...(settings && { settings }) };
+  const transportOptions = { ...loaded.transportOptions, ...(keeper && { settings: exchangeOf(keeper, play) }) };
   return { loaded: { ...loaded, transportOptions }, incarnationEnded: () => models.write() };
 }
 

@@ -9,10 +9,9 @@ import type { NodeLog } from '../../../live/service/monitoring/node-log.ts';
 import type { LiveNetwork } from '../../../live/service/network/live-network.ts';
 import { addVersion } from '../../../platform/model-version.ts';
 import { createFile, replaceThrough } from '../../../platform/whole-file.ts';
-import type { Spent } from '../../../protocols/artifacts.ts';
 import type { RunOutcome } from '../../../protocols/define.ts';
 import type { NodeProvenance } from '../../../protocols/provenance.ts';
-import { writeDelivered, writeStatistics, type DeliveredModel } from './delivered-model.ts';
+import { writeDelivered, writeStatistics } from './delivered-model.ts';
 
 export interface ModelKeeperParts {
   readonly role: Pick<RoleDefinition, 'protocols' | 'confidential'> & { readonly name?: string };
@@ -35,14 +34,12 @@ const fileNames = { latest: 'model.safetensors', best: 'best-model.safetensors' 
 export class ModelKeeper {
   readonly #parts: ModelKeeperParts;
   readonly #outcome: RunOutcome | undefined;
-  readonly section: ValueMap;
+  readonly #section: ValueMap;
   readonly #isReceiver: boolean;
   /** The bytes are held, because the node may free the blob before its life ends. */
   #latest: Reported | undefined;
   #best: Reported | undefined;
   #ownsFiles = false;
-  #spent: Spent | undefined;
-  #delivered: DeliveredModel | undefined;
 
   constructor(parts: ModelKeeperParts) {
     const { role, sections } = parts;
@@ -50,8 +47,8 @@ export class ModelKeeper {
       role.confidential === true ? undefined : role.protocols.find(({ outcome }) => outcome?.modelFile !== undefined);
     this.#parts = parts;
     this.#outcome = protocol?.outcome;
-    this.section = sections[protocol?.section?.key ?? ''] ?? {};
-    this.#isReceiver = this.#outcome?.delivery?.isFor(role.name ?? '', this.section) === true;
+    this.#section = sections[protocol?.section?.key ?? ''] ?? {};
+    this.#isReceiver = this.#outcome?.delivery?.isFor(role.name ?? '', this.#section) === true;
   }
 
   /** The best model is written at once, so that a kill does not lose it. */
@@ -61,7 +58,7 @@ export class ModelKeeper {
   };
 
   readonly wrote = (entry: JournalEntry): void => {
-    if (this.#outcome?.statistics?.isWanted(this.section) === true) return this.#receiveStatistics(entry);
+    if (this.#outcome?.statistics?.isWanted(this.#section) === true) return this.#receiveStatistics(entry);
     if (this.#isReceiver) return this.#receive(entry);
     if (entry.entry === 'life') this.#begin();
     if (entry.entry !== 'observed' || this.#outcome === undefined) return;
@@ -82,18 +79,11 @@ export class ModelKeeper {
   write(): void {
     if (this.#latest !== undefined) this.#write(fileNames.latest, this.#latest);
     this.#latest = undefined;
-    this.#delivered = undefined;
-  }
-
-  /** Takes what the training has spent. News that the model has overtaken correct its artifact. */
-  account(spent: Spent): void {
-    this.#spent = spent;
-    if (this.#delivered !== undefined) this.#deliver(this.#delivered);
   }
 
   #fileOf(blob: string, weights: Uint8Array): Uint8Array | undefined {
     const { provenance, isListedTraining } = this.#parts;
-    const file = provenance ? provenance.modelFile(blob, weights) : this.#outcome!.modelFile!(this.section, weights);
+    const file = provenance ? provenance.modelFile(blob, weights) : this.#outcome!.modelFile!(this.#section, weights);
     // The signed list of trainings names their models by SHA-256, on which nodes of all versions must agree.
     return file === undefined || isListedTraining === true ? file : addVersion(file);
   }
@@ -102,24 +92,15 @@ export class ModelKeeper {
   #receive(entry: JournalEntry): void {
     const outcome = this.#outcome!;
     if (entry.entry !== 'observed' || entry.kind !== outcome.delivery!.kind) return;
-    const { named, job = 'training' } = this.#parts;
+    const { folder, log, named, job = 'training' } = this.#parts;
     const { hasOtherSettings = false } = this.#parts.provenance ?? {};
     const { data } = entry;
-    // The node may free the blobs before the artifact is corrected.
-    const blobs = [outcome.modelField, outcome.delivery!.bestField].map((field) => String(data[field]));
-    const held = new Map(blobs.map((blob) => [blob, named(blob)]));
     const fileOf = (blob: string): Uint8Array | undefined => {
-      const weights = held.get(blob);
+      const weights = named(blob);
       return weights && this.#fileOf(blob, weights);
     };
-    this.#deliver({ outcome, section: this.section, job, data, fileOf, hasOtherSettings });
-  }
-
-  #deliver(delivered: DeliveredModel): void {
-    const { folder, log } = this.#parts;
-    if (this.#spent !== undefined) this.#delivered = delivered;
     try {
-      const file = writeDelivered(folder, { ...delivered, spent: this.#spent });
+      const file = writeDelivered(folder, { outcome, section: this.#section, job, data, fileOf, hasOtherSettings });
       log.say(this.#parts.isListedTraining === true ? 'debug' : 'info', `the finished model is in ${file}`);
     } catch (error) {
       const remedy = 'Mend that and restart the node, which then receives it again';
@@ -134,7 +115,7 @@ export class ModelKeeper {
     const { folder, log, named, isListedTraining } = this.#parts;
     try {
       const sums = named(String(entry.data[modelField]));
-      const made = sums && statistics!.make(this.section, sums);
+      const made = sums && statistics!.make(this.#section, sums);
       if (made === undefined) return log.say('warn', 'there are no statistics, because no round had enough sites');
       const file = writeStatistics(folder, made);
       log.say(isListedTraining === true ? 'debug' : 'info', `the statistics are in ${file}`);

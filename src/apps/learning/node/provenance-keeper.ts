@@ -1,6 +1,5 @@
 /** Keeps the provenance of a deployed node on its disk: before the node starts, and before it listens to a peer. */
-import { randomUUID } from 'node:crypto';
-import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
+import { encode, type Value } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { RecordStore } from '../../../live/node/storage/node-folder.ts';
@@ -9,18 +8,13 @@ import { SaveFailed } from '../../../live/node/storage/save-failed.ts';
 import type { NodeLog } from '../../../live/service/monitoring/node-log.ts';
 import { NodeRefused, refusalOf } from '../../../live/service/node-refused.ts';
 import type { LoadedNode } from '../../../live/service/start/load-node.ts';
-import { addUnit, startSpending, type Spending } from '../../../protocols/learning/private-training/spending.ts';
-import { recordsOfTraining } from '../../../protocols/learning/training/restart.ts';
-import type { StoredProvenance } from '../../../protocols/learning/training/stored-provenance.ts';
 import type { Hearing, NodeProvenance } from '../../../protocols/provenance.ts';
 import { forActors } from '../../../scenario/prepare.ts';
 import { provenanceOf } from '../../../scenario/systems-on-demand.ts';
-import { readAllRecords, saveProvenance, type AllRecords } from './model-records.ts';
+import { readAllRecords, saveProvenance } from './model-records.ts';
 
 export class ProvenanceKeeper {
   readonly provenance: NodeProvenance;
-  /** Of a private training. It is saved with the provenance. */
-  spending: Spending | undefined;
   readonly #log: Pick<NodeLog, 'say'>;
   /** The last warnings about each peer, which a new connection does not repeat. */
   readonly #warned = new Map<NodeId, readonly string[]>();
@@ -34,7 +28,7 @@ export class ProvenanceKeeper {
 
   /** Rejects with `SaveFailed`. */
   async save(store: RecordStore): Promise<void> {
-    const stored = { ...(this.provenance.stored() as ValueMap), ...(this.spending && { spending: this.spending }) };
+    const stored = this.provenance.stored();
     const bytes = encode(stored);
     if (equalBytes(bytes, this.#saved)) return;
     await saveProvenance(store, stored);
@@ -49,13 +43,6 @@ export class ProvenanceKeeper {
     await this.save(store);
     return hearing;
   }
-}
-
-/** It lasts as long as the records of its training. An earlier Orrery stored none, and protected only rows. */
-function restoreSpending({ records, stored }: AllRecords): Spending {
-  const fresh = startSpending(randomUUID());
-  if (Object.keys(recordsOfTraining(records)).length === 0) return fresh;
-  return (stored as StoredProvenance | undefined)?.spending ?? addUnit(fresh, 'row');
 }
 
 /** Compares a node with its records, and gives it as it must run on them. Throws `NodeRefused`. */
@@ -79,7 +66,6 @@ export async function openProvenance(
     if (typeof provenance === 'string') throw new NodeRefused(`${path}: ${provenance}`);
     for (const warning of provenance.warnings) log.say('warn', warning);
     const keeper = new ProvenanceKeeper(provenance, found.stored, log);
-    if ('privacy' in section) keeper.spending = restoreSpending(found);
     await keeper.save(folder.records);
     const sections = { ...network.sections, [key]: provenance.section };
     const config = { ...specification.config, [configures]: forActors(provenance.section, self.id) };

@@ -11,7 +11,6 @@ import type { Fence } from '../../../live/service/network/live-network.ts';
 export function withinTraining(trainingId: string, inner: SettingsExchange | undefined): SettingsExchange {
   return {
     own: () => (inner === undefined ? [trainingId] : [trainingId, inner.own()]),
-    onChange: (tellPeers) => inner?.onChange?.(tellPeers),
     async accepts(peer, settings) {
       if (!Array.isArray(settings) || settings[0] !== trainingId) return false;
       return inner === undefined || inner.accepts(peer, settings[1]);

@@ -9,7 +9,7 @@ import type { HolePunching } from './hole-punching.ts';
 import type { Link } from './link.ts';
 import type { SpokenProtocol, TransportLimits, TransportOptions } from './options.ts';
 import { answerPulse, pulseStreamName } from './pulse.ts';
-import { answer, ask, longQuestions, streamNameOfQuestion, type Reply } from './questions.ts';
+import { answer, longQuestions, streamNameOfQuestion, type Reply } from './questions.ts';
 import { reachStreamName, type Reach } from './reach.ts';
 import { settingsGate, settingsStreamName, type SettingsExchange } from './settings.ts';
 import { streamNameOf, versionAskedFor, versionsStreamName } from './versions.ts';
@@ -70,7 +70,6 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
     });
   }
   if (settings !== undefined) {
-    settings.onChange?.(() => tellSettings(parts, settings.own()));
     await reply(settingsStreamName, async (question, link) => {
       // A node that is ignored gets no frames, and would not learn the reason otherwise.
       if (question !== undefined && !isStrangerId(link.nodeId)) await settings.accepts(link.nodeId, question);
@@ -102,15 +101,6 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
     await handle(streamNameOfQuestion(name), longQuestions.streamsMax, (stream, link) =>
       answerLong(stream, link, replyTo),
     );
-  }
-}
-
-/** A peer that misses them hears them with the next change or connection. */
-function tellSettings({ node, limits, linkOf }: IncomingStreamsParts, own: Value): void {
-  for (const connection of node.getConnections()) {
-    const link = linkOf(connection);
-    if (link === undefined || isStrangerId(link.nodeId)) continue;
-    ask(connection, settingsStreamName, own, AbortSignal.timeout(limits.questionTimeoutMs)).catch(() => {});
   }
 }
 

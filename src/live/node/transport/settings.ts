@@ -10,8 +10,6 @@ export interface SettingsExchange {
   own(): Value;
   /** Whether the peer's frames are read. `settings` is undefined if it states none. */
   accepts(peer: NodeId, settings: Value | undefined): Promise<boolean>;
-  /** Takes the function that states `own` again to all connected peers, in place of any earlier one. */
-  onChange?(tellPeers: () => void): void;
 }
 
 /** Gives a function that asks once for each connection. It rejects if the peer does not answer, and asks again then. */

@@ -6,9 +6,11 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
+import type { VaultCommand } from '../../../kernel/vault.ts';
 import type { RunOutcome } from '../../define.ts';
 import type { DeliveryDefinition } from '../../delivery.ts';
 import { hasPrivacy, trainingArtifact } from '../private-training/artifact.ts';
+import { joinSpending } from '../private-training/spending.ts';
 import { federatedModelFile } from '../private-training/terms.ts';
 import { makeResult, readReceived, type ResultWay } from '../result/training-result.ts';
 import { defineResult } from '../result/watch.ts';
@@ -16,7 +18,8 @@ import { modelReceived, siteRecords } from '../training/site-delivery.ts';
 import type { FinishedModel } from '../training/site-messages.ts';
 import type { LocalStep } from './local-learner.ts';
 import { learnerOutcome, observation } from './observations.ts';
-import type { LearnerOptions } from './options.ts';
+import { learnersOf, type LearnerOptions } from './options.ts';
+import { requestSpending } from './site-limit.ts';
 import { guardsRows } from './site.ts';
 
 /** A protocol with `localLearnerOutcome` spreads these into its records. */
@@ -25,8 +28,8 @@ export const deliveryRecords = {
   'site-refused': siteRecords['site-refused'],
 } as const;
 
-/** `stepsCharged` is the most noisy steps of one site that the node has heard of. */
-export type FinalModel = Omit<FinishedModel, 'best'> & { readonly stepsCharged?: number | undefined };
+/** The last model, with all spending that the node has heard of. */
+export type FinalModel = Omit<FinishedModel, 'best'>;
 
 type Receiver = Pick<LocalStep['state'], 'options' | 'local'>;
 
@@ -34,11 +37,16 @@ type Receiver = Pick<LocalStep['state'], 'options' | 'local'>;
  * The observation `model-received`; none without sites, noise or consents. The node must hold the weights. The count
  * of steps is at least the node's own.
  */
-export function observeFinalModel({ options, local }: Receiver, model: FinalModel): RecordCommand[] {
+export function observeFinalModel({ options, local }: Receiver, model: FinalModel): (RecordCommand | VaultCommand)[] {
   if (!guardsRows(options)) return [];
-  const { kind, data } = modelReceived(model);
-  const stepsCharged = Math.max(model.stepsCharged ?? 0, local?.stepsCharged ?? 0);
-  return [observation(kind, { ...data, ...(options.privacy && { stepsCharged }) })];
+  const { stepsCharged: _, isByPerson: __, ...bare } = model;
+  const received = modelReceived({
+    ...bare,
+    ...(options.privacy && joinSpending([{ stepsCharged: 0, ...model }, local])),
+  });
+  // Other peers may go on with a training that this one has stopped.
+  const isFinished = local !== undefined && model.stopped === undefined;
+  return [...(isFinished ? requestSpending({ options, host: local.host }, true) : []), received];
 }
 
 /** A node has heard that a site trains no more. Its log and the summary of a run name the site. */
@@ -53,8 +61,12 @@ function deliveryOf(way: ResultWay): DeliveryDefinition {
     bestField: 'best',
     isOutcome: true,
     isFor: (_, section) => guardsRows(optionsOf(section)),
-    roundsBegun: ({ stepsCharged = 0 }, section) =>
-      hasPrivacy(section) ? Math.ceil(Number(stepsCharged) / section.privacy.steps) : 0,
+    roundsBegun({ stepsCharged = 0 }, section) {
+      if (!hasPrivacy(section)) return 0;
+      // FedBuff ends while other sites still train.
+      const unheard = way.key === 'asynchronous' && learnersOf(optionsOf(section)).length > 1 ? 1 : 0;
+      return Math.ceil(Number(stepsCharged) / section.privacy.steps) + unheard;
+    },
     metrics: (data, section) => makeResult(readReceived(data), section, way),
   };
 }

@@ -17,7 +17,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
 import type { Revoked } from '../../personal-data/revocation.ts';
 import { personalRowsKey } from '../../personal-data/store.ts';
-import { countSteps } from '../private-training/site-budget.ts';
+import { countSteps, spendingOf, type OwnSpending } from '../private-training/spending.ts';
 import { refusalWords, type Paid } from '../private-training/worker-acts.ts';
 import type { SiteReport } from '../training/site-figures.ts';
 import { policyOf, siteDataOf } from '../training/site-options.ts';
@@ -36,6 +36,7 @@ import {
   type Stage,
 } from './row-access.ts';
 import { judgeEvaluation, observeEvaluation, siteEvaluationCommand } from './site-evaluation.ts';
+import { countingTicket, spendingCalls } from './site-limit.ts';
 import { costsBudget, guardsRows, hostSettingsOf, type LocalOptions, type Site } from './site.ts';
 
 /** What a learner with sites, consents or noise adds to its role's state. */
@@ -44,6 +45,7 @@ export type LocalState = Pick<Site, 'host' | 'sealedRows'> & {
   readonly round: number;
   /** The noisy steps that this site has paid for in this training, also before a restart. */
   readonly stepsCharged: number;
+  readonly isByPerson?: true;
   /** The persons' training that has given no result yet. An erasure is no failure: it is repeated at no cost. */
   readonly unfinished?: { readonly paid: Paid; readonly steps: number; readonly isInterrupted: boolean } | null;
 };
@@ -81,8 +83,6 @@ type Pending = { readonly key: string; readonly round: number; readonly steps: n
 
 /** The vault answers before any other input, so its ticket can carry the training in place of the role's state. */
 type Ticket = Pending & { readonly awaits: 'sealing' | Stage };
-
-const restoringTicket = 'steps charged';
 
 /** The learner's fields of a role's first state. */
 export function startLearner(config: ValueMap, options: LocalOptions): { local?: LocalState } {
@@ -156,19 +156,26 @@ function siteOf(step: LocalStep, { steps }: Pending): Site {
   return { self, host, sealedRows, options: { ...options, ...privacy } };
 }
 
-function askVault(step: LocalStep, ticket: Ticket | typeof restoringTicket, calls: readonly VaultCall[]): void {
+function askVault(step: LocalStep, ticket: Ticket | typeof countingTicket, calls: readonly VaultCall[]): void {
   step.commands.push({ type: 'vault', ticket, calls });
 }
 
-function countingCall(step: LocalStep, steps: number): VaultCall {
-  const training = localOf(step).host.trainingNumber ?? 1;
-  return countSteps.call({ training, steps: costsBudget(step.state.options) ? steps : 0 });
+function countingCall(step: LocalStep, steps: number, round: number = 1): VaultCall {
+  const [{ options }, { host }] = [step.state, localOf(step)];
+  const [call] = spendingCalls({ options, host }, { steps, round });
+  return call ?? countSteps.call({ training: host.trainingNumber ?? 1, steps: costsBudget(options) ? steps : 0 });
+}
+
+function takeCount(step: LocalStep, [count]: readonly Value[]): void {
+  const { isByPerson: _, ...local } = localOf(step);
+  const spending = typeof count === 'number' ? { stepsCharged: count } : spendingOf(count as OwnSpending);
+  step.state.local = { ...local, ...spending };
 }
 
 function accessOf(step: LocalStep, pending: Pending): Access {
   const { unfinished } = localOf(step);
   const paid = unfinished?.isInterrupted && unfinished.steps === pending.steps ? unfinished.paid : undefined;
-  const callsWithCharge = [countingCall(step, paid ? 0 : pending.steps)];
+  const callsWithCharge = [countingCall(step, paid ? 0 : pending.steps, pending.round)];
   const ticketOf = (awaits: Stage): Ticket => ({ ...pending, awaits });
   return { ...pending, site: siteOf(step, pending), clock: step, paid, callsWithCharge, ticketOf };
 }
@@ -182,7 +189,7 @@ export function handleLearnerEvent(step: LocalStep, event: LearnerEvent): Refusa
   else if (event.type === 'operation') step.commands.push(beginRevocation(localOf(step).sealedRows, event, step.at));
   else if (endsRevocation(event)) takeRevocation(step, event);
   else if (event.type === 'vaultDone') takeVaultResults(step, event.ticket, event.results);
-  else if (event.ticket !== restoringTicket) return takeVaultRefusal(step, event);
+  else if (event.ticket !== countingTicket) return takeVaultRefusal(step, event);
   return undefined;
 }
 
@@ -198,17 +205,17 @@ function restore(step: LocalStep, records: ValueMap): void {
   if (options.consent?.rows === 'enrolled') {
     changeState(step, { sealedRows: (records[personalRowsKey] ?? null) as BlobRef | null });
   }
-  if (costsBudget(options)) askVault(step, restoringTicket, [countingCall(step, 0)]);
+  if (costsBudget(options)) askVault(step, countingTicket, [countingCall(step, 0)]);
 }
 
 function takeVaultResults(step: LocalStep, ticket: Value, results: readonly Value[]): void {
-  if (ticket === restoringTicket) return changeState(step, { stepsCharged: results[0] as number });
+  if (ticket === countingTicket) return takeCount(step, results);
   const { awaits, ...pending } = ticket as Ticket;
   if (awaits === 'sealing') {
     changeState(step, { sealedRows: results[0] as BlobRef });
     return void step.commands.push(beginAccess(accessOf(step, pending)));
   }
-  if (awaits === 'opening') changeState(step, { stepsCharged: results[0] as number });
+  if (awaits === 'opening') takeCount(step, results);
   if (awaits === 'opening' && step.state.options.consent !== undefined) {
     const { persons } = results.at(-1) as Paid;
     changeState(step, { unfinished: { paid: { persons }, steps: pending.steps, isInterrupted: false } });

@@ -1,11 +1,13 @@
 /** A site's privacy limit, as its learner applies it to a training. */
 import { ActRefused, type ActContext } from '../../../crypto/acts.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import type { VaultCall, VaultCommand } from '../../../kernel/vault.ts';
 import { isAtSites } from '../private-training/options.ts';
 import { chargedSiteAccount, siteAccountIn, type SiteUse } from '../private-training/site-budget.ts';
+import { countSpending, type StepCount } from '../private-training/spending.ts';
 import { refusalWords } from '../private-training/worker-acts.ts';
-import { sharesMetrics } from '../training/site-metrics.ts';
-import { hostSettingsOf, type LocalOptions, type Site } from './site.ts';
+import { hasFullResult, sharesMetrics } from '../training/site-metrics.ts';
+import { costsBudget, hostSettingsOf, type LocalOptions, type Site } from './site.ts';
 
 type Options = LocalOptions & { readonly selection?: { readonly by: string } };
 
@@ -16,6 +18,27 @@ export const siteUseOf = ({ options, host }: Pick<Site, 'options' | 'host'>): Si
   epsilonMax: host.epsilonMax ?? null,
   ...(options.namesPersons === true && { namesPersons: true }),
 });
+
+/** The act that adds to the site's spending. Simulated runs have it only under `result: full`: earlier traces lack it. */
+export function spendingCalls(
+  { options, host }: Pick<Site, 'options' | 'host'>,
+  count: Pick<StepCount, 'steps' | 'round' | 'isFinished'>,
+): VaultCall[] {
+  const isDeployed = options.namesPersons !== undefined || options.consent?.rows === 'enrolled';
+  if (!costsBudget(options) || !(isDeployed || hasFullResult(options))) return [];
+  const { mechanism, noiseMultiplier } = options.privacy!;
+  const isByPerson = mechanism === 'dp-sgd' && options.policy?.person !== undefined;
+  return [countSpending.call({ ...count, training: host.trainingNumber ?? 1, noiseMultiplier, isByPerson })];
+}
+
+/** The ticket of a count without a charge. */
+export const countingTicket = 'steps charged';
+
+/** Reads the site's spending from its vault, where it also notes whether the training is finished. */
+export function requestSpending(site: Pick<Site, 'options' | 'host'>, isFinished: boolean): VaultCommand[] {
+  const calls = spendingCalls(site, { steps: 0, isFinished });
+  return calls.length === 0 ? [] : [{ type: 'vault', ticket: countingTicket, calls }];
+}
 
 /** No deployable scenario gives such options, but a site gets them ready-made from its coordinator. */
 function bypassesNoise(options: Options): boolean {

@@ -3,14 +3,15 @@ import * as Schema from 'effect/Schema';
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { capitalized, counted, printable } from '../../../kernel/text/plain-words.ts';
+import type { Spending } from '../../artifacts.ts';
 import { CountSchema, DigestSchema, type ArtifactDefinition, type RunWithModel } from '../../define.ts';
 import { boundWords, Delta, Epsilon, epsilonOf, type Charge } from '../../personal-data/budget.ts';
 import { hasOwnHash, Timestamp, timestampOf, withHash } from '../../personal-data/documents.ts';
 import { described } from '../../quantities.ts';
 import type { TrainingOptions } from '../training/options.ts';
+import type { SiteOptions } from '../training/site-options.ts';
 import { isStepsAssumption, stepsAssumption } from './artifact-steps.ts';
 import { chargeOf, type PrivacyOptions } from './options.ts';
-import { findUnit } from './spending.ts';
 import { isNoised, termsOf, type PrivateTerms } from './terms.ts';
 
 export const artifactSchemaId = 'urn:orrery:schema:artifact:1';
@@ -267,13 +268,19 @@ function payableRounds({ privacy }: PrivateTerms, claimed: number): number {
 const resetsMax = 100;
 
 /** The rounds that were paid, and the budget that bounds them. Each `privacy reset` lets a site pay its budget again. */
-function accountForPaid(terms: PrivateTerms, claimed: number): { readonly paid: number; readonly budget: number } {
+function accountForPaid(terms: PrivateTerms, begun: number, steps: number = 0): { rounds: number; budget: number } {
   const { privacy, isAtSites } = terms;
+  const claimed = Math.ceil(steps / privacy.steps);
   const payable = payableRounds(terms, claimed);
-  if (isAtSites !== true) return { paid: payable, budget: privacy.epsilon };
+  const costOf = (rounds: number): number => epsilonOfRounds(chargeOf(privacy, 2), rounds, privacy.delta);
   const paid = Math.min(claimed, resetsMax * payable);
-  const cost = Math.min(1_000_000, epsilonOfRounds(chargeOf(privacy, 2), paid, privacy.delta));
-  return { paid, budget: Math.max(privacy.epsilon, cost) };
+  if (isAtSites !== true || costOf(paid) <= privacy.epsilon) {
+    const bounded = terms.countsSteps ? payableRounds(terms, begun) : begun;
+    return { rounds: Math.max(bounded, payable), budget: privacy.epsilon };
+  }
+  // One more training may have begun, which no budget is known to bound.
+  const rounds = begun > paid ? paid + 1 : paid;
+  return { rounds, budget: Math.min(1_000_000, costOf(rounds)) };
 }
 
 /** `doubts` are further reasons why the model is not private. */
@@ -288,13 +295,12 @@ export function artifactUnder(
     privacy: { mechanism, delta, clip, noiseMultiplier, samplingRate, mock },
     origin,
   } = terms;
-  const begun = terms.countsSteps ? payableRounds(terms, charges) : Math.max(round - origin.earlierRounds, charges);
-  const { paid, budget } = accountForPaid(terms, spent?.mostPaid ?? 0);
-  const rounds = Math.max(begun, paid);
+  const begun = terms.countsSteps ? charges : Math.max(round - origin.earlierRounds, charges);
+  const { rounds, budget } = accountForPaid(terms, begun, spent?.stepsCharged);
   const accounted = {
     ...terms,
     privacy: { ...terms.privacy, epsilon: budget },
-    namesPersons: spent?.unit === 'person',
+    namesPersons: spent?.isByPerson === true,
   };
   const history = finished.followsUnprotected ? [caveats.unnoised] : [];
   const writer = finished.orrery === undefined ? [] : [versionAssumption(finished.orrery)];
@@ -378,11 +384,20 @@ export function assumptionLines(guarantees: readonly Guarantee[]): string[] {
 export const hasPrivacy = (section: ValueMap): section is ValueMap & PrivateTraining =>
   section['privacy'] !== undefined;
 
+/** A simulated run sees the policies of all sites. Refused ones release nothing. */
+function findSimulatedUnit({ ofNodes = {} }: ValueMap): Spending {
+  const sites = Object.values(ofNodes as Readonly<Record<string, SiteOptions>>);
+  const training = sites.filter(({ site }) => site === undefined || !('refused' in site));
+  return training.length > 0 && training.every(({ policy }) => policy?.person !== undefined)
+    ? { isByPerson: true }
+    : {};
+}
+
 export const trainingArtifact: ArtifactDefinition = {
   kind: 'budget-charged',
   isWanted: hasPrivacy,
   make(section, { mostOfOneNode, ...run }) {
-    const spent = run.isSimulated ? { mostPaid: 0, unit: findUnit(section) } : run.spent;
+    const spent = run.isSimulated ? findSimulatedUnit(section) : run.spent;
     const document = artifactOf(section as unknown as PrivateTraining, { ...run, spent, charges: mostOfOneNode });
     return { document, lines: artifactLines(document) };
   },

@@ -7,7 +7,8 @@ import { withoutPrefixes, type RecoveryRule } from '../../../kernel/storage/reco
 import { timestampOf } from '../../personal-data/documents.ts';
 import { entriesAfterRestore, personalRowsKey } from '../../personal-data/store.ts';
 import { everyRoundMasked } from '../secure-sum/client.ts';
-import { siteAccountHandle, stepCountHandle } from './site-budget.ts';
+import { siteAccountHandle } from './site-budget.ts';
+import { stepCountHandle } from './spending.ts';
 
 /** Another network counts its trainings and rounds from 1 again. The charges and the limit of the site stay. */
 function withoutTrainingNumbers(vault: ValueMap): ValueMap {

@@ -5,7 +5,7 @@
  * A scenario's ε limits one training. The site's limit covers all trainings together, and no scenario changes it.
  */
 import * as Schema from 'effect/Schema';
-import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
+import { ActRefused, type ActContext } from '../../../crypto/acts.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import { CountSchema } from '../../define.ts';
 import { Charge, isWithin, Limit, withCharge } from '../../personal-data/budget.ts';
@@ -108,22 +108,6 @@ export function chargedSiteAccount(vault: Entries, use: SiteUse): SiteAccount {
   return { ...common, ...unit, limit, charges, training: use.training, chargesOfTraining };
 }
 
-/** The entry of the vault that `countSteps` keeps. */
-export const stepCountHandle = 'site/steps';
-
-type StepCount = { readonly training: number; readonly steps: number };
-
-/**
- * Adds to the noisy steps of a training, and gives their total, which its artifact states. The budgets of enrolled
- * persons do not tell trainings apart. Call it in one command with the charge.
- */
-export const countSteps = defineAct('privacy/count-steps', ({ training, steps }: StepCount, vault): number => {
-  const before = vault.get(stepCountHandle) as StepCount | undefined;
-  const total = steps + (before?.training === training ? before.steps : 0);
-  if (steps > 0) vault.put(stepCountHandle, { training, steps: total }, 'disk');
-  return total;
-});
-
 /**
  * For the owner of a stopped site: the next round begins a new training. Nothing is refunded. Returns whether this
  * accepts an account from a backup.
@@ -131,7 +115,6 @@ export const countSteps = defineAct('privacy/count-steps', ({ training, steps }:
 export function resetSiteAccount(vault: ActContext): boolean {
   const account = siteAccountIn(vault);
   const acceptedRestore = restoreIn(vault);
-  if (vault.get(stepCountHandle) !== undefined) vault.forget(stepCountHandle);
   if (account === newAccount && acceptedRestore === null) return false;
   vault.put(siteAccountHandle, { ...account, training: 0, chargesOfTraining: [], acceptedRestore }, 'disk');
   return acceptedRestore !== account.acceptedRestore;

@@ -1,79 +1,88 @@
 /**
- * What the deployed nodes of a private training tell each other for their artifacts: the weakest unit that any site
- * protects, and the most rounds that one has paid for. No actor decides by it. A simulated run sees all nodes instead.
+ * What the sites have spent in one private training, for its artifacts.
  *
- * `orrery privacy reset` makes a site count from 0. Its peers remember its earlier count, and add the new one.
+ * A site's vault counts in one command with each charge. The count travels in the message of each update, and is saved
+ * and delivered with each model. So no kill, lost message or carrier separates a model from its cost.
  */
 import * as Schema from 'effect/Schema';
-import type { ValueMap } from '../../../kernel/codec.ts';
-import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { between } from '../../define.ts';
-import { findWayOfRole, type SiteOptions } from '../training/site-options.ts';
+import { defineAct, type ActContext } from '../../../crypto/acts.ts';
+import type { Spending } from '../../artifacts.ts';
+import { CountSchema } from '../../define.ts';
 
-const roundsMax = 100_000_000;
-const Rounds = between(0, roundsMax);
+/** The fields of a `Spending`, for messages and records. */
+export const spendingFields = {
+  stepsCharged: Schema.optionalKey(CountSchema),
+  isByPerson: Schema.optionalKey(Schema.Literal(true)),
+} as const;
 
-/** A node's own rounds. `countId` changes whenever it begins to count from 0. */
-const ownCount = { countId: Schema.String.check(Schema.isMaxLength(64)), paid: Rounds };
-
-const Statement = Schema.Struct({
-  ...ownCount,
-  mostPaid: Rounds,
-  /** Null until the node knows of a site. */
-  unit: Schema.NullOr(Schema.Literals(['row', 'person'])),
+/** Picks those fields. */
+export const spendingOf = ({ stepsCharged, isByPerson }: Spending): Spending => ({
+  ...(stepsCharged !== undefined && { stepsCharged }),
+  ...(isByPerson && { isByPerson }),
 });
 
-/** What a node stores: its own statement, and each peer's count with the sum of its earlier ones. */
-export const Spending = Schema.Struct({
-  stated: Statement,
-  peers: Schema.Record(Schema.String, Schema.Struct({ ...ownCount, earlier: Rounds })),
-});
-
-export type Spending = typeof Spending.Type;
-type Unit = Spending['stated']['unit'];
-
-const weakerOf = (a: Unit, b: Unit): Unit => (a === 'row' ? a : (b ?? a));
-
-/** The weakest unit of the sites whose options a prepared section has. Refused ones release nothing. */
-export function findUnit({ ofNodes = {} }: ValueMap): Unit {
-  const sites = Object.values(ofNodes as Readonly<Record<NodeId, SiteOptions>>);
-  const training = sites.filter(({ site }) => site === undefined || !('refused' in site));
-  return training.map(({ policy }): Unit => (policy?.person === undefined ? 'row' : 'person')).reduce(weakerOf, null);
+/** Gives the highest count and the weakest unit. A part that is undefined or states 0 steps has no say in the unit. */
+export function joinSpending(parts: readonly (Spending | undefined)[]): Spending {
+  const paying = parts.filter((part) => part !== undefined).filter(({ stepsCharged }) => stepsCharged !== 0);
+  const counts = parts.flatMap((part) => part?.stepsCharged ?? []);
+  const isByPerson = paying.length > 0 && paying.every((part) => part.isByPerson === true);
+  return { ...(counts.length > 0 && { stepsCharged: Math.max(...counts) }), ...(isByPerson && { isByPerson }) };
 }
 
-/** That of a node which has paid nothing, and heard nothing. */
-export const startSpending = (countId: string): Spending => ({
-  stated: { countId, paid: 0, mostPaid: 0, unit: null },
-  peers: {},
-});
+/** The entry of the vault with a site's count. The budgets of enrolled persons do not tell trainings apart. */
+export const stepCountHandle = 'site/steps';
 
-/** Adds the knowledge that some site protects this unit. */
-export const addUnit = ({ stated, peers }: Spending, unit: Unit): Spending => ({
-  stated: { ...stated, unit: weakerOf(stated.unit, unit) },
-  peers,
-});
+/** Noisy steps of a training: those of one charge, or in the vault their total with the latest charge's other fields. */
+export type StepCount = {
+  readonly training: number;
+  readonly steps: number;
+  readonly round?: number;
+  readonly noiseMultiplier?: number;
+  readonly isByPerson?: boolean;
+  readonly isFinished?: boolean;
+};
 
-/** Adds a round that the node itself has paid for. */
-export function addCharge({ stated, peers }: Spending): Spending {
-  const paid = stated.paid + 1;
-  return { stated: { ...stated, paid, mostPaid: Math.max(stated.mostPaid, paid) }, peers };
+/** `isReset` lasts until the next charge, and `spansReset` as long as the count. */
+type StoredCount = StepCount & { readonly isReset?: boolean; readonly spansReset?: boolean };
+
+/** A site's own spending. With `spansReset` it may exceed the training's budget. */
+export type OwnSpending = Spending & { readonly stepsCharged: number; readonly spansReset: boolean };
+
+/**
+ * Finds the count to which a charge adds. After a reset a site cannot tell which training it has joined. So it counts
+ * on, unless the former one was finished or had other noise, and the rounds have begun again.
+ */
+function findCount(vault: ActContext, { training, round = 1, noiseMultiplier }: StepCount): StoredCount | undefined {
+  const stored = vault.get(stepCountHandle) as StoredCount | undefined;
+  if (stored?.training !== training) return undefined;
+  const wasOver = stored.isFinished === true || stored.noiseMultiplier !== noiseMultiplier;
+  const hasBegunAgain = round === 1 || round < (stored.round ?? Infinity);
+  return stored.isReset === true && wasOver && hasBegunAgain ? undefined : stored;
 }
 
-/** Adds a peer's statement. One of an earlier Orrery makes none, and its models protect only rows. */
-export function addStatement(spending: Spending, peer: NodeId, heard: unknown): Spending {
-  if (!Schema.is(Statement)(heard)) {
-    const role = parseNodeId(peer)?.role;
-    const makesModels = role === 'aggregator' || role === 'parameter-server' || findWayOfRole(role) !== undefined;
-    return makesModels ? addUnit(spending, 'row') : spending;
-  }
+/** Adds a charge to the count, and gives the total. With 0 steps it only reads, or marks the training as finished. */
+export const countSpending = defineAct('privacy/count-spending', (charge: StepCount, vault): OwnSpending => {
+  const before = findCount(vault, charge);
+  const steps = charge.steps + (before?.steps ?? 0);
+  const isByPerson = steps > 0 && [before, charge].every((part) => !part?.steps || part.isByPerson === true);
+  const spansReset = before?.isReset === true || before?.spansReset === true;
 
-  const { countId, paid } = heard;
-  const { stated, peers } = addUnit(spending, heard.unit);
-  const known = peers[peer] ?? { countId, paid, earlier: 0 };
-  const count =
-    known.countId === countId
-      ? { ...known, paid: Math.max(known.paid, paid) }
-      : { countId, paid, earlier: Math.min(roundsMax, known.earlier + known.paid) };
-  const mostPaid = Math.max(stated.mostPaid, heard.mostPaid, Math.min(roundsMax, count.earlier + count.paid));
-  return { stated: { ...stated, mostPaid }, peers: { ...peers, [peer]: count } };
+  if (charge.steps > 0) vault.put(stepCountHandle, { ...charge, steps, isByPerson, spansReset }, 'disk');
+  else if (before && charge.isFinished) vault.put(stepCountHandle, { ...before, isFinished: true }, 'disk');
+  return { stepsCharged: steps, ...(isByPerson && { isByPerson }), spansReset };
+});
+
+/** Counts steps alone, as released traces of simulated learners do. */
+export const countSteps = defineAct('privacy/count-steps', (charge: StepCount, vault): number => {
+  const steps = charge.steps + (findCount(vault, charge)?.steps ?? 0);
+  if (charge.steps > 0) vault.put(stepCountHandle, { ...charge, steps }, 'disk');
+  return steps;
+});
+
+/** Notes `orrery privacy reset`. Gives the steps of an unfinished training, which the next one will count too. */
+export function resetSpending(vault: ActContext): number {
+  const stored = vault.get(stepCountHandle) as StoredCount | undefined;
+  if (stored === undefined) return 0;
+  vault.put(stepCountHandle, { ...stored, isReset: true }, 'disk');
+  return stored.isFinished === true || stored.noiseMultiplier === undefined ? 0 : stored.steps;
 }

@@ -13,6 +13,7 @@ import type { HeldEntry as RaftEntry, Outcome as RaftOutcome, RaftState } from '
 import { raftOf } from '../../raft/raft.ts';
 import { firstUnverified } from '../../raft/rules.ts';
 import { change, note } from '../../raft/turn.ts';
+import { spendingOf } from '../private-training/spending.ts';
 import { defined, serverStateOf, type ServerState } from './carried.ts';
 import { firstLedger, rowsOf, workersIn } from './ledger.ts';
 import {
@@ -117,6 +118,7 @@ export const committeeLog: LogContents<RoundCommitState> = {
     evaluation,
     bestModel,
     lineage,
+    ...rest
   }) {
     return {
       header: {
@@ -125,6 +127,7 @@ export const committeeLog: LogContents<RoundCommitState> = {
         modelBefore,
         stopReason,
         ...defined({ list, carried, selection, earlyEnd, evaluation, bestModel, lineage }),
+        ...spendingOf(rest),
       },
       rows: rowsOf(workers),
     };
@@ -144,7 +147,16 @@ export const committeeLog: LogContents<RoundCommitState> = {
       lineage,
     } = header as unknown as CheckpointState;
     const optional = defined({ list, carried, selection, earlyEnd, evaluation, bestModel, lineage });
-    return { ...place, round, model, modelBefore, workers: workersIn(rows), stopReason, ...optional };
+    return {
+      ...place,
+      round,
+      model,
+      modelBefore,
+      workers: workersIn(rows),
+      stopReason,
+      ...optional,
+      ...spendingOf(header),
+    };
   },
 };
 

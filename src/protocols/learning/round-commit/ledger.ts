@@ -7,6 +7,8 @@
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { Spending } from '../../artifacts.ts';
+import { joinSpending, spendingOf } from '../private-training/spending.ts';
 import { addReasons, countRound, failingReason, firstLineage, type Lineage } from '../training/contributions.ts';
 import { defined, type Selection } from './carried.ts';
 import type { HeldEntry } from './committee.ts';
@@ -46,7 +48,8 @@ export function applyEntry(
       const handedOn = defined({ state, broadcast, history, best, clip });
       const carried = ledger.carried === undefined && Object.keys(handedOn).length === 0 ? undefined : handedOn;
       const lineage = decree.sites === undefined ? undefined : extendLineage(ledger, decree.sites, decree.model.digest);
-      return { ...next, round, model, modelBefore: ledger.model, ...defined({ carried, earlyEnd, lineage }) };
+      const closed = { ...withSpending(next, decree), round, model, modelBefore: ledger.model };
+      return { ...closed, ...defined({ carried, earlyEnd, lineage }) };
     }
     case 'roundEvaluated': {
       const { evaluation, best, earlyEnd } = decree;
@@ -57,10 +60,17 @@ export function applyEntry(
     }
     case 'trainingStopped': {
       // No round follows, and a checkpoint's header cannot fit both these fields and the reason.
-      const { carried: _carried, selection: _selection, ...rest } = next;
+      const { carried: _carried, selection: _selection, ...rest } = withSpending(next, decree);
       return { ...rest, stopReason: decree.reason };
     }
   }
+}
+
+/** A command states the spending of all rounds so far. */
+function withSpending(ledger: CheckpointState, stated: Spending): CheckpointState {
+  if (stated.stepsCharged === undefined) return ledger;
+  const { isByPerson: _, ...rest } = ledger;
+  return { ...rest, ...(ledger.stepsCharged === undefined ? spendingOf(stated) : joinSpending([ledger, stated])) };
 }
 
 function extendLineage(ledger: CheckpointState, round: RoundSites, digest: string): Lineage {

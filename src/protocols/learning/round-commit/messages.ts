@@ -18,6 +18,7 @@ import {
   type EntriesAppended as RaftEntriesAppended,
   type RaftMessage,
 } from '../../raft/messages.ts';
+import { spendingFields } from '../private-training/spending.ts';
 import { clientsMax } from '../secure-sum/options.ts';
 import { largestModel, largestState, largestSum } from '../training/blob-sizes.ts';
 import { listedSitesMax, WeighedSiteSchema } from '../training/contributions.ts';
@@ -103,6 +104,7 @@ export const LogCommandSchema = Schema.Union([
     admitted: CountSchema,
     ...roundFindings,
     sites: Schema.optionalKey(RoundSitesSchema),
+    ...spendingFields,
   }),
   /** What the sites found of the newest model. */
   Schema.Struct({
@@ -112,7 +114,11 @@ export const LogCommandSchema = Schema.Union([
     earlyEnd: roundFindings.earlyEnd,
   }),
   /** The training ends before its last round. */
-  Schema.Struct({ kind: Schema.Literal('trainingStopped'), reason: Schema.String.check(Schema.isMaxLength(512)) }),
+  Schema.Struct({
+    kind: Schema.Literal('trainingStopped'),
+    reason: Schema.String.check(Schema.isMaxLength(512)),
+    ...spendingFields,
+  }),
 ]);
 
 /** Whether a command names a model, which every member recomputes before it acknowledges the entry. */
@@ -205,6 +211,7 @@ const checkpointFields = {
   evaluation: Schema.optionalKey(PooledEvaluationSchema),
   bestModel: FinishedModelSchema.fields.best,
   lineage: FinishedModelSchema.fields.lineage,
+  ...spendingFields,
   earlyEnd: Schema.optionalKey(EarlyEndSchema),
 };
 

@@ -15,6 +15,7 @@ import {
   type Writable,
 } from '../../define.ts';
 import { DeviceReportSchema } from '../../device-policy/rules.ts';
+import { spendingFields } from '../private-training/spending.ts';
 import { largestModel, largestShard } from './blob-sizes.ts';
 import { PooledEvaluationSchema } from './site-figures.ts';
 import { FinishedModelSchema, siteMessages } from './site-messages.ts';
@@ -152,6 +153,7 @@ const updateSubmitted = defineMessage(
     update: BlobRefSchema,
     samples: CountSchema,
     metrics: Schema.optionalKey(UpdateMetricsSchema),
+    ...spendingFields,
   },
   ['round'],
   { signed: true, largestBlob: largestModel },

@@ -32,7 +32,10 @@ const siteDelivery: DeliveryDefinition = {
   bestField: 'best',
   isFor: (role, { sites }) => role === 'client' || (role === 'worker' && sites !== undefined),
   // Aggregators may have seen the updates of the round in which a training stopped.
-  roundsBegun: ({ round, stopped }) => Number(round) + (stopped === undefined ? 0 : 1),
+  roundsBegun({ round, stopped, stepsCharged = 0 }, { privacy }: Partial<TrainingOptions>) {
+    const paid = Math.ceil(Number(stepsCharged) / (privacy?.steps ?? 1));
+    return Math.max(Number(round), paid) + (stopped === undefined ? 0 : 1);
+  },
   metrics: (data, section) => makeResult(readReceived(data), section, federatedRounds),
 };
 

@@ -27,7 +27,7 @@ export const provenanceMarks = {
 export const deployedMarks = {
   round: 'orrery.deployed.round',
   scenario: 'orrery.deployed.scenario',
-  paid: 'orrery.deployed.paid',
+  steps: 'orrery.deployed.steps',
   unit: 'orrery.deployed.unit',
 } as const;
 

@@ -39,7 +39,7 @@ interface Progress {
 }
 
 /** The records without the enrolled rows, which outlive a training. */
-export const recordsOfTraining = (records: ValueMap): ValueMap =>
+const recordsOfTraining = (records: ValueMap): ValueMap =>
   Object.fromEntries(Object.entries(records).filter(([key]) => key !== personalRowsKey));
 
 function progressOf({ role, records }: NodeAtStart, earlier: StoredProvenance | undefined): Progress {

@@ -11,6 +11,7 @@ import {
   type Observation,
   type Property,
 } from '../../../kernel/properties.ts';
+import { spendingOf } from '../private-training/spending.ts';
 import { defined } from '../round-commit/carried.ts';
 import { shownEvaluation } from './site-figures.ts';
 import type { FinishedModel } from './site-messages.ts';
@@ -49,7 +50,8 @@ export function figuresRefused(round: number, worker: string, reason: string): R
   return { type: 'record', kind: 'figures-refused', data: { round, worker, warning } };
 }
 
-export function modelReceived({ round, weights, best, evaluation, lineage, stopped }: FinishedModel): RecordCommand {
+export function modelReceived(model: FinishedModel): RecordCommand {
+  const { round, weights, best, evaluation, lineage, stopped } = model;
   const data = {
     round,
     weights: weights.blob,
@@ -57,6 +59,7 @@ export function modelReceived({ round, weights, best, evaluation, lineage, stopp
     ...(evaluation && { evaluation: shownEvaluation(evaluation) }),
     ...(stopped !== undefined && { stopped }),
     ...defined({ lineage, sums: evaluation?.sums, evaluators: evaluation?.evaluators }),
+    ...spendingOf(model),
   };
   return { type: 'record', kind: 'model-received', data };
 }

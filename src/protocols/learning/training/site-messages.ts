@@ -6,6 +6,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { BlobRefSchema, CountSchema, defineMessage } from '../../define.ts';
+import { spendingFields } from '../private-training/spending.ts';
 import { largestModel } from './blob-sizes.ts';
 import { LineageSchema } from './contributions.ts';
 import { PooledEvaluationSchema, PoolSchema, SiteReportSchema } from './site-figures.ts';
@@ -23,6 +24,7 @@ export const FinishedModelSchema = Schema.Struct({
   best: Schema.optionalKey(Schema.Struct({ round: CountSchema, weights: BlobRefSchema })),
   evaluation: Schema.optionalKey(PooledEvaluationSchema),
   lineage: Schema.optionalKey(LineageSchema),
+  ...spendingFields,
   stopped: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(512))),
 });
 

@@ -6,7 +6,6 @@ import { counted } from '../../../kernel/text/plain-words.ts';
 import { modelFileOf } from '../../../ml/models/model-file.ts';
 import { Model, parameterCount, tensorsOf } from '../../../ml/models/models.ts';
 import type { Metadata } from '../../../ml/models/safetensors.ts';
-import { Spending } from '../private-training/spending.ts';
 import { RecordedTerms, termsText } from '../private-training/terms.ts';
 import { firstMember, restoreMember } from '../round-commit/committee.ts';
 import { applyEntry } from '../round-commit/ledger.ts';
@@ -29,7 +28,6 @@ export const StoredProvenance = Schema.Struct({
   /** The metadata of its model files, without the terms. */
   marks: Schema.Record(Schema.String, Schema.String),
   periods: Schema.Array(Period),
-  spending: Schema.optionalKey(Spending),
 });
 
 export type Period = typeof Period.Type;

@@ -17,6 +17,7 @@ import {
   type Writable,
 } from '../../define.ts';
 import { SignedFrameSchema } from '../../signed-frames.ts';
+import { spendingFields } from '../private-training/spending.ts';
 import { CountedUpdateSchema } from '../round-commit/messages.ts';
 import { orList, workersPerFrameMax } from '../round-commit/sizes.ts';
 import { largestModel, largestSum } from '../training/blob-sizes.ts';
@@ -77,6 +78,7 @@ const partOffered = defineMessage(
       listOf(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: utilityMax })), trialsPerPartMax),
     ),
     tookUs: Schema.optionalKey(listOf(CountSchema, trialsPerPartMax)),
+    ...spendingFields,
   },
   ['term', 'version', 'round', 'attempt'],
   { largestBlob: orList(largestSum) },

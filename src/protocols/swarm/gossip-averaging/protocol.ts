@@ -15,6 +15,7 @@ import { deliveryRecords, localLearnerOutcome } from '../../learning/learner/del
 import { learnerMeasures, learnerRecords } from '../../learning/learner/observations.ts';
 import { lengthOf } from '../../learning/learner/options.ts';
 import { ModelReportSchema } from '../../learning/learner/pooling.ts';
+import { spendingFields } from '../../learning/private-training/spending.ts';
 import { ContributionsSchema } from '../../learning/training/contributions.ts';
 import { everySiteServed, siteRecords } from '../../learning/training/site-delivery.ts';
 import { sometimes } from '../../sometimes.ts';
@@ -28,8 +29,7 @@ const Vector = Schema.NullOr(BlobRefSchema);
 const siteFields = {
   /** Its count of rows, once it has trained. */
   samples: Schema.optionalKey(CountSchema),
-  /** The most noisy steps of one site that are in the model. */
-  stepsCharged: Schema.optionalKey(CountSchema),
+  ...spendingFields,
   /** Its latest evaluation, if figures may leave it. */
   figures: Schema.optionalKey(ModelReportSchema),
   /** Under `result: full`: which sites are in the model. */

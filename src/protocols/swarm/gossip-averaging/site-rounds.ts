@@ -6,6 +6,7 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { leastUpdates } from '../../../ml/rules/aggregation-rule.ts';
+import type { Spending } from '../../artifacts.ts';
 import {
   describeLackOfSites,
   failedTrainingsMax,
@@ -31,6 +32,7 @@ import { roundOpened, taskFailed } from '../../learning/learner/observations.ts'
 import { isEvaluated } from '../../learning/learner/options.ts';
 import { poolReports, roundPooled } from '../../learning/learner/pooling.ts';
 import { logRelease, updateEntry } from '../../learning/learner/releases.ts';
+import { joinSpending } from '../../learning/private-training/spending.ts';
 import { addReasons, type Lineage } from '../../learning/training/contributions.ts';
 import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
 import { hasFullResult } from '../../learning/training/site-metrics.ts';
@@ -52,6 +54,7 @@ import { mixesToOneModel } from './options.ts';
 import type { ModelGossiped } from './protocol.ts';
 import { awaitsScores, canScore, poolScores } from './scoring.ts';
 import {
+  heardSpending,
   adopt,
   beatsAwaited,
   changeSite,
@@ -71,6 +74,12 @@ const otherSitesOf = (learner: Learner): NodeId[] => siteOf(learner).others.map(
 
 type Saved = ReturnType<typeof siteFieldsOf> & { readonly evaluation?: PooledEvaluation };
 
+function hearSpending(step: SiteStep, stated: Spending): void {
+  if (!stated.stepsCharged) return;
+  const { stepsCharged = 0, isByPerson = false } = joinSpending([heardSpending(siteOf(step.state)), stated]);
+  changeSite(step, { stepsHeard: stepsCharged, isHeardByPerson: isByPerson });
+}
+
 /** Goes on from the saved model, and tells the others whether this site takes part. */
 export function restoreSite(step: SiteStep, event: Extract<LearnerEvent, { type: 'restored' }>): void {
   handleLearnerEvent(step, event);
@@ -79,8 +88,9 @@ export function restoreSite(step: SiteStep, event: Extract<LearnerEvent, { type:
 
   adopt(step, restore(step.state, event.records));
   const saved: Saved = step.state.round === 0 ? {} : (event.records[recordName] as ValueMap & Saved);
-  const { samples = null, stepsCharged = 0, figures = null, evaluation = null } = saved;
-  changeSite(step, { samples, stepsHeard: stepsCharged, figures, evaluation, savedRound: step.state.round });
+  const { samples = null, figures = null, evaluation = null } = saved;
+  hearSpending(step, saved);
+  changeSite(step, { samples, figures, evaluation, savedRound: step.state.round });
   if (saved.contributions !== undefined) changeSite(step, { contributions: saved.contributions });
   keepFigures(step, step.state.self, saved.figures);
   announceStatus(step);
@@ -185,8 +195,8 @@ export function takeModel(step: SiteStep, from: NodeId, message: ModelGossiped):
   const link = links.find(({ node }) => node === from);
   if (link === undefined || phase === 'ended') return;
 
-  const { stepsHeard, early } = siteOf(step.state);
-  changeSite(step, { stepsHeard: Math.max(stepsHeard, message.stepsCharged ?? 0) });
+  const { early } = siteOf(step.state);
+  hearSpending(step, message);
   keepFigures(step, from, message.figures);
   const isEarly = phase === 'wait' && link.round === round && message.round === round + 1;
   if (isEarly) changeSite(step, { early: [...early, { from, message }] });
@@ -333,7 +343,7 @@ function deliverIfDue(step: SiteStep): void {
     };
     step.issue(saveCommand(state));
     if (options.sites !== undefined) step.issue(roundPooled(round, weights!, evaluation));
-    step.issue(...observeFinalModel(state, { round, weights: weights!, stepsCharged: site.stepsHeard, ...details }));
+    step.issue(...observeFinalModel(state, { round, weights: weights!, ...heardSpending(site), ...details }));
   }
   if (site.scoring !== undefined) announceStatus(step);
   if (site.stopped !== null) observeStop(step, site.stopped);

@@ -4,10 +4,12 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Step } from '../../../kernel/step.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import type { Spending } from '../../artifacts.ts';
 import { silenceRule, silentBeatsMax, type LeftOut } from '../../learning/learner/attendance.ts';
 import { startLearner } from '../../learning/learner/local-learner.ts';
 import { learnersOf } from '../../learning/learner/options.ts';
 import type { ModelReport, Reports } from '../../learning/learner/pooling.ts';
+import { joinSpending } from '../../learning/private-training/spending.ts';
 import { listedSitesMax, type Contributions } from '../../learning/training/contributions.ts';
 import type { PooledEvaluation } from '../../learning/training/site-figures.ts';
 import { hasFullResult, sharesMetrics } from '../../learning/training/site-metrics.ts';
@@ -37,6 +39,8 @@ export type SiteState = {
   readonly samples: number | null;
   /** The highest count that came with a neighbour's model. */
   readonly stepsHeard: number;
+  /** Whether all those counts were of whole persons. */
+  readonly isHeardByPerson?: boolean;
   /** Trainings in a row that the task has refused. */
   readonly failedTrainings: number;
   /** Whether the device has failed at the task of the phase, which the next beat repeats. */
@@ -140,17 +144,23 @@ export function lacksCompany({ site, links, options }: Learner): boolean {
   return links.every(({ isLate }) => isLate) && !site.others.every(isExcluded);
 }
 
+/** The spending that came with the neighbours' models. */
+export const heardSpending = ({ stepsHeard, isHeardByPerson }: NonNullable<Learner['site']>): Spending => ({
+  stepsCharged: stepsHeard,
+  ...(isHeardByPerson === true && { isByPerson: true }),
+});
+
 /** What goes with a site's model, to its neighbours and to its disk. */
 export function siteFieldsOf({
   site,
   local,
   options,
-}: Learner): Pick<ModelGossiped, 'samples' | 'stepsCharged' | 'figures' | 'contributions'> {
+}: Learner): Pick<ModelGossiped, 'samples' | keyof Spending | 'figures' | 'contributions'> {
   if (site === undefined) return {};
-  const { samples, stepsHeard, figures, contributions } = site;
+  const { samples, figures, contributions } = site;
   return {
     ...(samples !== null && { samples }),
-    ...(options.privacy && { stepsCharged: Math.max(stepsHeard, local!.stepsCharged) }),
+    ...(options.privacy && joinSpending([heardSpending(site), local])),
     ...(figures && { figures }),
     ...(contributions && { contributions }),
   };

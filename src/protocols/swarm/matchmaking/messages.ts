@@ -12,6 +12,7 @@ import {
   type MessageIn,
   type Writable,
 } from '../../define.ts';
+import { spendingFields } from '../../learning/private-training/spending.ts';
 
 /** The most peers that know each other, and the most members of one group. Both lists fit into one frame. */
 export const peersMax = 256;
@@ -29,7 +30,7 @@ const profile = {
   speed: Amount,
   samples: CountSchema,
   /** In a private training: the most noisy steps that the member knows any site to have paid for. */
-  stepsCharged: Schema.optionalKey(CountSchema),
+  ...spendingFields,
   /** Under `result: full`: what its update weighs in the mean. */
   weight: Schema.optionalKey(between(0, 1e12)),
   /** Names the member's state, in at most 64 characters. Only peers with the same step and digest form a group. */

@@ -4,7 +4,6 @@ import { expect, onTestFailed, test } from 'vitest';
 import { NodeProcess } from '../../../end-to-end/node-process.ts';
 import { privacy, PrivateProject } from '../../../support/learning/private-project.ts';
 import { patients, tableSites, visits } from '../../../support/learning/site-project.ts';
-import { patiently } from '../../../support/patience.ts';
 import { freeRange } from '../../../support/ports.ts';
 
 const folderOf = (id: string): string => `net/127.0.0.1/${id}`;
@@ -83,6 +82,7 @@ test.for([
   await train(/-02 is left out, because the site's privacy budget for all trainings is spent/u);
 
   expect((await spentAt(first)).spent).toBeGreaterThan(before.spent);
+  expect(JSON.parse(project.read(`${dataOf(first)}/artifact.json`)).budget).toBe(privacy.epsilon);
   expect(await spentAt(odd)).toBeUndefined();
   expect(await project.verify(first)).toContain('the model is its own');
 });
@@ -112,7 +112,7 @@ test.for([
     policy: '{}',
     unit: 'row',
   },
-])('$key: after a reset in mid-training, all artifacts state what was spent for a $unit', async (way) => {
+])('$key: after a kill and a reset in mid-training, all artifacts state what was spent for a $unit', async (way) => {
   const { key, role, others, words, policy, unit } = way;
   const project = new Deployment();
   const patient = key === 'training' && { joinTimeout: 'off', roundTimeout: 'off' };
@@ -132,7 +132,7 @@ test.for([
   const nodes = others.map((name) => project.start(`${name}-00`));
   const before = project.start(id, '--site', project.path('site'));
   await before.says(({ message, data }) => message === 'budget-charged' && Number(data?.['round']) >= 3);
-  await stop([before]);
+  await before.signal('SIGKILL');
   await project.output(`privacy reset ${dataOf(id)}`);
   // What it released for single rows stays in the model.
   project.write('site/policy.yaml', 'person: patient');
@@ -143,7 +143,7 @@ test.for([
   expect(site.unit).toBe(unit);
   for (const node of [id, receiver]) {
     const read = () => JSON.parse(project.read(`${dataOf(node)}/artifact.json`));
-    await expect.poll(() => read().epsilon, patiently).toBeGreaterThanOrEqual(site.spent);
+    expect(read().epsilon).toBe(site.spent);
     expect(read().guarantees).toMatchObject([{ unit }]);
     expect(await project.verify(node)).toContain('Recomputed');
   }
@@ -178,4 +178,38 @@ test('a swarm trains on enrolled persons, without one who has revoked', async ()
   const { epsilon } = JSON.parse(project.read(`${folder}/artifact.json`));
   expect(await project.accounts(folder)).toMatchObject({ ada: { spent: 0 }, '007': { spent: epsilon } });
   expect(await project.output(`privacy access 007 study.yaml ${folder}`)).toContain('west');
+});
+
+test('over tunnels, a site that pays two budgets around a kill and a reset has both in every artifact', async () => {
+  const project = new Deployment();
+  const noise = { mechanism: 'dp-sgd', epsilon: 3, noiseMultiplier: 4, samplingRate: '100%' };
+  const patient = { joinTimeout: 'off', roundTimeout: 'off' };
+  await project.deploy({
+    nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 1, 'tunnel-client': 1, 'tunnel-server': 1, gateway: 1 },
+    machines: [
+      { worker: 0, 'tunnel-client': 0 },
+      { client: 0, bootstrap: 0, aggregator: 0, 'tunnel-server': 0 },
+    ],
+    carry: [{ nodes: 'worker', over: 'tunnels' }],
+    training: { ...tableSites, dataset: 'sites', rounds: 9, localEpochs: 1, privacy: noise, ...patient },
+  });
+  project.write('site/rows.csv', visits(80));
+  project.write('site/policy.yaml', 'person: patient\nepsilonMax: 50');
+  const startSite = () => project.start('worker-00', '--site', project.path('site'));
+
+  const nodes = ['gateway-00', 'client-00'].map((id) => project.start(id));
+  const before = startSite();
+  await before.says(({ message, data }) => message === 'budget-charged' && Number(data?.['round']) >= 2);
+  await before.signal('SIGKILL');
+  await project.output(`privacy reset ${dataOf('worker-00')}`);
+  nodes.push(startSite());
+  await waitFor(nodes.slice(1), finished);
+  await stop(nodes);
+
+  const { site } = JSON.parse(await project.output(`privacy spent ${dataOf('worker-00')} --json`));
+  expect(site.spent).toBeGreaterThan(noise.epsilon);
+  for (const id of ['worker-00', 'client-00']) {
+    const artifact = JSON.parse(project.read(`${dataOf(id)}/${id}/artifact.json`));
+    expect(artifact).toMatchObject({ epsilon: site.spent, guarantees: [{ unit: 'person' }] });
+  }
 });

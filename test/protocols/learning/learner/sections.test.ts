@@ -2,6 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { describe, expect, test } from 'vitest';
 import type { Value, ValueMap } from '../../../../src/kernel/codec.ts';
+import type { RecordCommand } from '../../../../src/kernel/contract.ts';
 import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { asynchronousSection } from '../../../../src/protocols/asynchronous/options.ts';
@@ -102,7 +103,7 @@ describe('the artifact of a node that has paid for 8 steps', () => {
       { round: 6, weights: blobs.put(new Uint8Array(16)), stepsCharged },
     );
     const { delivery, artifact } = localLearnerOutcome('swarm');
-    const mostOfOneNode = delivery!.roundsBegun(received!.data, options);
+    const mostOfOneNode = delivery!.roundsBegun((received as RecordCommand).data, options);
     const run = { job: 'job', modelDigest: '0'.repeat(64), round: 6, mostOfOneNode, isSimulated: false, atUs: 0 };
     return artifact!.make(options, run).document as Artifact;
   }

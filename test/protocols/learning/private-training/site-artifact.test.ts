@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { expect, test } from 'vitest';
 import { verifyArtifact } from '../../../../src/apps/learning/cli/privacy/artifacts.ts';
-import type { Spent } from '../../../../src/protocols/artifacts.ts';
+import type { Spending } from '../../../../src/protocols/artifacts.ts';
 import { artifactOf } from '../../../../src/protocols/learning/private-training/artifact.ts';
 import { epsilonOf } from '../../../../src/protocols/personal-data/budget.ts';
 
@@ -12,7 +12,7 @@ const charge = { noiseMultiplier: 4, samplingRate: 1, steps: 1 };
 const privacy = { mechanism: 'dp-sgd', epsilon: 2, delta: 1e-5, clip: 1, ...charge };
 const options = { privacy, dataset: 'sites', model: { name: 'softmax' }, seed: 7, start: null, train: null };
 const finished = { job: 'wards', modelDigest: 'a'.repeat(64), round: 2, isSimulated: false, atUs: 0 };
-const make = (spent: Spent) =>
+const make = (spent: Spending) =>
   artifactOf(options as unknown as Parameters<typeof artifactOf>[0], { ...finished, spent });
 const verify = (value: unknown): string => verifyArtifact({ where: 'artifact.json', value }, {}).join('\n');
 const readSchema = (version: number): string => readFileSync(`schemas/artifact.v${version}.json`, 'utf8');
@@ -20,9 +20,8 @@ const readSchema = (version: number): string => readFileSync(`schemas/artifact.v
 test.each([
   ['person', 'person', 1, 'for a person'],
   ['row', 'row', 2, 'for one row'],
-  [null, 'row', 2, 'for one row'],
 ] as const)('sites with the unit %s give an artifact for a %s, of version %d', (heard, unit, version, words) => {
-  const artifact = make({ mostPaid: 0, unit: heard });
+  const artifact = make(heard === 'person' ? { isByPerson: true } : {});
   expect(artifact.guarantees).toMatchObject([{ unit }]);
   expect(new Ajv2020({ strict: true }).validate(JSON.parse(readSchema(version)), artifact)).toBe(true);
   expect(verify(artifact)).toContain(words);
@@ -34,7 +33,7 @@ test('version 2 is frozen, and its stored artifact is read', () => {
 });
 
 test.each([3, 9])('ε is that of the %d rounds that a site paid for, also beyond the budget', (mostPaid) => {
-  const artifact = make({ mostPaid, unit: 'person' });
+  const artifact = make({ stepsCharged: mostPaid, isByPerson: true });
   expect(artifact.epsilon).toBe(epsilonOf([{ ...charge, steps: mostPaid }], 1e-5));
   expect(artifact.budget > 2).toBe(mostPaid === 9);
   expect(verify(artifact)).toContain(`Recomputed from its ${mostPaid} steps`);

@@ -1,6 +1,6 @@
-/** What nodes conclude from each other's counts and units. */
-import * as fc from 'fast-check';
+/** What a site counts for its artifacts, and how counts and units are joined. */
 import { expect, test } from 'vitest';
+import type { ActContext } from '../../../../src/crypto/acts.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
 import {
   chargedSiteAccount,
@@ -8,40 +8,41 @@ import {
   type SiteAccount,
 } from '../../../../src/protocols/learning/private-training/site-budget.ts';
 import {
-  addCharge,
-  addStatement,
-  addUnit,
-  findUnit,
-  startSpending,
+  countSpending,
+  joinSpending,
+  resetSpending,
 } from '../../../../src/protocols/learning/private-training/spending.ts';
 
-test('all nodes count each round of a site once, however often it is reset or heard', () => {
-  const property = fc.property(fc.array(fc.constantFrom('pay', 'reset', 'reconnect')), (events) => {
-    let [site, server, client] = [startSpending(''), startSpending(''), startSpending('')];
-    for (const [at, event] of events.entries()) {
-      if (event === 'pay') site = addCharge(site);
-      if (event === 'reset') site = startSpending(String(at));
-      server = addStatement(server, 'worker-00', site.stated);
-      site = addStatement(site, 'aggregator-00', server.stated);
-      client = addStatement(client, 'aggregator-00', server.stated);
-    }
-    const paid = events.filter((event) => event === 'pay').length;
-    expect([site, server, client].map(({ stated }) => stated.mostPaid)).toEqual([paid, paid, paid]);
-  });
-  fc.assert(property);
+test.each([
+  ['in mid-training', false, { round: 3 }, 8],
+  ['in mid-training, at a peer that begins again', false, { round: 1 }, 8],
+  ['of a finished training that then goes on', true, { round: 4 }, 8],
+  ['with other noise in the same training', false, { round: 3, noiseMultiplier: 5 }, 8],
+  ['between two trainings', true, { round: 1 }, 2],
+  ['before a training with other noise', false, { round: 1, noiseMultiplier: 5 }, 2],
+  ['before a training with another number', false, { round: 5, training: 2 }, 2],
+])('after a reset %s, a site counts what may be of this training', (_, isFinished, next, stepsCharged) => {
+  const entries = new Map<string, Value>();
+  const vault = {
+    get: (handle) => entries.get(handle),
+    put: (handle, value, _keep) => void entries.set(handle, value),
+  } as ActContext;
+  const charge = { training: 1, steps: 2, noiseMultiplier: 3 };
+  for (const round of [1, 2, 3]) countSpending.run({ ...charge, round }, vault);
+  countSpending.run({ ...charge, steps: 0, isFinished }, vault);
+  expect(resetSpending(vault)).toBe(isFinished ? 0 : 6);
+
+  // What it released for single rows stays in the model.
+  const others = stepsCharged === 2 ? { isByPerson: true, spansReset: false } : { spansReset: true };
+  expect(countSpending.run({ ...charge, ...next, isByPerson: true }, vault)).toEqual({ stepsCharged, ...others });
 });
 
-test('one site without persons, or of an earlier Orrery, makes the row the unit for good', () => {
-  const ofPersons = addUnit(startSpending(''), 'person');
-  for (const heard of [addUnit(ofPersons, 'row').stated, undefined, { ...ofPersons.stated, paid: -1 }]) {
-    const mixed = addStatement(ofPersons, 'swarm-peer-01', heard);
-    expect(addStatement(mixed, 'swarm-peer-01', ofPersons.stated).stated.unit).toBe('row');
-  }
-  expect(addStatement(ofPersons, 'bootstrap-00', undefined).stated.unit).toBe('person');
-
-  const named = { policy: { person: 'id' } };
-  const units = [named, {}, { site: { refused: 'no' } }].map((other) => findUnit({ ofNodes: { named, other } }));
-  expect(units).toEqual(['person', 'row', 'person']);
+test('one paying site without persons, or of an earlier Orrery, makes the row the unit', () => {
+  const ofPersons = { stepsCharged: 4, isByPerson: true } as const;
+  const joined = [ofPersons, undefined, { stepsCharged: 0 }, { stepsCharged: 6 }, {}].map((other) =>
+    joinSpending([ofPersons, other]),
+  );
+  expect(joined).toEqual([ofPersons, ofPersons, ofPersons, { stepsCharged: 6 }, { stepsCharged: 4 }]);
 });
 
 test("a site's account holds for persons only if all its charges do", () => {

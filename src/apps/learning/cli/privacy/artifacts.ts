@@ -90,8 +90,9 @@ export async function artifact(name: string, flags: ArtifactFlags, surroundings:
   }
   const job = flags.job === undefined ? scenario.name : nameOf('--job', flags.job);
   const finished = { job, modelDigest: toHex(sha256Node(model)), round, isSimulated: false, atUs: Date.now() * 1_000 };
-  const unit = metadata[deployedMarks.unit] === 'person' ? 'person' : 'row';
-  const spent = { mostPaid: Math.max(0, Math.ceil(Number(metadata[deployedMarks.paid])) || 0), unit } as const;
+  const isByPerson = metadata[deployedMarks.unit] === 'person';
+  const stepsCharged = Math.max(0, Number(metadata[deployedMarks.steps]) || 0);
+  const spent = { stepsCharged, ...(isByPerson && { isByPerson }) };
   const document = artifactUnder(terms, shape.name, { ...finished, spent, orrery: version() }, doubts);
   const { terminal } = surroundings;
   writeLines([JSON.stringify(document, null, 2)], flags.out, terminal);

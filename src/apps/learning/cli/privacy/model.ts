@@ -67,7 +67,7 @@ export async function model(
     }
     throw error instanceof NodeFolderRefused ? new CommandRefused(error.message) : error;
   }
-  const { round, model: newest, carried } = newestModelIn(found.records);
+  const { round, model: newest, carried, stepsCharged, isByPerson } = newestModelIn(found.records);
   if (newest === null || round === 0) {
     throw new CommandRefused(`${folder} holds no closed round: name the folder of an aggregator that has one`);
   }
@@ -88,12 +88,11 @@ export async function model(
     throw new CommandRefused(`${folder} does not hold the best model: ${why}`);
   }
   // Choosing the best model looks at all rounds, so its artifact counts all.
-  const { mostPaid = 0, unit } = stored.spending?.stated ?? {};
   const marks = {
     [deployedMarks.round]: String(round),
     [deployedMarks.scenario]: scenario.name,
-    ...(mostPaid > 0 && { [deployedMarks.paid]: String(mostPaid) }),
-    ...(unit === 'person' && { [deployedMarks.unit]: unit }),
+    ...(stepsCharged !== undefined && { [deployedMarks.steps]: String(stepsCharged) }),
+    ...(isByPerson && { [deployedMarks.unit]: 'person' }),
   };
   createFile(flags.out, addVersion(storedModelFile(stored, newest.blob, found.blobs.get(chosen.model), marks)));
   surroundings.terminal.result(`${flags.out} has the model of round ${chosen.round}.`);

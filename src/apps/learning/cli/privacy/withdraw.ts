@@ -1,6 +1,8 @@
+import { counted } from '../../../../kernel/text/plain-words.ts';
 /** `orrery privacy revoke`, `delete` and `reset`. */
 import { isVaultLost } from '../../../../live/node/storage/vault-mark.ts';
 import { resetSiteAccount } from '../../../../protocols/learning/private-training/site-budget.ts';
+import { resetSpending } from '../../../../protocols/learning/private-training/spending.ts';
 import { forgetRounds } from '../../../../protocols/learning/secure-sum/client.ts';
 import {
   applyRevocation,
@@ -163,6 +165,11 @@ export async function reset(given: string, { terminal }: Surroundings): Promise<
   const id = workerOf(folder, undefined);
   const worker = new StoppedWorker(folder);
   try {
+    const steps = worker.change(resetSpending);
+    if (steps > 0) {
+      const effect = `artifacts of the next one with the same noise count its ${counted(steps, 'noisy step')} too`;
+      terminal.words(`warning: ${id} has not finished its training, so ${effect}.`);
+    }
     await worker.removeRecords((key) => isOfTraining(id, key));
     worker.change(forgetRounds);
     if (worker.change(resetSiteAccount)) {

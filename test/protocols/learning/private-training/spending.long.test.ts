@@ -1,0 +1,157 @@
+/** The artifact of each node against the charges that a run observes, through kills, lost frames, resets and carriers. */
+import * as fc from 'fast-check';
+import { describe, expect, test, vi } from 'vitest';
+import { asyncWorker } from '../../../../src/actors/asynchronous/worker.ts';
+import type { RoleDefinition } from '../../../../src/actors/define.ts';
+import { worker } from '../../../../src/actors/learning/worker.ts';
+import { gossipLearner } from '../../../../src/actors/swarm/gossip-learner.ts';
+import { swarmPeer } from '../../../../src/actors/swarm/peer.ts';
+import type { ActContext } from '../../../../src/crypto/acts.ts';
+import type { ValueMap } from '../../../../src/kernel/codec.ts';
+import type { Artifact } from '../../../../src/protocols/learning/private-training/artifact.ts';
+import { resetSiteAccount } from '../../../../src/protocols/learning/private-training/site-budget.ts';
+import {
+  countSpending,
+  resetSpending,
+  spendingOf,
+  stepCountHandle,
+  type StepCount,
+} from '../../../../src/protocols/learning/private-training/spending.ts';
+import { epsilonOf } from '../../../../src/protocols/personal-data/budget.ts';
+import { Disk } from '../../../../src/simulator/node/storage.ts';
+import { runScenario } from '../../../../src/testing/run-scenario.ts';
+import courier from '../../../support/carriage/courier.ts';
+import { SiteProject, tableSites, visits } from '../../../support/learning/site-project.ts';
+
+const local = { localSteps: 1, awaitSites: '40s' };
+const inRounds = { key: 'training', role: worker, servers: { bootstrap: 1, aggregator: 3, client: 1 } };
+const ways = [
+  { name: 'rounds', ...inRounds, own: { quorum: '100%', localEpochs: 1 } },
+  { name: 'masked rounds', ...inRounds, own: { localEpochs: 1, secureAggregation: {} } },
+  {
+    name: 'FedBuff',
+    key: 'asynchronous',
+    role: asyncWorker,
+    servers: { 'parameter-server': 1 },
+    own: { ...local, buffer: 3 },
+  },
+  { name: 'gossip', key: 'gossip-averaging', role: gossipLearner, servers: {}, own: { ...local, wait: '30s' } },
+  { name: 'a swarm', key: 'swarm', role: swarmPeer, servers: {}, own: { localSteps: 1, minGroup: 3 } },
+];
+type Way = (typeof ways)[number];
+
+const charge = { noiseMultiplier: 4, samplingRate: 1, steps: 1 };
+const costOf = (steps: number): number => epsilonOf([{ ...charge, steps }], 1e-5);
+/** The budget lasts for the five rounds and three repeated ones. */
+const privacy = { mechanism: 'dp-sgd', epsilon: costOf(8) + 0.01, noiseMultiplier: 4, delta: 1e-5, clip: 1 };
+
+/** `kills` strike the site that makes the charge with that number. With `isReset`, each restart follows a reset. */
+type Story = {
+  seed: number;
+  kills: number[];
+  isReset: boolean;
+  losesFrames: boolean;
+  isCarried: boolean;
+  hasRowSite: boolean;
+};
+
+/** A site reads its count once at each start. This one first changes its vault as `orrery privacy reset` does. */
+function resettingAtStart(role: RoleDefinition, reset: (vault: ActContext) => unknown): RoleDefinition {
+  function run(count: StepCount, vault: ActContext) {
+    if (count.steps === 0 && !count.isFinished) for (const change of [reset, resetSiteAccount]) change(vault);
+    return countSpending.run(count, vault);
+  }
+  return { ...role, acts: role.acts!.map((act) => (act === countSpending ? { ...act, run } : act)) };
+}
+
+/** A reset also removes the records. */
+function hideRecords() {
+  const { recover } = Disk.prototype;
+  return vi.spyOn(Disk.prototype, 'recover').mockImplementation(function (this: Disk, ...given) {
+    return { ...recover.apply(this, given), records: {} };
+  });
+}
+
+function scenarioOf({ key, role, servers, own }: Way, { kills, losesFrames, isCarried }: Story) {
+  const faults: object[] = kills.map((occurrence) => ({
+    id: `kill-${occurrence}`,
+    at: { observe: 'budget-charged', occurrence },
+    kill: 'observer',
+    restart: '200ms',
+  }));
+  if (losesFrames) faults.push({ id: 'loss', at: '0s', link: { from: 'all', to: 'all', break: '2%' }, for: '5s' });
+  const roles = Object.entries({ ...servers, [role.name]: 3 });
+  const members = roles.flatMap(([name, count]) => Array.from({ length: count }, (_, index) => ({ [name]: index })));
+  const carriage = {
+    machines: members.map((member, index) => ({ ...member, courier: index })),
+    carry: [{ nodes: role.name, over: 'couriers' }],
+  };
+  const noise = { privacy: { ...privacy, samplingRate: '100%' }, siteMetrics: 'local' };
+  return {
+    name: 'spending',
+    draws: 5,
+    nodes: { ...Object.fromEntries(roles), ...(isCarried && { courier: members.length }) },
+    [key]: { dataset: 'sites', ...tableSites, rounds: 5, ...noise, ...own },
+    ...(isCarried && carriage),
+    network: { latency: '20ms' },
+    limits: { virtualTime: '2m' },
+    faults,
+    expect: [{ sometimes: 'model-received' }],
+  };
+}
+
+/** The artifact that a deployed node writes at `model-received`. */
+function makeArtifact({ key, role }: Way, data: ValueMap): Artifact {
+  const { artifact, delivery } = role.protocols.find(({ outcome }) => outcome?.delivery)!.outcome!;
+  const learners = key !== 'training' && { learners: { role: role.name, count: 3 } };
+  const origin = { dataset: 'sites', model: { name: 'softmax' }, seed: 1, start: null, train: null };
+  const section = { ...origin, ...learners, privacy: { ...privacy, ...charge } };
+  const counts = { round: Number(data['round']), mostOfOneNode: delivery!.roundsBegun(data, section) };
+  const run = { job: 'job', modelDigest: '0'.repeat(64), isSimulated: false, atUs: 0 };
+  return artifact!.make(section, { ...run, ...counts, spent: spendingOf(data) }).document as Artifact;
+}
+
+async function checkArtifacts(way: Way, story: Story, reset: (vault: ActContext) => unknown = resetSpending) {
+  const project = new SiteProject(tableSites, [80, 80, 80].map(visits));
+  for (const site of story.hasRowSite ? [0, 1] : [0, 1, 2]) {
+    project.write(`sites/site-${site}/policy.yaml`, 'person: patient');
+  }
+  const roles = [courier, story.isReset ? resettingAtStart(way.role, reset) : way.role];
+  const hiding = story.isReset ? hideRecords() : undefined;
+  const { observations, findings } = await runScenario(scenarioOf(way, story), {
+    folder: project.folder,
+    roles,
+    seed: story.seed,
+  }).finally(() => hiding?.mockRestore());
+
+  const charges = observations.filter(({ kind }) => kind === 'budget-charged');
+  const most = Math.max(...Array.from(Map.groupBy(charges, ({ node }) => node).values(), ({ length }) => length));
+  const received = observations.filter(({ kind }) => kind === 'model-received');
+  expect(received.length, JSON.stringify(findings)).toBeGreaterThanOrEqual(2);
+  for (const { node, data } of received) {
+    const { epsilon, rounds, guarantees } = makeArtifact(way, data);
+    expect(epsilon, `ε of ${node} in ${way.name}`).toBeGreaterThanOrEqual(costOf(most));
+    expect(rounds).toBeLessThanOrEqual(Math.max(most, 5) + 1);
+    expect(guarantees).toMatchObject([{ unit: story.hasRowSite ? 'row' : 'person' }]);
+  }
+}
+
+describe.each(ways)('$name', (way) => {
+  test.each([false, true])('no artifact states less than a site has paid (carried: %s)', async (isCarried) => {
+    const stories = fc.record({
+      seed: fc.integer({ min: 1, max: 1_000 }),
+      kills: fc.uniqueArray(fc.integer({ min: 1, max: 12 }), { minLength: 1, maxLength: 3 }),
+      isReset: fc.boolean(),
+      losesFrames: fc.boolean(),
+      hasRowSite: fc.boolean(),
+    });
+    const property = fc.asyncProperty(stories, (story) => checkArtifacts(way, { ...story, isCarried }));
+    await fc.assert(property, { numRuns: 8, endOnFailure: true });
+  });
+});
+
+test('a reset that forgets the count is found', async () => {
+  const story = { seed: 1, kills: [7], isReset: true, losesFrames: false, isCarried: false, hasRowSite: false };
+  await checkArtifacts(ways[0]!, story);
+  await expect(checkArtifacts(ways[0]!, story, (vault) => vault.forget(stepCountHandle))).rejects.toThrow('ε of');
+});
