@@ -15,6 +15,21 @@ function imported({ imports }: ParsedSource, from: RegExp, wanted: RegExp): Name
     .flatMap(({ names, line }) => names.filter((name) => wanted.test(name)).map((name) => ({ name, line })));
 }
 
+const learner = 'src/protocols/learning/learner';
+
+/** What takes gradient steps on rows, or sums them. src/ml implements these, and holds no site's rows. */
+const trainers = /^(?:train(?:Locally|Privately|ByProcess|ByDpSgd|Network|Loaded)|beginTraining|sumAtSite)$/u;
+
+/** A role orders a training by the name of its task. */
+const orderedTrainings = ({ calls, members, text }: ParsedSource): NamedFact[] => [
+  ...calls.filter(({ name, args }) => /\bcompute$/u.test(name) && /^train(?:Privately)?Task\b/u.test(args[0] ?? '')),
+  ...members.filter(({ name }) => /^train(?:Privately)?Task\.run$/u.test(name)),
+  ...text.split('\n').flatMap((content, index) => {
+    const [name] = /(?<=task: '|compute\(')learning\/train/u.exec(content) ?? [];
+    return name === undefined ? [] : [{ name, line: index + 1 }];
+  }),
+];
+
 const mechanisms: readonly Mechanism[] = [
   {
     usesIn: ({ members }) =>
@@ -41,6 +56,30 @@ const mechanisms: readonly Mechanism[] = [
   {
     usesIn: (source) => imported(source, /\/live-node\.ts$/u, /^LiveNode$/u),
     home: 'src/live/service/incarnation.ts',
+    exceptions: [],
+  },
+  {
+    usesIn: (source) => imported(source, /\/ml\/|\/learner\/training\.ts$/u, trainers),
+    home: `${learner}/training.ts`,
+    exceptions: ['src/apps/learning/webgpu/train-task.ts'], // It runs the learner's task on another device.
+  },
+  {
+    usesIn: orderedTrainings,
+    home: `${learner}/row-access.ts`,
+    exceptions: [
+      `${learner}/training.ts`,
+      'src/actors/learning/worker/actions.ts', // Only on a share of a public data set.
+      'src/actors/chain/contributor.ts', // Likewise.
+    ],
+  },
+  {
+    usesIn: (source) => imported(source, /\/personal-data\/store\.ts$/u, /^(?:openRows|chargedBudget)$/u),
+    home: `${learner}/persons.ts`,
+    exceptions: ['src/apps/learning/cli/privacy/enrol.ts'], // It checks the layout of earlier rows.
+  },
+  {
+    usesIn: (source) => imported(source, /\/suspicion\.ts$/u, /^(?:isSuspect|phiOf)$/u),
+    home: `${learner}/silence.ts`,
     exceptions: [],
   },
 ];

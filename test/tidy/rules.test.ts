@@ -71,6 +71,12 @@ const planted: readonly (readonly [path: string, text: string, said: RegExp])[] 
   ['src/cli/a.ts', "import { rename as move } from 'node:fs/promises';", /second use of rename.*whole-file/u],
   ['src/cli/a.ts', 'fs.renameSync(x, y);', /second use of fs\.renameSync/u],
   ['src/cli/a.ts', "import { LiveNode } from '../live/node/host/live-node.ts';", /second use of LiveNode/u],
+  ['src/apps/a.ts', "import { trainLocally } from '../ml/training/local-training.ts';", /learner\/training/u],
+  ['src/apps/a.ts', 'trainTask.run(input, context);', /second use of trainTask\.run/u],
+  ['src/apps/a.ts', 'step.compute(trainPrivatelyTask.name, key, input);', /learner\/row-access/u],
+  ['src/apps/a.ts', "step.compute('learning/train', key, input);", /learner\/row-access/u],
+  ['src/apps/a.ts', "import { openRows } from '../protocols/personal-data/store.ts';", /learner\/persons/u],
+  ['src/apps/a.ts', "import { isSuspect } from './suspicion.ts';", /learner\/silence/u],
   // Node, and libraries out of their folders.
   ['src/host/a.ts', "import { x } from 'node:fs';", /node:fs in a folder without Node/u],
   ['src/run/execute.ts', "import { x } from 'node:fs';", /node:fs in a folder without Node/u],

@@ -11,7 +11,7 @@ import type { AsynchronousOptions } from '../../protocols/asynchronous/options.t
 import { endingIn, endingKey, type Ending } from '../../protocols/asynchronous/records.ts';
 import {
   describeLackOfSites,
-  silenceRule,
+  isExpected,
   sitesAbsent,
   type LeftOut,
 } from '../../protocols/learning/learner/attendance.ts';
@@ -24,6 +24,7 @@ import {
   roundPooled,
   type Reports,
 } from '../../protocols/learning/learner/pooling.ts';
+import { judgeSilence, ruleInPeriods } from '../../protocols/learning/learner/silence.ts';
 import { guardsRows } from '../../protocols/learning/learner/site.ts';
 import { joinSpending } from '../../protocols/learning/private-training/spending.ts';
 import { addReasons, failingReason } from '../../protocols/learning/training/contributions.ts';
@@ -60,14 +61,15 @@ const pollsPerPatience = 6;
 /** The time between two polls. */
 export const pollPeriodUs = ({ patience }: AsynchronousOptions): Micros => Math.ceil(patience / pollsPerPatience);
 
-const silence = silenceRule(pollsPerPatience, pollPeriodUs);
+const ruleOf = (options: AsynchronousOptions) =>
+  ruleInPeriods(pollsPerPatience, pollPeriodUs(options), options.awaitSites);
 
 /** The server's first `attendance`, in a training that needs one. */
 export function startAttendance(config: ValueMap, options: AsynchronousOptions): { attendance?: Attendance } {
   if (!guardsRows(options)) return {};
   const firstOf = (site: NodeId): Site => ({
     hasAnswered: false,
-    silentPolls: silence.periodsAtStart(config, options, site),
+    silentPolls: isExpected(config, options, site) ? 0 : ruleOf(options).absentFrom,
     leftOut: null,
     servedAfterPoll: 0,
   });
@@ -80,8 +82,9 @@ export function startAttendance(config: ValueMap, options: AsynchronousOptions):
 
 const attendanceOf = ({ attendance }: Server): Attendance => present(attendance, 'the attendance of sites');
 const siteOf = (server: Server, site: NodeId): Site => present(attendanceOf(server).sites[site], 'a known site');
-const isAbsent = (server: Server, site: NodeId): boolean =>
-  silence.isAbsent(server.options, siteOf(server, site).silentPolls);
+const judgeSite = (server: Server, site: NodeId) =>
+  judgeSilence(ruleOf(server.options), siteOf(server, site).silentPolls);
+const isAbsent = (server: Server, site: NodeId): boolean => judgeSite(server, site) === 'absent';
 const wantsModel = (server: Server, site: NodeId): boolean => siteOf(server, site).leftOut?.wantsModel !== false;
 
 function change(step: ServerStep, changes: Partial<Attendance>): void {
@@ -154,7 +157,7 @@ export function takeAnswer(step: ServerStep, event: EventOf<'SiteAnswered'>): vo
 // Evaluating at the sites
 
 const isEvaluator = (server: Server, site: NodeId): boolean =>
-  wantsModel(server, site) && !silence.isSilent(siteOf(server, site).silentPolls);
+  wantsModel(server, site) && judgeSite(server, site) === 'heard';
 
 function sendForEvaluation(step: ServerStep, site: NodeId): void {
   if (!isEvaluator(step.state, site)) return;
@@ -174,7 +177,7 @@ export function openPool(step: ServerStep): void {
 export function isPoolComplete(server: Server): boolean {
   const { pool, poll } = attendanceOf(server);
   const { reports, sincePoll } = present(pool, 'an evaluation at the sites');
-  if (poll - sincePoll > silence.periodsAwaited(server.options)) return true;
+  if (judgeSilence(ruleOf(server.options), poll - sincePoll) === 'absent') return true;
   const { version } = server.evaluated!;
   return learnersOf(server.options).every((site) => hasReported(reports, site, version) || !isEvaluator(server, site));
 }

@@ -12,6 +12,7 @@ import type { CarriedTimeout, TimedTransfer, TransferInput } from '../carried-ti
 import { between, SectionRefused } from '../define.ts';
 import { idleIf, onlyWith } from '../idle-keys.ts';
 import { sparsityAdvice } from '../learning/compression-options.ts';
+import { idleAwaitSites } from '../learning/learner/attendance.ts';
 import {
   learnerOptionsOf,
   learnerSection,
@@ -92,6 +93,10 @@ const Words = Schema.Struct({
     DurationUs,
     '30s',
     'How long a finished peer stays for absent ones. For living ones it stays up to 20 times as long.',
+  ),
+  awaitSites: described(
+    Schema.optionalKey(DurationUs),
+    'How long silent sites are awaited once a site has ended and too few remain. By default 8 × linger.',
   ),
 });
 
@@ -183,6 +188,7 @@ export const swarmSection = learnerSection({
   idleKeys: [
     // Under any rule, `byzantine` also decides how many peers must vouch for a state.
     ...idleRuleKeys.filter(({ keys }) => !keys.includes('byzantine')),
+    idleAwaitSites,
     onlyWith('method', ['diloco'], ['localSteps', 'outerRate', 'outerMomentum']),
     idleIf(
       ['crossCheckTolerance'],

@@ -39,7 +39,7 @@ export const cases: SystemCases = {
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
       evaluateEvery compression outerRate outerMomentum divideBySpeed topology aggregate byzantine clippingRadius
       clippingIterations smoothing smoothingIterations preAggregate bucketSize crossCheck crossCheckTolerance
-      lostParts slack bandwidth minGroup groupWait requestTimeout heartbeatEvery stateTimeout linger
+      lostParts slack bandwidth minGroup groupWait requestTimeout heartbeatEvery stateTimeout linger awaitSites
       sites siteMetrics privacy consent secureAggregation`,
   },
   storingScenarios: { 'scenarios/silent-reducer.yaml': ['swarm.model=bowl'], 'scenarios/byzantine-neighbour.yaml': [] },

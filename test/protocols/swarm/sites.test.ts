@@ -223,6 +223,12 @@ describe('a swarm with too few sites that can train', () => {
     expect(models).toMatchObject([{ stopped }, undefined, { stopped }]);
   });
 
+  it('waits for that site as long as awaitSites says', async () => {
+    const faults = [crash(second, 'round-opened', 2, '43s')];
+    const { at, models } = await passing({ swarm: { awaitSites: '1m' }, files: otherColumns, faults });
+    expect([at(first, 'swarm-stopped'), models]).toMatchObject([[], atAll({ round: 4 })]);
+  });
+
   it('goes on if that site returns before the others have left', async () => {
     const { at, models } = await passing({ files: otherColumns, faults: [crash(second, 'round-opened', 2, '43s')] });
     expect(at(first, 'swarm-stopped')).toHaveLength(1);

@@ -6,11 +6,12 @@
  */
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { beat, firstPulse, isSuspect } from '../../../protocols/learning/membership/suspicion.ts';
+import { judgeSilence } from '../../../protocols/learning/learner/silence.ts';
+import { beat, firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
 import { publish } from '../../../protocols/learning/round-commit/committee.ts';
 import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
 import { record } from '../../define.ts';
-import { mapRows, rosterOf, rowOf, withRow } from '../roster.ts';
+import { mapRows, rosterOf, rowOf, withRow, type Roster } from '../roster.ts';
 import {
   adopt,
   leads,
@@ -122,23 +123,27 @@ export function hearMember(draft: Draft, from: NodeId, kind: string): void {
 
 /** Takes silent members off the list, whose workers then go to the others. */
 export function watchMembers(draft: Draft): void {
-  const { context, nowUs } = draft;
+  const { context } = draft;
   if (!leads(context)) return;
-  const silent = silentMembers(context, nowUs);
-  if (silent.length === 0) return;
-  const suspect = (row: WatchedMember): WatchedMember =>
-    silent.includes(row.node) ? { ...row, suspected: true } : row;
-  patch(draft, { watched: mapRows(context.watched, suspect) });
+  const [watched, silent] = suspectSilent(draft, context.watched, () => true);
+  if (silent.length > 0) patch(draft, { watched });
   for (const aggregator of silent) draft.commands.push(record('aggregator-suspected', { aggregator }));
   if (silent.some((node) => context.agreement.bulletin.serving.includes(node))) publishServing(draft);
 }
 
-function silentMembers({ watched, options }: AggregatorContext, nowUs: Micros): readonly NodeId[] {
-  const { suspectAt, deviationMin: deviationMinUs } = options;
-  if (suspectAt === null) return [];
-  const isSilent = ({ suspected, pulse }: WatchedMember) =>
-    !suspected && isSuspect(pulse, nowUs, { suspectAt, deviationMinUs });
-  return watched.rows.filter(isSilent).map(({ node }) => node);
+/** Marks the workers or members that have fallen silent, and names them. */
+export function suspectSilent<Row extends Pick<WatchedMember, 'node' | 'pulse' | 'suspected'>>(
+  { context, nowUs }: Draft,
+  roster: Roster<Row>,
+  isWatched: (row: Row) => boolean,
+): [marked: Roster<Row>, silent: NodeId[]] {
+  const { suspectAt, deviationMin: deviationMinUs } = context.options;
+  const rule = suspectAt === null ? {} : { suspicion: { suspectAt, deviationMinUs } };
+  const isSilent = (row: Row): boolean =>
+    !row.suspected && isWatched(row) && judgeSilence(rule, nowUs - row.pulse.heardUs, row.pulse) === 'silent';
+  const silent = roster.rows.filter(isSilent).map(({ node }) => node);
+  if (silent.length === 0) return [roster, silent];
+  return [mapRows(roster, (row) => (isSilent(row) ? { ...row, suspected: true } : row)), silent];
 }
 
 /** The term, list version, round and serving members that a part must match to count. */

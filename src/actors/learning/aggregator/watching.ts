@@ -1,15 +1,9 @@
 /** How an aggregator detects dead nodes: it checks from time to time which ones have been silent for too long. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import {
-  isSuspect,
-  resumeAfterPause,
-  watcherPauseUs,
-  type Pulse,
-} from '../../../protocols/learning/membership/suspicion.ts';
+import { resumeAfterPause, watcherPauseUs, type Pulse } from '../../../protocols/learning/membership/suspicion.ts';
 import { forgetUnverified, toVerify } from '../../../protocols/learning/round-commit/committee.ts';
 import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts';
-import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { record } from '../../define.ts';
 import { mapRows } from '../roster.ts';
 import { settle } from './agreement.ts';
@@ -18,17 +12,11 @@ import { cutShares, openNextRound, redivide } from './dividing.ts';
 import { fetchAgain, heldUpdates } from './exchanging.ts';
 import { dropRemovedWorkers } from './following-roster.ts';
 import { admitLate } from './joining.ts';
-import { watchMembers } from './leadership.ts';
+import { suspectSilent, watchMembers } from './leadership.ts';
 import { readCheckpoint, readCohort, readParts, writeCheckpoint } from './listing.ts';
 import { watchProbe } from './reaching.ts';
 import { askAgainForRemovals } from './removing.ts';
 import { tendErrand } from './site-errands.ts';
-
-function isSilent({ options }: AggregatorContext, { suspected, pulse, leaving }: ServedWorker, nowUs: Micros): boolean {
-  const { suspectAt, deviationMin, heartbeatEvery } = options;
-  if (suspectAt === null || heartbeatEvery === null || suspected || leaving !== null) return false;
-  return isSuspect(pulse, nowUs, { suspectAt, deviationMinUs: deviationMin });
-}
 
 /** The interval between checks. */
 export const watchEveryUs = ({ options, committee }: AggregatorContext): Micros =>
@@ -67,14 +55,10 @@ function dropUnverifiable(draft: Draft): void {
 export const lookAround = step((draft) => {
   forgiveOwnPause(draft);
   watchProbe(draft);
-  const { workers } = draft.context;
-  const silent = workers.rows.filter((row) => isSilent(draft.context, row, draft.nowUs)).map(({ node }) => node);
-  if (silent.length > 0) {
-    const suspect = (row: ServedWorker): ServedWorker =>
-      isSilent(draft.context, row, draft.nowUs) ? { ...row, suspected: true } : row;
-    patch(draft, { workers: mapRows(workers, suspect) });
-    for (const worker of silent) draft.commands.push(record('worker-suspected', { worker }));
-  }
+  const hasBeats = draft.context.options.heartbeatEvery !== null;
+  const [workers, silent] = suspectSilent(draft, draft.context.workers, (row) => hasBeats && row.leaving === null);
+  if (silent.length > 0) patch(draft, { workers });
+  for (const worker of silent) draft.commands.push(record('worker-suspected', { worker }));
   const before = draft.context;
   watchMembers(draft);
   // A new list holds for this leader at once, as it does for each member that receives it.

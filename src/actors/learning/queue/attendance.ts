@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
 import { abridged, printable } from '../../../kernel/text/plain-words.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import { judgeSilence } from '../../../protocols/learning/learner/silence.ts';
 import { reasonLengthMax } from '../../../protocols/learning/queue/list.ts';
 import {
   declinesRecord,
@@ -35,10 +36,10 @@ export type Attendee = {
   readonly result?: PlayResult;
 };
 
-/** A node counts as silent after this time. */
-const silenceUsMax = 15_000_000;
+/** In microseconds. Stewards are also watched between trainings, where no options give a period. */
+const silenceRule = { silentFrom: 15_000_000 };
 
-/** The oldest are forgotten. */
+/** How many declines are kept; the oldest are dropped first. */
 const declinesMax = 2_000;
 
 const shortened = (text: string | null): string | null => text && printable(abridged(text, reasonLengthMax));
@@ -55,7 +56,11 @@ function cleanResult({ how, round, reason, files }: PlayResult): PlayResult {
 
 /** When a node becomes silent, unless it is heard before. */
 export const silentAt = ({ state }: QueueStep, node: NodeId): Micros =>
-  (state.attendees[node]?.heardAt ?? 0) + silenceUsMax;
+  (state.attendees[node]?.heardAt ?? 0) + silenceRule.silentFrom;
+
+/** Whether a node is silent now. */
+export const isSilent = ({ state, mono }: QueueStep, node: NodeId): boolean =>
+  judgeSilence(silenceRule, mono - (state.attendees[node]?.heardAt ?? 0)) === 'silent';
 
 /** Notes a sign of life of a node, with its report and its wait. */
 export function hearNode(step: QueueStep, node: NodeId, given: Report | null, waiting: string | null): void {

@@ -13,7 +13,7 @@ import type { Declined } from '../../../protocols/roster/acts.ts';
 import { listedIdsOf, memberIdsOf, workingRoleOf } from '../../../protocols/roster/signed-roster.ts';
 import type { ResultOf } from '../../../protocols/roster/supervision.ts';
 import { referToRegistrar } from '../../roster/registrar.ts';
-import { declinesOf, silentAt } from './attendance.ts';
+import { declinesOf, isSilent } from './attendance.ts';
 import { proposeToList } from './changes.ts';
 import { reportedResults } from './peer-results.ts';
 import { listAwaitedNodes } from './registrar.ts';
@@ -44,7 +44,7 @@ function describeWaits(step: QueueStep, training: TrainingEntry): Pick<ListedTra
 
   const excused = new Set([config.node, ...declinesOf(step, training.number).map(({ node }) => node)]);
   const expected = memberIdsOf(roster!).filter((id) => followsTrainings(id, roster!) && !excused.has(id));
-  const waitsFor = expected.filter((id) => silentAt(step, id) <= step.mono);
+  const waitsFor = expected.filter((id) => isSilent(step, id));
   const waits = expected
     .filter((id) => isAggregator(id) && !waitsFor.includes(id) && attendees[id]?.number === training.number)
     .flatMap((id) => attendees[id]!.waiting ?? []);

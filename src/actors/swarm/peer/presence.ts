@@ -1,14 +1,12 @@
 /** Heartbeats: which peers live, and which state each holds. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { silenceRule, silentBeatsMax } from '../../../protocols/learning/learner/attendance.ts';
+import { judgeSilence, silentBeatsMax } from '../../../protocols/learning/learner/silence.ts';
 import type { Standing } from '../../../protocols/swarm/messages.ts';
 import { compareRanks, missesMax } from '../../../protocols/swarm/rules.ts';
 import { send } from '../../define.ts';
 import { activeGroupOf } from './grace.ts';
 import { isLeftOut, noteSiteStanding, owesFigures, siteStandingOf } from './site.ts';
 import { isLast, rankOf, type Heard, type Peer, type Turn } from './turn.ts';
-
-const silence = silenceRule(silentBeatsMax, ({ heartbeatEvery }: Peer['options']) => heartbeatEvery);
 
 export const othersOf = ({ self, setup }: Peer): NodeId[] => setup.peers.filter((other) => other !== self);
 
@@ -56,7 +54,8 @@ export function noteStanding(turn: Turn, from: NodeId, standing: Standing, wants
 }
 
 export function silentPeers({ peer: { heard, unheard, options }, now }: Turn): NodeId[] {
-  const silent = heard.filter(({ heardAt }) => silence.isSilent((now - heardAt) / options.heartbeatEvery));
+  const rule = { silentFrom: silentBeatsMax * options.heartbeatEvery + 1 };
+  const silent = heard.filter(({ heardAt }) => judgeSilence(rule, now - heardAt) === 'silent');
   const isStartOverdue = now >= silentBeatsMax * options.heartbeatEvery;
   return [...silent.map(({ peer }) => peer), ...(isStartOverdue ? unheard : [])];
 }

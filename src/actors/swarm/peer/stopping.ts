@@ -4,6 +4,7 @@
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { describeMissingSites } from '../../../protocols/learning/learner/attendance.ts';
+import { judgeSilence } from '../../../protocols/learning/learner/silence.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import { observe, save } from '../../define.ts';
@@ -13,7 +14,7 @@ import { ablePeersOf, areTooFewAble, changeSite } from './site.ts';
 import { keepIfLast, lastStateKey } from './states.ts';
 import { isIdle, type Peer, type Turn } from './turn.ts';
 
-/** How many times `linger` a peer waits for absent sites, without which it would have to stop. */
+/** The default of `awaitSites`, in times of `linger`. */
 const absenceLingers = 8;
 
 /** Stops or resumes the training, if what the peer knows of the others calls for it. */
@@ -33,8 +34,9 @@ export function reviseStop(turn: Turn): void {
 
   const tooFewSince = site.tooFewSince ?? now;
   changeSite(turn, { tooFewSince });
+  const rule = { absentFrom: options.awaitSites ?? absenceLingers * options.linger };
   if (areTooFewAble(peer)) stop(turn, able);
-  else if (now >= tooFewSince + absenceLingers * options.linger) stop(turn, present);
+  else if (judgeSilence(rule, now - tooFewSince) === 'absent') stop(turn, present);
 }
 
 function stop(turn: Turn, remaining: readonly NodeId[]): void {

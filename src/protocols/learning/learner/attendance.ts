@@ -3,7 +3,6 @@ import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Micros } from '../../../kernel/time.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { idleIf, type IdleKeys } from '../../idle-keys.ts';
 import { described, DurationUs } from '../../quantities.ts';
@@ -15,8 +14,6 @@ import { observation } from './observations.ts';
 import { learnersOf, type LearnerOptions } from './options.ts';
 import { whyNoUpdate } from './releases.ts';
 
-const awaitSitesUs = 300_000_000;
-
 /** A section spreads these into its schema. */
 export const attendanceWords = {
   awaitSites: described(
@@ -25,46 +22,23 @@ export const attendanceWords = {
   ),
 } as const;
 
+/** Only a training that guards its rows awaits sites. */
+export const idleAwaitSites: IdleKeys = idleIf(
+  ['awaitSites'],
+  ({ at }) => at('dataset') !== 'sites' && (at('privacy') ?? at('consent')) === undefined,
+  'the training has no sites, privacy or consent',
+);
+
 /** The keys about sites that can be without effect in such a section. */
 export const idleAttendanceKeys: readonly IdleKeys[] = [
-  idleIf(
-    ['awaitSites'],
-    ({ at }) => at('dataset') !== 'sites' && (at('privacy') ?? at('consent')) === undefined,
-    'the training has no sites, privacy or consent',
-  ),
+  idleAwaitSites,
   idleIf(['consent.rowsAt'], () => true, 'only sites count by their rows here'),
 ];
 
-/** Whether a learner will start: it is in the network, and has not declined. Another one may still join later. */
-function isExpected(config: ValueMap, { learners }: LearnerOptions, site: NodeId): boolean {
+/** Whether a learner will start: it is in the network, and has not declined. Any other is absent until it joins. */
+export function isExpected(config: ValueMap, { learners }: LearnerOptions, site: NodeId): boolean {
   const known = config['known'] as Readonly<Record<string, readonly NodeId[]>>;
   return known[learners.role]?.includes(site) === true && declinersOf(config).decliners?.includes(site) !== true;
-}
-
-/** How many heartbeats a peer of gossip or of a swarm may miss. */
-export const silentBeatsMax = 3;
-
-/**
- * Judges a site by the periods of a timer since it was last heard. After `periodsMax` it is *silent*, and the others go
- * on if they can. After `awaitSites` it is *absent*, and they stop if they cannot.
- *
- * Rounds keep ../membership/suspicion.ts: it learns each worker's line, since a round closes without a suspect. The
- * queue watches stewards, also between trainings, where no options give a period. Released traces pin both.
- */
-export function silenceRule<Options extends LearnerOptions & { readonly awaitSites?: Micros }>(
-  periodsMax: number,
-  periodUsOf: (options: Options) => Micros,
-) {
-  const periodsAwaited = (options: Options): number =>
-    Math.max(periodsMax, Math.ceil((options.awaitSites ?? awaitSitesUs) / periodUsOf(options)));
-  return {
-    periodsAwaited,
-    /** A site that will not start is absent at once. */
-    periodsAtStart: (config: ValueMap, options: Options, site: NodeId): number =>
-      isExpected(config, options, site) ? 0 : periodsAwaited(options) + 1,
-    isSilent: (periods: number): boolean => periods > periodsMax,
-    isAbsent: (options: Options, periods: number): boolean => periods > periodsAwaited(options),
-  };
 }
 
 /** The warning that the first round waits for these sites. */

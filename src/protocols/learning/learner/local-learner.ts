@@ -6,7 +6,7 @@
  * again, while one update can be sent any number of times.
  *
  * The worker of federated rounds keeps the learner's state in its chart, and enters at `beginAccess` of row-access.ts.
- * A data lease charges all of its persons or none, and enters at persons.ts.
+ * Every way, with leases and peers' work, opens enrolled rows in persons.ts and trains in training.ts.
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';

@@ -67,7 +67,7 @@ export function askForScore(learner: Learner, scorer: NodeId): { readonly copies
 /** Whether a score may still come. A site that has ended seems silent while its line carries its own model. */
 export function awaitsScores(learner: Learner): boolean {
   const isAlive = (other: OtherSite): boolean =>
-    other.hasEnded ? !isAbsent(learner.options, other) : !isSilent(other);
+    other.hasEnded ? !isAbsent(learner.options, other) : !isSilent(learner.options, other);
   return siteOf(learner).others.some((other) => isAlive(other) && lacksScore(learner, other.site));
 }
 

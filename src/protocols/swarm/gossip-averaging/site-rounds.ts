@@ -12,7 +12,6 @@ import {
   failedTrainingsMax,
   failedTrainingsReason,
   leaveTraining,
-  silentBeatsMax,
   sitesAbsent,
 } from '../../learning/learner/attendance.ts';
 import type { Trained } from '../../learning/learner/commands.ts';
@@ -32,6 +31,7 @@ import { roundOpened, taskFailed } from '../../learning/learner/observations.ts'
 import { isEvaluated } from '../../learning/learner/options.ts';
 import { poolReports, roundPooled } from '../../learning/learner/pooling.ts';
 import { logRelease, updateEntry } from '../../learning/learner/releases.ts';
+import { silentBeatsMax } from '../../learning/learner/silence.ts';
 import { joinSpending } from '../../learning/private-training/spending.ts';
 import { addReasons, type Lineage } from '../../learning/training/contributions.ts';
 import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
@@ -250,7 +250,7 @@ function poolWithNeighbours(step: SiteStep): void {
 function listUnheard(learner: Learner): NodeId[] {
   const { others } = siteOf(learner);
   const hasBegun = [learner, ...others].some(({ round }) => round > 0);
-  const isGivenUp = (other: OtherSite): boolean => (hasBegun ? isSilent(other) : isAbsent(learner.options, other));
+  const isGivenUp = (other: OtherSite): boolean => (hasBegun ? isSilent : isAbsent)(learner.options, other);
   return others.filter((other) => !other.hasSpoken && !isGivenUp(other)).map(({ site }) => site);
 }
 
@@ -267,7 +267,9 @@ function canGoOnWith(learner: Learner, sites: readonly OtherSite[]): boolean {
 /** Names the sites that are left out, absent or have ended. */
 function describeStop(learner: Learner): string {
   const { others, leftOut } = siteOf(learner);
-  const missing = others.filter((other) => other.leftOut !== null || other.hasEnded || isSilent(other));
+  const missing = others.filter(
+    (other) => other.leftOut !== null || other.hasEnded || isSilent(learner.options, other),
+  );
   return describeLackOfSites([...(leftOut === null ? [] : [{ site: learner.self, leftOut }]), ...missing]);
 }
 

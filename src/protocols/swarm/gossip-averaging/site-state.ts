@@ -5,10 +5,11 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Step } from '../../../kernel/step.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Spending } from '../../artifacts.ts';
-import { silenceRule, silentBeatsMax, type LeftOut } from '../../learning/learner/attendance.ts';
+import { isExpected, type LeftOut } from '../../learning/learner/attendance.ts';
 import { startLearner } from '../../learning/learner/local-learner.ts';
 import { learnersOf } from '../../learning/learner/options.ts';
 import type { ModelReport, Reports } from '../../learning/learner/pooling.ts';
+import { judgeSilence, ruleInPeriods, silentBeatsMax } from '../../learning/learner/silence.ts';
 import { joinSpending } from '../../learning/private-training/spending.ts';
 import { listedSitesMax, type Contributions } from '../../learning/training/contributions.ts';
 import type { PooledEvaluation } from '../../learning/training/site-figures.ts';
@@ -70,10 +71,10 @@ export type SiteState = {
 
 export type SiteStep = Step<Learner, GossipAveragingMessage | SiteStatusSent | ScoringMessage>;
 
-const silence = silenceRule(silentBeatsMax, ({ wait }: GossipOptions) => wait);
+const ruleOf = ({ wait, awaitSites }: GossipOptions) => ruleInPeriods(silentBeatsMax, wait, awaitSites);
 
 /** `awaitSites` in beats. */
-export const beatsAwaited = silence.periodsAwaited;
+export const beatsAwaited = (options: GossipOptions): number => ruleOf(options).absentFrom - 1;
 
 /** Adds the state of a site to a new learner, in a training that needs it. */
 export function startSite(learner: Learner, config: ValueMap): Learner {
@@ -82,7 +83,7 @@ export function startSite(learner: Learner, config: ValueMap): Learner {
   if (local === undefined) return learner;
 
   const firstOf = (site: NodeId): OtherSite => {
-    const silentBeats = silence.periodsAtStart(config, options, site);
+    const silentBeats = isExpected(config, options, site) ? 0 : ruleOf(options).absentFrom;
     return { site, hasSpoken: false, silentBeats, round: 0, leftOut: null, hasEnded: false };
   };
   const site: SiteState = {
@@ -128,15 +129,16 @@ export const isExcluded = ({ leftOut }: Pick<OtherSite, 'leftOut'>): boolean => 
 export const hasSafelyEnded = (learner: Learner): boolean =>
   learner.phase === 'ended' && siteOf(learner).savedRound >= learner.round;
 
-export const isSilent = ({ silentBeats }: OtherSite): boolean => silence.isSilent(silentBeats);
+export const isSilent = (options: GossipOptions, { silentBeats }: OtherSite): boolean =>
+  judgeSilence(ruleOf(options), silentBeats) !== 'heard';
 
 /** Whether a site is no longer awaited at all. */
 export const isAbsent = (options: GossipOptions, { silentBeats }: OtherSite): boolean =>
-  silence.isAbsent(options, silentBeats);
+  judgeSilence(ruleOf(options), silentBeats) === 'absent';
 
 /** The other sites of the graph. */
 export const membersOf = (learner: Learner): OtherSite[] =>
-  siteOf(learner).others.filter((other) => !isExcluded(other) && !isSilent(other));
+  siteOf(learner).others.filter((other) => !isExcluded(other) && !isSilent(learner.options, other));
 
 /** A site without a timely neighbour waits, instead of spending its budget on a model of its own rows alone. */
 export function lacksCompany({ site, links, options }: Learner): boolean {

@@ -33,7 +33,9 @@ function sendStatus(step: SiteStep, to: NodeId, wantsAnswer: boolean): void {
 
 /** Sends the site's status to all others. */
 export function announceStatus(step: SiteStep): void {
-  for (const other of siteOf(step.state).others) sendStatus(step, other.site, !other.hasSpoken || isSilent(other));
+  for (const other of siteOf(step.state).others) {
+    sendStatus(step, other.site, !other.hasSpoken || isSilent(step.state.options, other));
+  }
 }
 
 /** Lays the graph over the sites that take part now. New neighbours exchange their whole models. */
