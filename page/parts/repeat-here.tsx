@@ -24,8 +24,8 @@ function useAbility({ simulator }: Explorer, run: RunOnPage): 'none' | 'repeat' 
     const ask = async (): Promise<void> => {
       const { text } = await run.source.scenario(run.summary.run);
       if (!(await simulator.canRepeat(text))) return;
-      setAbility('repeat');
-      if (await simulator.canRepeat(text, 'webgpu')) setAbility('webgpu');
+      const canAccelerate = await simulator.canRepeat(text, 'webgpu').catch(() => false);
+      setAbility(canAccelerate ? 'webgpu' : 'repeat');
     };
     ask().catch(() => {}); // What could not be checked is not offered.
   }, [simulator, run]);

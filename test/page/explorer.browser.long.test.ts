@@ -3,7 +3,7 @@
  * it.
  */
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { contrastOf } from '../report/contrast.ts';
 import { carefulRing, forgetful, smallTraining } from '../support/explorer/explorer-scenarios.ts';
@@ -248,6 +248,11 @@ describe.skipIf(chromiumPath === undefined)('a run that goes on (needs Chromium)
     await end();
     await expect.poll(() => head.innerText(), patiently).toMatch(/seed 4\s+interrupted\s+cut short/u);
     await page.getByRole('img', { name: 'Space-time diagram of careful-ring/4-live-1', exact: true }).waitFor();
+
+    await page.getByLabel('Next event').click();
+    await page.getByText('To branch a live run, re-create it').waitFor();
+    await page.keyboard.press('b');
+    expect(await page.getByRole('button', { name: /^Branch from here|^Run branch/u }).count()).toBe(0);
   });
 });
 
@@ -297,5 +302,24 @@ describe.skipIf(chromiumPath === undefined)('the simulator of the page (needs Ch
     expect(await outcome.innerText()).toMatch(
       /^pass after [\d,]+ events; numerics webgpu-f32-1: .*; browser trained 2 times on google \w+$/u,
     );
+  });
+});
+
+describe.skipIf(chromiumPath === undefined)('WebGPU is not offered (needs Chromium)', () => {
+  async function countOffers(shown: Page, scenario: string, run: string): Promise<number> {
+    await folder.command('run', scenario, '--no-report', '--out', `runs/${run}`);
+    await shown.goto(`${served.address}#run=${run}`);
+    await shown.getByRole('button', { name: 'Repeat it in this browser' }).waitFor();
+    return shown.getByRole('checkbox', { name: 'Train through WebGPU' }).count();
+  }
+
+  it('for a run that trains nothing', async () => {
+    expect(await countOffers(page, 'rumours', 'untrained/1')).toBe(0);
+  });
+
+  it('by a browser that has no adapter', async () => {
+    const plain = await launchChromium(chromiumPath!);
+    onTestFinished(() => plain.close());
+    expect(await countOffers(await openPage(plain), 'scenarios/small-training.yaml', 'trained/1')).toBe(0);
   });
 });
