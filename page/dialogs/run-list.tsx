@@ -39,7 +39,7 @@ export function RunTable({ list: { runs, omitted = 0 }, open }: RunTableProps): 
         <input
           type="search"
           aria-label="Filter runs"
-          placeholder="Filter by name or promise"
+          placeholder="Filter by name or expectation"
           value={text}
           onInput={({ currentTarget }) => setText(currentTarget.value)}
         />

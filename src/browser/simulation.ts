@@ -65,7 +65,7 @@ export class Simulation {
       return { kind: 'refused', messages: ['it takes roles from files, which a browser does not have'] };
     }
     if (opened.kind === 'opened' && nodeAt(opened.root, ['properties']) !== undefined) {
-      return { kind: 'refused', messages: ['it takes properties from files, which a browser does not have'] };
+      return { kind: 'refused', messages: ['it takes expectations from files, which a browser does not have'] };
     }
     if (opened.kind === 'opened' && nodeAt(opened.root, ['invite']) !== undefined) {
       return { kind: 'refused', messages: ['it has invitations, whose registrar is not part of this page'] };

@@ -92,11 +92,13 @@ function checkParts<State>(model: Model<State, unknown>): void {
   }
   for (const [index, { name, kind, holds }] of properties.entries()) {
     checkKind(name, kind);
-    if (typeof holds !== 'function') throw new UserMistake(`the property "${name}" has no function \`holds\`: add one`);
+    if (typeof holds !== 'function') {
+      throw new UserMistake(`the expectation "${name}" has no function \`holds\`: add one`);
+    }
     const namesake = properties.slice(0, index).find((other) => other.name === name);
     // Verdicts are kept by name. Of two `always`, a violation of either still fails the check.
     if (namesake === undefined || (kind === 'always' && namesake.kind === 'always')) continue;
-    throw new UserMistake(`two properties have the name "${name}", and would share one verdict: rename one`);
+    throw new UserMistake(`two expectations have the name "${name}", and would share one verdict: rename one`);
   }
   for (const key of Object.keys(model)) {
     const meant = optionalParts.find((part) => !(part in model) && editDistance(key, part) <= 2);
@@ -236,7 +238,7 @@ function condition<State>(
 
 function checkedProperty<State>(property: ModelProperty<State>, watch: Watch<State>): ModelProperty<State> {
   const { name, kind, because, awaits } = property;
-  const of = `of the property "${name}"`;
+  const of = `of the expectation "${name}"`;
   const what = `\`holds\` ${of}`;
   const holds = (state: State): boolean => {
     forgetStrayViolation();

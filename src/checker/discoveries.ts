@@ -32,7 +32,7 @@ export class Discoveries<State> {
   judge(state: State, number: number): void {
     for (const property of this.open) {
       const holds = property.holds(state);
-      if (typeof holds !== 'boolean') checkedAnswer(`\`holds\` of the property "${property.name}"`, holds, aBoolean);
+      if (typeof holds !== 'boolean') checkedAnswer(`\`holds\` of the expectation "${property.name}"`, holds, aBoolean);
       if (holds === (property.kind === 'always')) continue;
       const kind = property.kind === 'always' ? 'violation' : 'witness';
       this.found.push({ property: property.name, kind, state: number });

@@ -50,7 +50,7 @@ export class LivenessSearch<State, Action> {
     this.#model = model;
     this.#options = options;
     this.#promises = model.properties.filter((property) => property.kind === 'eventually');
-    assert(this.#promises.length <= promisesMax, `a model has at most ${promisesMax} properties of kind eventually`);
+    assert(this.#promises.length <= promisesMax, `a model has at most ${promisesMax} expectations of kind eventually`);
     this.#fingerprints = new Fingerprints(model, false);
     this.#stack = new DepthFirstStack(model, options.heldStatesMax);
     this.#firstStates = model.init();

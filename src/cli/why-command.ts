@@ -41,7 +41,7 @@ export function addWhy(program: Command, surroundings: Surroundings, end: (exitC
       new Option('--seed <n>', 'seed of the run, unless the scenario sets one (default: 1)').argParser(parseSeed),
     )
     .addOption(setOption())
-    .option('--property <name>', 'the violated property to explain (default: the most severe finding)')
+    .option('--property <name>', 'the broken expectation to explain (default: the most severe finding)')
     .addOption(
       countOption('--depth <n>', 'stop after this many consecutive causes that are unrelated to the failure', 1_000, 4),
     )

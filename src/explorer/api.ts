@@ -3,15 +3,15 @@
  *
  * All paths below are under `/api`, and `:run` is a `RunName` by `encodeURIComponent`. Each request sends the
  * token of the page's own address, as `Authorization: Bearer TOKEN`; the websocket sends it as
- * `?token=TOKEN`. Without it every request is refused. Answers are JSON of the schemas here, but for `events`
- * and `density` (event-columns.ts). A request that cannot be answered gets a status of 400 or more and a
- * `Refusal`, whose message is for people.
+ * `?token=TOKEN`. Without it every request is refused. Answers are JSON, but for `events`
+ * and `density`, which are binary columns for the page. A request that cannot be answered gets a status of 400 or
+ * more and a `Refusal`, whose message is for people.
  *
  *     GET    /session                                                        Session
  *     GET    /runs?limit                                                     RunList
  *     GET    /runs/:run                                                      RunSummary
- *     GET    /runs/:run/events?fromUs&toUs&from&to&limit                     bytes: decodeEvents
- *     GET    /runs/:run/density?fromUs&toUs&buckets                          bytes: decodeDensity
+ *     GET    /runs/:run/events?fromUs&toUs&from&to&limit                     bytes
+ *     GET    /runs/:run/density?fromUs&toUs&buckets                          bytes
  *     GET    /runs/:run/events/:event                                        EventDetail
  *     GET    /runs/:run/events/:event/causality?limit                        Causality
  *     GET    /runs/:run/next?from&direction=forward|back&to=event|finding&node   NextEvent
@@ -21,7 +21,7 @@
  *     GET    /runs/:run/difference?with=RUN                                  Difference
  *     GET    /runs/:run/faults                                               FaultBand[]; executes the roles
  *     GET    /runs/:run/measures                                             RunMeasures
- *     GET    /runs/:run/views/:system?page&filter&column&columns&text&row&from0&…     ShownPage (view-api.ts)
+ *     GET    /runs/:run/views/:system?page&filter&column&columns&text&row&from0&…     ShownPage
  *     GET    /runs/:run/scenario                                             ScenarioText
  *     POST   /runs/:run/branches    BranchRequest                            Job
  *     GET    /scenarios                                                      ScenarioList

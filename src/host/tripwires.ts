@@ -184,5 +184,5 @@ export function armTripwires(who: StepSubject): void {
 export function disarmTripwires(): void {
   subject = undefined;
   if (tripped !== undefined) throw tripped;
-  refuseStrayViolation('a step', 'throw an error, or make an observation for a property to judge');
+  refuseStrayViolation('a step', 'throw an error, or make an observation for an expectation to judge');
 }

@@ -109,7 +109,7 @@ export class Evaluation {
       ...expectations.map(({ property, breaks }) => this.#newSlot(property, true, breaks)),
     ];
     const names = new Set(this.#slots.map(({ property }) => property.name));
-    assert(names.size === this.#slots.length, 'two properties of one run have the same name');
+    assert(names.size === this.#slots.length, 'two expectations of one run have the same name');
     for (const slot of this.#slots) {
       for (const kind of new Set(slot.property.watches)) {
         const watchers = this.#watchers.get(kind);
@@ -208,7 +208,8 @@ export class Evaluation {
     const { cause } = error;
     const thrown =
       cause === undefined ? '' : `: ${cause instanceof UserMistake ? cause.message : this.#thrownWords(cause)}`;
-    const message = `${file === undefined ? '' : `${file}: `}the property "${name}" is wrong: ${error.message}${thrown}`;
+    const place = file === undefined ? '' : `${file}: `;
+    const message = `${place}the expectation "${name}" is wrong: ${error.message}${thrown}`;
     return { class: 'crash', property: name, at, node, event: sequence, message, facts: [] };
   }
 
@@ -378,7 +379,7 @@ function tallyFinding(tally: PropertyTally, end: RunEnd): Finding | undefined {
   // An invariant applies to every run, so one that was never exercised in this run is reported without a
   // finding.
   if (!tally.stated && tally.standing?.isInconclusive !== true) return undefined;
-  return absence('vacuous', name, tally.standing?.because ?? 'no observation ever exercised this property', end);
+  return absence('vacuous', name, tally.standing?.because ?? 'no observation ever exercised this expectation', end);
 }
 
 function stalledFinding({ property, standing }: PropertyTally, end: RunEnd): Finding {

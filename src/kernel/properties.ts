@@ -73,7 +73,7 @@ export type PropertyKind = 'always' | 'sometimes' | 'eventually';
 export function checkKind(name: string, kind: unknown): void {
   if (kind === 'always' || kind === 'sometimes' || kind === 'eventually') return;
   const remedy = "write 'always', 'sometimes' or 'eventually'";
-  throw new UserMistake(`\`kind\` of the property "${name}" is ${valueWords(kind)}: ${remedy}`);
+  throw new UserMistake(`\`kind\` of the expectation "${name}" is ${valueWords(kind)}: ${remedy}`);
 }
 
 /** A claim about a run, as a fold over its observations. `always`, `sometimes` and `eventually` make one. */
@@ -325,7 +325,7 @@ export class PropertyFailed extends Error {
 
 /** The first state of a property. Throws `UserMistake`. */
 export const startOf = (property: Property): Value =>
-  callUser(`\`start\` of the property "${property.name}"`, () => property.start()) ?? null;
+  callUser(`\`start\` of the expectation "${property.name}"`, () => property.start()) ?? null;
 
 const isFact = (fact: Fact | undefined): boolean => typeof fact?.at === 'number';
 
@@ -362,7 +362,7 @@ export function outcomeOf(property: Property, state: Value, observation: Observa
 
 /** A violation is an object, so `every(…)` takes it for true. */
 function refuseDroppedViolation({ name }: Property): void {
-  const dropped = unreadViolations && findLost(unreadViolations, `the property "${name}"`);
+  const dropped = unreadViolations && findLost(unreadViolations, `the expectation "${name}"`);
   if (dropped === undefined) return;
   throw new PropertyFailed(
     `it called violated(${valueWords(dropped.because)}) and did not return that: ` +

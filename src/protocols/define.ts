@@ -464,7 +464,7 @@ export function defineProtocol(definition: ProtocolDefinition): ProtocolDefiniti
   const kinds = definition.messages.map((message) => message.kind);
   assert(new Set(kinds).size === kinds.length, `${definition.name} names a message kind twice`);
   const names = [...definition.invariants, ...definition.phrases].map((property) => property.name);
-  assert(new Set(names).size === names.length, `${definition.name} names a property twice`);
+  assert(new Set(names).size === names.length, `${definition.name} names an expectation twice`);
   return Object.freeze(definition);
 }
 

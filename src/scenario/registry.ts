@@ -223,7 +223,7 @@ function registryOf(
   const roles = new Shelf<RoleDefinition>('role');
   const protocols = new Shelf<ProtocolDefinition>('protocol');
   const sections = new Shelf<SectionDefinition>('section');
-  const properties = new Shelf<RegisteredProperty>('property');
+  const properties = new Shelf<RegisteredProperty>('expectation');
   const measures = new Shelf<Measure>('measure');
   const records = new Shelf<string>('observation kind');
   const tasks = new Shelf<TaskDefinition>('task');

@@ -78,7 +78,7 @@ it.each<[string, Partial<Property>, string]>([
     for (const breaks of [false, true]) {
       const [finding, ...others] = findingsOf({ ...property, kind }, breaks);
       expect(finding).toMatchObject({ class: 'crash', property: 'all is well' });
-      expect(finding!.message).toContain(`./worker.ts: the property "all is well" is wrong: ${message}`);
+      expect(finding!.message).toContain(`./worker.ts: the expectation "all is well" is wrong: ${message}`);
       expect(others).toEqual([]);
     }
   }
@@ -190,7 +190,7 @@ it.each<[string, (balance: number) => Outcome]>([
 ])('a violation that is made in advance, as %s, counts only if it is returned', (name, observe) => {
   const [printed, { every }] = [capturePrinted(), Array.prototype];
   expect(findingsOf({ name, observe: () => observe(5) })).toEqual([]);
-  expect(printed()).toContain(`warning: the property "${name}" calls violated(…) without returning it`);
+  expect(printed()).toContain(`warning: the expectation "${name}" calls violated(…) without returning it`);
   expect(findingsOf({ name, observe: () => observe(-5) })).toMatchObject([{ class: 'fail' }]);
   expect(Array.prototype.every).toBe(every);
 });

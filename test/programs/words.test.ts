@@ -79,7 +79,7 @@ test('the processes of a hunt have the properties too', async () => {
 
 test('an error in a property names its module', async () => {
   const { findings } = await runScenario(fileOf('{ program: ./count.ts, properties: ./throws.ts }'));
-  expect(findings[0]!.message).toMatch(/^\.\/throws\.ts: the property "counts stay small" is wrong/u);
+  expect(findings[0]!.message).toMatch(/^\.\/throws\.ts: the expectation "counts stay small" is wrong/u);
 });
 
 test.each([
@@ -94,7 +94,7 @@ test.each([
     '{ program: ./count.ts, properties: ./check.ts }',
     /properties: .\/check.ts does not exist; did you mean checks.ts/u,
   ],
-  ['{ program: ./count.ts, properties: ./empty.ts }', /properties: .\/empty.ts exports no property: write/u],
+  ['{ program: ./count.ts, properties: ./empty.ts }', /properties: .\/empty.ts exports no expectation: write/u],
   ['{ program: ./count.ts, properties: ./misspelt.ts }', /misspelt.ts: .* watches "countd".*did you mean "counted"/u],
 ])('%s is refused', async (role, words) => {
   expect(await problemsOf(fileOf(role))).toMatch(words);

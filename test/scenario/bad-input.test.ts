@@ -124,7 +124,7 @@ describe('bad input is named with file, line, key and the nearest right word', (
       'a phrase of another kind',
       'sometimes: a round closed',
       'always: a round closed',
-      'is a property of kind sometimes: write "sometimes: a round',
+      'is an expectation of kind sometimes: write "sometimes: a round',
     ],
     ['an unknown measure', 'accuracy:', 'acuracy:', 'unknown measure "acuracy"; did you mean "accuracy"?'],
     ['an unreadable bound', '>= 0.90', 'about 0.9', 'expected a comparison such as ">= 0.90" or "< 5%"'],

@@ -77,7 +77,7 @@ it.each<[string, RoleWords, ...string[]]>([
     'watched: a slip',
     { watches: "'entry-comited'" },
     'refused',
-    'roles.keeper: ./keeper.ts: the property "nothing is committed" watches "entry-comited", which no role declares under "records"',
+    'roles.keeper: ./keeper.ts: the expectation "nothing is committed" watches "entry-comited", which no role declares under "records"',
     'did you mean "entry-committed"?',
   ],
   ['watched: another letter', { watches: "'entry-committad'" }, 'refused', 'did you mean "entry-committed"?'],
@@ -180,7 +180,7 @@ export default defineRole({
   const reason = 'which no role declares under "records", so it is never tested here.';
   expect(await loadScenario({ file, overrides: [], systems })).toMatchObject({
     kind: 'loaded',
-    notes: [`./keeper.ts: the property "one answer" watches "answer-given", ${reason}`],
+    notes: [`./keeper.ts: the expectation "one answer" watches "answer-given", ${reason}`],
   });
 });
 

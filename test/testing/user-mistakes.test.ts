@@ -29,10 +29,13 @@ test.each([
   ],
   [{ fingerprint: ({ n }: Untyped) => String(n) }, /^crash .*`fingerprint` of the model wrote no word/u],
   [{ next: () => ({ seen: [new Set()] }) }, /^crash .*"state.seen\[0\]" holds a Set.*`fingerprint`/u],
-  [{ properties: [property('Always', true)] }, /`kind` of the property "wish" is "Always": write 'always'/u],
+  [{ properties: [property('Always', true)] }, /`kind` of the expectation "wish" is "Always": write 'always'/u],
   [{ properties: [property('always', 'no')] }, /"wish" returned "no": it must return true or false/u],
   [{ properties: [property('eventually', [])] }, /"wish" returned an Array/u],
-  [{ properties: [property('sometimes', true), property('sometimes', false)] }, /two properties have the name "wish"/u],
+  [
+    { properties: [property('sometimes', true), property('sometimes', false)] },
+    /two expectations have the name "wish"/u,
+  ],
   [{ actionText: undefined }, /^fail 2401 /u],
 ])('a model with %o', async (parts, message) => {
   for (const order of ['bfs', 'dfs']) {

@@ -38,7 +38,7 @@ export function withCallChecks(
   { operations, called = {}, answered = {} }: Handlers,
   ask: (handler: Function, memory: Value, observation: Observation) => Outcome,
 ): Property<CallState> {
-  const owner = `the property "${property.name}"`;
+  const owner = `the expectation "${property.name}"`;
   if (operations === undefined) throw new Error(`${owner} watches calls: give it the role's \`operations\``);
   for (const handlers of [called, answered]) {
     checkKeys(`${owner} has no operation`, handlers, Object.keys(operations));

@@ -108,7 +108,7 @@ const makerOf =
     checkCall(kind, name, parts, ['protocol', 'memory', 'on', 'operations', 'called', 'answered', 'roles', 'states']);
     const { memory: first = {} } = parts;
     const on = (parts.on ?? {}) as Readonly<Record<string, Check<unknown, Value>>>;
-    const owner = `the property "${name}"`;
+    const owner = `the expectation "${name}"`;
     const watchesCalls = Object.keys({ ...parts.called, ...parts.answered }).length > 0;
     const watchesStates = 'states' in parts || 'roles' in parts;
     // An undefined `protocol` beside `on` is usually an import that failed.

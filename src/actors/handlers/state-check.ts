@@ -94,7 +94,7 @@ export function withStateCheck(
   { roles, states: check, memory }: { readonly roles?: unknown; readonly states?: unknown; readonly memory?: unknown },
   hasCallChecks: boolean,
 ): Property {
-  const owner = `the property "${property.name}"`;
+  const owner = `the expectation "${property.name}"`;
   if (typeof check !== 'function') throw new Error(`${owner} needs a function under \`states\`, beside its \`roles\``);
   const names = roleNamesIn(owner, roles);
   const watches = [...property.watches, ...new Set(names.map(([, role]) => stateKindOf(role)))];
@@ -187,7 +187,7 @@ function judgeStates(bound: BoundCheck, run: RunState, memory: unknown, observat
     });
   } catch (error) {
     if (error instanceof TypeError) error.message += downWords(down);
-    throw explained(error, 'a property only reads them, so use toSorted or a copy');
+    throw explained(error, 'an expectation only reads them, so use toSorted or a copy');
   }
   if (answer === true) return (property.kind === 'always' && NodeView.findIdleRead(views)) || satisfied;
   if (isPromise(answer)) throw asyncMistake('its `states`');

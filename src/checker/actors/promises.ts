@@ -144,7 +144,7 @@ export class Promises {
     } catch (error) {
       if (!(error instanceof PropertyFailed)) throw error;
       const thrown = error.cause === undefined ? '' : `: ${wordsOfThrown(error.cause)}${placeOfThrown(error.cause)}`;
-      throw new CheckRefused(`the property "${property.name}" is wrong: ${error.message}${thrown}`);
+      throw new CheckRefused(`the expectation "${property.name}" is wrong: ${error.message}${thrown}`);
     }
   }
 

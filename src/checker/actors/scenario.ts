@@ -81,11 +81,11 @@ function textOfScenario(system: ActorSystem, path: SystemPath, property: string,
   }
   const promise = system.promises.properties.find(({ name }) => name === property);
   if (promise !== undefined && promise.kind !== 'always') {
-    throw new CheckRefused(`"${property}" is not an always property: no single run violates it`);
+    throw new CheckRefused(`"${property}" is not an always expectation: no single run violates it`);
   }
   if ((system.system.predicates ?? []).some(({ name }) => name === property)) {
     throw new CheckRefused(
-      `"${property}" looks at whole states, which no run shows: make it a property over observations`,
+      `"${property}" looks at whole states, which no run shows: make it an expectation over observations`,
     );
   }
   const steps = stepsOf(system, path);

@@ -45,7 +45,7 @@ function judgeView(property: Property, nodes: readonly CheckedNode[], view: Syst
   } catch (error) {
     if (!(error instanceof PropertyFailed)) throw error;
     const reason = error.cause === undefined ? error.message : wordsOfThrown(error.cause) + placeOfThrown(error.cause);
-    throw new CheckRefused(`the property "${property.name}" cannot be checked: ${reason}`);
+    throw new CheckRefused(`the expectation "${property.name}" cannot be checked: ${reason}`);
   }
   return outcome;
 }

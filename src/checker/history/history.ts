@@ -87,7 +87,7 @@ function note(model: HistoryModel, history: History, { kind, data, node, at, seq
   const result = isDeclined ? null : model.keptResult(name, data.result ?? null);
   if (result === undefined) return;
   if (result !== null && holdsPrivate(data.result ?? null)) {
-    throw new HistoryRefused(`${name} returns private content, which no property sees: list it under \`ignore\``);
+    throw new HistoryRefused(`${name} returns private content, which no expectation sees: list it under \`ignore\``);
   }
   delete open[id];
   const end = { rank: ended.length, at, sequence, isDeclined, result };

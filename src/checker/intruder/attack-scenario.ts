@@ -128,7 +128,7 @@ function sometimesOf({ actors, staticKeys }: IntrudedStates): string {
     return intruderFinishes.name;
   }
   if (staticKeys.some((key) => key !== undefined)) return 'key-owned';
-  throw new CheckRefused('a scenario needs a `sometimes`: add intruderFinishes to the properties of a role');
+  throw new CheckRefused('a scenario needs a `sometimes`: add intruderFinishes to `properties` of a role');
 }
 
 export function scenarioOfAttack(
@@ -144,7 +144,7 @@ export function scenarioOfAttack(
   }
   const kind = actors.promises.properties.find(({ name }) => name === property)?.kind;
   if (kind !== undefined && kind !== 'always') {
-    return { refused: `"${property}" is not an always property: no single run violates it` };
+    return { refused: `"${property}" is not an always expectation: no single run violates it` };
   }
   try {
     const steps = new Script(states, path).lines.map((line) => `      ${line}\n`).join('');

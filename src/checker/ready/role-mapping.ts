@@ -68,7 +68,7 @@ function mapOffered(type: DataType, options: MappingOptions, offered: Offered): 
   for (const [name, { valueField }] of mapping.operations) {
     const { input, privateFields = [] } = offered.get(name)!;
     const hidden = privateFields.find((field) => field === valueField || field === mapping.keyField);
-    if (hidden !== undefined) throw new ModelRefused(`"${hidden}" of ${name} is private, so no property sees it`);
+    if (hidden !== undefined) throw new ModelRefused(`"${hidden}" of ${name} is private, so no expectation sees it`);
     if (valueField !== undefined) written.push(input.fields[valueField]!.ast);
   }
 

@@ -28,7 +28,7 @@ export const refusals = {
   heap: ['profiles and snapshots of the heap', 'take them outside the simulation'],
   locks: ['Web Locks', 'use a mutex that is written in JavaScript'],
   storage: ['Web Storage', 'keep the data in files'],
-  tests: ['node:test', 'print observations, and state properties in the scenario'],
+  tests: ['node:test', 'print observations, and state expectations in the scenario'],
 } as const satisfies Record<string, Refusal>;
 
 /** For all that the stand-in for TLS lacks. */

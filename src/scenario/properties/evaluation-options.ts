@@ -135,7 +135,7 @@ function judged(expectation: Expectation, scenario: ResolvedScenario, vocabulary
     const property = present(
       makeReadyProperty(expectation, scenario, vocabulary) ??
         propertyOfPhrase(vocabulary, expectation.phrase, expectation.kind),
-      `the property "${expectation.phrase}"`,
+      `the expectation "${expectation.phrase}"`,
     );
     return { property, breaks: expectation.kind === 'breaks' };
   }

@@ -218,7 +218,10 @@ function resolveClaim(line: Omit<ExpectationWords, 'with'>, path: KeyPath, conte
   }
   if (kind === 'breaks') return [{ kind, phrase }];
   if (actual !== kind) {
-    context.report([...path, kind], `"${promised}" is a property of kind ${actual}: write "${actual}: ${promised}"`);
+    context.report(
+      [...path, kind],
+      `"${promised}" is an expectation of kind ${actual}: write "${actual}: ${promised}"`,
+    );
   }
   return [{ kind, phrase }];
 }

@@ -24,7 +24,7 @@ import { unprintedWords } from '../resolve-context.ts';
 
 /** What looks at observations, and the kinds that it looks at. */
 interface Reader {
-  readonly what: 'property' | 'measure';
+  readonly what: 'expectation' | 'measure';
   readonly name: string;
   readonly isInvariant: boolean;
   readonly kinds: readonly string[];
@@ -33,7 +33,7 @@ interface Reader {
 }
 
 const readerOf = ({ name, watches, watchesUndeclared = [] }: Property, isInvariant: boolean): Reader => ({
-  what: 'property',
+  what: 'expectation',
   name,
   isInvariant,
   kinds: watches.filter((kind) => !isStateKind(kind)),
@@ -80,7 +80,7 @@ export function* unknownKindsOf(
     for (const kind of kinds) {
       if (declared.includes(kind) || Object.hasOwn(worldKinds, kind)) continue;
       const isOfWorld = isWorldKind(kind);
-      const subject = `the ${what} "${name}" ${what === 'property' ? 'watches' : 'reads'} "${kind}"`;
+      const subject = `the ${what} "${name}" ${what === 'expectation' ? 'watches' : 'reads'} "${kind}"`;
       if (printed.some((some) => some.has(kind))) continue;
       if (!isOfWorld && role.isProgram === true) {
         const nearest = nearestWord(kind, [...declared, ...printed.flatMap((some) => some.near(kind))]);
@@ -88,7 +88,7 @@ export function* unknownKindsOf(
         continue;
       }
       if (undeclared.includes(kind)) {
-        const message = `${subject}, which no role declares and no program prints: give the property its \`protocol\``;
+        const message = `${subject}, which no role declares and no program prints: state its \`protocol\``;
         yield { message, isWrong: true, nearest: nearestWord(kind, declared) };
         continue;
       }

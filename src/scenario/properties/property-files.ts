@@ -37,7 +37,7 @@ export async function importProperties(
   const failed = await importModules([{ name, path: resolve(dirname(file), written) }], modules);
   if (failed !== undefined) return `${written} ${failed.wrong}`;
   if (propertiesIn(modules.get(name)).length > 0) return undefined;
-  return `${written} exports no property: write \`export const NAME = always('…', { on: { KIND: (data) => … } })\``;
+  return `${written} exports no expectation: write \`export const NAME = always('…', { on: { KIND: … } })\``;
 }
 
 /** Imports the files under a scenario's key `properties`, and adds what they export to a registry. */
@@ -65,7 +65,7 @@ export async function loadPropertyFiles(
     for (const property of propertiesIn(registry.modules.get(path))) {
       const other = taken.get(property.name);
       if (other !== undefined && other.property !== property) {
-        return refuse(`the property "${property.name}" of ${path} is already defined by ${other.owner}: rename it`);
+        return refuse(`the expectation "${property.name}" of ${path} is already defined by ${other.owner}: rename it`);
       }
       taken.set(property.name, { property, standing: 'phrase', owner: path });
     }
@@ -102,14 +102,14 @@ export function problemsOfProperties(
     for (const role of rolesReadBy(property)) {
       const isOfFile = propertyFiles.some(({ path }) => path === owner);
       const place = placeOf(root, [isOfFile ? key : 'roles']);
-      const subject = `${owner}: the property "${property.name}" reads the state of "${role}"`;
+      const subject = `${owner}: the expectation "${property.name}" reads the state of "${role}"`;
       const nearest = nearestWord(role, Object.keys(nodes));
       // The property of a role may also read roles that only other scenarios have.
       const mayBeAbsent = !isOfFile && nearest === undefined && rolesReadBy(property).some((one) => one in nodes);
       if (roles.get(role)?.isProgram === true) {
         problems.push({
           ...place,
-          message: `${subject}, which is a program: let it print what the property needs, and use \`on\``,
+          message: `${subject}, which is a program: let it print what the expectation needs, and use \`on\``,
         });
       } else if (!roles.has(role) && !mayBeAbsent) {
         problems.push({

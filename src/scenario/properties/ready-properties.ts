@@ -99,7 +99,7 @@ const option = <Type extends Schema.Top>(schema: Type, about: string) => describ
 const operations = (what: string) => option(Schema.Union([Schema.String, Texts]), `The operations that ${what}.`);
 
 const mappingOptions = {
-  ignore: operations('change nothing that this property judges'),
+  ignore: operations('change nothing that this expectation judges'),
   key: option(Schema.NullOr(Schema.String), 'The input field with the key; null if there are no keys.'),
   value: option(Schema.String, 'The input field with the item or value.'),
   result: option(Schema.String, 'The field of a result that holds what was read.'),

@@ -25,7 +25,7 @@ test.each([
   ['"ping" and "other" of the role "a" both define the message "Pong"', () => role('a', { protocol: [ping, pongs] })],
   ['both define the observation "answered"', () => role('a', { protocol: [ping, answers] })],
   ['both define the option "plus"', () => role('a', { protocol: [sums, answers] })],
-  ['of the property "a" both define', () => always('a', { protocol: [ping, answers], on: {} })],
+  ['of the expectation "a" both define', () => always('a', { protocol: [ping, answers], on: {} })],
   ['needs a `protocol`', () => role('a', { protocol: [] })],
   // @ts-expect-error A replica has one protocol.
   ['takes one protocol', () => replica('a', { protocol: [sums], schema: {}, state: {}, apply: {} })],

@@ -67,7 +67,7 @@ function vocabularyLines(registry: Registry): string[] {
     [...registry.records].map(([kind, about]) => `${kind}: ${about}`),
   );
   block(
-    'Observations of the world, which properties may watch',
+    'Observations of the world, which expectations may watch',
     Object.entries(worldKinds).map(([kind, about]) => `${kind}: ${about}`),
   );
   block(

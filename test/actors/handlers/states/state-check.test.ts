@@ -132,7 +132,7 @@ test.for([
   ["always('a', { on: { copeid: () => true } })", 'did you mean "copied"'],
   ["always('a', { states: () => true })", 'name their roles'],
   ["always('no backup is ahead', { on: { copied: () => true } })", 'already defined by ./invariants.ts'],
-  ['1', 'exports no property'],
+  ['1', 'exports no expectation'],
 ] as const)('the file of %s is refused', async ([code, words]) => {
   await expect(runScenario(file, { set: { properties: ['./invariants.ts', writeProperty(code)] } })).rejects.toThrow(
     words,
