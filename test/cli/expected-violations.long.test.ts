@@ -10,7 +10,7 @@ it('is reported as such, and `why` explains the violation', async () => {
   const folder = join(temporaryFolder(), 'run');
   await orrery(['run', 'man-in-the-middle', '--out', folder, '--quiet'], engine);
   const report = readFileSync(join(folder, 'report.html'), 'utf8');
-  expect(report).toContain('The run broke the properties that its scenario expects');
+  expect(report).toContain('The run broke the expectations that its scenario lists under');
   expect(report).toContain('<th class="number">opened</th>');
   const { results } = await orrery(['why', folder, '--property', 'agreement', '--quiet'], engine);
   expect(results.at(-1)).toContain('why=told scenario=man-in-the-middle property="agreement"');
