@@ -13,6 +13,8 @@ export type Keep = 'memory' | 'disk';
 
 /** Signs with the key by which the network knows this node, and verifies what other nodes of the roster signed. */
 export interface NodeSignatures {
+  /** The public key of a deployed node. */
+  readonly ownKey?: () => Uint8Array;
   sign(bytes: Uint8Array): Uint8Array;
   verify(node: NodeId, bytes: Uint8Array, signature: Uint8Array): boolean;
 }

@@ -33,7 +33,7 @@ export interface StatisticsDefinition {
   /** The phrase that a scenario expects if it has only bounds on those. */
   readonly finished: string;
   /** From the blob of the last round; undefined if no round has a result. It must be equal on all nodes. */
-  readonly make: (section: ValueMap, blob: Uint8Array) => RunStatistics | undefined;
+  readonly make: (section: ValueMap, blob: Uint8Array, stepsCharged?: number) => RunStatistics | undefined;
   /** Undefined for a stored document of another kind. */
   readonly describe: (document: unknown) => StatisticsSection | undefined;
 }

@@ -240,6 +240,7 @@ Data leases:
   badRows badShape otherShape: the rows or their shape are invalid, or the shape differs from that of the stored rows
   consentWithoutRows rowsWithoutConsent: a person has only one of the two
   epsilonTooLarge tooFewRounds: the terms are outside what the product offers
+  otherSite: a consent is signed for another node
   noPersonColumn: the rows lack the column that names the person
   forbiddenColumns tooFewPersons: the owner's policy does not allow the product
   invalidArtifact: the artifact is altered, or contradicts itself

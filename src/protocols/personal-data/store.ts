@@ -104,28 +104,38 @@ export function enrolledPersons(vault: ActContext, only?: string): Person[] {
   });
 }
 
+/** A person's stored consent, and the revoked ones that were kept before it. */
+function historyOf(vault: Pick<ActContext, 'get'>, person: Person) {
+  const earlier = vault.get(personalHandles.consent(person));
+  const kept = (vault.get(personalHandles.revoked(person)) ?? []) as readonly AnyConsent[];
+  return { earlier, all: isConsent(earlier) ? [...kept, earlier] : kept };
+}
+
+/** Why a consent cannot be enrolled. A restored worker has forgotten revocations, so its restore counts as one. */
+export function whyOutdated(
+  vault: Pick<ActContext, 'get'>,
+  consent: AnyConsent,
+): 'revoked' | 'signedBefore' | undefined {
+  const { from } = consent.retention;
+  const { all } = historyOf(vault, consent);
+  // A consent may be revoked before it begins.
+  const revokes = ({ revocation, hash }: AnyConsent): boolean =>
+    revocation !== null && (from <= revocation.at || revokeConsent(consent, revocation.at).hash === hash);
+  if (from <= ((vault.get(personalHandles.restored) ?? '') as string) || all.some(revokes)) return 'revoked';
+  return all.some((one) => isConsent(one) && !mayReplace(consent, one)) ? 'signedBefore' : undefined;
+}
+
 /**
  * Stores a consent, and makes a key. Only a person's first consent to a data product opens a budget, so enrolling again
- * refunds nothing and replaces no lost record. Throws `ActRefused` for a consent that was revoked, or began before a
- * revocation. A restored worker has forgotten both revocations and charges: it takes only consents that begin after the
- * restore, and opens no budget.
+ * refunds nothing and replaces no lost record. A restored worker opens none. Throws `ActRefused` if it is outdated.
  */
 export function enrolPerson(vault: ActContext, node: NodeId, consent: AnyConsent, limit: Limit | null): void {
   if (!hasPersonalData(vault)) vault.put(personalHandles.format, format, 'disk');
-  const restoredAt = vault.get(personalHandles.restored) as string | undefined;
-  if (restoredAt !== undefined && consent.retention.from <= restoredAt) throw new ActRefused('revoked');
-  const earlier = vault.get(personalHandles.consent(consent));
-  const kept = (vault.get(personalHandles.revoked(consent)) ?? []) as readonly AnyConsent[];
-  const revoked = isConsent(earlier) && earlier.revocation !== null ? [...kept, earlier] : kept;
-  for (const { revocation, hash } of revoked) {
-    // A consent may be revoked before it begins.
-    if (consent.retention.from <= revocation!.at || revokeConsent(consent, revocation!.at).hash === hash) {
-      throw new ActRefused('revoked');
-    }
-  }
-  const isOutdated = [...kept, earlier].some((one) => isConsent(one) && !mayReplace(consent, one));
-  if (isOutdated) throw new ActRefused('signedBefore');
-  if (revoked !== kept) vault.put(personalHandles.revoked(consent), revoked, 'disk');
+  const fault = whyOutdated(vault, consent);
+  if (fault !== undefined) throw new ActRefused(fault);
+  const restoredAt = vault.get(personalHandles.restored);
+  const { earlier, all } = historyOf(vault, consent);
+  if (isConsent(earlier) && earlier.revocation !== null) vault.put(personalHandles.revoked(consent), all, 'disk');
   if (vault.get(personalHandles.key(consent)) === undefined) {
     vault.put(personalHandles.key(consent), vault.random(keyBytes), 'disk');
   }

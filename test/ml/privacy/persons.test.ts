@@ -11,6 +11,7 @@ import type { Model } from '../../../src/ml/models/models.ts';
 import type { TrainResult } from '../../../src/ml/tasks/local-training.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { trainPrivatelyTask } from '../../../src/protocols/learning/private-training/tasks.ts';
+import { batchAtSite } from '../../../src/protocols/learning/training/site-options.ts';
 import { file, readEntries } from '../data/site-files.ts';
 
 const clip = 0.1;
@@ -82,6 +83,19 @@ test('an update counts persons, and the many misfits of one do not refuse the si
 
 test('an update of local steps needs more rows than the four largest persons have', () => {
   expect(read([...others, ...alike]).rowsMin).toBe(50 + 3 + 3 + 3 + 1);
+});
+
+test('every batch has groupMin persons, even if those with the most rows follow each other', () => {
+  const { batchMin } = read([...others, ...alike]);
+  const subjects = [...alike, ...others.toSorted()].map((row) => row.split(',')[0]);
+  function fewestPersons(size: number): number {
+    const batches = Map.groupBy(subjects, (_, row) => Math.floor(row / size));
+    return Math.min(...Array.from(batches.values(), (batch) => new Set(batch).size));
+  }
+  for (const batch of [1, 32, 53]) {
+    expect(fewestPersons(batchAtSite(batch, subjects.length, byPerson, batchMin))).toBeGreaterThanOrEqual(3);
+    expect(fewestPersons(batchAtSite(batch, subjects.length, byPerson))).toBeLessThan(3);
+  }
 });
 
 test('rows without a person are named to the owner, and not used', () => {

@@ -5,7 +5,17 @@ import { groupsOf } from '../../../src/ml/statistics/groups.ts';
 import { momentsOf } from '../../../src/ml/statistics/moments.ts';
 import { emptyTally, personUnit } from '../../../src/ml/statistics/tallies.ts';
 import { randomInt } from '../../support/random.ts';
-import { answerToForged, columnOf, jobOfColumn, normal, pooled, pooledSums, unguarded, usual } from './pooling.ts';
+import {
+  statedEpsilon,
+  answerToForged,
+  columnOf,
+  jobOfColumn,
+  normal,
+  pooled,
+  pooledSums,
+  unguarded,
+  usual,
+} from './pooling.ts';
 
 const times = <Item>(length: number, make: (at: number) => Item): Item[] => Array.from({ length }, (_, at) => make(at));
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, one) => sum + one, 0);
@@ -180,6 +190,13 @@ describe('with noise', () => {
 
     const { variance } = pooledSums(jobOfColumn([columnOf(ages), columnOf(ages)], { scale }), { noiseMultiplier });
     expect(Number(variance) / personUnit).toBeCloseTo(2 * deviation ** 2);
+  });
+
+  test('a site that has paid twice around a reset raises the stated ε', () => {
+    const noise = { mechanism: 'dp-sgd', noiseMultiplier: 4, samplingRate: 1, steps: 1 };
+    const job = jobOfColumn([columnOf(ages)], { scale });
+    const stated = [0, 1, 2].map((steps) => statedEpsilon(job, { ...noise, epsilon: 1, delta: 1e-5 }, steps));
+    expect(stated).toEqual([1, 1, expect.closeTo(1.36, 1)]);
   });
 
   test('the figures before noise are those of the column', () => {

@@ -1,5 +1,5 @@
 /** Statistics of several sites without a network: the tasks and the integers of the secure sum, one after another. */
-import type { Value } from '../../../src/kernel/codec.ts';
+import type { Value, ValueMap } from '../../../src/kernel/codec.ts';
 import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../src/ml/floats.ts';
 import { parameterCount, type StatisticsColumn, type StatisticsModel } from '../../../src/ml/models/models.ts';
@@ -9,7 +9,7 @@ import { packColumns, packHeldOut } from '../../../src/ml/statistics/site-sums.t
 import { addTotal, sumsIn, updateOf, type Sums } from '../../../src/ml/statistics/tallies.ts';
 import { trainTask } from '../../../src/ml/tasks/training-tasks.ts';
 import { mergeTotalsTask, trainPrivatelyTask } from '../../../src/protocols/learning/private-training/tasks.ts';
-import { statisticsOf } from '../../../src/protocols/learning/training/statistics-results.ts';
+import { pooledStatistics, statisticsOf } from '../../../src/protocols/learning/training/statistics-results.ts';
 import { randomBytes, randomFraction } from '../../support/random.ts';
 import { contextOf, makeStore } from '../federation.ts';
 
@@ -93,6 +93,15 @@ const zerosOf = (model: StatisticsModel): Float32Array => new Float32Array(param
 export function pooledSums(job: Job, privacy?: object): Sums {
   const first = afterRound(job, store.put(bytesOfFloats(zerosOf(job.model))), privacy);
   return sumsIn(job.model, floatsOfBytes(store.get(privacy ? first : afterRound(job, first))));
+}
+
+/** The ε in statistics.json at a node that has heard of so many charged steps. */
+export function statedEpsilon(job: Job, privacy: ValueMap, stepsCharged: number): number {
+  const sums = afterRound(job, store.put(bytesOfFloats(zerosOf(job.model))), {
+    noiseMultiplier: privacy['noiseMultiplier'],
+  });
+  const made = pooledStatistics.make({ model: job.model as Value, privacy }, store.get(sums), stepsCharged);
+  return (made!.document as { noise: { epsilon: number } }).noise.epsilon;
 }
 
 /** The content of statistics.json. */

@@ -1,4 +1,4 @@
-/** What an aggregator holds only in a private training or one of sites, or where rounds wait for workers that compute. */
+/** What an aggregator holds only with sites or privacy, or where rounds wait for workers that compute. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Spending } from '../../../protocols/artifacts.ts';

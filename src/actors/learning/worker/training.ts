@@ -36,7 +36,7 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
   const { residual: _, ...ofTraining } = kept ?? {};
   const measure = options.clientMetrics === true ? 'models' : selectionNeedsMetrics(options) && 'training';
   const stepping = hyperparametersOf(options, round);
-  const { samples } = siteDataOf(options);
+  const { samples, batchMin } = siteDataOf(options);
   // DP-SGD draws its own batches, and so does a trainer that reads the data itself.
   const hasBatches = samples > 0 && options.privacy?.mechanism !== 'dp-sgd';
   return {
@@ -47,7 +47,7 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
     worker: presence.self,
     round,
     ...stepping,
-    ...(hasBatches && { batch: batchAtSite(stepping.batch, samples, policyOf(options)) }),
+    ...(hasBatches && { batch: batchAtSite(stepping.batch, samples, policyOf(options), batchMin) }),
     ...(strategy && { strategy, ...(kept && { kept: ofTraining }), ...(broadcast && { broadcast }) }),
     ...(kept?.trainer && { kept: ofTraining }),
     ...(clientTest !== undefined && { heldOut: clientTest }),
@@ -77,7 +77,8 @@ function weigh(
   const { enrolledWeights, samplesEach = rows } = options;
   if (enrolledWeights === undefined) return { weight: samplesEach, commands: [] };
   const counted = rowsMaxOf(enrolledWeights, self);
-  const warning = `only ${counted} of ${rows} enrolled rows count in the mean: state them in training.consent.rowsAt`;
+  const unit = options.privacy === undefined ? 'rows' : 'persons';
+  const warning = `only ${counted} of ${rows} enrolled ${unit} count in the mean: state them in training.consent.rowsAt`;
   return {
     weight: enrolledWeightOf(enrolledWeights, self, rows),
     commands: rows > counted ? [record('weight-limited', { rows, counted, warning })] : [],

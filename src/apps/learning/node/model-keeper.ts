@@ -115,7 +115,7 @@ export class ModelKeeper {
     const { folder, log, named, isListedTraining } = this.#parts;
     try {
       const sums = named(String(entry.data[modelField]));
-      const made = sums && statistics!.make(this.#section, sums);
+      const made = sums && statistics!.make(this.#section, sums, Number(entry.data['stepsCharged'] ?? 0));
       if (made === undefined) return log.say('warn', 'there are no statistics, because no round had enough sites');
       const file = writeStatistics(folder, made);
       log.say(isListedTraining === true ? 'debug' : 'info', `the statistics are in ${file}`);

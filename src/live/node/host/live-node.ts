@@ -125,7 +125,7 @@ export class LiveNode {
           blobs,
           fault,
           isDeployed,
-          signaturesOf(specification.id, options.signer),
+          signaturesOf(specification.id, options.signer, isDeployed === true ? folder.secret : undefined),
         )
       : undefined;
     this.#operations = new NodeOperations(this.#vault, folder.lives, (event) => this.#inform(event, null));

@@ -39,9 +39,10 @@ export function openLiveVault(
 }
 
 /** The node's key also signs frames and handshakes, so what an act signs has a domain of its own. */
-export function signaturesOf(self: NodeId, signer: SignerPort): NodeSignatures {
+export function signaturesOf(self: NodeId, signer: SignerPort, secret?: Uint8Array): NodeSignatures {
   const inDomain = (bytes: Uint8Array): Uint8Array => encode(['orrery signed by an act v1', bytes]);
   return {
+    ...(secret && { ownKey: () => primitivesNode.verifyingKey(secret) }),
     sign: (bytes) => signer.sign(self, inDomain(bytes)),
     verify: (node, bytes, signature) => signer.verify(node, inDomain(bytes), signature),
   };

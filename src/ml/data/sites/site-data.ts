@@ -30,6 +30,8 @@ export interface SiteParts {
   readonly areClassesReleasable: boolean;
   /** Where persons are named: any so many rows of `train` are of at least `personsMin` persons. */
   readonly rowsMin?: number;
+  /** The same for `groupMin` persons. It is left out if so many rows are enough. */
+  readonly batchMin?: number;
   /** Sentences for the site's owner alone. */
   readonly notes: readonly string[];
   readonly warnings: readonly string[];
@@ -104,7 +106,7 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
   return {
     train: { ...scaledPart(source, train, encoding, vocabulary), ...owners },
     test: scaledPart(source, test, encoding, vocabulary),
-    ...(persons.ids && { rowsMin: countRowsMin(train, rules) }),
+    ...(persons.ids && countRowsMin(train, rules)),
     isTestReleasable,
     areClassesReleasable: testedClasses.every((rows) => countPersons(rows, persons) >= policy.groupMin),
     notes: [...ofPersons, ...opened.notes],
@@ -112,9 +114,14 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
   };
 }
 
-function countRowsMin(rows: readonly number[], { persons, policy }: FillRules): number {
+function countRowsMin(
+  rows: readonly number[],
+  { persons, policy }: FillRules,
+): Pick<SiteParts, 'rowsMin' | 'batchMin'> {
   const largestFirst = [...countRowsByPerson(rows.map(persons.of)).values()].sort((a, b) => b - a);
-  return largestFirst.slice(0, policy.personsMin - 1).reduce((sum, count) => sum + count, 1);
+  const rowsFor = (least: number): number => largestFirst.slice(0, least - 1).reduce((sum, count) => sum + count, 1);
+  const batchMin = rowsFor(policy.groupMin);
+  return { rowsMin: rowsFor(policy.personsMin), ...(batchMin > policy.groupMin && { batchMin }) };
 }
 
 function refuseRows(details: readonly string[]): never {

@@ -134,12 +134,12 @@ export function requestTraining(step: LocalStep, key: string, order: Order): voi
   askVault(step, { ...pending, awaits: 'sealing' }, [sealingCall(siteOf(step, pending), step.at, order.shard)]);
 }
 
-/** At a site, a step has at least the policy's `groupMin` rows, and an update at least `personsMin` persons. */
+/** At a site, a step has at least the policy's `groupMin` persons, and an update at least `personsMin`. */
 function batchOf(options: LearnerOptions): number {
   if (options.sites === undefined) return options.batch;
   const { groupMin, personsMin } = policyOf(options);
-  const { rowsMin = personsMin } = siteDataOf(options);
-  return Math.max(options.batch, groupMin, Math.ceil(rowsMin / options.localSteps));
+  const { rowsMin = personsMin, batchMin = groupMin } = siteDataOf(options);
+  return Math.max(options.batch, batchMin, Math.ceil(rowsMin / options.localSteps));
 }
 
 const localOf = ({ state }: LocalStep): LocalState => present(state.local, 'the state of a local learner');

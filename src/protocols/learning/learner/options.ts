@@ -33,6 +33,7 @@ import {
   privateWords,
   type PrivateOptions,
 } from '../private-training/options.ts';
+import { dealTables } from '../private-training/own-tables.ts';
 import { notesOnData } from '../training/data.ts';
 import { isFlower } from '../training/flower.ts';
 import { idleLearningKeys, idlePrivacyKeys, idleSiteKeys } from '../training/idle-keys.ts';
@@ -169,6 +170,7 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
       // Unlike a federated round, a learner has no limit on its weight unless the scenario declares one.
       ...((words as LocalWords).consent?.rowsAt && prepareWeighing(words, prepared, { ...input, way })),
       ...prepareProtection(words, options, { rowsPerWorker, trainings }),
+      ...dealTables(words, input, role),
       ...(options.privacy && { plannedTrainings: trainings }),
     };
   }

@@ -9,7 +9,7 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall, VaultCommand, VaultEvent } from '../../../kernel/vault.ts';
 import { revocationCall, type Revoked } from '../../personal-data/revocation.ts';
-import { isAtSites } from '../private-training/options.ts';
+import { hasRealPersons, isAtSites } from '../private-training/options.ts';
 import { trainPrivatelyTask } from '../private-training/tasks.ts';
 import {
   applyWithdrawals,
@@ -46,9 +46,9 @@ const holdingAt = (site: Site, atUs: Micros): Holding => ({
   rows: site.sealedRows,
 });
 
-/** The act that divides dealt rows among made-up persons, and seals them. */
+/** The act that divides dealt rows among made-up persons or takes those of a table, and seals them. */
 export const sealingCall = (site: Site, atUs: Micros, shard: BlobRef | null): VaultCall =>
-  sealShard.call({ ...consentTermsOf(site, atUs), shard });
+  sealShard.call({ ...consentTermsOf(site, atUs), shard: site.options.ownPersons ?? shard });
 
 /** The acts that refuse if `openingCalls` would, and charge nothing. */
 export const checkingCalls = (site: Site, clock: Access['clock']): VaultCall[] => [
@@ -83,14 +83,22 @@ function observeOpening(options: LocalOptions, round: number, opened: OpenedRows
 }
 
 /** The task that trains on opened rows, by DP-SGD if the options ask for it. `plain` is an input of `learning/train`. */
-function trainingOn({ privacy }: LocalOptions, opened: OpenedRows, key: string, plain: ValueMap): ComputeCommand {
+function trainingOn(
+  { privacy, consent }: LocalOptions,
+  opened: OpenedRows,
+  key: string,
+  plain: ValueMap,
+): ComputeCommand {
   const unsealed = opened !== null && 'shard' in opened ? opened : undefined;
   const input: ValueMap = { ...plain, ...(unsealed && { shard: unsealed.shard }) };
   if (privacy?.mechanism !== 'dp-sgd') return { type: 'compute', task: 'learning/train', key, input };
 
   const { clip, samplingRate, steps } = privacy;
   const { entropy } = present(opened, 'the charge of a private training');
-  const persons = unsealed && { rowsOfPersons: unsealed.rowsOfPersons };
+  const persons = unsealed && {
+    rowsOfPersons: unsealed.rowsOfPersons,
+    ...(hasRealPersons(consent) && { countsPersons: true }),
+  };
   const noiseMultiplier = privacy.mock === true ? 0 : privacy.noiseMultiplier;
   const noise = { clip, noiseMultiplier, samplingRate, steps, ...persons, entropy };
   // `steps` would choose the batches by the public seed. DP-SGD must draw them in secret, from all rows.

@@ -33,7 +33,7 @@ type NoisedTraining = { readonly model: Model; readonly privacy: Noise };
 
 /** An input of `learning/train`, and the noise of DP-SGD. `entropy` names its secret seed. */
 export type TrainingOrder = typeof TrainInput.Type & {
-  readonly privacy?: Noise & { readonly entropy: BlobRef };
+  readonly privacy?: Noise & { readonly entropy: BlobRef; readonly countsPersons?: boolean };
   /** With `privacy`: the update is the trained weights, since adding a difference back would round them. */
   readonly givesWeights?: true;
 };
@@ -96,7 +96,7 @@ export function trainOnOrder(order: TrainingOrder, context: TaskContext): TrainR
   const isAtSite = privacy.rowsOfPersons === undefined;
   const owners = isAtSite ? begun.data?.owners : undefined;
   const persons = owners && { rowsOfPersons: [...countRowsByPerson(owners).values()] };
-  const samples = persons?.rowsOfPersons.length ?? begun.samples;
+  const samples = (privacy.countsPersons === true ? privacy : persons)?.rowsOfPersons?.length ?? begun.samples;
   // A site's refusal would tell the coordinator of one row, at no cost of budget.
   const trained = trainByDpSgd({ model, privacy: { skipsUnfit: isAtSite, ...privacy, ...persons } }, begun, seed);
   if (order.givesWeights) return { update: context.write(bytesOfFloats(trained.weights)), samples, loss: 0 };

@@ -254,9 +254,11 @@ export function artifactOf(options: PrivateTraining, finished: FinishedTraining)
   return artifactUnder(terms, options.model.name, finished, finished.hasOtherSettings ? [doubt] : []);
 }
 
+type PayingTerms = Pick<PrivateTerms, 'isAtSites' | 'countsSteps'> & { readonly privacy: PrivacyOptions };
+
 /** A count may come from a Byzantine node, and no honest one pays for more rounds than the budget allows. */
-function payableRounds({ privacy }: PrivateTerms, claimed: number): number {
-  if (privacy.mock) return claimed;
+function payableRounds({ privacy }: PayingTerms, claimed: number): number {
+  if (privacy.mock === true) return claimed;
 
   // Accounting for an absurd count would take seconds, so the search begins at small ones.
   let bound = 16;
@@ -268,7 +270,11 @@ function payableRounds({ privacy }: PrivateTerms, claimed: number): number {
 const resetsMax = 100;
 
 /** The rounds that were paid, and the budget that bounds them. Each `privacy reset` lets a site pay its budget again. */
-function accountForPaid(terms: PrivateTerms, begun: number, steps: number = 0): { rounds: number; budget: number } {
+export function accountForPaid(
+  terms: PayingTerms,
+  begun: number,
+  steps: number = 0,
+): { rounds: number; budget: number } {
   const { privacy, isAtSites } = terms;
   const claimed = Math.ceil(steps / privacy.steps);
   const payable = payableRounds(terms, claimed);

@@ -4,6 +4,7 @@
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { parameterCount, type Model } from '../../../ml/models/models.ts';
 import { noiseFor } from '../../../ml/privacy/accountant.ts';
 import { clipRange, countShareOf } from '../../../ml/privacy/adaptive-clipping.ts';
@@ -74,6 +75,15 @@ const Withdrawal = Schema.Struct({
   delete: described(withDefault(Schema.Boolean, false), 'Whether their keys are destroyed too.'),
 });
 
+const Table = Schema.Struct({
+  rows: described(Schema.NonEmptyString, 'A CSV file, as `orrery privacy enrol` takes it.'),
+  consents: optional(
+    Schema.NonEmptyString,
+    'A file of manifests. Rows that none covers are left out; by default all consent.',
+  ),
+  subjectColumn: described(withDefault(Schema.NonEmptyString, 'subject'), 'The column that names the person of a row.'),
+});
+
 const ConsentWords = Schema.Struct({
   purpose: described(withDefault(Name, 'training'), 'The purpose that a consent must name.'),
   dataProduct: described(withDefault(Name, 'training-data'), 'The data product that a consent must name.'),
@@ -83,7 +93,11 @@ const ConsentWords = Schema.Struct({
   ),
   rowsAt: optional(
     Schema.Record(Schema.String, Positive.check(Schema.isLessThanOrEqualTo(1_000_000_000))),
-    "Of enrolled rows: how many each worker has, by its id. It limits the worker's weight; by default to 131,071 / workers.",
+    "Of enrolled rows: how many each worker has, by its id; under dp-sgd, how many persons. It limits the worker's weight; by default to 131,071 / workers.",
+  ),
+  tables: optional(
+    Schema.Array(Table).check(Schema.isMaxLength(10_000)),
+    'Of dealt rows: your own persons in place of made-up ones, one table for each worker in order.',
   ),
   rowsPerPerson: optional(Positive, "Of dealt rows: by default 1 under dp-sgd, and otherwise a worker's whole share."),
   retention: optional(DurationUs, 'Of dealt rows: how long the made-up consents last; by default a year.'),
@@ -129,6 +143,8 @@ export type PrivateOptions = {
   readonly consent?: ConsentOptions;
   /** Only where updates are weighed by enrolled rows. */
   readonly enrolledWeights?: EnrolledWeights;
+  /** Only at a worker under `consent.tables`: pairs of a subject and their encoded rows. */
+  readonly ownPersons?: BlobRef;
 };
 
 /** Whether a node's configuration, or the sections of a scenario, have any of these keys. */
@@ -136,6 +152,14 @@ export function isPrivate(config: ValueMap): boolean {
   const { secureAggregation, privacy, consent } = (config['training'] ?? {}) as PrivateWords;
   return (secureAggregation ?? privacy ?? consent) !== undefined;
 }
+
+/** Whether each worker has persons of its own, whom the scenario's data set does not describe. */
+export const hasRealPersons = (consent: ConsentOptions | undefined): boolean =>
+  consent?.rows === 'enrolled' || consent?.tables !== undefined;
+
+/** The data files of `consent.tables`. */
+export const tableFiles = ({ consent }: PrivateWords): string[] =>
+  (consent?.tables ?? []).flatMap(({ rows, consents = [] }) => [rows, consents].flat());
 
 type Source = { readonly dataset?: string };
 
@@ -165,7 +189,7 @@ export function chargeOf(
  * whole.
  */
 export const maySharePersons = (options: Source & { readonly consent?: ConsentOptions | undefined }): boolean =>
-  isAtSites(options) || options.consent?.rows === 'enrolled' || options.consent?.rowsPerPerson !== undefined;
+  isAtSites(options) || hasRealPersons(options.consent) || options.consent?.rowsPerPerson !== undefined;
 
 /** The other keys of the section. */
 type Words = PrivateWords &
@@ -211,15 +235,18 @@ function refuseLeaks({ selection, clientMetrics, clientTest }: Words, promise: s
 
 function prepareConsent(
   words: Words,
-  { workers, rowsPerWorker, role = 'worker' }: Training,
+  { model, workers, rowsPerWorker, role = 'worker' }: Training,
 ): ConsentOptions | undefined {
   if (isAtSites(words)) {
     if (words.consent === undefined) return undefined;
-    refuse("a site's owner decides which rows are in its file, and enrols none: remove this key", 'consent');
+    refuse(
+      "a site's owner decides which rows are in its file, and enrols none: remove this key, or name a public dataset and consent.tables",
+      'consent',
+    );
   }
   const consent = words.consent ?? Schema.decodeUnknownSync(ConsentWords)({});
   if (consent.rows === 'enrolled') {
-    const idle = (['rowsPerPerson', 'retention', 'withdrawals'] as const).find((key) => key in consent);
+    const idle = (['tables', 'rowsPerPerson', 'retention', 'withdrawals'] as const).find((key) => key in consent);
     if (idle !== undefined) {
       refuse(
         'enrolled rows have real persons and consents, which `orrery privacy` manages: remove this key',
@@ -241,6 +268,11 @@ function prepareConsent(
   const late = consent.withdrawals?.find(({ round }) => round > words.rounds);
   if (late !== undefined) {
     refuse(`the training ends with round ${words.rounds}, before round ${late.round}`, 'consent', 'withdrawals');
+  }
+  if (consent.tables !== undefined) {
+    if (model.name === 'bowl') refuse('the quadratic model learns from no rows: remove this key', 'consent', 'tables');
+    if ('rowsPerPerson' in consent) refuse('the tables name the persons: remove this key', 'consent', 'rowsPerPerson');
+    return consent;
   }
   const { rowsPerPerson = words.privacy?.mechanism === 'dp-sgd' ? 1 : undefined } = consent;
   if (rowsPerPerson !== undefined && rowsPerWorker / rowsPerPerson > personsMax) {
@@ -296,7 +328,7 @@ function samplingOf(
   }
   const unfit = whyNotPrivate(model);
   if (unfit !== undefined) refuse(unfit, 'privacy', 'mechanism');
-  if (samplingRate === undefined && consent?.rows === 'enrolled') {
+  if (samplingRate === undefined && hasRealPersons(consent)) {
     refuse('only a worker knows how many persons it has, so batch gives no sampling rate: set samplingRate', 'privacy');
   }
   const persons = consent && Math.ceil(rowsPerWorker / consent.rowsPerPerson!);

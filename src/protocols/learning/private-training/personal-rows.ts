@@ -238,7 +238,7 @@ export function readPersonalRows(
       continue;
     }
     if (subject >= 0 && person === '') {
-      const remedy = isExcluded === undefined ? '' : ', or give --skip-unconsented';
+      const remedy = isExcluded === undefined ? '' : ', or enrol with --skip-unconsented';
       throw new DatasetRefused(where, `column ${quoted(subjectColumn)} is empty: name the person${remedy}`);
     }
     const found = read.map((column) => valueOf(where, fields, column, decimal, source.name));

@@ -32,7 +32,7 @@ export function joinSpending(parts: readonly (Spending | undefined)[]): Spending
 /** The entry of the vault with a site's count. The budgets of enrolled persons do not tell trainings apart. */
 export const stepCountHandle = 'site/steps';
 
-/** Noisy steps of a training: those of one charge, or in the vault their total with the latest charge's other fields. */
+/** Noisy steps of a training: of one charge, or in the vault their total with the latest charge's other fields. */
 export type StepCount = {
   readonly training: number;
   readonly steps: number;

@@ -75,7 +75,7 @@ export function termsOf(options: TrainingOptions): Terms {
       isPersonal: modelProvenance?.startsPersonal === true,
     },
     ...(isAtSites(options) && { isAtSites: true }),
-    ...('learners' in options && { countsSteps: true }),
+    ...('learners' in options && 'localSteps' in options && { countsSteps: true }),
     ...(options.privacy?.mechanism === 'dp-sgd' && options.model.name === 'process' && { trustsTrainer: true }),
   };
 }

@@ -1,7 +1,7 @@
 /** What a worker does with personal rows and with its update, in its vault. */
 import { ActRefused, defineAct, type ActContext, type AnyAct } from '../../../crypto/acts.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
-import { encode } from '../../../kernel/codec.ts';
+import { decode, encode } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -36,7 +36,7 @@ import type { Sum } from '../secure-sum/rules.ts';
 import { wordsOfIntegers } from '../secure-sum/words.ts';
 import { quorumOf } from '../training/rules.ts';
 import { entropyOf } from './entropy.ts';
-import { chargeOf, type ConsentOptions, type PrivacyOptions } from './options.ts';
+import { chargeOf, hasRealPersons, type ConsentOptions, type PrivacyOptions } from './options.ts';
 import { chargedSiteAccount, siteAccountHandle, siteAccountIn, siteRefusals, type SiteUse } from './site-budget.ts';
 
 const refusals: Readonly<Record<string, string>> = {
@@ -75,56 +75,37 @@ export type Holding = Terms & { readonly rows: BlobRef | null };
 const dayUs = 86_400_000_000;
 const none = new Uint8Array(0);
 
-/**
- * Divides a dealt shard among made-up persons, and gives the blob of their sealed rows. Only the first call enrols
- * them.
- */
-export const sealShard = defineAct(
-  'privacy/seal-shard',
-  (input: Terms & { readonly shard: BlobRef | null }, vault): BlobRef => {
-    const {
-      node,
-      shard,
-      privacy,
-      atUs,
-      consent: { purpose, dataProduct, retention = 365 * dayUs, rowsPerPerson },
-    } = input;
-    const data = shard && refusing('unfitRows', () => decodeDataset(vault.blobs.read(shard), 'shard'));
-    const count = data?.labels.length ?? quadraticSamplesPerWorker;
-    const each = rowsPerPerson ?? count;
-    if (count / each > personsMax) throw new ActRefused('noRows');
-    const isNew = !hasPersonalData(vault);
-    // A day earlier, because a simulated clock may jump back.
-    const terms = {
-      purpose,
-      dataProduct,
-      retention: { from: timestampOf(atUs - dayUs), until: timestampOf(atUs + retention) },
-    };
-    const sealed = Array.from({ length: Math.ceil(count / each) }, (_, place): SealedRows => {
-      const person = { subject: `${node}.person-${place}`, dataProduct };
-      if (isNew) {
-        enrolPerson(
-          vault,
-          node,
-          grantConsent({ ...terms, ...person }),
-          privacy && { epsilon: privacy.epsilon, delta: privacy.delta },
-        );
-      }
-      const indices = Array.from(
-        { length: Math.min(each, count - place * each) },
-        (_row, index) => place * each + index,
-      );
-      return (
-        sealRows(vault, person, data ? encodeDataset(selectSamples(data, indices)) : none) ?? {
-          ...person,
-          nonce: none,
-          sealed: none,
-        }
-      );
-    });
-    return vault.blobs.write(writeSealedRows(sealed));
-  },
-);
+type Sealing = Terms & { readonly shard: BlobRef | null };
+
+/** Pairs of a subject and their encoded rows. Under `consent.tables` the shard is that list; others are divided. */
+function personsIn({ node, shard, consent }: Sealing, vault: ActContext): (readonly [string, Uint8Array])[] {
+  if (consent.tables !== undefined) return decode(vault.blobs.read(shard!)) as [string, Uint8Array][];
+  const data = shard && refusing('unfitRows', () => decodeDataset(vault.blobs.read(shard), 'shard'));
+  const count = data?.labels.length ?? quadraticSamplesPerWorker;
+  const each = consent.rowsPerPerson ?? count;
+  return Array.from({ length: Math.ceil(count / each) }, (_, place) => {
+    const indices = Array.from({ length: Math.min(each, count - place * each) }, (_row, at) => place * each + at);
+    return [`${node}.person-${place}`, data ? encodeDataset(selectSamples(data, indices)) : none];
+  });
+}
+
+/** Gives the blob of a dealt shard's sealed rows. Only the first call enrols its persons, with made-up consents. */
+export const sealShard = defineAct('privacy/seal-shard', (input: Sealing, vault): BlobRef => {
+  const { node, privacy, atUs } = input;
+  const { purpose, dataProduct, retention: retentionUs = 365 * dayUs } = input.consent;
+  const persons = personsIn(input, vault);
+  if (persons.length > personsMax) throw new ActRefused('noRows');
+  const isNew = !hasPersonalData(vault);
+  const limit = privacy && { epsilon: privacy.epsilon, delta: privacy.delta };
+  // A day earlier, because a simulated clock may jump back.
+  const retention = { from: timestampOf(atUs - dayUs), until: timestampOf(atUs + retentionUs) };
+  const sealed = persons.map(([subject, rows]): SealedRows => {
+    const person = { subject, dataProduct };
+    if (isNew) enrolPerson(vault, node, grantConsent({ ...person, purpose, retention }), limit);
+    return sealRows(vault, person, rows) ?? { ...person, nonce: none, sealed: none };
+  });
+  return vault.blobs.write(writeSealedRows(sealed));
+});
 
 function sealedRowsOf({ rows }: Holding, vault: ActContext): readonly SealedRows[] {
   if (rows === null) throw new ActRefused('noRows');
@@ -165,7 +146,7 @@ const withdrawing = defineAct('privacy/withdraw', (input: Holding & { readonly r
 export const applyWithdrawals: typeof withdrawing = {
   ...withdrawing,
   clearsCompute: (result, input) =>
-    (input as Holding).consent.rows === 'enrolled' && (result as Withdrawn).deleted.length > 0,
+    hasRealPersons((input as Holding).consent) && (result as Withdrawn).deleted.length > 0,
 };
 
 /** Who has paid for a training. */

@@ -27,6 +27,7 @@ import {
   privacyHooks,
   type PrivateOptions,
 } from '../private-training/options.ts';
+import { dealTables } from '../private-training/own-tables.ts';
 import { workersMax } from '../round-commit/sizes.ts';
 import {
   aggregationAdvice,
@@ -245,6 +246,7 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
     ...strategy,
     ...prepareParticipation(words, input),
     ...secrecy,
+    ...dealTables(words, input, 'worker'),
     ...compressed,
     ...(hasFullResult(words) && {
       learners: { role: 'worker', count: indices?.length ?? workers, ...(indices && { indices }) },

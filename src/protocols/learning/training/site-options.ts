@@ -48,6 +48,8 @@ export type SiteData = {
   readonly testSamples: number;
   /** The fewest rows behind an update of local steps, where a person may have several. */
   readonly rowsMin?: number;
+  /** The fewest rows of a step, where a person may have several. */
+  readonly batchMin?: number;
   /** Set if too few persons are held out for their figures to leave the site. */
   readonly keepsTestFigures?: true;
   /** Set under `result: full` if each held-out class has enough persons for its counts to leave the site. */
@@ -93,11 +95,16 @@ export function faultOfCount(samples: number, sites: Pick<Sites, 'samplesMax' | 
 }
 
 /**
- * The least batch from `batch` on in which no step, not even the last, has fewer rows than the policy's `groupMin`.
+ * The least batch from `batch` on in which no step, not even the last, has fewer persons than the policy's `groupMin`.
  * After a step on one row with a suitable rate, the bias of a regression is that row's target.
  */
-export function batchAtSite(batch: number, rows: number, { groupMin }: SitePolicy): number {
-  let size = Math.max(batch, groupMin);
-  while (size < rows && rows % size > 0 && rows % size < groupMin) size += 1;
+export function batchAtSite(
+  batch: number,
+  rows: number,
+  { groupMin }: SitePolicy,
+  batchMin: number = groupMin,
+): number {
+  let size = Math.max(batch, batchMin);
+  while (size < rows && rows % size > 0 && rows % size < batchMin) size += 1;
   return size;
 }

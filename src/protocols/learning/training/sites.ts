@@ -32,6 +32,7 @@ import { hasBase, unconfirmedSetting } from '../../../ml/training/trainer-statem
 import { ownOptionsOf } from '../../data-sets/words.ts';
 import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import type { SiteDefinition, SiteOwner, SiteRead, SiteRules } from '../../sites.ts';
+import { tableFiles } from '../private-training/options.ts';
 import { earlierMarks, encodingIn, trainedOf, type StartWords } from './provenance.ts';
 import { hasFullResult, heldOutAdvice } from './site-metrics.ts';
 import {
@@ -305,8 +306,8 @@ function written(
   const test = testSamples === 0 ? null : write(encodeDataset(parts.test));
   const kept = test !== null && !parts.isTestReleasable && ({ keepsTestFigures: true } as const);
   const classes = hasFullResult(words) && parts.areClassesReleasable && ({ releasesClasses: true } as const);
-  const { rowsMin = 0 } = parts;
-  const least = rowsMin > plannedRows && { rowsMin };
+  const { rowsMin = 0, batchMin } = parts;
+  const least = { ...(rowsMin > plannedRows && { rowsMin }), ...(batchMin !== undefined && { batchMin }) };
   return { train: write(encodeDataset(parts.train)), test, samples, testSamples, ...kept, ...classes, ...least };
 }
 
@@ -355,12 +356,13 @@ function notesOnBatch({ batch, privacy, localSteps }: Words, parts: SiteParts, p
   if (batch === undefined || privacy?.mechanism === 'dp-sgd') return [];
   if (localSteps !== undefined) {
     const { groupMin, personsMin } = policy;
-    const { rowsMin = personsMin } = parts;
-    const note = `It raises the batch until a step has ${counted(groupMin, 'row')}, and an update ${rowsMin}.`;
-    return batch < Math.max(groupMin, personsMin, rowsMin / localSteps) ? [note] : [];
+    const { rowsMin = personsMin, batchMin = groupMin } = parts;
+    const note = `It raises the batch until a step has ${counted(batchMin, 'row')}, and an update ${rowsMin}.`;
+    return batch < Math.max(batchMin, personsMin, rowsMin / localSteps) ? [note] : [];
   }
-  const used = batchAtSite(batch, parts.train.labels.length, policy);
-  return used === batch ? [] : [`It takes batches of ${used}, so that none has fewer rows than its groupMin.`];
+  const used = batchAtSite(batch, parts.train.labels.length, policy, parts.batchMin);
+  const unit = parts.batchMin === undefined ? 'rows' : 'persons';
+  return used === batch ? [] : [`It takes batches of ${used}, so that none has fewer ${unit} than its groupMin.`];
 }
 
 /** Beyond so many sites, only warnings are shown. */
@@ -431,7 +433,7 @@ export function siteHooks(
 ): Pick<SectionDefinition, 'files' | 'filesOfNode' | 'optionalFiles' | 'notesOnMissingFiles' | 'siteOf'> {
   const wordsOf = (section: ValueMap): Words => section as ValueMap & Words;
   return {
-    files: (section) => [...sharedFiles(section), ...simulatedFiles(wordsOf(section))],
+    files: (section) => [...sharedFiles(section), ...simulatedFiles(wordsOf(section)), ...tableFiles(section)],
     filesOfNode: sharedFiles,
     optionalFiles: (section) => policyFiles(wordsOf(section)),
     notesOnMissingFiles: (section, input) => notesOnMissingPolicies(wordsOf(section), { ...input, way }),

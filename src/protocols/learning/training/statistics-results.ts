@@ -11,6 +11,7 @@ import { deviationOf, meanOf } from '../../../ml/statistics/moments.ts';
 import { personUnit, scoredClasses, sumsIn, type Sums, type Tally } from '../../../ml/statistics/tallies.ts';
 import { CountSchema as Count } from '../../define.ts';
 import type { StatisticsDefinition, StatisticsSection } from '../../statistics.ts';
+import { accountForPaid } from '../private-training/artifact.ts';
 import type { PrivacyOptions } from '../private-training/options.ts';
 import { trainingFinished } from './invariants.ts';
 
@@ -338,10 +339,13 @@ export const pooledStatistics: StatisticsDefinition = {
   isWanted: (section) => section['statistics'] !== undefined,
   absentMeasures: ['accuracy', 'loss', 'metrics'],
   finished: trainingFinished.name,
-  make(section: Section, blob) {
-    const { model } = section;
+  make({ model, privacy }: Section, blob, stepsCharged) {
     if (model?.name !== 'statistics') return undefined;
-    const document = statisticsOf(model, sumsIn(model, floatsOfBytes(blob)), section.privacy);
+    const spent = privacy && {
+      ...privacy,
+      epsilon: accountForPaid({ privacy, isAtSites: true }, 0, stepsCharged).budget,
+    };
+    const document = statisticsOf(model, sumsIn(model, floatsOfBytes(blob)), spent);
     return document && { document, lines: linesOf(wordsOf(document)) };
   },
   describe: (document) => (Schema.is(Statistics)(document) ? wordsOf(document) : undefined),

@@ -4,7 +4,7 @@
 import { builtInStrategies } from '../../../ml/strategies/built-in.ts';
 import type { PrepareInput } from '../../define.ts';
 import { prepareEnrolledWeights, totalWeightOf } from '../private-training/enrolled-weights.ts';
-import type { PrivateOptions, PrivateWords } from '../private-training/options.ts';
+import { hasRealPersons, type PrivateOptions, type PrivateWords } from '../private-training/options.ts';
 import type { LearningOptions } from './learning.ts';
 import { workersPerRound } from './participation.ts';
 import { federatedRounds, type WithWay } from './site-options.ts';
@@ -19,12 +19,12 @@ const isDpFedAvg = ({ privacy }: Words): boolean => privacy?.mechanism === 'dp-f
 /** Throws `SectionRefused`. */
 export function prepareWeighing(words: Words, { train }: LearningOptions, input: WithWay<PrepareInput>): Weighing {
   if (hasSites(words)) return isDpFedAvg(words) ? { samplesEach: 1 } : {};
-  if (words.consent?.rows !== 'enrolled') return {};
+  if (!hasRealPersons(words.consent)) return {};
   // The quadratic model has no rows, and the noise of DP-FedAvg is calibrated to equal weights.
   if (train === null || isDpFedAvg(words)) return { samplesEach: 1 };
   const { role } = input.way ?? federatedRounds;
   const workers = input.indices?.[role] ?? [...Array(input.counts[role]).keys()];
-  return { enrolledWeights: prepareEnrolledWeights(words.consent.rowsAt, workers, role) };
+  return { enrolledWeights: prepareEnrolledWeights(words.consent!.rowsAt, workers, role) };
 }
 
 /** Of the built-in strategies, only SCAFFOLD reads which share of all samples a round has merged. */

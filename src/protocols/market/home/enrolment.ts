@@ -2,6 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
 import { decode } from '../../../kernel/codec.ts';
+import { toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -100,8 +101,10 @@ function manifestsOf({ product, consents, madeUp }: Enrolment, rows: RowsBySubje
 function consentsOf(input: Enrolment, rows: RowsBySubject, vault: ActContext): ReadonlyMap<string, AnyConsent> {
   const manifests = manifestsOf(input, rows, vault);
   if (!Array.isArray(manifests) || !manifests.every(isConsent)) refuse('invalidConsent');
+  const site = vault.signatures.ownKey?.();
   for (const consent of manifests) {
     if (hasWrongSignature(vault.primitives, consent)) refuse('invalidConsent');
+    if (site && consent.signed && consent.signed.site !== toHex(site)) refuse('otherSite');
     const fault = faultOfConsent(consent, consent.subject, { ...consent, at: input.at });
     if (fault !== undefined && fault !== 'notYetValid') refuse(fault);
     if (consent.dataProduct !== input.product) refuse('otherUse');

@@ -116,6 +116,7 @@ export const ownerAdvice = {
     'a restored owner cannot know what its persons have spent, so it enrols none: join in a new folder with its ' +
     '--wallet, and get consents to new budgets',
   signedBefore: signedBeforeAdvice,
+  otherSite: 'a consent is signed for another node: have it signed for the key that `orrery privacy key --site` prints',
   otherUse: 'a consent is for another data product',
   madeUpConsents: 'only a simulation makes up consents: give the manifests',
   badShape: 'rows need a valid shape',

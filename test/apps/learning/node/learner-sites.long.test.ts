@@ -195,21 +195,22 @@ test('over tunnels, a site that pays two budgets around a kill and a reset has b
   });
   project.write('site/rows.csv', visits(80));
   project.write('site/policy.yaml', 'person: patient\nepsilonMax: 50');
-  const startSite = () => project.start('worker-00', '--site', project.path('site'));
+  const folders = [`${dataOf('tunnel-client-00')}/worker-00`, `${dataOf('aggregator-00')}/client-00`];
+  const startSite = () => project.start('tunnel-client-00', '--site', project.path('site'));
 
-  const nodes = ['gateway-00', 'client-00'].map((id) => project.start(id));
+  const nodes = ['gateway-00', 'aggregator-00'].map((id) => project.start(id));
   const before = startSite();
   await before.says(({ message, data }) => message === 'budget-charged' && Number(data?.['round']) >= 2);
   await before.signal('SIGKILL');
-  await project.output(`privacy reset ${dataOf('worker-00')}`);
+  await project.output(`privacy reset ${folders[0]}`);
   nodes.push(startSite());
   await waitFor(nodes.slice(1), finished);
   await stop(nodes);
 
-  const { site } = JSON.parse(await project.output(`privacy spent ${dataOf('worker-00')} --json`));
+  const { site } = JSON.parse(await project.output(`privacy spent ${folders[0]} --json`));
   expect(site.spent).toBeGreaterThan(noise.epsilon);
-  for (const id of ['worker-00', 'client-00']) {
-    const artifact = JSON.parse(project.read(`${dataOf(id)}/${id}/artifact.json`));
+  for (const folder of folders) {
+    const artifact = JSON.parse(project.read(`${folder}/artifact.json`));
     expect(artifact).toMatchObject({ epsilon: site.spent, guarantees: [{ unit: 'person' }] });
   }
 });

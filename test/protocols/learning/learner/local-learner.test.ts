@@ -188,8 +188,8 @@ test.each([
   expect(pupil.observed('site-released').flatMap(({ figures }) => Object.keys(figures!).sort())).toEqual(leaving);
 });
 
-test('a site raises the batch until an update has enough persons', () => {
-  const pupil = new Pupil({ ...atSite, privacy: undefined, batch: 1, site: { ...atSite.site, rowsMin: 9 } });
+test.each(['rowsMin', 'batchMin'])('a site raises the batch until it has enough persons (%s)', (key) => {
+  const pupil = new Pupil({ ...atSite, privacy: undefined, batch: 1, site: { ...atSite.site, [key]: 9 } });
   pupil.train();
   expect(pupil.commands.at(-1)).toMatchObject({ input: { batch: 9 } });
 });

@@ -38,3 +38,8 @@ test.each([3, 9])('ε is that of the %d rounds that a site paid for, also beyond
   expect(artifact.budget > 2).toBe(mostPaid === 9);
   expect(verify(artifact)).toContain(`Recomputed from its ${mostPaid} steps`);
 });
+
+test('federated rounds that list their learners are counted, although no site has stated its steps', () => {
+  const listing = { ...options, learners: { role: 'worker', count: 2 } };
+  expect(artifactOf(listing as unknown as Parameters<typeof artifactOf>[0], finished).rounds).toBe(2);
+});

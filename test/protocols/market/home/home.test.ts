@@ -5,8 +5,10 @@ import { defineAct, type ActContext } from '../../../../src/crypto/acts.ts';
 import { Vault } from '../../../../src/crypto/vault.ts';
 import { blobsForActs } from '../../../../src/host/vault-ports.ts';
 import { encode, type Value, type ValueMap } from '../../../../src/kernel/codec.ts';
+import { toHex } from '../../../../src/kernel/encoding/bytes.ts';
 import { BlobStore, type BlobRef } from '../../../../src/kernel/storage/blobs.ts';
 import { withProgram, type ProgramCall } from '../../../../src/kernel/user-code/programs.ts';
+import { signaturesOf } from '../../../../src/live/node/host/node-vault.ts';
 import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
@@ -21,6 +23,7 @@ import { epsilonOf, withCharge, type Charge } from '../../../../src/protocols/pe
 import { chargesMax, withBoundedCharge } from '../../../../src/protocols/personal-data/charges.ts';
 import { grantConsent } from '../../../../src/protocols/personal-data/consent.ts';
 import { revokeConsents } from '../../../../src/protocols/personal-data/revocation.ts';
+import { signConsent } from '../../../../src/protocols/personal-data/signatures.ts';
 import { accountsOf, entriesAfterRestore } from '../../../../src/protocols/personal-data/store.ts';
 import { randomBytes } from '../../../support/random.ts';
 
@@ -30,6 +33,10 @@ const consentOf = (subject: string, until = 2030, dataProduct = 'vitals') =>
 const [ada, bo] = [consentOf('ada'), consentOf('bo')];
 const shape = { classes: ['well', 'ill'], columns: { pulse: { mean: 80, deviation: 10 } } };
 const usual = { shape, rows: 'subject,pulse,label\nada,60,well\nbo,100,ill\n', consents: [ada, bo] };
+
+const secretOf = (number: number): Uint8Array => new Uint8Array(32).fill(number);
+const signedFor = (site: number) =>
+  signConsent(primitivesNode, secretOf(9), ada, toHex(primitivesNode.verifyingKey(secretOf(site))), year(2021));
 
 const claimOf = (account: string, file: Uint8Array) => ({
   claim: { requester: 'requester', possession: possessionOf(account, file) },
@@ -47,6 +54,7 @@ class Clinic {
     { name: 'owner', acts: [this.#act] },
     {
       primitives: { ...primitivesNode, isDeployed: true },
+      signatures: signaturesOf('owner-00', { sign: () => secretOf(0), verify: () => false }, secretOf(1)),
       blobs: this.blobs,
       random: (bytes) => new Uint8Array(randomBytes(bytes)),
       write: () => undefined,
@@ -107,6 +115,7 @@ describe('an enrolment', () => {
     ['invalidConsent', { consents: [ada, { ...bo, purpose: 'adverts' }] }],
     ['expired', { consents: [ada, consentOf('bo', 2025)] }],
     ['otherUse', { consents: [ada, consentOf('bo', 2030, 'scans')] }],
+    ['otherSite', { consents: [signedFor(2), bo] }],
     ['rowsWithoutConsent', { consents: [ada] }],
     ['consentWithoutRows', { consents: [ada, bo, consentOf('cy')] }],
     ['madeUpConsents', { consents: undefined, madeUp: { purpose: 'triage', until: year(2030) } }],
@@ -120,6 +129,10 @@ describe('an enrolment', () => {
     const clinic = new Clinic();
     expect(() => clinic.enrol(changes)).toThrow(new Error(reason));
     expect(clinic.vault.entries('disk')).toEqual([]);
+  });
+
+  test('takes a consent that is signed for its own node', () => {
+    expect(new Clinic().enrol({ consents: [signedFor(1), bo] }).product().stock!.shape.persons).toBe(2);
   });
 
   test('is refused after a restore, even with later consents', () => {

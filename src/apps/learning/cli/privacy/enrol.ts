@@ -4,7 +4,7 @@
  */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { ActRefused, type ActContext } from '../../../../crypto/acts.ts';
+import type { ActContext } from '../../../../crypto/acts.ts';
 import { equalBytes } from '../../../../kernel/encoding/bytes.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../../../kernel/ids.ts';
 import { counted } from '../../../../kernel/text/plain-words.ts';
@@ -13,7 +13,7 @@ import { fewOf } from '../../../../ml/data/own-samples.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { largeDelta } from '../../../../protocols/learning/private-training/delta-advice.ts';
-import { rowsMaxOf, type EnrolledWeights } from '../../../../protocols/learning/private-training/enrolled-weights.ts';
+import { rowsMaxOf } from '../../../../protocols/learning/private-training/enrolled-weights.ts';
 import { readPersonalRows, type RowForm } from '../../../../protocols/learning/private-training/personal-rows.ts';
 import type { TrainingOptions } from '../../../../protocols/learning/training/options.ts';
 import { budgetFaults, type Limit } from '../../../../protocols/personal-data/budget.ts';
@@ -32,6 +32,7 @@ import {
   personsMax,
   sealRows,
   signedBeforeAdvice,
+  whyOutdated,
   type Account,
   type SealedRows,
 } from '../../../../protocols/personal-data/store.ts';
@@ -43,7 +44,7 @@ import { inOneEncoding } from './enrolled-encoding.ts';
 import { numberOf } from './flag-values.ts';
 import { siteKeyOf } from './signing.ts';
 import { loadTraining, rowFormIn, type LoadedTraining } from './training-scenario.ts';
-import { blobOfRows, findWorkerFolder, isOfTraining, StoppedWorker, workerOf } from './worker-folder.ts';
+import { blobOfRows, findWorkerFolder, isOfTraining, peek, StoppedWorker, workerOf } from './worker-folder.ts';
 
 export interface EnrolFlags {
   readonly consent: string;
@@ -70,6 +71,7 @@ type Enrolled = NonNullable<ReturnType<StoppedWorker['enrolled']>>;
 
 const otherDataRemedy = 'enrol all persons in one command, or use a new data product';
 const staysEnrolled = 'An earlier enrolment stays in use until `orrery privacy revoke`.';
+const revokedWords = 'has revoked their consent: only a new one that begins after the revocation counts';
 
 function refuse(message: string): never {
   throw new CommandRefused(`${message}. No person was enrolled.`);
@@ -94,10 +96,23 @@ export class Screening {
     this.#say = say;
   }
 
-  leaveOut(subject: string, why: string): [] {
+  leaveOut(subject: string, why: string, effect: string = staysEnrolled): [] {
     this.leftOut.add(subject);
-    this.#say(`warning: ${fewOf([subject])} is left out: ${why}. ${staysEnrolled}`);
+    this.#say(`warning: ${fewOf([subject])} is left out: ${why}. ${effect}`);
     return [];
+  }
+
+  /** Under `skipsUnconsented`: leaves out the persons who have withdrawn, or signed, since these consents were made. */
+  skipOutdated(consents: readonly AnyConsent[]): void {
+    const folder = this.skipsUnconsented ? this.#folder() : undefined;
+    if (folder === undefined) return;
+    const faults = peek(findWorkerFolder(folder, undefined, true), (vault) =>
+      consents.map((one) => whyOutdated(vault, one)),
+    );
+    for (const [at, { subject }] of consents.entries()) {
+      if (faults[at] === 'signedBefore') this.leaveOut(subject, signedBeforeAdvice);
+      if (faults[at] === 'revoked') this.leaveOut(subject, `this person ${revokedWords}`, 'Their rows stay unused.');
+    }
   }
 
   /** The checked manifest, unless it is signed wrongly or for another site. */
@@ -156,6 +171,7 @@ export function readConsents(
     }
     consents.set(subject, consent);
   }
+  screening?.skipOutdated([...consents.values()]);
   for (const subject of screening?.leftOut ?? []) consents.delete(subject);
   return consents.size > 0 ? consents : refuse(`${path} has no consent that holds here`);
 }
@@ -249,13 +265,10 @@ function enrolAll(vault: ActContext, before: Enrolled, enrolment: Enrolment, not
     refuse(`a worker holds at most ${personsMax} persons: enrol the others at another worker`);
   }
   for (const consent of consents.values()) {
-    try {
-      enrolPerson(vault, node, consent, limit);
-    } catch (error) {
-      if ((error as Error).message === 'signedBefore') refuse(`${consent.subject}: ${signedBeforeAdvice}`);
-      if (!(error instanceof ActRefused) || error.message !== 'revoked') throw error;
-      refuse(`${consent.subject} has revoked their consent: only a new one that begins after the revocation counts`);
-    }
+    const fault = whyOutdated(vault, consent);
+    if (fault === 'signedBefore') refuse(`${consent.subject}: ${signedBeforeAdvice}`);
+    if (fault === 'revoked') refuse(`${consent.subject} ${revokedWords}. --skip-unconsented enrols the others`);
+    enrolPerson(vault, node, consent, limit);
   }
   const all = inOneEncoding(
     vault,
@@ -307,11 +320,13 @@ function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrol
 }
 
 /** Tells of a limited weight while the scenario can still be changed. */
-function weightWarnings(weights: EnrolledWeights | undefined, node: NodeId, rows: number, key: string): string[] {
-  const rowsMax = weights === undefined ? Infinity : rowsMaxOf(weights, node);
-  if (rows <= rowsMax) return [];
-  const remedy = `give each worker's rows in ${key}.consent.rowsAt, in the scenario of every node`;
-  return [`warning: ${node} will weigh as if it had only ${counted(rowsMax, 'row')}: ${remedy}.`];
+function weightWarnings({ options, way }: LoadedTraining, { node, consents }: Enrolment, rows: number): string[] {
+  const { enrolledWeights, privacy } = options as unknown as TrainingOptions;
+  const [count, unit] = privacy === undefined ? [rows, 'row'] : [consents.size, 'person'];
+  const countMax = enrolledWeights === undefined ? Infinity : rowsMaxOf(enrolledWeights, node);
+  if (count <= countMax) return [];
+  const remedy = `give each worker's ${unit}s in ${way.key}.consent.rowsAt, in the scenario of every node`;
+  return [`warning: ${node} will weigh as if it had only ${counted(countMax, unit)}: ${remedy}.`];
 }
 
 /** The persons are enrolled by now, so a failure here is no failure of the command. */
@@ -335,7 +350,7 @@ export async function enrol(
   const node = workerOf(folder, flags.id);
   const training = await loadTraining(name, flags.set, 'deployed', surroundings);
   const { file, scenario, way } = training;
-  const { consent: terms, privacy, modelProvenance, enrolledWeights } = training.options as unknown as TrainingOptions;
+  const { consent: terms, privacy, modelProvenance } = training.options as unknown as TrainingOptions;
   if (terms === undefined) {
     refuse(`the workers of ${file} train on dealt rows: set ${way.key}.consent.rows to enrolled`);
   }
@@ -368,7 +383,7 @@ export async function enrol(
       0,
     );
     terminal.result(`Enrolled ${counted(consents.size, 'person')} with ${counted(rows, 'new row')} at ${node}.`);
-    if (isWorker) notes.push(...weightWarnings(enrolledWeights, node, rows, way.key));
+    if (isWorker) notes.push(...weightWarnings(training, enrolment, rows));
     for (const remark of [...notes, ...remarksOn(accounts, enrolment, way.key)]) terminal.words(remark);
     if (flags.rows !== undefined) {
       terminal.words(`${flags.rows} still has the rows in the clear, and no deletion reaches it.`);

@@ -1,5 +1,5 @@
-import { counted } from '../../../../kernel/text/plain-words.ts';
 /** `orrery privacy revoke`, `delete` and `reset`. */
+import { counted } from '../../../../kernel/text/plain-words.ts';
 import { isVaultLost } from '../../../../live/node/storage/vault-mark.ts';
 import { resetSiteAccount } from '../../../../protocols/learning/private-training/site-budget.ts';
 import { resetSpending } from '../../../../protocols/learning/private-training/spending.ts';

@@ -183,3 +183,15 @@ test.each([
   expect(stdout).toContain('1 person with 1 new row');
   expect(stderr).toContain(words);
 });
+
+test.each(['revoke', 'delete'])('after a %s, the old files enrol the other persons on request', async (verb) => {
+  const project = await Signing.begin();
+  await project.output(enrol());
+  await project.output(`privacy ${verb} ada ${site}`);
+  expect(await project.refusal(enrol())).toContain('--skip-unconsented');
+
+  const { stdout, stderr } = await project.orrery(`${enrol()} --skip-unconsented`);
+  expect(stdout).toContain('1 person with 1 new row');
+  expect(stderr).toContain('"ada" is left out: this person has revoked');
+  expect(await project.accounts(site)).toMatchObject({ ada: { consent: 'revoked', hasKey: verb === 'revoke' } });
+});

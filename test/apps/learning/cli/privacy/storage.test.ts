@@ -112,9 +112,9 @@ test.each([
 });
 
 test.for([
-  [2, true],
-  [3, false],
-] as const)('enrolling 3 rows where %i count warns: %s', async ([rows, warns]) => {
+  [1, true],
+  [2, false],
+] as const)('under DP-SGD, enrolling 2 persons where %i count warns: %s', async ([rows, warns]) => {
   const project = new PrivateProject();
   project.write(
     'clinic.yaml',
@@ -122,5 +122,5 @@ test.for([
   );
   await project.consent('ada 007');
   const { exitCode, stderr } = await project.orrery(enrol);
-  expect([exitCode, stderr.includes(`worker-00 will weigh as if it had only ${rows} rows`)]).toEqual([0, warns]);
+  expect([exitCode, stderr.includes(`worker-00 will weigh as if it had only ${rows} person`)]).toEqual([0, warns]);
 });
