@@ -36,7 +36,7 @@ export function giveShape(step: Step, { state }: Own<State>, from: NodeId, wante
 export const lacksCommonModel = ({ training, common }: Run, { done }: DataLease): boolean =>
   training.joint !== undefined && done > (common?.round ?? 0);
 
-/** Asks once in each status period, until the turn is nearly over. */
+/** Asks the requester for the common model once in each status period, until the turn is nearly over. */
 export function askForCommonModel(step: Step, own: Own<State>, lease: DataLease): void {
   const { id, node, done } = lease;
   if (isTurnEnding(step, lease)) return giveUp(step, own, id, 'noCommonModel');

@@ -29,7 +29,7 @@ export function giveUp(step: Step, own: Own<State>, lease: Digest, reason: Owner
   step.observe('lease-given-up', { lease, reason, details });
 }
 
-/** An owner that waits ends a lease with an eighth of the turn left, so that the ledger does not blame it. */
+/** Whether only an eighth of the turn is left. A waiting owner then ends the lease, before the ledger blames it. */
 export const isTurnEnding = ({ height }: Step, { deadline, turnBlocks }: DataLease): boolean =>
   deadline - height <= turnBlocks / 8;
 

@@ -1,5 +1,5 @@
 /**
- * The weights of updates from enrolled rows. As with dealt rows, an update weighs as much as its worker has rows.
+ * The weights of updates from enrolled rows: their worker's rows. Under DP-SGD, read persons for rows in this file.
  *
  * Aggregators cannot count those rows, and a round weighs less than `mergedSamplesMax`. So each worker has a limit:
  * the rows that the scenario declares for it, or else an equal part of what a round can weigh.

@@ -128,7 +128,11 @@ export const idlePrivacyKeys: readonly IdleKeys[] = [
       at('aggregate') !== 'fltrust',
     'privacy.samplingRate decides the size of a step',
   ),
-  onlyWith('consent.rows', ['enrolled'], ['consent.rowsAt']),
+  idleIf(
+    ['consent.rowsAt'],
+    ({ at }) => at('consent.rows') !== 'enrolled' && at('consent.tables') === undefined,
+    'the rows are neither enrolled nor of consent.tables',
+  ),
   idleIf(
     ['consent.rowsAt'],
     ({ at }) => at('privacy.mechanism') === 'dp-fedavg' || at('model') === 'bowl',

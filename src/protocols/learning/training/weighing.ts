@@ -49,19 +49,20 @@ export function withShareOfRound<Options extends StrategyOptions>(
   if (isDpFedAvg(words)) return { ...options, strategy: { ...strategy, share: words.privacy?.samplingRate ?? asked } };
   if (hasSites(words)) return { ...options, strategy: { ...strategy, share: asked } };
   if (enrolledWeights === undefined) return options;
-  const samples = totalWeightOf(enrolledWeights);
+  // Under DP-SGD persons weigh, and a file for an earlier Orrery declares rows.
+  const samples = words.privacy === undefined ? totalWeightOf(enrolledWeights) : undefined;
   return { ...options, strategy: { ...strategy, ...(samples === undefined ? { share: asked } : { samples }) } };
 }
 
 export function weighingAdvice(words: Words): string[] {
   const { consent } = words;
-  if (hasSites(words) && choiceOf(words)['name'] === 'scaffold' && !isDpFedAvg(words)) {
+  const isTotalUnknown = hasSites(words) || (hasRealPersons(consent) && words.privacy !== undefined);
+  if (isTotalUnknown && choiceOf(words)['name'] === 'scaffold' && !isDpFedAvg(words)) {
     return [
       'training.strategy needs the share of all samples in a round, and takes the share of the sites that are asked.',
     ];
   }
-  if (consent?.rows !== 'enrolled' || consent.rowsAt !== undefined) return [];
-  if (isDpFedAvg(words) || !mayReadShare(words)) return [];
+  if (!hasRealPersons(consent) || consent!.rowsAt !== undefined || isTotalUnknown || !mayReadShare(words)) return [];
   return [
     'training.strategy may need the share of all rows that took part in a round, which is only estimated ' +
       'when a worker is missing or not selected: set training.consent.rowsAt',

@@ -38,7 +38,7 @@ export const listingFields = {
   turnBlocks: between(1, dataLeaseLimits.turnBlocks),
   /** The SHA-256 of the file that lists the hashes of its consents. */
   manifests: DigestSchema,
-  /** `inputs` are the dimensions of one row. An owner that keeps its number of `rows` states that of its persons. */
+  /** `inputs` are the dimensions of one row. An owner that hides its number of `rows` states that of its persons. */
   shape: Schema.Struct({
     persons: CountSchema,
     rows: CountSchema,

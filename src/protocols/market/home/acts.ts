@@ -48,7 +48,7 @@ export type Cohort = {
 export type Stock = {
   readonly cohort: Cohort;
   readonly shape: Listing['shape'];
-  /** The mean rows of a person then, rounded down to a power of two: a refusal for too much work would tell it. */
+  /** Where persons count: their mean rows, rounded down to a power of two, since `tooMuchWork` can reveal it. */
   readonly rowsEach?: number;
   readonly vocabulary: number | null;
   readonly about: string;

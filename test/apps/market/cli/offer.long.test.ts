@@ -176,7 +176,7 @@ test("an owner's PyTorch trainer trains and scores a lease under its policy (nee
   expect(await offer(...files.flags, ...terms)).toMatchObject({ exitCode: 0 });
   const leasing = lease('--model', 'trainer', '--rounds', '2');
   await owner.says('orrery market offer vitals --approve');
-  const [request] = (await offer()).json['unapproved'] as string[];
+  const [request] = (await offer()).json['unapproved'] as unknown as string[];
   expect(await offer(...request!.split(' ').slice(-2))).toMatchObject({ exitCode: 0 });
   const id = await leasing;
   expect(await model(id)).toMatchObject({ exitCode: 0 });

@@ -55,6 +55,11 @@ test('SCAFFOLD gets the declared total, or else the share of selected workers', 
   expect(prepared(words).strategy!.share).toBe(2 / 3);
 });
 
+test('under DP-SGD, SCAFFOLD does not divide persons by declared rows', () => {
+  const noise = { mechanism: 'dp-sgd', epsilon: 99, noiseMultiplier: 5, samplingRate: '100%' };
+  expect(prepared({ strategy: 'scaffold', privacy: noise, ...declaring(200, 4, 1) }).strategy!.share).toBe(1);
+});
+
 test('rows are declared for every worker and no other', () => {
   expect(() => prepared(declaring(1, 2))).toThrow('lacks worker-02');
   expect(() => prepared(declaring(1, 2, 3, 4))).toThrow('no such worker');

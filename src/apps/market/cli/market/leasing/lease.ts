@@ -147,6 +147,8 @@ function chooseSeveral(offered: readonly Product[], written: readonly string[], 
 
   const escrow = products.reduce((sum, { price }) => sum + toBigInt(price) * BigInt(rounds), 0n);
   const purposes = [...new Set(products.map(({ purpose }) => purpose))].join(' and ');
+  const mayMixUnits = new Set(products.map(({ shape }) => shape.rows > shape.persons)).size > 1;
+  const mixed = mayMixUnits ? '. Warning: some owners weigh by their rows, and others only by their persons' : '';
   return {
     input: { product: written[0]!, moreProducts: written.slice(1) },
     advice: {
@@ -154,7 +156,7 @@ function chooseSeveral(offered: readonly Product[], written: readonly string[], 
       insufficientFunds: fundingAdvice(escrow, rounds),
       ...(unknown.length > 0 && { unknownProduct }),
     },
-    awaited: `${counted(products.length, 'owner')}, for ${purposes}. A person pays its ε at each owner that has them`,
+    awaited: `${counted(products.length, 'owner')}, for ${purposes}. A person pays its ε at each owner that has them${mixed}`,
   };
 }
 
