@@ -26,7 +26,7 @@ import {
 } from '../../protocols/learning/learner/pooling.ts';
 import { judgeSilence, ruleInPeriods } from '../../protocols/learning/learner/silence.ts';
 import { guardsRows } from '../../protocols/learning/learner/site.ts';
-import { joinSpending } from '../../protocols/learning/private-training/spending.ts';
+import { joinCounts, replaceSpending } from '../../protocols/learning/private-training/spending.ts';
 import { addReasons, failingReason } from '../../protocols/learning/training/contributions.ts';
 import { wordsOf } from '../../protocols/learning/training/messages.ts';
 import { hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
@@ -198,12 +198,10 @@ export function closePool(step: ServerStep): void {
 export function noteSpending(step: ServerStep, update: Spending): void {
   const before = step.state.attendance?.ending;
   if (before === undefined || !update.stepsCharged) return;
-  const { isByPerson: _, ...ending } = before;
-  change(step, { ending: { ...ending, ...joinSpending([{ stepsCharged: 0, ...before }, update]) } });
+  change(step, { ending: replaceSpending(before, joinCounts([before, update])) });
 }
 
-const totalSpending = (server: Server): Spending =>
-  joinSpending([server.model!, attendanceOf(server).ending].map((part) => ({ stepsCharged: 0, ...part })));
+const totalSpending = (server: Server) => joinCounts([server.model, attendanceOf(server).ending]);
 
 /** Keeps the reason of an early end for the sites. */
 export function keepStopReason(step: ServerStep, reason: string): void {
@@ -234,10 +232,9 @@ function freezeLineage(step: ServerStep): void {
 export function saveEnding(step: ServerStep): void {
   freezeLineage(step);
   const { version, stepsCharged = 0, isByPerson } = step.state.model!;
-  const { stepsCharged: _, isByPerson: __, ...ending } = attendanceOf(step.state).ending;
   const total = totalSpending(step.state);
   const addsToModel = total.stepsCharged !== stepsCharged || total.isByPerson !== isByPerson;
-  step.save(endingKey, { ...ending, version, ...(addsToModel && total) });
+  step.save(endingKey, { ...replaceSpending(attendanceOf(step.state).ending, addsToModel ? total : {}), version });
 }
 
 /** The training goes on if `rounds` has changed, or if it had stopped without a model. */
@@ -256,7 +253,6 @@ function finalModelOf(server: Server): (FinalModel & { stepsCharged: number }) |
   return {
     round,
     weights,
-    stepsCharged: 0,
     ...totalSpending(server),
     ...(evaluation?.round === round && { evaluation }),
     ...(stopped !== undefined && { stopped }),

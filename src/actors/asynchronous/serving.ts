@@ -35,7 +35,7 @@ import { applyBufferTask, checkUpdateTask, readTallyTask } from '../../protocols
 import { evaluateCommand, firstWeightsCommand } from '../../protocols/learning/learner/commands.ts';
 import { roundEvaluated, roundFinished, roundOpened } from '../../protocols/learning/learner/observations.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
-import { joinSpending } from '../../protocols/learning/private-training/spending.ts';
+import { joinCounts } from '../../protocols/learning/private-training/spending.ts';
 import { countRound, firstLineage, type Lineage } from '../../protocols/learning/training/contributions.ts';
 import { hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
 import { faultOfCount } from '../../protocols/learning/training/site-options.ts';
@@ -419,7 +419,7 @@ export function holdNext(step: ServerStep, { result }: EventOf<'computed'>): voi
   const { state } = step;
   const next = {
     ...(result as SavedModel),
-    ...(state.options.privacy && joinSpending([{ stepsCharged: 0, ...state.model! }, ...fullBuffer(state)])),
+    ...(state.options.privacy && joinCounts([state.model, ...fullBuffer(state)])),
     ...(weighsAcrossBuffers(state) && { bufferRowsMax: chooseDivisor(state) }),
   };
   step.set({ next: hasFullResult(state.options) ? { ...next, lineage: extendLineage(state, next) } : next });

@@ -6,7 +6,7 @@ import { sumVectorsTask } from '../../ml/tasks/sum-vectors.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { whySiteDeclines } from '../../protocols/learning/learner/site-limit.ts';
 import { guardsRows } from '../../protocols/learning/learner/site.ts';
-import { workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
+import { lostStepsWords, workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
 import { countSpending, countSteps } from '../../protocols/learning/private-training/spending.ts';
 import {
   applyWithdrawals,
@@ -38,7 +38,7 @@ export function learnerRole(
     whyUnwilling: (config, vault) => whySiteDeclines(config, vault, sectionKey),
     recovery: {
       ...workerRecovery,
-      about: `${ownRecovery.about}; it has no enrolled persons, and opens no privacy budget`,
+      about: `${ownRecovery.about}; it has no enrolled persons, and opens no privacy budget. ${lostStepsWords}`,
       omits: [workerRecovery, ownRecovery].flatMap(({ omits = [] }) => omits),
     },
   };

@@ -47,7 +47,8 @@ export function totalSpending(
 ): Spending {
   const hasLearned = hasFullResult(options) ? ledger.lineage !== undefined : ledger.round > 0;
   const stating = parts.filter(({ counted, stepsCharged }) => counted.length > 0 || stepsCharged !== undefined);
-  return joinSpending([hasLearned ? ledger : undefined, spending, ...stating]);
+  // A skipped round teaches nothing, but may have been paid for.
+  return joinSpending([hasLearned || ledger.stepsCharged !== undefined ? ledger : undefined, spending, ...stating]);
 }
 
 /** Whether no site has contributed so far. A model that has moved may also stand still because it has converged. */

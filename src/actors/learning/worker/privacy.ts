@@ -138,7 +138,7 @@ const countIn = (event: WorkerEvent): Pick<WorkerContext, 'spending'> =>
 /** Takes the vault's answer to `requestSpending`. */
 export const takeSpending = act<WorkerContext, WorkerEvent>(({ event }) => ({ context: countIn(event) }));
 
-/** What goes with an update. Earlier releases reject these fields, so they are left out if the round says as much. */
+/** The spending that goes with an update. Earlier releases reject it, so it is left out if the round implies it. */
 export function statedSpending({ spending, round, options }: WorkerContext): Spending {
   if (spending === undefined || spending.stepsCharged === 0) return {};
   const hasRepeated = spending.stepsCharged > round * options.privacy!.steps;

@@ -8,7 +8,7 @@ import {
   siteEvaluationCommand,
 } from '../../../protocols/learning/learner/site-evaluation.ts';
 import { requestSpending } from '../../../protocols/learning/learner/site-limit.ts';
-import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
+import { joinSpending, replaceSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { modelReceived } from '../../../protocols/learning/training/site-delivery.ts';
 import type { SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import type { Errand } from '../../../protocols/learning/training/site-messages.ts';
@@ -129,8 +129,7 @@ const keepModel = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   const receipt = reportTo(context, event.from, { round: result.round, purpose: 'keep' });
   if (context.keptRound === result.round) return { commands: receipt };
 
-  const { isByPerson: _, ...model } = result;
-  const received = modelReceived({ ...model, ...joinSpending([result, context.spending]) });
+  const received = modelReceived(replaceSpending(result, joinSpending([result, context.spending])));
   const finishing = requestSpending(siteOf(context), true);
   return { context: { keptRound: result.round }, commands: [...finishing, received, ...receipt] };
 });

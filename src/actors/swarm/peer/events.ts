@@ -20,7 +20,7 @@ import { canStopWaiting } from './joining.ts';
 import { announce, forget, noteStanding, othersOf, peersAhead, silentPeers } from './presence.ts';
 import { isStranded, retreatIfStranded } from './retreats.ts';
 import { match, proceed, reduce, rest, reviseSearch } from './rounds.ts';
-import { lineageField, localStep, knownSpending, stoppedField } from './site.ts';
+import { isLeftOut, knownSpending, lineageField, localStep, stoppedField } from './site.ts';
 import {
   finishSaving,
   finishTask,
@@ -188,18 +188,11 @@ export function closeIfDue(turn: Turn): void {
 
 /** A live node writes the model's files at this observation. */
 function deliverModel({ peer, commands }: Turn): void {
-  const { round, weights } = peer.held!;
+  const { round, weights, state } = peer.held!;
   const evaluation = pooledFiguresOf(peer, { round, weights });
   if (evaluation !== undefined) commands.push(roundPooled(round, weights, evaluation));
 
-  commands.push(
-    ...observeFinalModel(peer, {
-      round,
-      weights,
-      ...knownSpending(peer),
-      ...(evaluation && { evaluation }),
-      ...stoppedField(peer),
-      ...lineageField(peer),
-    }),
-  );
+  const details = { ...(evaluation && { evaluation }), ...stoppedField(peer), ...lineageField(peer) };
+  const mayGoOn = othersOf(peer).some((other) => !isLeftOut(peer, other) && peer.finishers[other] !== state.blob);
+  commands.push(...observeFinalModel(peer, { round, weights, ...knownSpending(peer), ...details }, mayGoOn));
 }

@@ -2,11 +2,10 @@
 import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
-import type { Spending } from '../../../protocols/artifacts.ts';
 import { siteRefused } from '../../../protocols/learning/learner/delivery.ts';
 import type { LocalStep } from '../../../protocols/learning/learner/local-learner.ts';
 import { addReport } from '../../../protocols/learning/learner/pooling.ts';
-import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
+import { joinCounts, replaceSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { addReasons, failingReason, type Lineage } from '../../../protocols/learning/training/contributions.ts';
 import { hasFullResult, sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
@@ -58,10 +57,7 @@ export function lineageField({ self, site, held }: Peer): { readonly lineage?: L
 }
 
 /** All spending that the peer knows of, also in rounds whose state was given up. */
-export const knownSpending = ({ site, local, held }: Peer): Spending & { readonly stepsCharged: number } => ({
-  stepsCharged: 0,
-  ...joinSpending([site, local, held ?? undefined]),
-});
+export const knownSpending = ({ site, local, held }: Peer) => joinCounts([site, local, held]);
 
 /** Whether the others should stay for figures that this site is still computing. */
 export const owesFigures = ({ options, evaluations }: Peer): boolean =>
@@ -83,8 +79,7 @@ export function siteStandingOf(peer: Peer, { leftOut, reports, chargedFailures }
 export function noteSiteStanding(turn: Turn, from: NodeId, standing: SiteStanding): void {
   const { site, options } = turn.peer;
   if (site === undefined) return;
-  const { isByPerson: _, ...rest } = site;
-  turn.peer.site = { ...rest, ...joinSpending([site, standing]) };
+  turn.peer.site = replaceSpending(site, joinCounts([site, standing]));
   if (standing.evaluated !== undefined && options.sites !== undefined) {
     changeSite(turn, { reports: addReport(site.reports, from, standing.evaluated, options.sites) });
   }

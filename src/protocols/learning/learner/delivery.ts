@@ -6,11 +6,10 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
-import type { VaultCommand } from '../../../kernel/vault.ts';
 import type { RunOutcome } from '../../define.ts';
 import type { DeliveryDefinition } from '../../delivery.ts';
 import { hasPrivacy, trainingArtifact } from '../private-training/artifact.ts';
-import { joinSpending } from '../private-training/spending.ts';
+import { joinCounts, replaceSpending } from '../private-training/spending.ts';
 import { federatedModelFile } from '../private-training/terms.ts';
 import { makeResult, readReceived, type ResultWay } from '../result/training-result.ts';
 import { defineResult } from '../result/watch.ts';
@@ -35,17 +34,12 @@ type Receiver = Pick<LocalStep['state'], 'options' | 'local'>;
 
 /**
  * The observation `model-received`; none without sites, noise or consents. The node must hold the weights. The count
- * of steps is at least the node's own.
+ * of steps is at least the node's own. With `mayOthersGoOn`, as after a stop, a reset keeps that count.
  */
-export function observeFinalModel({ options, local }: Receiver, model: FinalModel): (RecordCommand | VaultCommand)[] {
+export function observeFinalModel({ options, local }: Receiver, model: FinalModel, mayOthersGoOn: boolean = false) {
   if (!guardsRows(options)) return [];
-  const { stepsCharged: _, isByPerson: __, ...bare } = model;
-  const received = modelReceived({
-    ...bare,
-    ...(options.privacy && joinSpending([{ stepsCharged: 0, ...model }, local])),
-  });
-  // Other peers may go on with a training that this one has stopped.
-  const isFinished = local !== undefined && model.stopped === undefined;
+  const received = modelReceived(replaceSpending(model, options.privacy ? joinCounts([model, local]) : {}));
+  const isFinished = local !== undefined && model.stopped === undefined && !mayOthersGoOn;
   return [...(isFinished ? requestSpending({ options, host: local.host }, true) : []), received];
 }
 

@@ -17,7 +17,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
 import type { Revoked } from '../../personal-data/revocation.ts';
 import { personalRowsKey } from '../../personal-data/store.ts';
-import { countSteps, spendingOf, type OwnSpending } from '../private-training/spending.ts';
+import { countSteps, replaceSpending, spendingOf, type OwnSpending } from '../private-training/spending.ts';
 import { refusalWords, type Paid } from '../private-training/worker-acts.ts';
 import type { SiteReport } from '../training/site-figures.ts';
 import { policyOf, siteDataOf } from '../training/site-options.ts';
@@ -36,7 +36,7 @@ import {
   type Stage,
 } from './row-access.ts';
 import { judgeEvaluation, observeEvaluation, siteEvaluationCommand } from './site-evaluation.ts';
-import { countingTicket, spendingCalls } from './site-limit.ts';
+import { countingTicket, countsSpending, spendingCalls } from './site-limit.ts';
 import { costsBudget, guardsRows, hostSettingsOf, type LocalOptions, type Site } from './site.ts';
 
 /** What a learner with sites, consents or noise adds to its role's state. */
@@ -66,6 +66,8 @@ export interface Order extends Omit<LocalSteps, 'worker'> {
   >;
   /** Further input of the task, such as `strategy` and `kept`. */
   readonly input?: ValueMap;
+  /** The furthest round of any site. It shows a reset site in round 1 that the training has not begun again. */
+  readonly furthestRound?: number;
 }
 
 /** Why a learner gives no update. */
@@ -79,7 +81,7 @@ export interface Refusal {
 }
 
 /** A training that waits for the vault. `input` is that of `learning/train`. */
-type Pending = { readonly key: string; readonly round: number; readonly steps: number; readonly input: ValueMap };
+type Pending = Pick<Order, 'round' | 'furthestRound'> & Readonly<{ key: string; steps: number; input: ValueMap }>;
 
 /** The vault answers before any other input, so its ticket can carry the training in place of the role's state. */
 type Ticket = Pending & { readonly awaits: 'sealing' | Stage };
@@ -127,7 +129,8 @@ export function requestTraining(step: LocalStep, key: string, order: Order): voi
   assert(whyNoUpdate(options) === undefined, 'a site that has refused a training does not train');
   assert(options.privacy?.mechanism !== 'dp-fedavg', 'only federated rounds add the noise of dp-fedavg');
   changeState(step, { round: order.round });
-  const pending = { key, round: order.round, steps: options.localSteps, input };
+  const furthest = countsSpending(options) && { furthestRound: order.furthestRound ?? order.round };
+  const pending = { key, round: order.round, steps: options.localSteps, input, ...furthest };
   const needsSealing = options.consent?.rows === 'dealt' && local.sealedRows === null;
   if (!needsSealing) return void step.commands.push(beginAccess(accessOf(step, pending)));
 
@@ -167,15 +170,14 @@ function countingCall(step: LocalStep, steps: number, round: number = 1): VaultC
 }
 
 function takeCount(step: LocalStep, [count]: readonly Value[]): void {
-  const { isByPerson: _, ...local } = localOf(step);
   const spending = typeof count === 'number' ? { stepsCharged: count } : spendingOf(count as OwnSpending);
-  step.state.local = { ...local, ...spending };
+  step.state.local = replaceSpending(localOf(step), spending);
 }
 
 function accessOf(step: LocalStep, pending: Pending): Access {
   const { unfinished } = localOf(step);
   const paid = unfinished?.isInterrupted && unfinished.steps === pending.steps ? unfinished.paid : undefined;
-  const callsWithCharge = [countingCall(step, paid ? 0 : pending.steps, pending.round)];
+  const callsWithCharge = [countingCall(step, paid ? 0 : pending.steps, pending.furthestRound)];
   const ticketOf = (awaits: Stage): Ticket => ({ ...pending, awaits });
   return { ...pending, site: siteOf(step, pending), clock: step, paid, callsWithCharge, ticketOf };
 }

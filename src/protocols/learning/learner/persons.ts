@@ -24,7 +24,7 @@ export type PersonsOrder = Omit<Use, 'purpose'> & {
   readonly takes: (person: SealedRows, place: number) => boolean;
   /** What the training costs each person. `limit` holds beside the person's own. */
   readonly cost?: { readonly charge: Charge; readonly limit: Limit | undefined } | null;
-  /** With this, a budget is read even without a cost, and must pass. */
+  /** Without a `cost`: the test that a person's budget must pass. With neither, no budget is read. */
   readonly hasBudgetLeft?: (budget: Budget) => boolean;
   readonly personsMax?: number;
 };

@@ -5,7 +5,7 @@
 import type { Micros } from '../../../kernel/time.ts';
 import { isSuspect, type Pulse, type SuspicionOptions } from '../membership/suspicion.ts';
 
-/** The lengths of silence from which each holds, in the watcher's unit: microseconds, or the periods of its timer. */
+/** After how long a site is silent, and absent, in the watcher's unit: microseconds, or the periods of its timer. */
 export interface SilenceRule {
   readonly silentFrom?: number;
   readonly absentFrom?: number;

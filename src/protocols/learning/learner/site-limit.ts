@@ -19,13 +19,18 @@ export const siteUseOf = ({ options, host }: Pick<Site, 'options' | 'host'>): Si
   ...(options.namesPersons === true && { namesPersons: true }),
 });
 
-/** The act that adds to the site's spending. Simulated runs have it only under `result: full`: earlier traces lack it. */
+/** Whether a site calls `countSpending`. A simulated one does only under `result: full`: earlier traces lack it. */
+export function countsSpending(options: LocalOptions): boolean {
+  const isDeployed = options.namesPersons !== undefined || options.consent?.rows === 'enrolled';
+  return costsBudget(options) && (isDeployed || hasFullResult(options));
+}
+
+/** The call that adds to the site's spending, if it counts that. */
 export function spendingCalls(
   { options, host }: Pick<Site, 'options' | 'host'>,
   count: Pick<StepCount, 'steps' | 'round' | 'isFinished'>,
 ): VaultCall[] {
-  const isDeployed = options.namesPersons !== undefined || options.consent?.rows === 'enrolled';
-  if (!costsBudget(options) || !(isDeployed || hasFullResult(options))) return [];
+  if (!countsSpending(options)) return [];
   const { mechanism, noiseMultiplier } = options.privacy!;
   const isByPerson = mechanism === 'dp-sgd' && options.policy?.person !== undefined;
   return [countSpending.call({ ...count, training: host.trainingNumber ?? 1, noiseMultiplier, isByPerson })];

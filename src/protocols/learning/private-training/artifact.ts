@@ -12,6 +12,7 @@ import type { TrainingOptions } from '../training/options.ts';
 import type { SiteOptions } from '../training/site-options.ts';
 import { isStepsAssumption, stepsAssumption } from './artifact-steps.ts';
 import { chargeOf, type PrivacyOptions } from './options.ts';
+import { joinSpending } from './spending.ts';
 import { isNoised, termsOf, type PrivateTerms } from './terms.ts';
 
 export const artifactSchemaId = 'urn:orrery:schema:artifact:1';
@@ -130,7 +131,7 @@ export function findVersion({ guarantees }: Artifact): string | undefined {
   return /^Orrery ([\w.+-]{1,64}), which wrote /u.exec(guarantees[0]?.assumes.at(-1) ?? '')?.[1];
 }
 
-const ofNamedPersons = "where a site's policy names persons, Orrery from 0.2.1 on gives that ε to a whole person";
+const ofNamedPersons = "where a site's policy names persons, Orrery from 0.3.0 on gives that ε to a whole person";
 
 const siteAssumptions = (terms: UnitTerms): string[] => [
   ...(protectsOnlyRows(terms) ? [caveats.row, ofNamedPersons] : []),
@@ -270,22 +271,18 @@ function payableRounds({ privacy }: PayingTerms, claimed: number): number {
 const resetsMax = 100;
 
 /** The rounds that were paid, and the budget that bounds them. Each `privacy reset` lets a site pay its budget again. */
-export function accountForPaid(
-  terms: PayingTerms,
-  begun: number,
-  steps: number = 0,
-): { rounds: number; budget: number } {
+export function accountForPaid(terms: PayingTerms, roundsBegun: number, stepsCharged: number = 0) {
   const { privacy, isAtSites } = terms;
-  const claimed = Math.ceil(steps / privacy.steps);
+  const claimed = Math.ceil(stepsCharged / privacy.steps);
   const payable = payableRounds(terms, claimed);
   const costOf = (rounds: number): number => epsilonOfRounds(chargeOf(privacy, 2), rounds, privacy.delta);
   const paid = Math.min(claimed, resetsMax * payable);
   if (isAtSites !== true || costOf(paid) <= privacy.epsilon) {
-    const bounded = terms.countsSteps ? payableRounds(terms, begun) : begun;
+    const bounded = terms.countsSteps ? payableRounds(terms, roundsBegun) : roundsBegun;
     return { rounds: Math.max(bounded, payable), budget: privacy.epsilon };
   }
-  // One more training may have begun, which no budget is known to bound.
-  const rounds = begun > paid ? paid + 1 : paid;
+  // A reset has let a site exceed the budget, which thus does not rule out one more round under way.
+  const rounds = roundsBegun > paid ? paid + 1 : paid;
   return { rounds, budget: Math.min(1_000_000, costOf(rounds)) };
 }
 
@@ -297,17 +294,11 @@ export function artifactUnder(
   doubts: readonly string[],
 ): Artifact {
   const { job, modelDigest, round, charges = 0, spent, isSimulated, atUs } = finished;
-  const {
-    privacy: { mechanism, delta, clip, noiseMultiplier, samplingRate, mock },
-    origin,
-  } = terms;
+  const { privacy, origin } = terms;
+  const { mechanism, delta, clip, noiseMultiplier, samplingRate, mock } = privacy;
   const begun = terms.countsSteps ? charges : Math.max(round - origin.earlierRounds, charges);
   const { rounds, budget } = accountForPaid(terms, begun, spent?.stepsCharged);
-  const accounted = {
-    ...terms,
-    privacy: { ...terms.privacy, epsilon: budget },
-    namesPersons: spent?.isByPerson === true,
-  };
+  const accounted = { ...terms, privacy: { ...privacy, epsilon: budget }, namesPersons: spent?.isByPerson === true };
   const history = finished.followsUnprotected ? [caveats.unnoised] : [];
   const writer = finished.orrery === undefined ? [] : [versionAssumption(finished.orrery)];
   const guarantees = guaranteesUnder(accounted, rounds).map((guarantee) => ({
@@ -394,9 +385,7 @@ export const hasPrivacy = (section: ValueMap): section is ValueMap & PrivateTrai
 function findSimulatedUnit({ ofNodes = {} }: ValueMap): Spending {
   const sites = Object.values(ofNodes as Readonly<Record<string, SiteOptions>>);
   const training = sites.filter(({ site }) => site === undefined || !('refused' in site));
-  return training.length > 0 && training.every(({ policy }) => policy?.person !== undefined)
-    ? { isByPerson: true }
-    : {};
+  return joinSpending(training.map(({ policy }) => (policy?.person === undefined ? {} : { isByPerson: true })));
 }
 
 export const trainingArtifact: ArtifactDefinition = {

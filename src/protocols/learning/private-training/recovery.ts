@@ -19,8 +19,11 @@ function withoutTrainingNumbers(vault: ValueMap): ValueMap {
   };
 }
 
+/** No count can make up for the lost steps: each `privacy reset` after the backup has allowed a budget of them. */
+export const lostStepsWords = 'If it rejoins a private training, artifacts may lack what it spent after its backup';
+
 export const workerRecovery: RecoveryRule = {
-  about: 'trains again, but has no enrolled persons, opens no privacy budget and joins no secure sum',
+  about: `trains again, but has no enrolled persons, opens no privacy budget and joins no secure sum. ${lostStepsWords}`,
   // A backup with a person's key would undo the deletion of that person.
   omits: ['personal/', personalRowsKey],
   amend: ({ records, vault }, { atUs }) => ({

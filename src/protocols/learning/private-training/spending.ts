@@ -15,19 +15,29 @@ export const spendingFields = {
   isByPerson: Schema.optionalKey(Schema.Literal(true)),
 } as const;
 
-/** Picks those fields. */
+/** The `Spending` of a message or record, without its other fields. */
 export const spendingOf = ({ stepsCharged, isByPerson }: Spending): Spending => ({
   ...(stepsCharged !== undefined && { stepsCharged }),
   ...(isByPerson && { isByPerson }),
 });
 
-/** Gives the highest count and the weakest unit. A part that is undefined or states 0 steps has no say in the unit. */
+/** Replaces the spending of a message or record. Spreading the new one over it would keep a former `isByPerson`. */
+export function replaceSpending<Holder extends Spending>(holder: Holder, spending: Spending): Holder {
+  const { stepsCharged: _steps, isByPerson: _unit, ...others } = holder;
+  return { ...others, ...spending } as Holder;
+}
+
+/** Gives the highest count, and the weakest unit of those who have paid. A part without a count is one of them. */
 export function joinSpending(parts: readonly (Spending | undefined)[]): Spending {
   const paying = parts.filter((part) => part !== undefined).filter(({ stepsCharged }) => stepsCharged !== 0);
   const counts = parts.flatMap((part) => part?.stepsCharged ?? []);
   const isByPerson = paying.length > 0 && paying.every((part) => part.isByPerson === true);
   return { ...(counts.length > 0 && { stepsCharged: Math.max(...counts) }), ...(isByPerson && { isByPerson }) };
 }
+
+/** `joinSpending` for swarms, FedBuff and gossip. They state every count, so a part without one has paid nothing. */
+export const joinCounts = (parts: readonly (Spending | null | undefined)[]) =>
+  joinSpending(parts.map((part) => ({ stepsCharged: 0, ...part }))) as Spending & { readonly stepsCharged: number };
 
 /** The entry of the vault with a site's count. The budgets of enrolled persons do not tell trainings apart. */
 export const stepCountHandle = 'site/steps';
@@ -50,7 +60,7 @@ export type OwnSpending = Spending & { readonly stepsCharged: number; readonly s
 
 /**
  * Finds the count to which a charge adds. After a reset a site cannot tell which training it has joined. So it counts
- * on, unless the former one was finished or had other noise, and the rounds have begun again.
+ * on, unless all had finished the former one or it had other noise, and the rounds have begun again.
  */
 function findCount(vault: ActContext, { training, round = 1, noiseMultiplier }: StepCount): StoredCount | undefined {
   const stored = vault.get(stepCountHandle) as StoredCount | undefined;

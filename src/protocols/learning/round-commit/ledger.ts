@@ -8,7 +8,7 @@
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Spending } from '../../artifacts.ts';
-import { joinSpending, spendingOf } from '../private-training/spending.ts';
+import { joinSpending, replaceSpending } from '../private-training/spending.ts';
 import { addReasons, countRound, failingReason, firstLineage, type Lineage } from '../training/contributions.ts';
 import { defined, type Selection } from './carried.ts';
 import type { HeldEntry } from './committee.ts';
@@ -66,11 +66,10 @@ export function applyEntry(
   }
 }
 
-/** A command states the spending of all rounds so far. */
+/** Adds a command's spending, which covers all rounds so far, also those that stated none. */
 function withSpending(ledger: CheckpointState, stated: Spending): CheckpointState {
   if (stated.stepsCharged === undefined) return ledger;
-  const { isByPerson: _, ...rest } = ledger;
-  return { ...rest, ...(ledger.stepsCharged === undefined ? spendingOf(stated) : joinSpending([ledger, stated])) };
+  return replaceSpending(ledger, joinSpending(ledger.stepsCharged === undefined ? [stated] : [ledger, stated]));
 }
 
 function extendLineage(ledger: CheckpointState, round: RoundSites, digest: string): Lineage {

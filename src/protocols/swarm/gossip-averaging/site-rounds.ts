@@ -32,7 +32,7 @@ import { isEvaluated } from '../../learning/learner/options.ts';
 import { poolReports, roundPooled } from '../../learning/learner/pooling.ts';
 import { logRelease, updateEntry } from '../../learning/learner/releases.ts';
 import { silentBeatsMax } from '../../learning/learner/silence.ts';
-import { joinSpending } from '../../learning/private-training/spending.ts';
+import { joinCounts } from '../../learning/private-training/spending.ts';
 import { addReasons, type Lineage } from '../../learning/training/contributions.ts';
 import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
 import { hasFullResult } from '../../learning/training/site-metrics.ts';
@@ -54,11 +54,11 @@ import { mixesToOneModel } from './options.ts';
 import type { ModelGossiped } from './protocol.ts';
 import { awaitsScores, canScore, poolScores } from './scoring.ts';
 import {
-  heardSpending,
   adopt,
   beatsAwaited,
   changeSite,
   hasSafelyEnded,
+  heardSpending,
   isAbsent,
   isExcluded,
   isSilent,
@@ -76,7 +76,7 @@ type Saved = ReturnType<typeof siteFieldsOf> & { readonly evaluation?: PooledEva
 
 function hearSpending(step: SiteStep, stated: Spending): void {
   if (!stated.stepsCharged) return;
-  const { stepsCharged = 0, isByPerson = false } = joinSpending([heardSpending(siteOf(step.state)), stated]);
+  const { stepsCharged, isByPerson = false } = joinCounts([heardSpending(siteOf(step.state)), stated]);
   changeSite(step, { stepsHeard: stepsCharged, isHeardByPerson: isByPerson });
 }
 
@@ -104,7 +104,8 @@ function train(step: SiteStep): void {
   const { weights, shard, round, optimizerState } = step.state;
   if (siteOf(step.state).leftOut !== null || shard!.samples === 0) return adopt(step, sum(step.state));
   step.set({ phase: 'train', task: null });
-  requestTraining(step, 'train', { weights: weights!, shard: shard!.shard, round, optimizerState });
+  const furthestRound = Math.max(round, ...siteOf(step.state).others.map((one) => one.round + (one.hasEnded ? 1 : 0)));
+  requestTraining(step, 'train', { weights: weights!, shard: shard!.shard, round, furthestRound, optimizerState });
 }
 
 /** The site trains no more. It goes on mixing if it has trained before. */
@@ -345,7 +346,8 @@ function deliverIfDue(step: SiteStep): void {
     };
     step.issue(saveCommand(state));
     if (options.sites !== undefined) step.issue(roundPooled(round, weights!, evaluation));
-    step.issue(...observeFinalModel(state, { round, weights: weights!, ...heardSpending(site), ...details }));
+    const mayGoOn = site.others.some((other) => !isExcluded(other) && other.round < options.rounds);
+    step.issue(...observeFinalModel(state, { round, weights: weights!, ...heardSpending(site), ...details }, mayGoOn));
   }
   if (site.scoring !== undefined) announceStatus(step);
   if (site.stopped !== null) observeStop(step, site.stopped);

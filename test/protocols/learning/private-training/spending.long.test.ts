@@ -153,8 +153,40 @@ describe.each(ways)('$name', (way) => {
   });
 });
 
+const quiet: Story = { seed: 1, kills: [], isReset: true, losesFrames: false, isCarried: false, hasRowSite: false };
+
 test('a reset that forgets the count is found', async () => {
-  const story = { seed: 1, kills: [7], isReset: true, losesFrames: false, isCarried: false, hasRowSite: false };
+  const story = { ...quiet, kills: [7] };
   await checkArtifacts(ways[0]!, story);
   await expect(checkArtifacts(ways[0]!, story, (vault) => vault.forget(stepCountHandle))).rejects.toThrow('ε of');
+});
+
+const [gossip, swarm] = [ways[3]!, { ...ways[4]!, own: { localSteps: 1, minGroup: 2, linger: '5s' } }];
+
+test.each([
+  { ...gossip, other: 'has finished too', isAway: false },
+  { ...gossip, other: 'returns in an early round', isAway: true },
+  { ...swarm, other: 'returns in an early round', isAway: true },
+])('in $name, a peer that finishes and is reset counts on with one that $other', async ({ isAway, ...way }) => {
+  const other = `${way.role.name}-02`;
+  // A gossiping site needs a moment to store that it has finished. A swarm's peer has exited by then.
+  const at = { observe: 'model-received', ...(way.role === gossipLearner && { after: '20ms' }) };
+  const faults = [
+    { id: 'reset', at, kill: 'observer', restart: isAway ? '8m' : '200ms' },
+    ...(isAway ? [{ id: 'away', at: { observe: 'budget-charged', occurrence: 8 }, pause: other, for: '10m' }] : []),
+  ];
+  const scenario = { ...scenarioOf(way, quiet), faults, limits: { virtualTime: '30m' } };
+  const { folder } = new SiteProject(tableSites, [80, 80, 80].map(visits));
+  const hiding = hideRecords();
+  const roles = [resettingAtStart(way.role, resetSpending)];
+  const { observations } = await runScenario(scenario, { folder, roles }).finally(() => hiding.mockRestore());
+
+  const peer = observations.find(({ kind }) => kind === 'model-received')!.node;
+  const { 'budget-charged': charges = [], 'model-received': models = [] } = Object.groupBy(
+    observations.filter(({ node }) => node === peer),
+    ({ kind }) => kind,
+  );
+  expect(models).toHaveLength(2);
+  expect(charges.length).toBeGreaterThan(5);
+  expect(makeArtifact(way, models[1]!.data).epsilon).toBe(costOf(charges.length));
 });

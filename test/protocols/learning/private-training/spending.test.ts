@@ -1,5 +1,7 @@
 /** What a site counts for its artifacts, and how counts and units are joined. */
 import { expect, test } from 'vitest';
+import type { AggregatorContext } from '../../../../src/actors/learning/aggregator/context.ts';
+import { totalSpending } from '../../../../src/actors/learning/aggregator/contributions.ts';
 import type { ActContext } from '../../../../src/crypto/acts.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
 import {
@@ -43,6 +45,12 @@ test('one paying site without persons, or of an earlier Orrery, makes the row th
     joinSpending([ofPersons, other]),
   );
   expect(joined).toEqual([ofPersons, ofPersons, ofPersons, { stepsCharged: 6 }, { stepsCharged: 4 }]);
+});
+
+test("after a skipped round of persons, a new leader's round of rows states the weaker unit", () => {
+  const ledger = { round: 1, stepsCharged: 1, isByPerson: true };
+  const leader = { ledger, options: { result: 'full' }, spending: {} } as AggregatorContext;
+  expect(totalSpending(leader, [])).toEqual({ stepsCharged: 1 });
 });
 
 test("a site's account holds for persons only if all its charges do", () => {

@@ -168,12 +168,13 @@ export async function reset(given: string, { terminal }: Surroundings): Promise<
     const steps = worker.change(resetSpending);
     if (steps > 0) {
       const effect = `artifacts of the next one with the same noise count its ${counted(steps, 'noisy step')} too`;
-      terminal.words(`warning: ${id} has not finished its training, so ${effect}.`);
+      terminal.words(`warning: ${id} has not seen all sites finish its training, so ${effect}.`);
     }
     await worker.removeRecords((key) => isOfTraining(id, key));
     worker.change(forgetRounds);
     if (worker.change(resetSiteAccount)) {
       terminal.words("warning: a site's account lacks what it spent after its backup: lower epsilonMax by that much.");
+      terminal.words('warning: artifacts of a training that it rejoins may lack that too, and state too small an ε.');
     }
   } finally {
     worker.close();
