@@ -13,9 +13,9 @@ import {
   assumptionLines,
   contradictionIn,
   findVersion,
-  roundsWithinBudget,
   trainingArtifact,
 } from '../../../src/protocols/learning/private-training/artifact.ts';
+import { roundsWithinBudget } from '../../../src/protocols/learning/private-training/round-costs.ts';
 import { boundWords, epsilonOf } from '../../../src/protocols/personal-data/budget.ts';
 import { Consent, consentSchemaId, grantConsent, revokeConsent } from '../../../src/protocols/personal-data/consent.ts';
 import { hasOwnHash } from '../../../src/protocols/personal-data/documents.ts';

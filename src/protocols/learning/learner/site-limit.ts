@@ -33,7 +33,8 @@ export function spendingCalls(
   if (!countsSpending(options)) return [];
   const { mechanism, noiseMultiplier } = options.privacy!;
   const isByPerson = mechanism === 'dp-sgd' && options.policy?.person !== undefined;
-  return [countSpending.call({ ...count, training: host.trainingNumber ?? 1, noiseMultiplier, isByPerson })];
+  const budget = isAtSites(options) && { privacy: options.privacy! };
+  return [countSpending.call({ ...count, ...budget, training: host.trainingNumber ?? 1, noiseMultiplier, isByPerson })];
 }
 
 /** The ticket of a count without a charge. */

@@ -5,13 +5,14 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { capitalized, counted, printable } from '../../../kernel/text/plain-words.ts';
 import type { Spending } from '../../artifacts.ts';
 import { CountSchema, DigestSchema, type ArtifactDefinition, type RunWithModel } from '../../define.ts';
-import { boundWords, Delta, Epsilon, epsilonOf, type Charge } from '../../personal-data/budget.ts';
+import { boundWords, Delta, Epsilon, type Charge } from '../../personal-data/budget.ts';
 import { hasOwnHash, Timestamp, timestampOf, withHash } from '../../personal-data/documents.ts';
 import { described } from '../../quantities.ts';
 import type { TrainingOptions } from '../training/options.ts';
 import type { SiteOptions } from '../training/site-options.ts';
 import { isStepsAssumption, stepsAssumption } from './artifact-steps.ts';
 import { chargeOf, type PrivacyOptions } from './options.ts';
+import { epsilonOfRounds, payableRounds } from './round-costs.ts';
 import { joinSpending } from './spending.ts';
 import { isNoised, termsOf, type PrivateTerms } from './terms.ts';
 
@@ -88,24 +89,6 @@ const protectsOnlyRows = ({ isAtSites, privacy, namesPersons }: UnitTerms): bool
   isAtSites === true && privacy.mechanism === 'dp-sgd' && namesPersons !== true;
 
 type PrivateTraining = TrainingOptions & { readonly privacy: PrivacyOptions };
-
-/** The ε of so many rounds, whether or not a budget allows them. */
-export const epsilonOfRounds = (charge: Charge, rounds: number, delta: number): number =>
-  rounds === 0 ? 0 : epsilonOf([{ ...charge, steps: charge.steps * rounds }], delta);
-
-/** In how many rounds, up to `most`, a person with a fresh budget can take part. */
-export function roundsWithinBudget(privacy: PrivacyOptions, persons: number, most: number): number {
-  const fits = (rounds: number): boolean =>
-    epsilonOfRounds(chargeOf(privacy, persons), rounds, privacy.delta) <= privacy.epsilon;
-  if (fits(most)) return most;
-  let [low, high] = [0, most];
-  while (high - low > 1) {
-    const middle = Math.floor((low + high) / 2);
-    if (fits(middle)) low = middle;
-    else high = middle;
-  }
-  return low;
-}
 
 export function privateTermsOf(options: PrivateTraining): PrivateTerms {
   const terms = termsOf(options);
@@ -257,16 +240,6 @@ export function artifactOf(options: PrivateTraining, finished: FinishedTraining)
 
 type PayingTerms = Pick<PrivateTerms, 'isAtSites' | 'countsSteps'> & { readonly privacy: PrivacyOptions };
 
-/** A count may come from a Byzantine node, and no honest one pays for more rounds than the budget allows. */
-function payableRounds({ privacy }: PayingTerms, claimed: number): number {
-  if (privacy.mock === true) return claimed;
-
-  // Accounting for an absurd count would take seconds, so the search begins at small ones.
-  let bound = 16;
-  while (bound < claimed && epsilonOfRounds(chargeOf(privacy), bound, privacy.delta) <= privacy.epsilon) bound *= 4;
-  return roundsWithinBudget(privacy, 1, Math.min(claimed, bound));
-}
-
 /** A count beyond so many whole budgets is taken for a lie. */
 const resetsMax = 100;
 
@@ -274,11 +247,12 @@ const resetsMax = 100;
 export function accountForPaid(terms: PayingTerms, roundsBegun: number, stepsCharged: number = 0) {
   const { privacy, isAtSites } = terms;
   const claimed = Math.ceil(stepsCharged / privacy.steps);
-  const payable = payableRounds(terms, claimed);
+  // A count may come from a Byzantine node, and no honest one pays for more rounds than the budget allows.
+  const payable = payableRounds(privacy, claimed);
   const costOf = (rounds: number): number => epsilonOfRounds(chargeOf(privacy, 2), rounds, privacy.delta);
   const paid = Math.min(claimed, resetsMax * payable);
   if (isAtSites !== true || costOf(paid) <= privacy.epsilon) {
-    const bounded = terms.countsSteps ? payableRounds(terms, roundsBegun) : roundsBegun;
+    const bounded = terms.countsSteps ? payableRounds(privacy, roundsBegun) : roundsBegun;
     return { rounds: Math.max(bounded, payable), budget: privacy.epsilon };
   }
   // A reset has let a site exceed the budget, which thus does not rule out one more round under way.

@@ -19,8 +19,8 @@ function withoutTrainingNumbers(vault: ValueMap): ValueMap {
   };
 }
 
-/** No count can make up for the lost steps: each `privacy reset` after the backup has allowed a budget of them. */
-export const lostStepsWords = 'If it rejoins a private training, artifacts may lack what it spent after its backup';
+/** What spending.ts does about the charges that a backup lacks. */
+export const lostStepsWords = 'If it rejoins a private training, artifacts count a whole budget more';
 
 export const workerRecovery: RecoveryRule = {
   about: `trains again, but has no enrolled persons, opens no privacy budget and joins no secure sum. ${lostStepsWords}`,

@@ -76,7 +76,9 @@ export function siteAccountIn(vault: Entries): SiteAccount {
   return stored as SiteAccount;
 }
 
-const restoreIn = (vault: Entries): string | null => (vault.get(personalHandles.restored) ?? null) as string | null;
+/** When the vault was last restored from a backup; null if never. */
+export const restoreIn = (vault: Entries): string | null =>
+  (vault.get(personalHandles.restored) ?? null) as string | null;
 
 function limitOf({ limit }: SiteAccount, { epsilonMax }: SiteUse, noise: Limit | null): Limit | null {
   if (epsilonMax === 'off') return null;

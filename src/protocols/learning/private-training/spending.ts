@@ -8,6 +8,9 @@ import * as Schema from 'effect/Schema';
 import { defineAct, type ActContext } from '../../../crypto/acts.ts';
 import type { Spending } from '../../artifacts.ts';
 import { CountSchema } from '../../define.ts';
+import type { PrivacyOptions } from './options.ts';
+import { payableRounds } from './round-costs.ts';
+import { restoreIn } from './site-budget.ts';
 
 /** The fields of a `Spending`, for messages and records. */
 export const spendingFields = {
@@ -52,8 +55,15 @@ export type StepCount = {
   readonly isFinished?: boolean;
 };
 
-/** `isReset` lasts until the next charge, and `spansReset` as long as the count. */
-type StoredCount = StepCount & { readonly isReset?: boolean; readonly spansReset?: boolean };
+/** `isReset` lasts until the next charge, and `spansReset` as long as the count. `restoredAt` is counted already. */
+type StoredCount = StepCount & {
+  readonly isReset?: boolean;
+  readonly spansReset?: boolean;
+  readonly restoredAt?: string;
+};
+
+/** At a site, `privacy` bounds what a restore may have lost. */
+type Charging = StepCount & { readonly privacy?: PrivacyOptions };
 
 /** A site's own spending. With `spansReset` it may exceed the training's budget. */
 export type OwnSpending = Spending & { readonly stepsCharged: number; readonly spansReset: boolean };
@@ -70,14 +80,28 @@ function findCount(vault: ActContext, { training, round = 1, noiseMultiplier }: 
   return stored.isReset === true && wasOver && hasBegunAgain ? undefined : stored;
 }
 
-/** Adds a charge to the count, and gives the total. With 0 steps it only reads, or marks the training as finished. */
-export const countSpending = defineAct('privacy/count-spending', (charge: StepCount, vault): OwnSpending => {
-  const before = findCount(vault, charge);
-  const steps = charge.steps + (before?.steps ?? 0);
-  const isByPerson = steps > 0 && [before, charge].every((part) => !part?.steps || part.isByPerson === true);
-  const spansReset = before?.isReset === true || before?.spansReset === true;
+/** More rounds than a training has. It ends the search under a budget that hardly binds. */
+const lostRoundsMax = 1_000_000;
 
-  if (charge.steps > 0) vault.put(stepCountHandle, { ...charge, steps, isByPerson, spansReset }, 'disk');
+/** A site that rejoins a training from a backup may have spent its whole budget since, so its first charge adds that. */
+function boundLostSteps(vault: ActContext, { steps, round = 1, privacy }: Charging, before?: StoredCount): number {
+  const { restoredAt = null } = (vault.get(stepCountHandle) ?? {}) as Partial<StoredCount>;
+  const rejoins = restoredAt !== restoreIn(vault) && (before !== undefined || round > 1);
+  return rejoins && steps > 0 && privacy ? privacy.steps * payableRounds(privacy, lostRoundsMax) : 0;
+}
+
+/** Adds a charge to the count, and gives the total. With 0 steps it only reads, or marks the training as finished. */
+export const countSpending = defineAct('privacy/count-spending', (charging: Charging, vault): OwnSpending => {
+  const { privacy: _, ...charge } = charging;
+  const before = findCount(vault, charge);
+  const lostSteps = boundLostSteps(vault, charging, before);
+  const steps = charge.steps + lostSteps + (before?.steps ?? 0);
+  const isByPerson = steps > 0 && [before, charge].every((part) => !part?.steps || part.isByPerson === true);
+  const spansReset = lostSteps > 0 || before?.isReset === true || before?.spansReset === true;
+
+  const restoredAt = restoreIn(vault);
+  const count = { ...charge, steps, isByPerson, spansReset, ...(restoredAt !== null && { restoredAt }) };
+  if (charge.steps > 0) vault.put(stepCountHandle, count, 'disk');
   else if (before && charge.isFinished) vault.put(stepCountHandle, { ...before, isFinished: true }, 'disk');
   return { stepsCharged: steps, ...(isByPerson && { isByPerson }), spansReset };
 });

@@ -6,6 +6,7 @@ import type { ActContext } from '../../../../src/crypto/acts.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
 import {
   chargedSiteAccount,
+  resetSiteAccount,
   siteAccountHandle,
   type SiteAccount,
 } from '../../../../src/protocols/learning/private-training/site-budget.ts';
@@ -14,6 +15,7 @@ import {
   joinSpending,
   resetSpending,
 } from '../../../../src/protocols/learning/private-training/spending.ts';
+import { entriesAfterRestore } from '../../../../src/protocols/personal-data/store.ts';
 
 test.each([
   ['in mid-training', false, { round: 3 }, 8],
@@ -37,6 +39,41 @@ test.each([
   // What it released for single rows stays in the model.
   const others = stepsCharged === 2 ? { isByPerson: true, spansReset: false } : { spansReset: true };
   expect(countSpending.run({ ...charge, ...next, isByPerson: true }, vault)).toEqual({ stepsCharged, ...others });
+});
+
+/** Charges rounds, loses those after the backup, and gives the counts of the rounds after the restore. */
+function countAfterRestore(backedUp: number[], lost: number[], later: number[]): number[] {
+  let entries = new Map<string, Value>();
+  const vault = {
+    get: (handle) => entries.get(handle),
+    put: (handle, value, _keep) => void entries.set(handle, value),
+  } as ActContext;
+  // The budget lasts for five rounds.
+  const noise = { clip: 1, noiseMultiplier: 9, samplingRate: 1, steps: 1 };
+  const privacy = { mechanism: 'dp-sgd', epsilon: 1.01, delta: 1e-5, ...noise } as const;
+  function charge(round: number): number {
+    vault.put(siteAccountHandle, chargedSiteAccount(vault, { privacy, training: 1, epsilonMax: 'off' }), 'disk');
+    const count = countSpending.run({ training: 1, steps: 1, noiseMultiplier: 9, round, privacy }, vault);
+    return (count as { stepsCharged: number }).stepsCharged;
+  }
+  backedUp.forEach(charge);
+  const backup = [...entries];
+  lost.forEach(charge);
+  expect(() => charge(9)).toThrow('spentBudget');
+  entries = new Map([...backup, ...Object.entries(entriesAfterRestore('2030-01-01T00:00:00Z'))]);
+  resetSpending(vault);
+  resetSiteAccount(vault);
+  return later.map(charge);
+}
+
+test('a restored site counts, once, all that it can have spent after its backup', () => {
+  expect(countAfterRestore([], [1, 2, 2, 3, 3], [4, 5])).toEqual([6, 7]);
+  expect(countAfterRestore([1], [2, 2, 3, 3], [4, 5])).toEqual([7, 8]);
+  expect(countAfterRestore([1], [2, 2, 3, 3], [1, 2])).toEqual([7, 8]);
+});
+
+test('a restored site that begins a training counts that alone', () => {
+  expect(countAfterRestore([], [1, 2, 3, 4, 5], [1, 2])).toEqual([1, 2]);
 });
 
 test('one paying site without persons, or of an earlier Orrery, makes the row the unit', () => {

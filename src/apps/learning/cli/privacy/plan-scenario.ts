@@ -2,11 +2,9 @@
 import { counted, printableJson } from '../../../../kernel/text/plain-words.ts';
 import {
   assumptionLines,
-  epsilonOfRounds,
   guaranteesOf,
   guaranteeWords,
   hasPrivacy,
-  roundsWithinBudget,
 } from '../../../../protocols/learning/private-training/artifact.ts';
 import {
   chargeOf,
@@ -14,6 +12,7 @@ import {
   maySharePersons,
   type PrivacyOptions,
 } from '../../../../protocols/learning/private-training/options.ts';
+import { epsilonOfRounds, roundsWithinBudget } from '../../../../protocols/learning/private-training/round-costs.ts';
 import type { TrainingOptions } from '../../../../protocols/learning/training/options.ts';
 import { boundWords } from '../../../../protocols/personal-data/budget.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';

@@ -4,7 +4,8 @@ import { parseJson } from '../../../../ml/data/encoding.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../../ml/models/safetensors-reader.ts';
 import type { Metadata } from '../../../../ml/models/safetensors.ts';
 import { findSteps } from '../../../../protocols/learning/private-training/artifact-steps.ts';
-import { roundsWithinBudget, type Artifact } from '../../../../protocols/learning/private-training/artifact.ts';
+import type { Artifact } from '../../../../protocols/learning/private-training/artifact.ts';
+import { roundsWithinBudget } from '../../../../protocols/learning/private-training/round-costs.ts';
 import {
   isNoised,
   noiseDifference,

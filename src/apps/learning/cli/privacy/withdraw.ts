@@ -174,7 +174,10 @@ export async function reset(given: string, { terminal }: Surroundings): Promise<
     worker.change(forgetRounds);
     if (worker.change(resetSiteAccount)) {
       terminal.words("warning: a site's account lacks what it spent after its backup: lower epsilonMax by that much.");
-      terminal.words('warning: artifacts of a training that it rejoins may lack that too, and state too small an ε.');
+      terminal.words(
+        'warning: artifacts of a training that it rejoins count one whole budget for that. ' +
+          'If it was also reset after the backup, begin a new training.',
+      );
     }
   } finally {
     worker.close();
