@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input 18dfe5d8b794bdb8589bbdbefb891cfb886cd0ce4d7b961f76bbdd4490646542.
+// Written by `npm run freeze` from the input 60c77d9dc3035529d5b0c0cabba1bbc2d5eddc81233c93b17ffbd9a71736b4be.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -1961,6 +1961,21 @@ func (e InferenceRead200JSONResponseBodyResultEnd) Valid() bool {
 	}
 }
 
+// Defines values for MarketModel200JSONResponseBodyResultResultEvaluationUnit.
+const (
+	MarketModel200JSONResponseBodyResultResultEvaluationUnitPerson MarketModel200JSONResponseBodyResultResultEvaluationUnit = "person"
+)
+
+// Valid indicates whether the value is a known member of the MarketModel200JSONResponseBodyResultResultEvaluationUnit enum.
+func (e MarketModel200JSONResponseBodyResultResultEvaluationUnit) Valid() bool {
+	switch e {
+	case MarketModel200JSONResponseBodyResultResultEvaluationUnitPerson:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for MarketModel200JSONResponseBodyResultResultFormat.
 const (
 	MarketModel200JSONResponseBodyResultResultFormatN1 MarketModel200JSONResponseBodyResultResultFormat = 1
@@ -3816,6 +3831,9 @@ type MarketModelJSONBody struct {
 	Job   string  `json:"job"`
 	Piece *string `json:"piece,omitempty"`
 }
+
+// MarketModel200JSONResponseBodyResultResultEvaluationUnit defines model for MarketModel200JSONResponseBody.Result.Result.Evaluation.Unit.
+type MarketModel200JSONResponseBodyResultResultEvaluationUnit string
 
 // MarketModel200JSONResponseBodyResultResultFormat defines model for MarketModel200JSONResponseBody.Result.Result.Format.
 type MarketModel200JSONResponseBodyResultResultFormat float64
@@ -15253,6 +15271,7 @@ type MarketModelResponse struct {
 						Class    *string `json:"class,omitempty"`
 						Samples  float64 `json:"samples"`
 					} `json:"trivial,omitempty"`
+					Unit *MarketModel200JSONResponseBodyResultResultEvaluationUnit `json:"unit,omitempty"`
 				} `json:"evaluation,omitempty"`
 				Format        MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
 				HasMoved      *bool                                            `json:"hasMoved,omitempty"`
@@ -15329,6 +15348,7 @@ func (r MarketModelResponse) GetJSON200() *struct {
 					Class    *string `json:"class,omitempty"`
 					Samples  float64 `json:"samples"`
 				} `json:"trivial,omitempty"`
+				Unit *MarketModel200JSONResponseBodyResultResultEvaluationUnit `json:"unit,omitempty"`
 			} `json:"evaluation,omitempty"`
 			Format        MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
 			HasMoved      *bool                                            `json:"hasMoved,omitempty"`
@@ -19196,6 +19216,7 @@ func ParseMarketModelResponse(rsp *http.Response) (*MarketModelResponse, error) 
 							Class    *string `json:"class,omitempty"`
 							Samples  float64 `json:"samples"`
 						} `json:"trivial,omitempty"`
+						Unit *MarketModel200JSONResponseBodyResultResultEvaluationUnit `json:"unit,omitempty"`
 					} `json:"evaluation,omitempty"`
 					Format        MarketModel200JSONResponseBodyResultResultFormat `json:"format"`
 					HasMoved      *bool                                            `json:"hasMoved,omitempty"`

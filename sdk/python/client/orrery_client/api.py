@@ -1533,6 +1533,7 @@ MarketModelResultResultEvaluationClassesItem = TypedDict("MarketModelResultResul
 
 
 class _MarketModelResultResultEvaluation(TypedDict, total=False):
+    unit: Literal["person"]
     loss: float
     accuracy: float
     isRegression: bool

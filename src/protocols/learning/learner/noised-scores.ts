@@ -14,11 +14,10 @@ import type { Charge } from '../../personal-data/budget.ts';
 import type { Scores } from '../result/file-result.ts';
 import type { joinPersons } from './persons.ts';
 
-/** Noisy sums over persons, of each one's mean over their rows. Those of several sites add up. */
+/** Noisy sums over persons, of each one's mean over their rows. A count of rows would show a person's. */
 export type NoisedScores = typeof NoisedScores.Type;
 export const NoisedScores = Schema.Struct({
   persons: between(1, samplesMax),
-  rows: between(1, samplesMax),
   isRegression: Schema.Boolean,
   /** As `measureRow` orders them. */
   sums: listOf(Schema.Finite, summedOutputsMax + 3),
@@ -94,7 +93,6 @@ export function scorePrivately(
   const ofStep = (multiplier * clip) / draws;
   return {
     persons: vectors.length,
-    rows: data.labels.length,
     isRegression,
     sums: Array.from(sums, (sum) => (sum * clip) / (gridUnits * draws)),
     variance: steps * ofStep * ofStep + (vectors.length * (1 - samplingRate)) / draws,
@@ -102,7 +100,7 @@ export function scorePrivately(
 }
 
 /** `margin` is twice the deviation that noise and sampling give the accuracy, or about that for R². */
-export type EstimatedScores = { readonly scores: Scores; readonly persons: number; readonly margin: number };
+export type EstimatedScores = { readonly scores: Scores; readonly margin: number };
 
 /** With a larger deviation, the class that seems most common is often one that has drawn much noise. */
 const trivialDeviationMax = 0.05;
@@ -111,8 +109,9 @@ const asShare = (value: number): number => Math.max(0, Math.min(1, value));
 
 /** Pools the scores of one or more sites. Undefined if the noise hides the spread of a regression's targets. */
 export function estimateScores(all: readonly NoisedScores[], names: readonly string[]): EstimatedScores | undefined {
-  const total = (key: 'persons' | 'rows' | 'variance'): number => addUp(all.map((scores) => scores[key]));
-  const [persons, samples, deviation] = [total('persons'), total('rows'), Math.sqrt(total('variance'))];
+  const total = (key: 'persons' | 'variance'): number => addUp(all.map((scores) => scores[key]));
+  const [persons, deviation] = [total('persons'), Math.sqrt(total('variance'))];
+  const size = { samples: persons, unit: 'person' } as const;
   const vectors = all.map(({ sums }) => sums);
   const [first = 0, ...rest] = addVectors(vectors, Math.min(...vectors.map(({ length }) => length)));
 
@@ -122,15 +121,14 @@ export function estimateScores(all: readonly NoisedScores[], names: readonly str
     const isClear = Math.min(first, spread) > 3 * deviation;
     const unexplained = Math.max(0, squaredError) / spread;
     const margin = (2 * deviation * Math.sqrt(1 + unexplained * unexplained)) / spread;
-    return isClear
-      ? { persons, margin, scores: { samples, isRegression: true, accuracy: 1 - unexplained } }
-      : undefined;
+    return isClear ? { margin, scores: { ...size, isRegression: true, accuracy: 1 - unexplained } } : undefined;
   }
 
   const most = Math.max(...rest);
   const name = names[rest.indexOf(most)];
   const isClear = name !== undefined && deviation <= trivialDeviationMax * classWeight * persons;
-  const trivial = isClear && { trivial: { samples, class: name, accuracy: asShare(most / (classWeight * persons)) } };
+  const share = asShare(most / (classWeight * persons));
+  const trivial = isClear && { trivial: { samples: persons, class: name, accuracy: share } };
   const accuracy = asShare((1 + first / persons) / 2);
-  return { persons, margin: deviation / persons, scores: { samples, accuracy, ...trivial } };
+  return { margin: deviation / persons, scores: { ...size, accuracy, ...trivial } };
 }

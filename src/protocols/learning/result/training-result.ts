@@ -23,6 +23,8 @@ const ResultFigures = Schema.Struct({
   /** 0 if the rows are those of the node that ordered the training. */
   sites: Int,
   samples: Finite,
+  /** What `samples` counts, if not rows. */
+  unit: optional(Schema.Literal('person')),
   loss: optional(Finite),
   /** R² for a regression. */
   accuracy: optional(Finite),

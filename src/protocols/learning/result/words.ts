@@ -14,7 +14,7 @@ export const isTrainingResult = (document: unknown): document is TrainingResult 
 /** One sentence; none if the model has no figures. */
 function describeFigures(figures: ResultFigures | undefined): string[] {
   if (figures === undefined) return [];
-  const { sites, samples, accuracy, loss, isRegression } = figures;
+  const { sites, samples, accuracy, loss, isRegression, unit = 'row' } = figures;
   const parts = [
     ...(accuracy === undefined
       ? []
@@ -22,7 +22,7 @@ function describeFigures(figures: ResultFigures | undefined): string[] {
     ...(loss === undefined ? [] : [`loss ${loss.toFixed(3)}`]),
   ];
   const holders = sites === 0 ? '' : ` of ${counted(sites, 'site')}`;
-  return parts.length === 0 ? [] : [`On ${counted(samples, 'held-out row')}${holders}: ${parts.join(', ')}.`];
+  return parts.length === 0 ? [] : [`On ${counted(samples, `held-out ${unit}`)}${holders}: ${parts.join(', ')}.`];
 }
 
 function describeTrivial({ trivial, samples }: ResultFigures): string {

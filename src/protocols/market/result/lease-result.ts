@@ -1,6 +1,5 @@
 /** The result of a data lease. Its figures come from rows of the requester, or else with noise from the owners. */
 import * as Schema from 'effect/Schema';
-import { counted } from '../../../kernel/text/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset, type NamedFile } from '../../../ml/data/dataset.ts';
 import type { Gunzip } from '../../../ml/data/datasets.ts';
 import { parseJson, type Encoding } from '../../../ml/data/encoding.ts';
@@ -110,10 +109,10 @@ function poolScores({ file, members }: LeaseFacts, round: number, remedy: string
   const estimated = estimateScores(all, encodingIn(marksIn(file) ?? {})?.outputs ?? []);
   if (estimated === undefined) return { note: `Noise hides the score on so few held-out persons. ${remedy}` };
 
-  const { scores, persons, margin } = estimated;
+  const { scores, margin } = estimated;
   const scored = ofParts.length === 0 ? round : round - 1;
   const model = scored === round ? '' : ` It is of round ${scored}, as no owner sees the last model.`;
-  const note = `That is the mean over ${counted(persons, 'person')}, with noise of ±${margin.toFixed(3)}.${model} ${remedy}`;
+  const note = `That has noise of ±${margin.toFixed(3)}.${model} ${remedy}`;
   return { scores: { ...scores, round: scored, sites: all.length }, note };
 }
 

@@ -41,6 +41,12 @@ test('one person with 50 rows moves the sums by at most the clip, which the nois
   expect(Math.hypot(...noise) / Math.sqrt(noise.length)).toBeCloseTo(4 * 1.25, 0);
 });
 
+test('the scores do not show how many rows a person has', () => {
+  const scoreWith = (rows: number) => scoreLabels([...persons, Array(rows).fill(1)], protection(1));
+  expect(scoreWith(16)).toEqual(scoreWith(1));
+  expect(estimateScores([scoreWith(16)], [])!.scores).toMatchObject({ samples: 201, unit: 'person' });
+});
+
 test('a policy without the metric trivial keeps the classes and the targets', () => {
   const policy = { ...openPolicy, metrics: ['accuracy'] };
   expect(scoreLabels(persons, { ...protection(1), policy }).sums).toHaveLength(1);
