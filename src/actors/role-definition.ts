@@ -180,6 +180,8 @@ export interface OperationDefinition {
   readonly isTyped?: boolean;
   /** Fields of the input, texts or bytes, that go into the node's vault. The actor gets a `PrivateRef` for each. */
   readonly privateFields?: readonly string[];
+  /** @internal Why a call that is answered with an empty list had no effect. A run's summary says it. */
+  readonly whyEmpty?: string;
 }
 
 export interface HostedOperation extends OperationDefinition {

@@ -24,6 +24,8 @@ export interface DeliveredResult {
   readonly legacyMeasures?: Measures;
   /** For a measure that was observed but is left out of `measures`: why, and what to do. */
   readonly whyOmitted?: Readonly<Record<string, string>>;
+  /** Lines for the end of the run's summary. */
+  readonly warnings?: readonly string[];
   /** Set if nothing was learned, so that the run must not pass. */
   readonly whyFruitless?: string;
 }

@@ -1,4 +1,5 @@
 /** Counts the calls of a run in any world, and judges what the scenario expects of them. */
+import type { RoleDefinition } from '../actors/role-definition.ts';
 import {
   calledKind,
   clientOf,
@@ -7,6 +8,7 @@ import {
   expectsAnswer,
   isFinalCall,
   lineOf,
+  operationsOf,
   type CallEnd,
   type CallPlan,
   type ExpectedEnd,
@@ -49,7 +51,7 @@ const outageCallsMin = 3;
 const refusalsMax = 3;
 
 export class CallTally {
-  /** The first refusals by running nodes of written calls that have no `expect`, in words. */
+  /** The first written calls without `expect` that a running node refused, or answered without effect, in words. */
   readonly refusals: Set<string> = new Set();
   /** The calls that did not end as expected. */
   readonly broken: Finding[] = [];
@@ -58,6 +60,7 @@ export class CallTally {
   readonly #groups = new Map<string, string>();
   /** The groups without an answer, with the end of their latest call. */
   readonly #unanswered = new Map<string, CallEnd | undefined>();
+  readonly #roles: ReadonlyMap<string, RoleDefinition> | undefined;
   readonly #unmade: Set<string>;
   /** The written calls that have ended. */
   readonly #endedLines = new Set<string>();
@@ -78,7 +81,12 @@ export class CallTally {
   #calls = 0;
   #declined = 0;
 
-  constructor({ written: ordinary, workloads, ending }: CallPlan, expect: ResolvedScenario['expect']) {
+  constructor(
+    { written: ordinary, workloads, ending }: CallPlan,
+    expect: ResolvedScenario['expect'],
+    roles?: ReadonlyMap<string, RoleDefinition>,
+  ) {
+    this.#roles = roles;
     const written = [...ordinary, ...(ending?.verify ?? [])];
     this.#answeredNames = new Set(ending?.baseline?.fails);
     this.#ignored = [...(ending?.baseline?.fails ?? []), ...(ending?.probes?.ignore ?? [])];
@@ -127,7 +135,7 @@ export class CallTally {
     if (this.#written.has(line)) this.#endedLines.add(line);
     const expected = this.#written.get(line)?.expect;
     if (expected === undefined && end.reason?.endsWith(unroutedWords) === true) this.#unrouted.set(end.name, end);
-    if (expected === undefined && this.#written.has(line)) this.#noteRefusal(node, end);
+    if (expected === undefined && this.#written.has(line)) this.#noteRefusal(observation, end);
     if (end.isUnexpected !== true || expected === undefined) return;
     const happened = printable(`${end.name} was ${endWords(end)}`);
     const message = `${happened}, and had to be ${printable(expectedWords(expected))}`;
@@ -135,9 +143,13 @@ export class CallTally {
     this.broken.push({ class: 'fail', property: expectationOfCall(line), at, node, event: sequence, message, facts });
   }
 
-  #noteRefusal(node: string, end: CallEnd): void {
-    if (end.outcome !== 'declined' || end.reason === 'nodeDown' || this.refusals.size >= refusalsMax) return;
-    this.refusals.add(printable(`${end.name} at ${node} was ${endWords(end)}.`));
+  #noteRefusal({ node, role }: Observation, end: CallEnd): void {
+    if (end.reason === 'nodeDown' || this.refusals.size >= refusalsMax) return;
+    const definition = this.#roles?.get(role);
+    const why = definition && operationsOf(definition)[end.name]?.whyEmpty;
+    const isEmpty = Array.isArray(end.result) && end.result.length === 0;
+    if (isEmpty && why !== undefined) this.refusals.add(`${end.name} at ${node} had no effect: ${why}.`);
+    if (end.outcome === 'declined') this.refusals.add(printable(`${end.name} at ${node} was ${endWords(end)}.`));
   }
 
   #noteService(node: string, end: CallEnd): void {

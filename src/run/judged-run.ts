@@ -165,7 +165,7 @@ export class JudgedRun {
     }
     const vocabulary = vocabularyOf(registry, Object.keys(scenario.nodes));
     this.#kinds = new RecordedKinds(vocabulary, scenario.roles);
-    this.#calls = scenario.calls && new CallTally(scenario.calls, scenario.expect);
+    this.#calls = scenario.calls && new CallTally(scenario.calls, scenario.expect, vocabulary.roles);
     this.#callOutcomes = scenario.calls && new CallOutcomeCounter(scenario);
     const roles = prepared.specifications.map(({ role }): SupervisedRole => role);
     this.#exits = roles.find((role) => role.makeExitJudge !== undefined)?.makeExitJudge?.(prepared.specifications);

@@ -239,7 +239,7 @@ Data leases:
   artifactOfEarlierRound artifactOfOtherLease unrecordedArtifact wrongArtifact: the artifact is not the one of this lease and round
   badRows badShape otherShape: the rows or their shape are invalid, or the shape differs from that of the stored rows
   consentWithoutRows rowsWithoutConsent: a person has only one of the two
-  epsilonTooLarge tooFewRounds: the terms are outside what the product offers
+  epsilonTooLarge tooFewRounds: the terms are outside the offer's `epsilonMax` or `roundsMin`, which is 5 by default
   otherSite: a consent is signed for another node
   noPersonColumn: the rows lack the column that names the person
   forbiddenColumns tooFewPersons: the owner's policy does not allow the product

@@ -43,7 +43,7 @@ function tableOfSites(latest: ReadonlyMap<string, Row>): Table {
 
 function warningOfFailure({ kind, data }: SeenObservation): string | undefined {
   if (kind !== 'update-refused' || data['reason'] !== 'failedTraining') return undefined;
-  return `a round went on without ${String(data['worker'])}, whose training failed: see its log`;
+  return `a round went on without ${String(data['worker'])}, whose training failed or exceeded a budget: see its log`;
 }
 
 function readAlso(reader: ReportReader): ReportReader {

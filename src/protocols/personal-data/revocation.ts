@@ -42,6 +42,7 @@ export const revocationOperations = {
     }),
     result: Schema.Array(Revocation),
     privateFields: ['subject', 'withdrawal'],
+    whyEmpty: 'no such person is enrolled there',
   },
 } as const;
 

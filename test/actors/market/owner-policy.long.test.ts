@@ -70,6 +70,14 @@ test('an approval holds for one lease, also through a kill', async () => {
 test('no row is opened for a lease that the approval does not name', async () => {
   const run = await clinicRun([...offering(), lease(), approval('requester-01')], under({ approval: 'required' }));
   expect([run.calls[3]!.reason, run.seen('lease-rows-opened')]).toEqual(['notAwaited', []]);
+  expect(run.execution.outcome.warnings).toEqual([
+    expect.stringMatching(/owner-00 lacks the approval.*market\.approve/u),
+  ]);
+});
+
+test('a run does not warn of a lease that got its approval', async () => {
+  const run = await clinicRun([...offering(), lease(), approval('requester-00')], under({ approval: 'required' }));
+  expect([run.ends[0]![0], run.execution.outcome.warnings]).toEqual(['allRounds', undefined]);
 });
 
 test.each([

@@ -33,7 +33,7 @@ import {
   privateWords,
   type PrivateOptions,
 } from '../private-training/options.ts';
-import { dealTables } from '../private-training/own-tables.ts';
+import { dealTables, notesOnTables } from '../private-training/own-tables.ts';
 import { notesOnData } from '../training/data.ts';
 import { isFlower } from '../training/flower.ts';
 import { idleLearningKeys, idlePrivacyKeys, idleSiteKeys } from '../training/idle-keys.ts';
@@ -191,7 +191,8 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
     modules: (section) => [...modelModules(wordsOf(section)), ...(definition.modules?.(wordsOf(section)) ?? [])],
     notesOnFiles(section, input) {
       const words = wordsOf(section);
-      return [...notesOnData(words, { ...input, way }), ...(isLocal ? notesOnDelta(words, input) : [])].map(renamed);
+      const ofPersons = isLocal ? [...notesOnTables(words, input), ...notesOnDelta(words, input)] : [];
+      return [...notesOnData(words, { ...input, way }), ...ofPersons].map(renamed);
     },
     program: (section) => programOf(wordsOf(section), role),
     prepare(section, input) {

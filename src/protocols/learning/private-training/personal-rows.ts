@@ -238,8 +238,11 @@ export function readPersonalRows(
       continue;
     }
     if (subject >= 0 && person === '') {
-      const remedy = isExcluded === undefined ? '' : ', or enrol with --skip-unconsented';
-      throw new DatasetRefused(where, `column ${quoted(subjectColumn)} is empty: name the person${remedy}`);
+      const remedy = isExcluded === undefined ? '' : '. In a deployment, you can also enrol with --skip-unconsented';
+      throw new DatasetRefused(
+        where,
+        `column ${quoted(subjectColumn)} is empty: name the person, or remove the row${remedy}`,
+      );
     }
     const found = read.map((column) => valueOf(where, fields, column, decimal, source.name));
     const values = found.map((value, at) => value ?? features[at - outputs.length]?.fill);

@@ -27,7 +27,7 @@ import {
   privacyHooks,
   type PrivateOptions,
 } from '../private-training/options.ts';
-import { dealTables } from '../private-training/own-tables.ts';
+import { dealTables, notesOnTables } from '../private-training/own-tables.ts';
 import { workersMax } from '../round-commit/sizes.ts';
 import {
   aggregationAdvice,
@@ -289,7 +289,9 @@ export const trainingSection: SectionDefinition = {
   modules: (section) =>
     [modelModules, strategyModules, aggregationModules].flatMap((modulesOf) => modulesOf(section as unknown as Words)),
   notesOnFiles: (section, input) =>
-    [notesOnData, notesOnResume, notesOnDelta].flatMap((notesOf) => notesOf(section as unknown as Words, input)),
+    [notesOnData, notesOnTables, notesOnResume, notesOnDelta].flatMap((notesOf) =>
+      notesOf(section as unknown as Words, input),
+    ),
   program: (section) => trainerProgram(section as unknown as Words),
   prepare: (section, input) => withResumed(withStretchedTimeouts(prepareTraining(section, input), input.counts), input),
   simulationBytesMin: (prepared, { worker = 0 }) =>

@@ -15,6 +15,10 @@ import { ObservedLeases } from './observed-leases.ts';
 
 const orderKinds: ReadonlySet<string> = new Set(['job-drafted', 'data-lease-requested', 'joint-lease-begun']);
 
+const warnOfApproval = (owner: NodeId): string =>
+  `warning: a lease at ${owner} lacks the approval that its policy requires. Add to operate: ` +
+  `{ at: { observe: lease-awaits-approval }, node: ${owner}, name: market.approve, input: { product: NAME, lease: REQUESTER } }`;
+
 class MarketWatch implements OrderedWorkWatch {
   readonly #options: RequesterOptions;
   readonly #jobs = new ObservedJobs();
@@ -22,6 +26,8 @@ class MarketWatch implements OrderedWorkWatch {
   /** The calls of `market.post` and `market.lease` that were not declined. */
   readonly #calls = new Map<unknown, Observation>();
   readonly #leaseInputs = new Map<unknown, LeaseInput>();
+  /** By lease, the owner that has asked for an approval and got none. */
+  readonly #unapproved = new Map<unknown, NodeId>();
   #isOrdered = false;
   #isCancelled: boolean;
   /** Why the first job or lease ended, in brackets. */
@@ -42,6 +48,8 @@ class MarketWatch implements OrderedWorkWatch {
     const { kind, data, honest, role } = observation;
     if (!honest && role !== 'owner') return;
     this.#followCalls(observation);
+    if (kind === 'lease-awaits-approval') this.#unapproved.set(data['lease'], observation.node);
+    if (kind === 'lease-rows-opened') this.#unapproved.delete(data['lease']);
     this.#isOrdered ||= orderKinds.has(kind);
     if (kind === 'job-closed' || kind === 'data-lease-ended') this.#firstEndReason ||= ` (${String(data['reason'])})`;
 
@@ -59,7 +67,8 @@ class MarketWatch implements OrderedWorkWatch {
       if (name === 'market.post' || name === 'market.lease') this.#calls.set(call, observation);
       this.#isCancelled ||= name === 'market.cancel' || name === 'market.cancelLease';
     } else if (kind === 'world-operation-ended') {
-      const { call, outcome, result } = data;
+      const { call, name, outcome, result } = data;
+      if (name === 'market.approve' && outcome === 'answered') this.#unapproved.delete((result as ValueMap)['lease']);
       const called = this.#calls.get(call)?.data;
       if (outcome === 'declined') this.#calls.delete(call);
       else if (outcome === 'answered' && called?.['name'] === 'market.lease') {
@@ -85,6 +94,7 @@ class MarketWatch implements OrderedWorkWatch {
       ...(!isFull && { legacyMeasures: { ...latest, ...defined({ leaseAccuracy }) } }),
       ...(leaseAccuracy === undefined && { whyOmitted: { leaseAccuracy: whyNoAccuracy } }),
       ...(last && { stated: stateResult(last.result), modelFile: last.file }),
+      ...(this.#unapproved.size > 0 && { warnings: Array.from(new Set(this.#unapproved.values()), warnOfApproval) }),
       ...(isFruitless && {
         whyFruitless: `no provider or owner contributed to what was ordered${this.#firstEndReason}`,
       }),

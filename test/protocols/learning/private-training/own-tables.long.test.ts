@@ -46,6 +46,16 @@ test('an update weighs as much as its worker has persons, however many visits th
   expect(new Set(weights)).toEqual(new Set([1, 2, 3]));
 });
 
+test.each([inRounds, buffered])('$key tells of persons left out, and of a withdrawal without effect', async (way) => {
+  const project = await makeProject();
+  const scenario = scenarioOf(way);
+  const mistyped = { ...scenario.operate[0], node: `${way.role}-01`, input: { subject: 'Ada' } };
+  project.write('told.yaml', JSON.stringify({ ...scenario, operate: [...scenario.operate, mistyped] }));
+  const { stderr } = await project.orrery('run told.yaml --out run');
+  expect(stderr).toContain('visits.csv: 2 of 3 persons consent.');
+  expect(stderr.match(/\S+(?= had no effect: no such person)/gu)).toEqual([mistyped.node]);
+});
+
 test('the withdrawal is hunted, a run replays, and no deployment takes the tables', async () => {
   const project = await makeProject();
   const chaos = { until: '2s', strikes: '1..2', lasting: '50ms..1s', atOnce: { worker: 1 }, kinds: ['kill'] };
@@ -62,6 +72,7 @@ test.each([
   [[{ rows: 'lost.csv' }], 'lost.csv'],
   [[{ rows: 'public.csv' }], 'there is no column "subject"'],
   [[{ rows: 'unnamed.csv' }], 'unnamed.csv:3'],
+  [[{ rows: 'unnamed.csv', consents: 'consents.jsonl' }], 'or remove the row'],
   [[{ rows: 'rows.csv', consents: 'changed.jsonl' }], 'changed.jsonl: manifest 2 does not match'],
 ])('the second table %j is refused', async (second, words) => {
   const project = await makeProject();
