@@ -19,7 +19,7 @@ import { clockOf } from './chart.ts';
 import { findRecoveryUs, type FaultTime } from './run-tables/fault-times.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
-import { FailureMessage } from './story/view.ts';
+import { FailureMessage, nameFinding } from './story/view.ts';
 import { recordsOf } from './table.ts';
 
 type Finding = VerdictFile['findings'][number];
@@ -128,7 +128,7 @@ export function findingsOf(findings: readonly Finding[], story?: VNode): VNode {
   return html`<div>${findings.map(
     (finding, index) => html`
     <div class=${`finding ${toneOf(finding.class)}`}>
-      <p class="what">${finding.class}${finding.property === '' ? '' : `: ${finding.property}`}</p>
+      <p class="what">${nameFinding(finding.class, finding.property)}</p>
       <${FailureMessage} text=${withTimerNames(finding.message)} />
       ${index === 0 && story}
       <p class="where">Found in ${placeOf(finding)}</p>

@@ -94,7 +94,7 @@ test('a missed bound blames no bystander, and shows the learning curve before it
   );
   await run(['s.yaml'], 600, folder);
   expect(readReport(folder)).toMatch(/(?:No fault is|Not) needed.*Learning curve.*Steps to the failure/su);
-  expect(readReport(folder)).not.toMatch(/Needed|CREATES/u);
+  expect(readReport(folder)).not.toMatch(/Needed|CREATES|computed learning/u);
 });
 
 test.each([
@@ -126,13 +126,16 @@ test('a stored story opens, its texts stay text, and a spoiled one is ignored', 
   const text = readFileSync(join(repositoryRoot, 'test/compatibility/stored/story.json'), 'utf8');
   const { trace } = JSON.parse(text) as { trace: string };
   const folder = temporaryFolder();
-  const read = (content: string) => {
+  const read = (content: string | Buffer) => {
     writeFileSync(join(folder, 'story.json'), content);
     return readStory(folder, { verdict: 'fail', trace });
   };
   const page = renderToStaticMarkup(h(StoryView, { story: read(text.replaceAll('server-00', '<img src=x>'))! }));
   expect(page).toContain('kill &lt;img src=x>');
   expect(page).not.toContain('<img');
+  for (const encoding of ['utf8', 'utf16le'] as const) {
+    expect(read(Buffer.from(`\uFEFF${text}`, encoding))).toEqual(read(text));
+  }
 
   const spoiled = ['', text.slice(0, 500), text.replace(trace, 'other'), text.replace('"format": 1', '"format": 2')];
   expect(spoiled.map(read)).toEqual(spoiled.map(() => undefined));

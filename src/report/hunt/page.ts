@@ -7,9 +7,9 @@ import { abridged, capitalized, grouped } from '../../kernel/text/plain-words.ts
 import { maskerOfSource } from '../../scenario/programs/program-secrets.ts';
 import { behaviourScript } from '../page-behaviour.ts';
 import { documentOf } from '../page-document.ts';
-import { FailureMessage } from '../story/view.ts';
+import { FailureMessage, nameFinding } from '../story/view.ts';
 import { curveFigure } from './curve.ts';
-import { failureTitle, type DigestFact, type DigestFailure, type DigestTable, type ScenarioDigest } from './digest.ts';
+import type { DigestFact, DigestFailure, DigestTable, ScenarioDigest } from './digest.ts';
 import { renderPageStory } from './page-story.ts';
 
 const tones = { found: 'bad', clean: 'good', vacuous: 'alert', unfinished: 'alert', aborted: 'alert' } as const;
@@ -80,7 +80,7 @@ function failurePart(failure: DigestFailure, id: string): ComponentChildren {
   );
   return html`
     <div class="finding bad">
-      <div class="what">${failureTitle(failure)}</div>
+      <div class="what">${nameFinding(failure.verdict, failure.property)}</div>
       <${FailureMessage} text=${withTimerNames(failure.message)} />
       ${failure.sketch && renderPageStory(failure.sketch)}
       <div class="where">${failure.origin}: ${withTimerNames(failure.shape)}</div>

@@ -113,14 +113,10 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const listings = read.flatMap(({ listings: own = [], tables }) =>
     own.map(({ data, ...words }) => ({ ...words, table: tables[data] ?? tableOf([], []) })),
   );
+  const systemSpans = systemReaders.map((reader) => reader.spans(endUs));
   return {
     endUs,
-    timeline: timelineTable(
-      faults,
-      spans,
-      reports.map(({ reader }) => reader.spans(endUs)),
-      verdict.findings,
-    ),
+    timeline: timelineTable(faults, spans, systemSpans, verdict.findings),
     measures: measured,
     scores: measures.scores(),
     quality: systems.find(({ progress }) => progress?.quality !== undefined)?.progress?.quality ?? 'quality',

@@ -26,7 +26,7 @@ function rankMoments({ story: { moments }, isOfBound }: Explanation): Moment[] {
 
 /** The faults and the main steps of an explanation, without credentials. */
 export function condenseExplanation(explanation: Explanation): FailureStory {
-  const { story, needs, cut, standstill } = explanation;
+  const { story, needs, cut, standstill, finding, isOfBound } = explanation;
   const main = rankMoments(explanation);
   const kept = story.moments.filter((moment) => main.slice(0, storyStepsMax).includes(moment));
   const sliced = new Map(cut.steps.map((one) => [one.step.sequence, one]));
@@ -38,6 +38,10 @@ export function condenseExplanation(explanation: Explanation): FailureStory {
   };
 
   const steps = kept.map(({ at, event, node, mark, words, effects: all }): StoryStep => {
+    // The step that measured has only the protocol's bookkeeping to add.
+    const measured = isOfBound && mark === '*' && finding.facts.find((fact) => fact.at === at && fact.node === node);
+    if (measured) return { atUs: at, event, node, kind: 'fact', words: prepareText(measured.words), effects: [] };
+
     const { step, sender } = sliced.get(event ?? -1) ?? {};
     const cause = step?.cause ?? -1;
     const sending = sender ? { sender: { node: sender, event: cause, atUs: sliced.get(cause)?.step.at ?? at } } : {};

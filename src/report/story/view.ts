@@ -25,6 +25,11 @@ export const storyStyle = `
 .story-note { color: var(--quiet); font-size: 13px; white-space: pre-wrap; overflow-wrap: anywhere; }
 `;
 
+/** The heading of a finding. After "fail", an expectation would read as the thing that went wrong. */
+export function nameFinding(verdict: string, property: string): string {
+  return property === '' ? verdict : `${verdict === 'fail' ? 'Broken expectation' : verdict}: ${property}`;
+}
+
 /** The message of a finding. A long traceback is folded, so that the story stays in view. */
 export function FailureMessage({ text }: { readonly text: string }): JSX.Element {
   const [first, ...later] = text.split('\n');
