@@ -1,9 +1,10 @@
 /** No guide begins with an untested command, and a wrong output would be noticed. */
-import { existsSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { findMissingLines, readFiles, readHead } from './examples.ts';
+import { preparedGuides } from './heads-prepared.ts';
 import { followedGuides, otherGuides } from './heads.ts';
 import { readPages } from './pages.ts';
 
@@ -11,9 +12,12 @@ test('heads.ts names a test for each guide that has commands', () => {
   const guides = [...readPages(repositoryRoot)]
     .filter(([, text]) => readHead(text).commands.length > 0)
     .flatMap(([path]) => /^docs\/((?:start|guides|learning|operate)\/.*)\.md$/u.exec(path)?.[1] ?? []);
-  expect([...Object.keys(followedGuides), ...Object.keys(otherGuides)].toSorted()).toEqual(guides.toSorted());
-  const files = Object.values(otherGuides).map((name) => join(repositoryRoot, 'test', `${name}.test.ts`));
-  expect(files.filter((file) => !existsSync(file))).toEqual([]);
+  const named = [followedGuides, preparedGuides, otherGuides].flatMap((list) => Object.keys(list));
+  expect(named.toSorted()).toEqual(guides.toSorted());
+  for (const [guide, file] of Object.entries(otherGuides)) {
+    const source = readFileSync(join(repositoryRoot, 'test', file), 'utf8');
+    for (const part of ['readHead(', `docs/${guide}.md`]) expect(source).toContain(part);
+  }
 });
 
 test('files, commands and output are read, and other output does not pass', () => {

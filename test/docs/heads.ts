@@ -25,6 +25,7 @@ export const followedGuides: Readonly<Record<string, Preparation>> = {
   'guides/exports': { filesOf: 'start/first-role', setUp: 'npx orrery run ping.yaml --no-report' },
   'guides/hunting': store,
   'guides/intruder': {},
+  'guides/kv-store': {},
   'guides/machines': {},
   'guides/many-machines': { filesOf: 'systems/learning/rounds' },
   'guides/membership': {},
@@ -59,27 +60,9 @@ export const followedGuides: Readonly<Record<string, Preparation>> = {
   'operate/proxies': {},
 };
 
-/** Guides that need a registry, a checkout, the reader's data or running nodes, with the test of their commands. */
+/** Guides that begin by making a project, with the file below test that reads and runs their commands. */
 export const otherGuides: Readonly<Record<string, string>> = {
-  'start/from-flower': 'end-to-end/journeys/flower.long',
-  'start/getting-started': 'install/getting-started.long',
-  'guides/known-faults': 'canaries/known-faults',
-  'guides/kv-store': 'examples/kv-store.long',
-  'guides/package-bugs': 'programs/package-bugs.long',
-  'guides/services': 'programs/services/guide.long',
-  'learning/accelerators': 'end-to-end/webgpu.long',
-  'learning/consent': 'apps/learning/cli/personal-data',
-  'learning/data': 'apps/learning/data/own-data.long',
-  'learning/federation': 'end-to-end/deployed/federation.long',
-  'learning/site-policy': 'end-to-end/journeys/sites.long',
-  'learning/statistics': 'end-to-end/journeys/sites.long',
-  'operate/joining': 'end-to-end/deployed/federation.long',
-  'operate/launch': 'assets/operator/launch.long',
-  'operate/node-api': 'api/clients.long',
-  'operate/operating': 'assets/operator/launch.long',
-  'operate/outside-software': 'analysis/queue/tls-plan.long',
-  'operate/recovery': 'end-to-end/recovery.long',
-  'operate/runbook': 'assets/operator/launch.long',
-  'operate/soak': 'run/soak/run-soak.long',
-  'operate/trainings': 'end-to-end/deployed/federation.long',
+  'start/from-flower': 'end-to-end/journeys/flower.long.test.ts',
+  'start/getting-started': 'install/getting-started.long.test.ts',
+  'guides/services': 'support/programs/starters.ts',
 };

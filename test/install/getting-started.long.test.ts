@@ -6,10 +6,11 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { exitCodes } from '../../src/terminal/exit-codes.ts';
+import { readHead } from '../docs/examples.ts';
 import { packedTarball } from '../end-to-end/deployed/packed-package.ts';
 import { followProgramReadme } from '../support/guided-pages.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -68,20 +69,22 @@ describe.each([
   { node: nodes[20], manager: managers.npm10, template: 'learning', name: 'averaging', cause: 'Update' },
   { node: nodes[26], manager: managers.npm12, template: 'raft', name: 'bank', cause: 'Deposit' },
 ])('on Node $node with $manager', ({ template, name, cause, ...machine }) => {
-  const project = join(scratch, machine.node);
+  const project = join(scratch, machine.node, 'first');
   const shell = shellIn(project, machine);
   let tested = '';
 
   beforeAll(() => {
-    mkdirSync(project);
+    const [makeFolder, ...steps] = readHead(guide).commands.map(({ line }) => line);
+    const runTests = steps.pop();
+    mkdirSync(dirname(project));
+    cpSync(packedTarball(), join(project, '../orrery-VERSION.tgz'));
+    shellIn(dirname(project), machine)(makeFolder!);
     // Without --prefix, npm would install into a folder above that happens to have a package.json or node_modules.
-    shell(`npm install --prefix . "${packedTarball()}"`);
-    shell('npx --no-install orrery init --with-bug');
-    shell('npm install');
+    for (const step of steps) shell(step.replace('npm install ', '$&--prefix . ').replace('npx', '$& --no-install'));
     // Else npm's scripts and npx would run on the Node that Orrery brings.
     if (machine.node === nodes[26]) rmSync(join(project, 'node_modules', '.bin', 'node'));
     seedTestsOf(project);
-    tested = shell('npm run check && npm test');
+    tested = shell(`npm run check && ${runTests}`);
   }, 1_200_000);
 
   test('install and init make a project that passes its type check and its tests', () => {

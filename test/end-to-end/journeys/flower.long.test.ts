@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { shellWord } from '../../../src/kernel/text/plain-words.ts';
+import { findMissingLines, readHead } from '../../docs/examples.ts';
 import { blocksOf } from '../../docs/pages.ts';
 import { insertBefore, mendFlowerProject, writeFlowerProject } from '../../support/learning/flower-project.ts';
 import { needs, python } from '../../support/python.ts';
@@ -49,10 +50,16 @@ test('flower: a hunt finds a wrong mean that raises nothing, and the find is exp
   const reuseReplies = 'self.last = kept = [*kept, *getattr(self, "last", [])][:3]\n        ';
   insertBefore(user.folder, 'wards/server_app.py', 'return super()', reuseReplies);
 
-  expect(await user.run('hunt . --first --jobs 1', 20)).toContain('the next model is the same function');
-  const explanation = await user.run('why');
-  expect(explanation).toMatch(/weight \d of array '0' is [\d.]+, expected [\d.]+/u);
-  expect(explanation).toContain('aggregated by WithoutOutliers.aggregate_train at wards/server_app.py:10');
+  const guide = readFileSync(join(repositoryRoot, 'docs/start/from-flower.md'), 'utf8');
+  const { commands, shown } = readHead(guide);
+  // The first command installs the package.
+  const [, hunt, why] = commands.map(({ line }) => line.replace('npx orrery ', ''));
+  const { exitCode, stdout, stderr } = await user.start(`${hunt} --jobs 1`).ended;
+  expect([exitCode, findMissingLines(shown, stderr + stdout)], stderr).toEqual([20, []]);
+  const explanation = await user.run(why!);
+  // The weights come from NumPy's random numbers.
+  const story = /^WHY .*?(?=```)/msu.exec(guide)![0].replaceAll(/weight \d|\b\d\.\d+/gu, '…');
+  expect(findMissingLines(story.split('\n'), explanation), explanation).toEqual([]);
 
   await user.run('shrink');
   expect(await user.run('run runs/ward-means/2.shrunk.yaml --no-report', 20)).toContain('verdict=fail');

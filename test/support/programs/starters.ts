@@ -1,14 +1,18 @@
 /** The starter projects of NestJS and Fastify, as their own generators write them. They are cached between runs. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { readHead } from '../../docs/examples.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
 /** npm takes the versions of this day, so that no later release changes a test. Change it with any line below. */
 const versionsDate = '2026-12-31';
 
+const [ofGuide] = readHead(readFileSync(join(repositoryRoot, 'docs/guides/services.md'), 'utf8')).commands;
+const [, guideWords, guidePackages] = /^npx fastify-cli (.+) && cd shop && npm install (.+)$/u.exec(ofGuide!.line)!;
+
 const starters = {
-  fastify: { generator: 'fastify-cli@8.0.2 generate shop', added: ['pg'] },
+  fastify: { generator: `fastify-cli@8.0.2 ${guideWords}`, added: guidePackages!.split(' ') },
   'fastify-esm': { generator: 'fastify-cli@8.0.2 generate shop --esm', added: [] },
   'fastify-ts': { generator: 'fastify-cli@8.0.2 generate shop --lang=ts', added: [] },
   'nest-11': {
