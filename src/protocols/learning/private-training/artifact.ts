@@ -220,12 +220,14 @@ export interface FinishedTraining extends Pick<
   readonly atUs: number;
 }
 
-function whyNotPrivate({ privacy, isEnrolled, isAtSites, origin }: PrivateTerms, isSimulated: boolean): string[] {
+function whyNotPrivate(terms: PrivateTerms, isSimulated: boolean): string[] {
+  const { privacy, isEnrolled, isAtSites, hasTables, origin } = terms;
+  const source = hasTables ? 'tables that the scenario names' : 'a data set that every node holds';
   const rows = isAtSites ? 'private rows' : 'enrolled rows';
   return [
     privacy.mock === true && 'privacy.mock (MOCK_DP=1) adds no noise',
     isSimulated && "a simulated run's noise follows from its seed",
-    !isEnrolled && !isAtSites && 'the rows were dealt from a data set that every node holds',
+    !isEnrolled && !isAtSites && `the rows were dealt from ${source}`,
     origin.earlierRounds > 0 && `the earlier run's ${counted(origin.earlierRounds, 'round')} cannot be accounted for`,
     origin.isPersonal && `the first weights are of an earlier training on ${rows}, which is not accounted for`,
   ].filter((reason) => reason !== false);

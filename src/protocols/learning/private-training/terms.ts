@@ -39,6 +39,8 @@ const Terms = Schema.Struct({
   hasDataset: Schema.Boolean,
   origin: Origin,
   isAtSites: Schema.optionalKey(Schema.Boolean),
+  /** Whether the scenario gave each worker one of `consent.tables`. */
+  hasTables: Schema.optionalKey(Schema.Boolean),
   /** Whether a trainer process adds the noise. */
   trustsTrainer: Schema.optionalKey(Schema.Boolean),
   /** Set outside of federated rounds, where what a site has paid does not follow from the number of rounds. */
@@ -75,6 +77,7 @@ export function termsOf(options: TrainingOptions): Terms {
       isPersonal: modelProvenance?.startsPersonal === true,
     },
     ...(isAtSites(options) && { isAtSites: true }),
+    ...(consent?.tables !== undefined && { hasTables: true }),
     ...('learners' in options && 'localSteps' in options && { countsSteps: true }),
     ...(options.privacy?.mechanism === 'dp-sgd' && options.model.name === 'process' && { trustsTrainer: true }),
   };

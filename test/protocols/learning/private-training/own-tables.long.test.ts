@@ -64,6 +64,7 @@ test('the withdrawal is hunted, a run replays, and no deployment takes the table
   project.write('plain.yaml', JSON.stringify(scenarioOf(inRounds)));
   await project.output('run plain.yaml --out run');
   await project.output('replay run');
+  expect(project.read('run/artifact.json')).toContain('dealt from tables that the scenario names');
   expect(await project.refusal('deploy plain.yaml --target systemd --out net')).toContain('enrolled');
 });
 
