@@ -60,10 +60,12 @@ export function sketchStory(
   if (finding === undefined || !isOwnFailure(finding.class)) return undefined;
 
   const own = { ...finding, sequence: finding.event, words: finding.message.split('\n')[0]! };
-  const stated = finding.facts?.length ? finding.facts.slice(-sketchedMax.facts) : [own];
-  const facts = stated.map(({ at, sequence, node, words }): StoryStep => {
+  // An expectation may build its facts itself, and a ledger refuses malformed ones.
+  const [ownStep, ...stated] = [own, ...(finding.facts ?? [])].map(({ at, sequence, node, words }): StoryStep => {
     return { atUs: at, event: sequence, node, kind: 'fact', words, effects: [] };
   });
+  const sound = stated.slice(-sketchedMax.facts).filter(Schema.is(StoryStep));
+  const facts = sound.length > 0 ? sound : [ownStep!];
   // A history is judged only at the end of its run.
   const endUs = finding.timeline === undefined ? finding.at : Math.max(...facts.map(({ atUs }) => atUs));
   const earlier = faults.filter(({ beginUs, hits }) => hits > 0 && beginUs <= endUs);
