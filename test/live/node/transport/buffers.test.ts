@@ -17,7 +17,7 @@ import { clockStreamName } from '../../../../src/live/node/transport/wall-clock.
 import { LiveNode, LiveNodes, secretOf } from '../../../support/live/live-nodes.ts';
 import { portOf } from '../../../support/live/loopback-proxy.ts';
 import { RawPeer } from '../../../support/live/raw-peer.ts';
-import { patiently } from '../../../support/patience.ts';
+import { patienceMs, patiently } from '../../../support/patience.ts';
 import { addressOf, keyOf, opening } from '../open/open-nodes.ts';
 
 const mebibyte = 1_024 * 1_024;
@@ -37,7 +37,9 @@ async function meet(standing: Standing) {
     linked: () => {},
     answer: async () => 'welcome',
   };
-  const node = await nodes.start(0, { peers, changing, open: standing === 'stranger' ? opening : undefined });
+  // An unfinished request that times out frees its memory, which on a busy machine would never reach the limit.
+  const limits = { questionTimeoutMs: patienceMs };
+  const node = await nodes.start(0, { peers, changing, limits, open: standing === 'stranger' ? opening : undefined });
   const honest = await nodes.start(1, { peers });
 
   const secrets = { member: secretOf(peers[2]!.id), guest: secretOf(guest.id), stranger: keyOf().secret };
