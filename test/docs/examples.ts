@@ -68,7 +68,26 @@ export function readHead(page: string): { commands: ShownCommand[]; shown: strin
 
 /** The shown lines that were not printed. Spaces and line breaks do not count, because pages wrap long lines. */
 export function findMissingLines(shown: readonly string[], printed: string): string[] {
-  const squeeze = (text: string): string => text.replaceAll(/\s+/gu, ' ').trim();
   const output = squeeze(printed);
-  return shown.filter((line) => line.split('…').some((part) => !output.includes(squeeze(part))));
+  return shown.filter((line) => !hasLine(output, squeeze(line)));
 }
+
+const squeeze = (text: string): string => text.replaceAll(/\s+/gu, ' ').trim();
+
+/** Whether the output has the parts of a line in their order. A number must be whole, unless `…` touches it. */
+function hasLine(output: string, line: string): boolean {
+  let from = 0;
+  return ` ${line} `.split('…').every((part) => {
+    const before = /^ \d/u.test(part) ? String.raw`(?<![\d.])` : '';
+    const after = /[ =][\d.]*\d $/u.test(part) ? String.raw`(?!\.?\d)` : '';
+    const pattern = new RegExp(before + part.trim().replaceAll(/[$()*+.?[\\\]^{|}]/gu, String.raw`\$&`) + after, 'gu');
+    pattern.lastIndex = from;
+    const isFound = pattern.test(output);
+    from = pattern.lastIndex;
+    return isFound;
+  });
+}
+
+/** Whether a command must end with 0. Output that is left out, or that a failed run prints too, does not show that. */
+export const mustSucceed = (shown: readonly string[]): boolean =>
+  shown.every((line) => line.trim() === '…') || shown.some((line) => /✓| rounds · /u.test(line));

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { repositoryRoot } from '../tidy/sources.ts';
-import { findMissingLines, readFiles, readHead } from './examples.ts';
+import { findMissingLines, mustSucceed, readFiles, readHead } from './examples.ts';
 import { preparedGuides } from './heads-prepared.ts';
 import { followedGuides, otherGuides } from './heads.ts';
 import { readPages } from './pages.ts';
@@ -27,4 +27,18 @@ test('files, commands and output are read, and other output does not pass', () =
   expect(commands).toEqual([{ line: 'npx orrery run a', shown: ['PASS'] }]);
   expect(findMissingLines(shown, '3 rounds, loss\n  0.1')).toEqual([]);
   expect(findMissingLines(shown, '3 rounds, loss 0.2')).toEqual(['3 rounds … loss 0.1']);
+});
+
+test.each([
+  ['3 rounds', '(3 rounds)', '13 rounds'],
+  ['fail 1', 'fail 1.', 'fail 12'],
+  ['accuracy 0 …', 'accuracy 0, loss 2', 'accuracy 0.9'],
+  ['trace=57… (a)', 'trace=578 (a)', '(a) trace=578'],
+])('"%s" stands for "%s", and not for "%s"', (line, right, wrong) => {
+  expect([right, wrong].map((printed) => findMissingLines([line], printed))).toEqual([[], [line]]);
+});
+
+test("a command must succeed if its page shows no output, or a training's figures", () => {
+  const outputs = [[], ['…'], ['…', '  3 rounds · loss 0.1'], ['…', 'verdict=fail']];
+  expect(outputs.map(mustSucceed)).toEqual([true, true, true, false]);
 });

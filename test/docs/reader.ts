@@ -11,7 +11,7 @@ import { patiently } from '../support/patience.ts';
 import { skipWithout } from '../support/platform.ts';
 import { python } from '../support/python.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
-import { findMissingLines, readFiles, readHead, type ShownCommand } from './examples.ts';
+import { findMissingLines, mustSucceed, readFiles, readHead, type ShownCommand } from './examples.ts';
 import { readPages } from './pages.ts';
 
 const pages = readPages(repositoryRoot);
@@ -46,7 +46,7 @@ export class Reader extends User {
     for (const [name, text] of texts.flatMap(readFiles)) this.write(name, text);
   }
 
-  /** Runs a command, compares its output, and returns that. A command whose output is not shown must succeed. */
+  /** Runs a command, checks its exit code and its output, and returns the output. */
   async follow(line: string, shown: readonly string[] = [], isAwaited = false): Promise<string> {
     const path = [this.#programs, dirname(process.execPath), dirname(python), process.env['PATH']].join(delimiter);
     const env = { PATH: path, HOME: this.folder, TMPDIR: tmpdir(), CHECKOUT: repositoryRoot };
@@ -55,7 +55,7 @@ export class Reader extends User {
       const end = await ended(spawn('/bin/sh', ['-c', this.#settings + line], { cwd: this.folder, env }));
       printed = end.stderr + end.stdout;
       const missing = findMissingLines(shown, printed).map((one) => `did not print: ${one}`);
-      if (shown.length === 0 && end.exitCode !== 0) missing.push(`ended with ${end.exitCode}`);
+      if (mustSucceed(shown) && end.exitCode !== 0) missing.push(`ended with ${end.exitCode}`);
       return missing.length === 0 ? '' : [line, ...missing, printed].join('\n');
     };
     await expectNoMismatch(findMismatch, isAwaited);
