@@ -35,10 +35,10 @@ const storiesPerScenarioMax = 5;
 
 type FailedRun = HuntReport['failedRuns'][number][number];
 type Told = { readonly subject: Subject; readonly explanation: Explanation };
-type Limit = { readonly endMs: number; readonly isUsers: boolean; readonly signal: AbortSignal };
+type Limit = { readonly endMs: number; readonly isGiven: boolean; readonly signal: AbortSignal };
 
 /** Undefined if the time is over, or if the run cannot be repeated; `why` then gives the reason. */
-async function explainWithin(run: FailedRun, { endMs, isUsers, signal: outer }: Limit): Promise<Told | undefined> {
+async function explainWithin(run: FailedRun, { endMs, isGiven, signal: outer }: Limit): Promise<Told | undefined> {
   const fromMs = performance.now();
   if (fromMs >= endMs || outer.aborted) return undefined;
 
@@ -50,7 +50,7 @@ async function explainWithin(run: FailedRun, { endMs, isUsers, signal: outer }: 
   const begin = (): AbortSignal => {
     clearTimeout(deadline); // The steps are known, and are told even if some faults stay untested.
     const nowMs = performance.now();
-    const wantedMs = isUsers ? Infinity : Math.max(rerunning.floorMs, rerunning.factor * (nowMs - fromMs));
+    const wantedMs = isGiven ? Infinity : Math.max(rerunning.floorMs, rerunning.factor * (nowMs - fromMs));
     return AbortSignal.timeout(Math.max(0, Math.ceil(Math.min(wantedMs, endMs - nowMs))));
   };
   try {
@@ -74,11 +74,11 @@ async function explainWithin(run: FailedRun, { endMs, isUsers, signal: outer }: 
 /** Adds the story of a failed run to its folder, its report and its result. */
 export async function addRunStory(result: RunResult, options: RunOptions): Promise<RunResult> {
   const { folder, verdict } = result;
-  const { limitMs, isUsers } = allowStoryTime();
+  const { limitMs, isGiven } = allowStoryTime();
   // The steps take up to two repetitions.
   if (folder === null || 2_000 * verdict.wallSeconds >= limitMs) return result;
 
-  const limit = { endMs: performance.now() + limitMs, isUsers, signal: options.signal };
+  const limit = { endMs: performance.now() + limitMs, isGiven, signal: options.signal };
   const told = await explainWithin({ path: folder, overrides: [] }, limit);
   if (told?.explanation.trace !== verdict.trace) return result;
 
@@ -117,7 +117,7 @@ async function storeInFolder({ subject, explanation }: Told, story: FailureStory
 
 /** Completes the stories of each scenario's first failures on a hunt's pages. Throws `FolderRefused`. */
 export async function addHuntStories(report: HuntReport, time: StoryTime, signal: AbortSignal): Promise<void> {
-  const limit = { endMs: performance.now() + time.limitMs, isUsers: time.isUsers, signal };
+  const limit = { endMs: performance.now() + time.limitMs, isGiven: time.isGiven, signal };
   for (const [scenario, { failures, page }] of report.digests.entries()) {
     for (const [place, run] of report.failedRuns[scenario]!.slice(0, storiesPerScenarioMax).entries()) {
       const failure = failures[place]!;

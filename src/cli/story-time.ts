@@ -4,15 +4,15 @@ const usualLimitMs = 30_000;
 /** A hunt adds this part of its own time, unless that is too little to load and repeat a run. */
 const ofHunt = { part: 0.05, usefulMsMin: 2_000 };
 
-/** A time for stories. The user's replaces all other limits. */
-export type StoryTime = { readonly limitMs: number; readonly isUsers: boolean };
+/** A time for stories. One that is given in ORRERY_STORY_SECONDS replaces all other limits. */
+export type StoryTime = { readonly limitMs: number; readonly isGiven: boolean };
 
 /** The time for the story of a run, or for all stories of a hunt that took `huntSeconds`. */
 export function allowStoryTime(huntSeconds = Infinity): StoryTime {
   const text = process.env['ORRERY_STORY_SECONDS'] ?? '';
-  if (/^\d{1,6}$/u.test(text)) return { limitMs: Number(text) * 1_000, isUsers: true };
+  if (/^\d{1,6}$/u.test(text)) return { limitMs: Number(text) * 1_000, isGiven: true };
   if (text !== '') process.stderr.write('warning: ORRERY_STORY_SECONDS is ignored: give whole seconds, such as 60.\n');
 
   const limitMs = Math.min(usualLimitMs, ofHunt.part * huntSeconds * 1_000);
-  return { limitMs: limitMs < ofHunt.usefulMsMin ? 0 : limitMs, isUsers: false };
+  return { limitMs: limitMs < ofHunt.usefulMsMin ? 0 : limitMs, isGiven: false };
 }

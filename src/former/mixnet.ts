@@ -15,13 +15,8 @@ export function stepOf<Context extends object, Event extends MixnetEvent = Mixne
   take: (step: Step<Context>, event: Event) => void,
 ): RoleAction<Context, MixnetEvent> {
   return act<Context, MixnetEvent>(({ context, event }) => {
-    const step: Step<Context> = {
-      context: { ...context },
-      commands: [],
-      at: event.at,
-      mono: event.mono,
-      dice: event.dice,
-    };
+    const { at, mono, dice } = event;
+    const step: Step<Context> = { context: { ...context }, commands: [], at, mono, dice };
     take(step, event as Event);
     return { wholeContext: step.context, commands: step.commands };
   });

@@ -9,6 +9,7 @@
  */
 import { limits } from '../kernel/limits.ts';
 
+const bytesMajor = 2;
 const textMajor = 3;
 const arrayMajor = 4;
 const mapMajor = 5;
@@ -59,7 +60,7 @@ export function isWellFormed(bytes: Uint8Array): boolean {
       // Each item takes a byte at least.
       if (items > bytes.length - offset || awaited.length >= limits.valueDepthMax) return false;
       awaited.push(items);
-    } else if (major === textMajor || major === textMajor - 1) {
+    } else if (major === textMajor || major === bytesMajor) {
       if (argument > bytes.length - offset) return false;
       offset += argument;
     }

@@ -72,13 +72,23 @@ test.each([
   }
 
   const sketched = readReport(folder, name);
-  expect((await orrery('why', ...hasty, '--set', 'faults.0.id=other')).stdout).toContain('why=told');
-  expect(readReport(folder, name)).toBe(sketched);
+  // These other runs fail at the same event.
+  for (const change of ['faults.0.id=other', 'name=other', 'lease.leases=19']) {
+    expect((await orrery('why', ...hasty, '--set', change, '--seconds', '0')).stdout).toContain('why=told');
+    expect(readReport(folder, name), change).toBe(sketched);
+  }
 
   expect((await orrery('why', '--seconds', '600')).stderr).toContain('report.html now shows this story.');
   await orrery('why', '--seconds', '0');
   expect(readReport(folder, name)).toMatch(/Needed.*kill lease-keeper-00.*LOSES lease.*The hunt/su);
   expect(readReport(folder, name)).not.toContain('not yet tested');
+});
+
+test('`run` completes the page of the hunt that has found its failure', async () => {
+  const folder = temporaryFolder();
+  await orreryHere(['hunt', lease[0]!, ...hasty.slice(3), '--seeds', '5..5', '--out', 'hunted'], { folder });
+  await run(hasty, 600, folder);
+  expect(readReport(folder, 'hunted')).toContain(needed);
 });
 
 test('the sound twin has no story', async () => {
@@ -104,7 +114,7 @@ test.each([
   const project = new TrainerProject({ rounds: 1 });
   const digests = [{ page: 'report.html', failures: [{ verdict: 'crash', message, sketch: {} }] }];
   const failedRuns = [[{ path: join(project.folder, 'small.yaml'), overrides: [] }]];
-  const time = { limitMs: 600_000, isUsers: true };
+  const time = { limitMs: 600_000, isGiven: true };
   await addHuntStories({ digests, failedRuns } as never, time, new AbortController().signal);
   expect(project.starts().length > 0).toBe(isRepeated);
   expect(project.leftBehind()).toEqual([]);

@@ -4,6 +4,7 @@ import { dirname, join, posix } from 'node:path';
 import { formerPaths, forwarderOf, forwarderText } from '../../src/scenario/former-paths.ts';
 import { entryPoints } from '../../src/scenario/roles/moved-modules.ts';
 
+/** Writes all forwarding modules, and the table of former paths, into the built package's folder `dist`. */
 export function writeForwarders(dist: string): void {
   cpSync(new URL('../../src/former-paths.txt', import.meta.url), join(dist, 'former-paths.txt'));
   for (const [path, former] of formerPaths()) {

@@ -1,6 +1,8 @@
 /** Sketches the story of a hunt's failure from the run that has confirmed it, so that its page needs no further run. */
 import { faultWords } from '../../faults/naming.ts';
 import type { Finding } from '../../judge/verdict.ts';
+import { encode, type Value } from '../../kernel/codec.ts';
+import { toHex } from '../../kernel/encoding/bytes.ts';
 import { maskText } from '../../platform/masking.ts';
 import type { Judged } from '../../run/judged-run.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -8,11 +10,15 @@ import { keyOf } from '../hunt/guided/keys.ts';
 import { sketchStory, type FailureSketch } from './story.ts';
 
 /** A key of a failure that is equal in a hunt, in a run of its file, and in that run's folder. */
-export function identifyFailure({ seed, faults, wrap }: ResolvedScenario, { property, at, event }: Finding): string {
-  return keyOf([seed, [...faults, ...wrap].map(({ id }) => id).sort(), property, at, event]);
+export function identifyFailure(scenario: ResolvedScenario, finding: Finding): string {
+  const { name, seed, nodes, sections, weather, faults, wrap } = scenario;
+  const settings = encode([name, seed, nodes, sections, weather, faults, wrap] as unknown as Value);
+  // Edited code or data may change only the message. That of a crash has paths, which differ in a run's folder.
+  const message = finding.class === 'fail' ? finding.message.split('\n')[0] : '';
+  return keyOf([toHex(settings), finding.property, finding.at, finding.event, message]);
 }
 
-/** The key `sketch` of a finding; nothing for one that has no story. */
+/** A finding's sketch, as an object to spread into its record. It is empty if the finding has no story. */
 export function sketchFailure(
   scenario: ResolvedScenario,
   { firstHits = [], ancestors }: Judged,

@@ -75,12 +75,13 @@ export function sketchStory(
   const steps = [...strikes, ...addSenders(facts, ancestors)]
     .map((step) => ({ ...step, words: withTimerNames(step.words) }))
     .sort((a, b) => a.atUs - b.atUs || (a.event ?? 0) - (b.event ?? 0));
-  const next = world === 'sim' ? 'why" adds the other steps, and tests the faults' : 'run --from-journal" finds more';
+  const [verb, gain] =
+    world === 'sim' ? ['why', 'adds the other steps, and tests the faults'] : ['run --from-journal', 'finds more'];
   return {
     faults: earlier.map(({ id, words }) => ({ id, words, need: 'untested', without: null })),
     areEnough: false,
     steps,
-    notes: [`This is a sketch of the failure and the last faults before it: "orrery ${next}.`],
+    notes: [`This is a sketch of the failure and the last faults before it: "orrery ${verb}" ${gain}.`],
   };
 }
 

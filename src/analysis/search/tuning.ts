@@ -16,7 +16,7 @@ interface FamilyTuning {
   readonly sequelChance: number;
 }
 
-/** By the name of each family of situations. */
+/** The tuning of each family. families.ts says what its situations are. */
 export const familyTuning: Readonly<Record<keyof typeof families, FamilyTuning>> = {
   step: { weight: 1, runsExponent: 0.5, sequelChance: 0 },
   story: { weight: 1, runsExponent: 1, sequelChance: 0 },

@@ -55,10 +55,7 @@ function store(root: string, failure: HuntFailure | undefined): void {
   }
 }
 
-/**
- * The failure of the latest hunt; undefined if there is none, its file is damaged or of a later format, or its scenario
- * is gone.
- */
+/** The latest hunt's failure, unless its file is missing, damaged or of a later format, or its scenario is gone. */
 export function huntFailure(): HuntFailure | undefined {
   try {
     const failure = Schema.decodeUnknownSync(HuntFailure)(JSON.parse(readFileSync(failurePath, 'utf8')));

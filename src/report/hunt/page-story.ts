@@ -10,7 +10,7 @@ import { StoryView } from '../story/view.ts';
 
 const pageBytesMax = 64 * 1_048_576;
 
-/** A story with its marks. By default any other story replaces it. */
+/** A story, marked with its failure's key and its `countUntested`. A sketch has Infinity, so any story replaces it. */
 export function renderPageStory({ key, story }: FailureSketch, untested = Infinity): JSX.Element {
   return h('article', { 'data-failure': key, 'data-untested': untested }, h(StoryView, { story }));
 }

@@ -154,10 +154,8 @@ class ScenarioSearch implements SharedSearch {
     const { scenario } = subject;
     const failure = { finding, verdict: finding.class, cause: causeOf(finding), shape: shape ?? '' };
     this.#options.tell('The run without faults has failed, so no other is made.');
-    this.#keep(
-      { ...failure, scenario, text: '', run: 0, seed: scenario.seed, faults: 0, sketch: findings[0]!.sketch },
-      0,
-    );
+    const { sketch } = findings[0]!;
+    this.#keep({ ...failure, scenario, text: '', run: 0, seed: scenario.seed, faults: 0, sketch }, 0);
     this.stop('first');
   }
 
