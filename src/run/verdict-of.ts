@@ -126,5 +126,5 @@ function folderCommands(verdict: VerdictClass, folder: string): [string, string]
 
 /** The Byzantine nodes, in a few words. */
 export function wrapWords({ as, role, nodes }: Wrap): string {
-  return `${nodes.length} of role ${role} act as ${as}`;
+  return nodes.length === 1 ? `${nodes[0]} acts as ${as}` : `${nodes.length} nodes of role ${role} act as ${as}`;
 }

@@ -2,6 +2,7 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
+import { wrapWords } from '../../src/run/verdict-of.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import type { ResolvedScenario, Wrap } from '../../src/scenario/resolved.ts';
 import { toYaml } from '../../src/scenario/write.ts';
@@ -154,6 +155,7 @@ describe('words that are wrong', () => {
       'worker: { as: zero, who: training }',
       'wrap.worker.who: "training" is a state; Byzantine nodes are chosen before the run',
     ],
+    ['an index for a range', 'worker: { as: zero, who: 0 }', '0..0 is the first node'],
     ['a word that is no state', 'worker: { as: zero, who: sleepy }', 'unknown state or tag of role worker "sleepy"'],
     [
       'two of count, who and ids',
@@ -247,4 +249,12 @@ describe('words that are wrong', () => {
       ),
     ]);
   });
+});
+
+it.each([
+  ['3..3', 'worker-03 acts as zero'],
+  ['3..4', '2 nodes of role worker act as zero'],
+])('a failure names the adversaries %s', (who, words) => {
+  const { wrap } = resolved(withWrap(`worker: { as: zero, who: ${who} }`), [], { seed: 1 }, registry);
+  expect(wrap.map(wrapWords)).toEqual([words]);
 });

@@ -151,7 +151,8 @@ function ofRole(role: string, value: OfRoleWords, place: SelectorPlace, context:
   if (typeof count === 'number') return drawn(role, count, nodes, place, context);
   const range = rangePattern.exec(String(value));
   if (range === null) {
-    context.report(place.path, `"${value}" is not a range: expected a number, a range such as 3..7, all, or a state`);
+    const expected = 'expected a count from 1, all, or indices such as 3..7 (0..0 is the first node)';
+    context.report(place.path, `"${value}" is not a range: ${expected}`);
     return [];
   }
   const [first, last] = [Number(range[1]), Number(range[2])];
