@@ -59,7 +59,7 @@ type Rerun = (removed: readonly string[]) => Promise<Without | null>;
 
 const timeOverWords = 'give more --seconds';
 
-/** The `suspects` hit before the failure, and are tested in their order. The others are first removed together. */
+/** The `suspects` hit before the failure, and are tested latest first. The others are first removed together. */
 export async function needsOf(request: NeedsRequest, failure: Failure, suspects: readonly string[]): Promise<Needs> {
   const { scenario, files, reruns } = request;
   const words = new Map([
@@ -75,7 +75,8 @@ export async function needsOf(request: NeedsRequest, failure: Failure, suspects:
   const areIdleSpare = idle.length > 2 && (await rerun(idle)) === 'fails alike';
   for (const id of ids) ends.set(id, areIdleSpare && idle.includes(id) ? 'fails alike' : await rerun([id]));
   const isWhole = ids.every((id) => ends.get(id) !== null);
-  const unneeded = ids.filter((id) => ends.get(id) === 'fails alike');
+  // Of faults that each suffice, the earliest is kept: the later ones may have met damage that was already done.
+  const unneeded = [...suspects.toReversed(), ...idle].filter((id) => ends.get(id) === 'fails alike');
   const replaceable = isWhole ? await replaceableAmong(unneeded, rerun) : undefined;
   const faults = Array.from(words, ([id, text]): FaultNeed => {
     const without = ends.get(id) ?? null;

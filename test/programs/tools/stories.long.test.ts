@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { orreryHere } from '../../support/orrery-here.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 import { installPackages, packagesFolder } from '../../support/programs/published-packages.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -51,4 +52,33 @@ test('a message that a broker delivers twice is told with its acknowledgements a
   const { text } = await explain('bugs/aedes-twice.yaml');
   const [, publication, id] = /sends AGAIN (`PUBLISH numbers qos=2 (id=\d+) \d+`)/u.exec(text) ?? [];
   expectInOrder(text, [`sends ${publication}`, `receives \`PUBCOMP ${id}\``, 'is reset', '`CONNECT ', 'sends AGAIN']);
+});
+
+test('of kills that each lose a write, only the first is told', async () => {
+  const server = `import fs from 'node:fs';
+import { createServer } from 'node:http';
+const names = [];
+createServer((request, response) => {
+  if (request.method === 'PUT') {
+    names.push(request.url.slice(1));
+    fs.writeFileSync('unread', names.join(), { flush: true });
+  }
+  response.setHeader('content-type', 'application/json').end(JSON.stringify(names));
+}).listen(80);`;
+  const scenario = `name: s
+draws: 5
+roles: { api: { program: ./api.mjs, http: { port: 80, operations: { add: 'PUT /{guest}', list: GET / } } } }
+nodes: { api: 1 }
+workload: { mix: { add: 1 }, every: 500ms, calls: 40 }
+faults:
+  - { id: first, at: 2s, for: 1s, kill: { api: 1 }, inWrite: 2, restart: 100ms }
+  - { id: second, at: 3500ms, for: 1s, kill: { api: 1 }, inWrite: 2, restart: 100ms }
+expect: [{ always: set }, { eventually: recovers }]`;
+  const folder = folderWith({ 'api.mjs': server, 's.yaml': scenario });
+  const { stdout, stderr } = await orreryHere(['why', 's.yaml', '--seconds', '600'], { folder });
+  expect(stdout, stderr).toContain('in their place: first\nnot needed: second');
+  const text = stdout.replaceAll(/\s+/gu, ' ');
+  expect(text, 'the second kill fell inside a write').toMatch(/at [34]\.\d+ s, api-00 was stopped/u);
+  expect(text.match(/is stopped after/gu)).toHaveLength(1);
+  expect(text).toMatch(/\* api-00 call c\d-\d+ returns/u);
 });

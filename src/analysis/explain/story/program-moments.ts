@@ -10,6 +10,7 @@ import { isUnblockEvent } from '../../../kernel/user-code/program-chart.ts';
 import { logKind, partedFields, shapeOf } from '../../../kernel/user-code/program-lines.ts';
 import type { Activity, Deed, Request } from '../../../programs/causes/activity.ts';
 import type { StepLog } from '../step-log.ts';
+import type { FaultImpact } from './fault-moments.ts';
 import { rankOf, type Moment, type Reason } from './moments.ts';
 import { goesToStore, listChanges, selectChanges, traceChanges } from './program-changes.ts';
 import { counterpartsOf } from './program-counterparts.ts';
@@ -23,6 +24,7 @@ export interface ProgramSources extends DeliverySources {
   readonly watches: ReadonlySet<string>;
   readonly property?: Property | undefined;
   readonly log: StepLog;
+  readonly impacts: readonly FaultImpact[];
 }
 
 type Calls = ReadonlySet<string | undefined>;
@@ -91,10 +93,14 @@ function cutShortOf(moments: readonly Moment[], { activities, losses }: Followed
     });
 }
 
-/** The latest activities in whose file calls a program was stopped. */
-function interruptedOf(activities: readonly Activity[]): Activity[] {
+/** The latest activities in whose file calls a program was stopped, unless by a spare fault. */
+function interruptedOf({ programs: { activities }, impacts }: ProgramSources): Activity[] {
   const isInterruption = (deed: Deed): boolean => deed.type === 'record' && deed.kind === interruptedKind;
-  return activities.filter(({ deeds }) => deeds.some(isInterruption)).slice(-cutShortMax);
+  const spare = impacts.filter(({ need }) => need === 'spare').flatMap(({ strikes }) => strikes);
+  return activities
+    .filter(({ deeds }) => deeds.some(isInterruption))
+    .filter(({ at, node }) => !spare.some((strike) => strike.at === at && strike.node === node))
+    .slice(-cutShortMax);
 }
 
 /** Adds the causes of `effects`. Those up to `mainDistanceMax` are main ones. */
@@ -173,11 +179,7 @@ function chooseNamed(moments: readonly Moment[], sources: ProgramSources): Chose
   const chosen: Chosen = new Map();
   const calls = namedCalls(sources);
   const facts = factsOf(sources, calls);
-  const affected = [
-    ...otherSideOf(sources, facts),
-    ...cutShortOf(moments, programs),
-    ...interruptedOf(programs.activities),
-  ];
+  const affected = [...otherSideOf(sources, facts), ...cutShortOf(moments, programs), ...interruptedOf(sources)];
 
   for (const one of requestsAndAnswersOf(calls, programs.activities)) chosen.set(one, 'value');
   for (const one of affected) chosen.set(one, 'effect');
@@ -197,8 +199,10 @@ function describeStep(own: readonly Activity[], chosen: Chosen, isRival: boolean
   const inputs = [...new Set(reacting.flatMap((one) => words.describeInput(one, isSenderShown(one)) || []))];
   const resumes = words.describeResumption(own);
 
-  const input = (isRival ? 'meanwhile: ' : '') + ([...inputs.slice(-2), ...resumes].join(', ') || 'goes on');
   const deeds = own.flatMap((one) => one.deeds);
+  const answer = deeds.find((deed) => deed.type === 'answer');
+  const fallback = answer === undefined ? 'goes on' : `call ${callOfAttempt(answer.call)} returns`;
+  const input = (isRival ? 'meanwhile: ' : '') + ([...inputs.slice(-2), ...resumes].join(', ') || fallback);
   const logged = deeds.filter((deed) => deed.type === 'record' && deed.kind === logKind);
   const skipped = new Set(logged.slice(1, -1));
   const effects = [...new Set(deeds.flatMap((deed) => (skipped.has(deed) ? '…' : words.describeDeed(deed))))];

@@ -112,7 +112,8 @@ export function buildStory(sources: Sources): Story {
     moments,
   };
   if (programs === undefined) return story;
-  return { ...story, moments: withProgramMoments(moments, { ...sources, programs, messages }), programs: 'followed' };
+  const told = withProgramMoments(moments, { ...sources, programs, messages, impacts });
+  return { ...story, moments: told, programs: 'followed' };
 }
 
 /** When a fault first hit a node or a message; 0 if none did. */
