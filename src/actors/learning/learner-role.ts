@@ -7,7 +7,7 @@ import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { whySiteDeclines } from '../../protocols/learning/learner/site-limit.ts';
 import { guardsRows } from '../../protocols/learning/learner/site.ts';
 import { lostStepsWords, workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
-import { countSpending, countSteps } from '../../protocols/learning/private-training/spending.ts';
+import { countSpending, countSteps } from '../../protocols/learning/private-training/step-count.ts';
 import {
   applyWithdrawals,
   chargeSite,

@@ -10,7 +10,7 @@ import { membershipProtocol } from '../../protocols/learning/membership/protocol
 import { isAtSites, isPrivate } from '../../protocols/learning/private-training/options.ts';
 import { privateTrainingProtocol } from '../../protocols/learning/private-training/protocol.ts';
 import { workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
-import { countSpending } from '../../protocols/learning/private-training/spending.ts';
+import { countSpending } from '../../protocols/learning/private-training/step-count.ts';
 import { workerActs } from '../../protocols/learning/private-training/worker-acts.ts';
 import { trainingOptionsOf } from '../../protocols/learning/training/options.ts';
 import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';

@@ -12,7 +12,7 @@ import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
 import type { Opened } from '../../../protocols/learning/learner/row-access.ts';
 import { hostSettingsOf, type HostSettings, type Site } from '../../../protocols/learning/learner/site.ts';
 import type { MembershipMessage } from '../../../protocols/learning/membership/messages.ts';
-import type { OwnSpending } from '../../../protocols/learning/private-training/spending.ts';
+import type { OwnSpending } from '../../../protocols/learning/private-training/step-count.ts';
 import type { Basis } from '../../../protocols/learning/private-training/worker-acts.ts';
 import type { SecureSumMessage } from '../../../protocols/learning/secure-sum/messages.ts';
 import { onlyWithinRounds } from '../../../protocols/learning/training/idle-keys.ts';

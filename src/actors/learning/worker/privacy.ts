@@ -22,7 +22,8 @@ import {
   type Access,
 } from '../../../protocols/learning/learner/row-access.ts';
 import { countingTicket, requestSpending, spendingCalls } from '../../../protocols/learning/learner/site-limit.ts';
-import { spendingOf, type OwnSpending } from '../../../protocols/learning/private-training/spending.ts';
+import { spendingOf } from '../../../protocols/learning/private-training/spending.ts';
+import type { OwnSpending } from '../../../protocols/learning/private-training/step-count.ts';
 import { trainPrivatelyTask, zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { checkSum, maskUpdate, refusalWords } from '../../../protocols/learning/private-training/worker-acts.ts';
 import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';

@@ -4,7 +4,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { VaultCall, VaultCommand } from '../../../kernel/vault.ts';
 import { isAtSites } from '../private-training/options.ts';
 import { chargedSiteAccount, siteAccountIn, type SiteUse } from '../private-training/site-budget.ts';
-import { countSpending, type StepCount } from '../private-training/spending.ts';
+import { countSpending, type StepCount } from '../private-training/step-count.ts';
 import { refusalWords } from '../private-training/worker-acts.ts';
 import { hasFullResult, sharesMetrics } from '../training/site-metrics.ts';
 import { costsBudget, hostSettingsOf, type LocalOptions, type Site } from './site.ts';

@@ -8,7 +8,7 @@ import { timestampOf } from '../../personal-data/documents.ts';
 import { entriesAfterRestore, personalRowsKey } from '../../personal-data/store.ts';
 import { everyRoundMasked } from '../secure-sum/client.ts';
 import { siteAccountHandle } from './site-budget.ts';
-import { stepCountHandle } from './spending.ts';
+import { stepCountHandle } from './step-count.ts';
 
 /** Another network counts its trainings and rounds from 1 again. The charges and the limit of the site stay. */
 function withoutTrainingNumbers(vault: ValueMap): ValueMap {
@@ -19,7 +19,7 @@ function withoutTrainingNumbers(vault: ValueMap): ValueMap {
   };
 }
 
-/** What spending.ts does about the charges that a backup lacks. */
+/** What step-count.ts does about the charges that a backup lacks. */
 export const lostStepsWords = 'If it rejoins a private training, artifacts count a whole budget more';
 
 export const workerRecovery: RecoveryRule = {

@@ -10,13 +10,13 @@ import type { ActContext } from '../../../../src/crypto/acts.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import type { Artifact } from '../../../../src/protocols/learning/private-training/artifact.ts';
 import { resetSiteAccount } from '../../../../src/protocols/learning/private-training/site-budget.ts';
+import { spendingOf } from '../../../../src/protocols/learning/private-training/spending.ts';
 import {
   countSpending,
   resetSpending,
-  spendingOf,
   stepCountHandle,
   type StepCount,
-} from '../../../../src/protocols/learning/private-training/spending.ts';
+} from '../../../../src/protocols/learning/private-training/step-count.ts';
 import { epsilonOf } from '../../../../src/protocols/personal-data/budget.ts';
 import { Disk } from '../../../../src/simulator/node/storage.ts';
 import { runScenario } from '../../../../src/testing/run-scenario.ts';

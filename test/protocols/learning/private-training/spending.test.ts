@@ -10,11 +10,8 @@ import {
   siteAccountHandle,
   type SiteAccount,
 } from '../../../../src/protocols/learning/private-training/site-budget.ts';
-import {
-  countSpending,
-  joinSpending,
-  resetSpending,
-} from '../../../../src/protocols/learning/private-training/spending.ts';
+import { joinSpending } from '../../../../src/protocols/learning/private-training/spending.ts';
+import { countSpending, resetSpending } from '../../../../src/protocols/learning/private-training/step-count.ts';
 import { entriesAfterRestore } from '../../../../src/protocols/personal-data/store.ts';
 
 test.each([

@@ -2,7 +2,7 @@
 import { counted } from '../../../../kernel/text/plain-words.ts';
 import { isVaultLost } from '../../../../live/node/storage/vault-mark.ts';
 import { resetSiteAccount } from '../../../../protocols/learning/private-training/site-budget.ts';
-import { resetSpending } from '../../../../protocols/learning/private-training/spending.ts';
+import { resetSpending } from '../../../../protocols/learning/private-training/step-count.ts';
 import { forgetRounds } from '../../../../protocols/learning/secure-sum/client.ts';
 import {
   applyRevocation,

@@ -1,0 +1,85 @@
+/** How a site's vault counts the noisy steps of one training, across kills, resets and restores. */
+import { defineAct, type ActContext } from '../../../crypto/acts.ts';
+import type { Spending } from '../../artifacts.ts';
+import type { PrivacyOptions } from './options.ts';
+import { payableRounds } from './round-costs.ts';
+import { restoreIn } from './site-budget.ts';
+
+/** The entry of the vault with a site's count. The budgets of enrolled persons do not tell trainings apart. */
+export const stepCountHandle = 'site/steps';
+
+/** Noisy steps of a training: of one charge, or in the vault their total with the latest charge's other fields. */
+export type StepCount = {
+  readonly training: number;
+  readonly steps: number;
+  readonly round?: number;
+  readonly noiseMultiplier?: number;
+  readonly isByPerson?: boolean;
+  readonly isFinished?: boolean;
+};
+
+/** `isReset` lasts until the next charge, and `spansReset` as long as the count. `restoredAt` is counted already. */
+type StoredCount = StepCount & {
+  readonly isReset?: boolean;
+  readonly spansReset?: boolean;
+  readonly restoredAt?: string;
+};
+
+/** At a site, `privacy` bounds what a restore may have lost. */
+type Charging = StepCount & { readonly privacy?: PrivacyOptions };
+
+/** A site's own spending. With `spansReset` it may exceed the training's budget. */
+export type OwnSpending = Spending & { readonly stepsCharged: number; readonly spansReset: boolean };
+
+/**
+ * Finds the count to which a charge adds. After a reset a site cannot tell which training it has joined. So it counts
+ * on, unless all had finished the former one or it had other noise, and the rounds have begun again.
+ */
+function findCount(vault: ActContext, { training, round = 1, noiseMultiplier }: StepCount): StoredCount | undefined {
+  const stored = vault.get(stepCountHandle) as StoredCount | undefined;
+  if (stored?.training !== training) return undefined;
+  const wasOver = stored.isFinished === true || stored.noiseMultiplier !== noiseMultiplier;
+  const hasBegunAgain = round === 1 || round < (stored.round ?? Infinity);
+  return stored.isReset === true && wasOver && hasBegunAgain ? undefined : stored;
+}
+
+/** More rounds than a training has. It ends the search under a budget that hardly binds. */
+const lostRoundsMax = 1_000_000;
+
+/** A site that rejoins a training from a backup may have spent its whole budget since, so its first charge adds that. */
+function boundLostSteps(vault: ActContext, { steps, round = 1, privacy }: Charging, before?: StoredCount): number {
+  const { restoredAt = null } = (vault.get(stepCountHandle) ?? {}) as Partial<StoredCount>;
+  const rejoins = restoredAt !== restoreIn(vault) && (before !== undefined || round > 1);
+  return rejoins && steps > 0 && privacy ? privacy.steps * payableRounds(privacy, lostRoundsMax) : 0;
+}
+
+/** Adds a charge to the count, and gives the total. With 0 steps it only reads, or marks the training as finished. */
+export const countSpending = defineAct('privacy/count-spending', (charging: Charging, vault): OwnSpending => {
+  const { privacy: _, ...charge } = charging;
+  const before = findCount(vault, charge);
+  const lostSteps = boundLostSteps(vault, charging, before);
+  const steps = charge.steps + lostSteps + (before?.steps ?? 0);
+  const isByPerson = steps > 0 && [before, charge].every((part) => !part?.steps || part.isByPerson === true);
+  const spansReset = lostSteps > 0 || before?.isReset === true || before?.spansReset === true;
+
+  const restoredAt = restoreIn(vault);
+  const count = { ...charge, steps, isByPerson, spansReset, ...(restoredAt !== null && { restoredAt }) };
+  if (charge.steps > 0) vault.put(stepCountHandle, count, 'disk');
+  else if (before && charge.isFinished) vault.put(stepCountHandle, { ...before, isFinished: true }, 'disk');
+  return { stepsCharged: steps, ...(isByPerson && { isByPerson }), spansReset };
+});
+
+/** Counts steps alone, as released traces of simulated learners do. */
+export const countSteps = defineAct('privacy/count-steps', (charge: StepCount, vault): number => {
+  const steps = charge.steps + (findCount(vault, charge)?.steps ?? 0);
+  if (charge.steps > 0) vault.put(stepCountHandle, { ...charge, steps }, 'disk');
+  return steps;
+});
+
+/** Notes `orrery privacy reset`. Gives the steps of an unfinished training, which the next one will count too. */
+export function resetSpending(vault: ActContext): number {
+  const stored = vault.get(stepCountHandle) as StoredCount | undefined;
+  if (stored === undefined) return 0;
+  vault.put(stepCountHandle, { ...stored, isReset: true }, 'disk');
+  return stored.isFinished === true || stored.noiseMultiplier === undefined ? 0 : stored.steps;
+}
