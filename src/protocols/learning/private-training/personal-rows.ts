@@ -197,6 +197,11 @@ function datasetOf(name: string, rows: readonly ReadRow[], { empty, scales }: Ro
 const noteLines = (words: string, lines: readonly number[]): string[] =>
   lines.length === 0 ? [] : [`${words}: ${lines.length}, the first in line ${lines[0]}.`];
 
+function refuseUnnamed(where: string, column: string, canSkip: boolean): never {
+  const remedy = canSkip ? '. In a deployment, you can also enrol with --skip-unconsented' : '';
+  throw new DatasetRefused(where, `column ${quoted(column)} is empty: name the person, or remove the row${remedy}`);
+}
+
 /**
  * Throws `DatasetRefused`. Nothing is left out in silence: a row that does not fit refuses the whole file, unless its
  * subject `isExcluded`. A row without a subject is asked for as ''.
@@ -237,13 +242,7 @@ export function readPersonalRows(
       else excluded.add(person);
       continue;
     }
-    if (subject >= 0 && person === '') {
-      const remedy = isExcluded === undefined ? '' : '. In a deployment, you can also enrol with --skip-unconsented';
-      throw new DatasetRefused(
-        where,
-        `column ${quoted(subjectColumn)} is empty: name the person, or remove the row${remedy}`,
-      );
-    }
+    if (subject >= 0 && person === '') refuseUnnamed(where, subjectColumn, isExcluded !== undefined);
     const found = read.map((column) => valueOf(where, fields, column, decimal, source.name));
     const values = found.map((value, at) => value ?? features[at - outputs.length]?.fill);
     const gap = read[values.indexOf(undefined)];

@@ -38,7 +38,7 @@ const ways = [
   { name: 'gossip', key: 'gossip-averaging', role: gossipLearner, servers: {}, own: { ...local, wait: '30s' } },
   { name: 'a swarm', key: 'swarm', role: swarmPeer, servers: {}, own: { localSteps: 1, minGroup: 3 } },
 ];
-type Way = (typeof ways)[number];
+type Way = Omit<(typeof ways)[number], 'servers' | 'own'> & { servers: object; own: object };
 
 const charge = { noiseMultiplier: 4, samplingRate: 1, steps: 1 };
 const costOf = (steps: number): number => epsilonOf([{ ...charge, steps }], 1e-5);
