@@ -48,7 +48,6 @@ export class Reader extends User {
 
   /** Runs a command, checks its exit code and its output, and returns the output. */
   async follow(line: string, shown: readonly string[] = [], isAwaited = false): Promise<string> {
-    skipWithout('shell');
     const path = [this.#programs, dirname(process.execPath), dirname(python), process.env['PATH']].join(delimiter);
     const env = { PATH: path, HOME: this.folder, TMPDIR: tmpdir(), CHECKOUT: repositoryRoot };
     let printed = '';

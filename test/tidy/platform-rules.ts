@@ -20,6 +20,7 @@ const exceptions = [
   'programs/conformance/',
   // Only long tests use these.
   'api/c/example',
+  'docs/reader',
   'end-to-end/deployed/',
   'support/live/behind-routers',
   'support/live/hostile-peer',

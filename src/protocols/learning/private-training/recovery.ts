@@ -20,7 +20,7 @@ function withoutTrainingNumbers(vault: ValueMap): ValueMap {
 }
 
 /** What step-count.ts does about the charges that a backup lacks. */
-export const lostStepsWords = 'If it rejoins a private training, artifacts count a whole budget more';
+export const lostStepsWords = 'The artifacts of its next private training count a whole budget more';
 
 export const workerRecovery: RecoveryRule = {
   about: `trains again, but has no enrolled persons, opens no privacy budget and joins no secure sum. ${lostStepsWords}`,

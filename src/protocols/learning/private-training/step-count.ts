@@ -46,18 +46,18 @@ function findCount(vault: ActContext, { training, round = 1, noiseMultiplier }: 
 /** More rounds than a training has. It ends the search under a budget that hardly binds. */
 const lostRoundsMax = 1_000_000;
 
-/** A site that rejoins a training from a backup may have spent its whole budget since, so its first charge adds that. */
-function boundLostSteps(vault: ActContext, { steps, round = 1, privacy }: Charging, before?: StoredCount): number {
+/** A restored site may have spent this training's whole budget after its backup, so its first charge adds that. */
+function boundLostSteps(vault: ActContext, { steps, privacy }: Charging): number {
   const { restoredAt = null } = (vault.get(stepCountHandle) ?? {}) as Partial<StoredCount>;
-  const rejoins = restoredAt !== restoreIn(vault) && (before !== undefined || round > 1);
-  return rejoins && steps > 0 && privacy ? privacy.steps * payableRounds(privacy, lostRoundsMax) : 0;
+  const isFirstCharge = steps > 0 && restoredAt !== restoreIn(vault);
+  return isFirstCharge && privacy ? privacy.steps * payableRounds(privacy, lostRoundsMax) : 0;
 }
 
 /** Adds a charge to the count, and gives the total. With 0 steps it only reads, or marks the training as finished. */
 export const countSpending = defineAct('privacy/count-spending', (charging: Charging, vault): OwnSpending => {
   const { privacy: _, ...charge } = charging;
   const before = findCount(vault, charge);
-  const lostSteps = boundLostSteps(vault, charging, before);
+  const lostSteps = boundLostSteps(vault, charging);
   const steps = charge.steps + lostSteps + (before?.steps ?? 0);
   const isByPerson = steps > 0 && [before, charge].every((part) => !part?.steps || part.isByPerson === true);
   const spansReset = lostSteps > 0 || before?.isReset === true || before?.spansReset === true;

@@ -67,10 +67,7 @@ test('a restored site counts, once, all that it can have spent after its backup'
   expect(countAfterRestore([], [1, 2, 2, 3, 3], [4, 5])).toEqual([6, 7]);
   expect(countAfterRestore([1], [2, 2, 3, 3], [4, 5])).toEqual([7, 8]);
   expect(countAfterRestore([1], [2, 2, 3, 3], [1, 2])).toEqual([7, 8]);
-});
-
-test('a restored site that begins a training counts that alone', () => {
-  expect(countAfterRestore([], [1, 2, 3, 4, 5], [1, 2])).toEqual([1, 2]);
+  expect(countAfterRestore([], [1, 2, 3, 4, 5], [1, 2])).toEqual([6, 7]);
 });
 
 test('one paying site without persons, or of an earlier Orrery, makes the row the unit', () => {

@@ -175,7 +175,7 @@ export async function reset(given: string, { terminal }: Surroundings): Promise<
     if (worker.change(resetSiteAccount)) {
       terminal.words("warning: a site's account lacks what it spent after its backup: lower epsilonMax by that much.");
       terminal.words(
-        'warning: artifacts of a training that it rejoins count one whole budget for that. ' +
+        'warning: artifacts of its next private training count one whole budget for that. ' +
           'If it was also reset after the backup, begin a new training.',
       );
     }
