@@ -38,7 +38,7 @@ import { keyFieldsOf } from './step-words.ts';
 import { FaultWatch } from './story/fault-watch.ts';
 import { rankOf } from './story/moments.ts';
 import { Narration } from './story/narration.ts';
-import { followPrograms, type FollowedPrograms } from './story/program-watch.ts';
+import { followPrograms, type FollowedPrograms, type Window } from './story/program-watch.ts';
 import { StepWatch, windowRecords } from './story/step-watch.ts';
 import { buildStory, type Story } from './story/story.ts';
 
@@ -127,7 +127,8 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   const focus = focusOf(seen.log, seen.calls.anchorFailedCalls(finding, seen.log));
   const first = windowStart(focus?.facts.at(-1) ?? stallEnd(basisOf(request, seen, finding, focus), seen.hits));
   const isPredicted = isDeepStrictEqual(focus, predicted) && first === seen.steps.first;
-  if (!isPredicted || traffic !== undefined) await watchAgain(request, seen, focus, first);
+  if (!isPredicted || traffic !== undefined)
+    await watchAgain(request, seen, { focus, first, message: finding.message });
   if (signal.aborted) return { kind: 'interrupted' };
   const failure = { finding, shape: finding === findings[0] ? shape : null };
   const tested = await needsOf(request, failure, suspectsOf(seen.hits, endOf(request, seen, finding, focus)));
@@ -179,7 +180,11 @@ function suspectsOf({ strikes, messages }: FaultWatch, endAt: Micros): string[] 
 }
 
 /** The second execution, which replaces the details and, if their window was wrong or has programs, the full steps. */
-async function watchAgain(request: WhyRequest, seen: Seen, focus: Focus, first: number): Promise<void> {
+async function watchAgain(
+  request: WhyRequest,
+  seen: Seen,
+  { focus, first, message }: { focus: Focus } & Pick<Window, 'first' | 'message'>,
+): Promise<void> {
   const { scenario, registry, files, trials, signal } = request;
   const keyFields = keyFieldsOf(registry);
   const nodes = programNodesOf(scenario);
@@ -198,7 +203,7 @@ async function watchAgain(request: WhyRequest, seen: Seen, focus: Focus, first: 
       ...progressOf(request, 'second'),
     });
   };
-  const window = { log: seen.log, first, last: focus?.facts.at(-1) ?? first };
+  const window = { log: seen.log, first, last: focus?.facts.at(-1) ?? first, message };
   if (traffic !== undefined) seen.programs = await followPrograms(nodes, window, traffic.masker, execute);
   if (seen.programs === undefined) await execute();
 }

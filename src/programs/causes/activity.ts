@@ -51,6 +51,15 @@ export interface Statement {
   result?: string;
 }
 
+/** A call of `fs`. */
+export interface FileCall {
+  readonly type: 'file';
+  readonly words: string;
+  isDone: boolean;
+  /** Present if it destroyed the value that the failure names (erasures.ts). */
+  erased?: { readonly value: string; readonly path: string };
+}
+
 /** What an activity did that can be seen from outside. */
 export type Deed =
   | { readonly type: 'record'; readonly kind: string; readonly data: ValueMap }
@@ -58,7 +67,7 @@ export type Deed =
   | Write
   | Statement
   | { readonly type: 'connect' | 'close' | 'reset'; readonly peer: string; readonly wait: Wait | undefined }
-  | { readonly type: 'file'; readonly words: string; isDone: boolean };
+  | FileCall;
 
 /** An HTTP request that a program has received. */
 export interface Request {

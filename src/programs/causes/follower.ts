@@ -18,7 +18,7 @@ import {
   addDeed,
   newActivity,
   type Activity,
-  type Deed,
+  type FileCall,
   type Statement,
   type StepPlace,
   type Wait,
@@ -254,7 +254,7 @@ export class Follower {
   }
 
   /** The deed, which the caller marks when it is done. */
-  callsFiles(): Extract<Deed, { type: 'file' }> | undefined {
+  callsFiles(): FileCall | undefined {
     const wait = this.#statement === undefined ? this.waits() : undefined;
     if (wait === undefined) return undefined;
     const deed = { type: 'file' as const, words: wait.origin.fileCall + wait.origin.atWords, isDone: false };
@@ -263,7 +263,7 @@ export class Follower {
   }
 
   /** A call that did not wait has returned. One that printed, as loggers do, is told only by its lines. */
-  endsFileCall(deed: Extract<Deed, { type: 'file' }>): void {
+  endsFileCall(deed: FileCall): void {
     deed.isDone = true;
     const deeds = this.current?.deeds ?? [];
     const place = deeds.indexOf(deed);

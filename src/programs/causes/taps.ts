@@ -9,6 +9,7 @@ import { bindings } from '../bindings/tables.ts';
 import { compiled } from '../bundle/compiled.ts';
 import { Connection } from '../machine/connection.ts';
 import { Drive } from '../machine/files/drive.ts';
+import { Volume } from '../machine/files/volume.ts';
 import { Machine } from '../machine/machine.ts';
 import { Tcp } from '../machine/tcp.ts';
 import { Udp } from '../machine/udp.ts';
@@ -18,7 +19,8 @@ import { NodeProcess } from '../runtime/node-process.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { sqliteTap } from '../sqlite/tap.ts';
 import { spanOf } from '../wire/traffic.ts';
-import type { Activity, Wait } from './activity.ts';
+import type { Activity, FileCall, Wait } from './activity.ts';
+import { Erasures } from './erasures.ts';
 import type { Follower } from './follower.ts';
 import { listenToStatements } from './statements.ts';
 import { keyOfWay, type Way } from './writes.ts';
@@ -209,14 +211,20 @@ function tapBlocking(taps: Taps, follower: Follower): void {
   );
 }
 
-function tapFiles(taps: Taps, follower: Follower): void {
+function tapFiles(taps: Taps, follower: Follower, disputedValue: string | undefined): void {
+  const erasures = disputedValue === undefined ? undefined : new Erasures(follower, disputedValue);
+  const attribute = <Result>(deed: FileCall | undefined, work: () => Result): (() => Result) =>
+    erasures === undefined ? work : () => erasures.run(deed, work);
+  taps.before(Volume.prototype, 'change', (volume) => erasures?.watch(volume));
+  taps.before(Volume.prototype, 'write', (volume) => erasures?.watch(volume));
+
   taps.replace(
     Drive.prototype,
     'call',
     (call) =>
       function <Result>(this: Drive, work: () => Result) {
         const deed = follower.callsFiles();
-        const result = (call<Result>).call(this, work);
+        const result = (call<Result>).call(this, attribute(deed, work));
         if (deed !== undefined) follower.endsFileCall(deed);
         return result;
       },
@@ -231,7 +239,7 @@ function tapFiles(taps: Taps, follower: Follower): void {
           if (deed !== undefined) deed.isDone = true;
           done(result);
         };
-        Reflect.apply(request, this, [work, finish]);
+        Reflect.apply(request, this, [attribute(deed, work), finish]);
       },
   );
 }
@@ -256,7 +264,7 @@ function tapPromises(taps: Taps, follower: Follower): void {
 }
 
 /** Programs that start from now on are followed. Gives the function that ends it. */
-export function tapPrograms(follower: Follower): () => void {
+export function tapPrograms(follower: Follower, disputedValue?: string): () => void {
   const taps = new Taps();
   taps.before(Machine.prototype, 'take', (_, input) => follower.takes(input));
   let running: Runtime | undefined;
@@ -272,7 +280,7 @@ export function tapPrograms(follower: Follower): () => void {
   tapConnections(taps, follower);
   tapNetwork(taps, follower);
   tapBlocking(taps, follower);
-  tapFiles(taps, follower);
+  tapFiles(taps, follower, disputedValue);
   taps.replace(sqliteTap, 'ran', () => listenToStatements(follower));
   tapPromises(taps, follower);
   return () => {

@@ -127,7 +127,7 @@ limits: { virtualTime: 3s }
   expect(text, stderr).toContain(
     'receives `PUT /a/v1` → answers `200 OK` at store.ts:6; calls fsync at store.ts:7 (still pending)',
   );
-  expect(text).toContain('does not follow what one step leaves in a variable or a file for another');
+  expect(text).toContain('does not follow what one step leaves in a variable for another');
 });
 
 test('a call that waited for a blocked program is in the story', async () => {
@@ -147,4 +147,22 @@ expect: [{ always: linearizable }]`,
   });
   const { stdout, stderr } = await orreryHere(['why', 's.yaml'], { folder });
   expect(stdout, stderr).toMatch(/ 1\.2\d+ .*receives `PUT \/a\/v1`/u);
+});
+
+test.each([
+  ['a rename', "fs.writeFileSync('new', 'v12'); fs.renameSync('new', 'data')", 'renameSync'],
+  ['a truncation', "fs.writeFileSync('data', 'v12')", 'writeFileSync'],
+  ['an asynchronous removal', "await fs.promises.unlink('data')", 'unlink'],
+  ['a rewrite that keeps it', "await fs.promises.writeFile('data', 'v1 v2')", undefined],
+  ['a rename that keeps it', "fs.writeFileSync('new', 'v1 v2'); fs.renameSync('new', 'data')", undefined],
+  ['the removal of a second name', "fs.linkSync('data', 'new'); fs.unlinkSync('data')", undefined],
+])('the story says whether %s erased the value of the failure', async (_, code, call) => {
+  const main = `import fs from 'node:fs';
+setTimeout(() => fs.writeFileSync('data', 'v1'), 100);
+setTimeout(async () => { ${code}; }, 200);
+setTimeout(() => { throw new Error('"v1" is lost'); }, 300);
+`;
+  const erasures = (await storyOf({ 'main.ts': main })).filter((line) => line.includes('ERASES'));
+  const told = expect.stringContaining(`calls ${call} at main.ts:3; ERASES "v1" from /app/data`);
+  expect(erasures).toEqual(call === undefined ? [] : [told]);
 });

@@ -40,6 +40,8 @@ const cutShortMax = 2;
 const isTold = ({ isNotable, resumes, deeds }: Activity): boolean =>
   isNotable || resumes !== undefined || deeds.some(({ type }) => type !== 'answer');
 
+const hasErased = ({ deeds }: Activity): boolean => deeds.some((deed) => deed.type === 'file' && 'erased' in deed);
+
 /** The activities that the finding names. The world may see a deed some steps later, if the program has blocked. */
 function factsOf({ programs, finding, facts, watches, log }: ProgramSources, calls: Calls): Activity[] {
   const { activities, crashed } = programs;
@@ -173,13 +175,18 @@ function listFailureTexts({ message }: Finding, facts: readonly Activity[], watc
   return [firstLine, ...printed.toReversed()];
 }
 
-/** The activities that the failure names, and those on which its faults had a direct effect. */
+/** The activities that the failure names, those that its faults hit directly, and those that erased its value. */
 function chooseNamed(moments: readonly Moment[], sources: ProgramSources): Chosen {
   const { programs } = sources;
   const chosen: Chosen = new Map();
   const calls = namedCalls(sources);
   const facts = factsOf(sources, calls);
-  const affected = [...otherSideOf(sources, facts), ...cutShortOf(moments, programs), ...interruptedOf(sources)];
+  const affected = [
+    ...otherSideOf(sources, facts),
+    ...cutShortOf(moments, programs),
+    ...interruptedOf(sources),
+    ...programs.activities.filter(hasErased),
+  ];
 
   for (const one of requestsAndAnswersOf(calls, programs.activities)) chosen.set(one, 'value');
   for (const one of affected) chosen.set(one, 'effect');

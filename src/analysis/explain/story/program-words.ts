@@ -90,8 +90,12 @@ export class ProgramWords {
     switch (deed.type) {
       case 'answer':
         return [];
-      case 'file':
-        return [`calls ${deed.words}${deed.isDone ? '' : ' (still pending)'}`];
+      case 'file': {
+        const { words, isDone, erased } = deed;
+        const call = `calls ${words}${isDone ? '' : ' (still pending)'}`;
+        if (erased === undefined) return [call];
+        return [call, this.#written.traffic.masker.maskText(`ERASES "${erased.value}" from ${erased.path}`)];
+      }
       case 'write':
         return [this.#describeWrite(deed)];
       case 'statement': {
