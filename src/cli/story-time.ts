@@ -1,8 +1,8 @@
 /** How long a command may repeat failures to complete their stories. Without that, pages show their sketches. */
 
 const usualLimitMs = 30_000;
-/** A hunt adds this part of its own time, unless that is too little to load and repeat a run. */
-const ofHunt = { part: 0.05, usefulMsMin: 2_000 };
+/** A hunt may add this part of its own time, and always enough to load and repeat a small run. */
+const ofHunt = { part: 0.05, limitMsMin: 10_000 };
 
 /** A time for stories. One that is given in ORRERY_STORY_SECONDS replaces all other limits. */
 export type StoryTime = { readonly limitMs: number; readonly isGiven: boolean };
@@ -13,6 +13,6 @@ export function allowStoryTime(huntSeconds = Infinity): StoryTime {
   if (/^\d{1,6}$/u.test(text)) return { limitMs: Number(text) * 1_000, isGiven: true };
   if (text !== '') process.stderr.write('warning: ORRERY_STORY_SECONDS is ignored: give whole seconds, such as 60.\n');
 
-  const limitMs = Math.min(usualLimitMs, ofHunt.part * huntSeconds * 1_000);
-  return { limitMs: limitMs < ofHunt.usefulMsMin ? 0 : limitMs, isGiven: false };
+  const limitMs = Math.max(ofHunt.limitMsMin, ofHunt.part * huntSeconds * 1_000);
+  return { limitMs: Math.min(usualLimitMs, limitMs), isGiven: false };
 }

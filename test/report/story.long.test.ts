@@ -47,8 +47,8 @@ test('a run that was not repeated calls no fault needed, until `why` has shown i
 });
 
 test.each([
-  [undefined, 39, 0],
-  [undefined, 60, 3_000],
+  [undefined, 1, 10_000],
+  [undefined, 300, 15_000],
   [undefined, 3_600, 30_000],
   [undefined, undefined, 30_000],
   ['90', 1, 90_000],

@@ -58,13 +58,12 @@ function section(title: string, lines: readonly string[]): string[] {
 function failureLines(scenario: HuntScenario, { failures }: HuntTally, pasteLines: PasteLines): string[] {
   if (failures.length === 0) return [];
   const told = failures.slice(0, toldFailuresMax).flatMap(({ shape, runs, firstSeed, message }) => {
-    const { replay, shrink } = pasteLines(scenario, firstSeed);
+    const { replay, shrink, why } = pasteLines(scenario, firstSeed);
     const words = messageLine(message);
     return [
       `    ${counted(runs, 'run')}, first with seed ${firstSeed}: ${printable(withTimerNames(shape))}`,
       `      ${words.length > messageLettersMax ? `${truncated(words, messageLettersMax)}…` : words}`,
-      `      ${replay}`,
-      `      ${shrink}`,
+      ...[replay, shrink, why ?? []].flat().map((command) => `      ${command}`),
     ];
   });
   const hidden = failures.length - toldFailuresMax;

@@ -94,7 +94,7 @@ async function writeResults(
     const { huntPage } = await import('../../../report/hunt/page.ts');
     const written = new Map([...huntFiles(results, eachEntry), ['report.html', huntPage(digests)]]);
     writeFolder(flags.out, written, huntResultsKind, terminal.words);
-    if (flags.quiet !== true) terminal.words(`The results are in ${flags.out}.`);
+    if (flags.quiet !== true) terminal.words(`The results are in ${flags.out}; open its report.html.`);
   }
   if (flags.coverage !== undefined) writeCoverage(flags.coverage, results.coverage, terminal.words);
   if (flags.ledger === defaultLedger) storeSummary(results, terminal);
@@ -168,8 +168,8 @@ function resultsOf(
   };
 }
 
-/** The commands that repeat and shrink one run. */
-const pasteLines: PasteLines = ({ file, overrides, namesSeed, isProject }, seed) => {
+/** The commands that repeat, shrink and explain one run. */
+const pasteLines: PasteLines = ({ file, overrides, namesSeed }, seed) => {
   const line = (verb: 'run' | 'shrink' | 'why'): string =>
     pasteLine({
       verb,
@@ -178,7 +178,7 @@ const pasteLines: PasteLines = ({ file, overrides, namesSeed, isProject }, seed)
       overrides: namesSeed ? [...overrides, `seed=${seed}`] : overrides,
       world: 'sim',
     });
-  return { replay: line('run'), shrink: line('shrink'), ...(isProject && { why: line('why') }) };
+  return { replay: line('run'), shrink: line('shrink'), why: line('why') };
 };
 
 function earlyEndMessages({ interrupted, timeIsUp, plan, tallies }: HuntResults): string[] {

@@ -54,7 +54,7 @@ export async function hunt(files: readonly string[], flags: HuntFlags, surroundi
     reportToCi(report.digests, flags.junit, terminal);
     for (const line of flags.json === true ? [inertJson(report.json())] : report.lines()) terminal.result(line);
     const time = allowStoryTime(report.digests.reduce((sum, { wallSeconds }) => sum + wallSeconds, 0));
-    if (time.limitMs > 0 && report.result === 'found') {
+    if (time.limitMs > 0 && report.result === 'found' && report.digests.some(({ page }) => page !== undefined)) {
       await (await import('../../failure-stories.ts')).addHuntStories(report, time, terminal.interrupted);
     }
     return exitCodeOf[report.result];
