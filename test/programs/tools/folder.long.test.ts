@@ -70,7 +70,8 @@ test('a replay on another Node says so, and does not call a difference nondeterm
   expect((await orreryHere(['replay', 'run'], { folder })).stderr).toContain(words);
   edit(folder, 'run/scenario.resolved.yaml', '"300"', '"310"');
   const { exitCode, stderr } = await orreryHere(['replay', 'run'], { folder });
-  expect([exitCode, stderr]).toEqual([2, expect.stringContaining(`INVALID  counter, seed 1\n${words}`)]);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('INVALID  counter, seed 1')]);
+  expect(stderr).toContain(`${words}, whose library may differ: the traces differ`);
 });
 
 test('an upgrade starts another file with the same options, and its run is stored too', async () => {
