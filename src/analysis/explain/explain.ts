@@ -127,8 +127,9 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   const focus = focusOf(seen.log, seen.calls.anchorFailedCalls(finding, seen.log));
   const first = windowStart(focus?.facts.at(-1) ?? stallEnd(basisOf(request, seen, finding, focus), seen.hits));
   const isPredicted = isDeepStrictEqual(focus, predicted) && first === seen.steps.first;
-  if (!isPredicted || traffic !== undefined)
+  if (!isPredicted || traffic !== undefined) {
     await watchAgain(request, seen, { focus, first, message: finding.message });
+  }
   if (signal.aborted) return { kind: 'interrupted' };
   const failure = { finding, shape: finding === findings[0] ? shape : null };
   const tested = await needsOf(request, failure, suspectsOf(seen.hits, endOf(request, seen, finding, focus)));

@@ -19,6 +19,8 @@ export class Erasures {
   readonly #wholeWord: RegExp;
   readonly #watched = new WeakSet<Volume>();
   readonly #marked = new Map<NodeId, FileCall>();
+  /** By node, the inode to which the value was written last. */
+  readonly #latestCopies = new Map<NodeId, number>();
   #running: FileCall | undefined;
 
   constructor(follower: Follower, value: string) {
@@ -47,9 +49,17 @@ export class Erasures {
     const [call, node] = [this.#running, this.#follower.current?.node];
     if (call === undefined || node === undefined) return;
 
-    if (change.type === 'write' && this.#isIn(change.bytes)) delete this.#marked.get(node)?.erased;
+    if (change.type === 'write' && this.#isIn(change.bytes)) {
+      delete this.#marked.get(node)?.erased;
+      this.#latestCopies.set(node, change.inode);
+    }
+
     const file = this.#findErasedFile(tree, change);
     if (file === undefined) return;
+
+    // A log that is emptied after a snapshot or a checkpoint loses nothing.
+    const copy = tree.inodes.get(this.#latestCopies.get(node) ?? file.number);
+    if (copy !== file && copy?.links !== 0 && this.#isInFile(copy)) return;
 
     delete this.#marked.get(node)?.erased;
     call.erased = { value: this.#value, path: file.path };

@@ -155,6 +155,7 @@ test.each([
   ['an asynchronous removal', "await fs.promises.unlink('data')", 'unlink'],
   ['a rewrite that keeps it', "await fs.promises.writeFile('data', 'v1 v2')", undefined],
   ['a rename that keeps it', "fs.writeFileSync('new', 'v1 v2'); fs.renameSync('new', 'data')", undefined],
+  ['a compaction', "fs.writeFileSync('snapshot', 'v1'); fs.truncateSync('data')", undefined],
   ['the removal of a second name', "fs.linkSync('data', 'new'); fs.unlinkSync('data')", undefined],
 ])('the story says whether %s erased the value of the failure', async (_, code, call) => {
   const main = `import fs from 'node:fs';
