@@ -6,7 +6,6 @@ import type { ProjectDefaults, SystemDefinition } from '../system.ts';
 import { flowerLearner } from './baseline.ts';
 import { narrate } from './narration.ts';
 import { flowerOutline } from './outline.ts';
-import { readSiteUpdates } from './report.ts';
 import { superlink } from './superlink.ts';
 import { supernode } from './supernode.ts';
 
@@ -45,5 +44,4 @@ export const flower: SystemDefinition = {
   },
   baseline: flowerLearner,
   narrate,
-  report: { charts: [], read: readSiteUpdates },
 };
