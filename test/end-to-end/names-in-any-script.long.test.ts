@@ -72,6 +72,7 @@ test('a live registrar queues the training, and finds it by that name', async ()
   const registrar = new NodeProcess(project.folder, 'net/127.0.0.1/client-00/node', ['--log', 'json']);
   onTestFinished(async () => void (await registrar.signal('SIGKILL')));
   await registrar.says(({ message }) => message.includes(`training 1 (${toAsciiName(name)})`));
+  await registrar.says(({ message }) => message.startsWith('listening on'));
 
   await project.run('node training submit scenarios/federation.yaml --set name=学校 --config net');
   const stopped = await project.ask('node training stop 学校 --config net');

@@ -55,6 +55,7 @@ test('learning: a hospital joins through a tunnel in mid-training, trains twice,
   );
   const startHub = () => coordinator.start('node --config net/127.0.0.1/aggregator-00/node.yaml');
   const hub = startHub();
+  await hub.waitFor(/listening on/u);
   await hub.waitFor(/is ready for training 1/u);
   for (const [index, name] of ['east', 'north', 'south'].entries()) {
     await joinHospital(name, coordinator.read(`net/invitations/worker-0${index}.invitation`));

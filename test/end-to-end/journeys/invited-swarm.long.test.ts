@@ -56,6 +56,7 @@ test('learning: invited sites train privately without a server, also while the f
   founder.write('orchards.yaml', orchards);
   await founder.run(`deploy orchards.yaml --target systemd --out net --port ${await freeRange(2)}`);
   const founding = startFounder();
+  await founding.waitFor(/listening on/u);
   await founding.waitFor(/is ready for training 1/u);
 
   // The training waits for every site, and so for the approval that one policy asks for.

@@ -47,6 +47,7 @@ test.for(ways)(
     const founders = (isAmongPeers ? [role] : Object.keys(servers)).map((founder) =>
       coordinator.start(`node --config net/127.0.0.1/${founder}-00/node.yaml${isAmongPeers ? ' --site rows' : ''}`),
     );
+    await Promise.all(founders.map((node) => node.waitFor(/listening on/u)));
     await Promise.all(founders.map((node) => node.waitFor(/is ready for training 1/u)));
 
     async function joinSite(site: number): Promise<void> {

@@ -31,7 +31,9 @@ test.each([
   await done(`${deploy} --invite ${role}`);
   const home = `live/127.0.0.1/${founder}-00`;
   if (founder === role) appendFileSync(at(`${home}/node.yaml`), `site: ${JSON.stringify(at('site-0'))}\n`);
-  await start(home).says('is ready for training 1');
+  const registrar = start(home);
+  await registrar.says('listening on');
+  await registrar.says('is ready for training 1');
 
   const flagsOfReadme = /node join FILE (.*)/u.exec(readFileSync(at('live/README.txt'), 'utf8'))![1]!;
   for (const index of founder === role ? [1, 2] : [0, 1, 2]) {

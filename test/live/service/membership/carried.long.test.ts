@@ -95,7 +95,7 @@ test('a carried deployment gets a signed roster, and its site keeps its machine'
   await done(deploy);
   await done(`${deploy} --invite worker`);
   const site = start('live/127.0.0.1/tunnel-client-00');
-  await start('live/127.0.0.1/aggregator-00').says('is ready for training 1');
+  await start('live/127.0.0.1/aggregator-00').says('listening on');
   await done('node training wait --config live');
   await done('node remove worker-00 --config live');
   expect(await site.ended).toContain('worker-00 was removed from the network');
@@ -106,6 +106,7 @@ test('on a machine without a carrier, a further role plays in each training, and
   const { deploy, done, refused, start } = await project(JSON.stringify({ ...plain, ...further }));
   await done(`${deploy} --invite worker`);
   const machine = start('live/127.0.0.1/aggregator-00');
+  await machine.says('listening on');
   await machine.says('is ready for training 1');
   await done(`${join(first, 'a')} --scenario net.yaml`);
   start('a');
