@@ -145,9 +145,9 @@ function writeNotingTests(costs: Record<string, number>): void {
   commitAll();
 }
 
-function runAndNote(tier: string) {
+function runAndNote(...options: string[]) {
   write('.git/ran', '');
-  const ended = runTests(tier);
+  const ended = runTests(...options);
   return { ...ended, ran: readFileSync(join(folder, '.git/ran'), 'utf8').split('').sort().join('') };
 }
 
@@ -168,6 +168,15 @@ test('--all resumes after a kill, repeats what failed, and starts anew after a c
 
   write('src/half.ts', half);
   expect(runAndNote('--all')).toMatchObject({ ran: 'abc', lastLine: '3 passed, 0 failed' });
+});
+
+test('--all counts a file that ran by name, but only whole and with its sampling', () => {
+  writeNotingTests({ a: 30, b: 20, c: 10 });
+  expect(runAndNote('--all', 'test/a/').ran).toBe('a');
+  expect(runAndNote('--all', 'test/b/', '-t', 'runs').ran).toBe('b');
+  expect(runAndNote('--long', 'test/c/').ran).toBe('c');
+  expect(runAndNote('--all')).toMatchObject({ ran: 'bc', lastLine: '3 passed, 0 failed' });
+  expect(runAndNote('--all', 'test/a/').ran).toBe('a');
 });
 
 test('--ci moves on to the next turn only when it is green, and takes what changed since then', () => {

@@ -38,10 +38,11 @@ const history = readHistory();
 const suite = { files: testFiles(), costs: readCosts(), history, importsOf: readImports };
 const plan = planOf({ tier, part, filters }, suite);
 
-// A file that is named is to run now, and an option of vitest may leave tests out.
-const resumes = tier === '--all' && !records && filters.length + given.length === 0;
-const attempts = resumes ? openAttempts() : undefined;
-const complete = completeResults(attempts?.earlier ?? []);
+// An option of vitest may leave tests out, so such a run is not saved.
+const attempts = tier === '--all' && !records && given.length === 0 ? openAttempts() : undefined;
+// A file that is named is to run now, even if it has passed.
+const earlier = filters.length === 0 ? (attempts?.earlier ?? []) : [];
+const complete = completeResults(earlier);
 const results: Results[] = [];
 
 if (typeof plan === 'string') fail('arguments', plan);
@@ -90,7 +91,7 @@ async function runPlan({ checksTypes, lints, files, covered = [], choice }: Plan
   await Promise.all(checks);
 
   // A kill fails tests too, so only the reader can tell whether one of these fails now and then.
-  const earlierFailures = attempts?.earlier.flat().flatMap(({ failures }) => failures);
+  const earlierFailures = earlier.flat().flatMap(({ failures }) => failures);
   for (const failure of new Set(earlierFailures)) say(`failed in an earlier attempt: ${failure}`);
   if (choice !== undefined && given.length === 0) saveHistory(history, choice, results);
   if (choice?.leftOut.length) say(`${choice.leftOut.length} files near a change were left for later runs`);
