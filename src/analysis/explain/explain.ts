@@ -38,7 +38,7 @@ import { keyFieldsOf } from './step-words.ts';
 import { FaultWatch } from './story/fault-watch.ts';
 import { rankOf } from './story/moments.ts';
 import { Narration } from './story/narration.ts';
-import { followPrograms, type FollowedPrograms, type Window } from './story/program-watch.ts';
+import { followPrograms, type FollowedPrograms } from './story/program-watch.ts';
 import { StepWatch, windowRecords } from './story/step-watch.ts';
 import { buildStory, type Story } from './story/story.ts';
 
@@ -128,7 +128,7 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   const first = windowStart(focus?.facts.at(-1) ?? stallEnd(basisOf(request, seen, finding, focus), seen.hits));
   const isPredicted = isDeepStrictEqual(focus, predicted) && first === seen.steps.first;
   if (!isPredicted || traffic !== undefined) {
-    await watchAgain(request, seen, { focus, first, message: finding.message });
+    await watchAgain(request, seen, { focus, first, failureMessage: finding.message });
   }
   if (signal.aborted) return { kind: 'interrupted' };
   const failure = { finding, shape: finding === findings[0] ? shape : null };
@@ -184,7 +184,7 @@ function suspectsOf({ strikes, messages }: FaultWatch, endAt: Micros): string[] 
 async function watchAgain(
   request: WhyRequest,
   seen: Seen,
-  { focus, first, message }: { focus: Focus } & Pick<Window, 'first' | 'message'>,
+  { focus, first, failureMessage }: { focus: Focus; first: number; failureMessage: string },
 ): Promise<void> {
   const { scenario, registry, files, trials, signal } = request;
   const keyFields = keyFieldsOf(registry);
@@ -204,8 +204,10 @@ async function watchAgain(
       ...progressOf(request, 'second'),
     });
   };
-  const window = { log: seen.log, first, last: focus?.facts.at(-1) ?? first, message };
-  if (traffic !== undefined) seen.programs = await followPrograms(nodes, window, traffic.masker, execute);
+  const window = { log: seen.log, first, last: focus?.facts.at(-1) ?? first };
+  if (traffic !== undefined) {
+    seen.programs = await followPrograms({ nodes, failureMessage }, window, traffic.masker, execute);
+  }
   if (seen.programs === undefined) await execute();
 }
 

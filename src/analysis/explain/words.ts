@@ -23,7 +23,7 @@ const linesPerFault = 6;
 const programEffectLinesMax = 8;
 
 const programLimits = {
-  followed: 'in programs the story does not follow what one step leaves in a variable for another',
+  followed: 'in programs the story does not follow what one step leaves in a variable or a file for another',
   unfollowed: 'a program ran differently when its promises were followed, so the story has only messages and timers',
 };
 

@@ -19,7 +19,7 @@ export type HuntClass = 'found' | 'clean' | 'aborted' | 'vacuous';
 export type PasteLines = (
   scenario: HuntScenario,
   seed: number,
-) => { readonly replay: string; readonly shrink: string; readonly why?: string };
+) => { readonly replay: string; readonly shrink: string; readonly why: string };
 
 export interface HuntResults {
   readonly plan: HuntPlan;

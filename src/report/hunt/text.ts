@@ -63,7 +63,7 @@ function failureLines(scenario: HuntScenario, { failures }: HuntTally, pasteLine
     return [
       `    ${counted(runs, 'run')}, first with seed ${firstSeed}: ${printable(withTimerNames(shape))}`,
       `      ${words.length > messageLettersMax ? `${truncated(words, messageLettersMax)}…` : words}`,
-      ...[replay, shrink, why ?? []].flat().map((command) => `      ${command}`),
+      ...[replay, shrink, why].map((command) => `      ${command}`),
     ];
   });
   const hidden = failures.length - toldFailuresMax;

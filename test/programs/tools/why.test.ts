@@ -127,7 +127,7 @@ limits: { virtualTime: 3s }
   expect(text, stderr).toContain(
     'receives `PUT /a/v1` → answers `200 OK` at store.ts:6; calls fsync at store.ts:7 (still pending)',
   );
-  expect(text).toContain('does not follow what one step leaves in a variable for another');
+  expect(text).toContain('does not follow what one step leaves in a variable or a file for another');
 });
 
 test('a call that waited for a blocked program is in the story', async () => {

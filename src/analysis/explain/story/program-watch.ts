@@ -28,14 +28,19 @@ export interface Window {
   readonly first: number;
   /** The last step that is needed. */
   readonly last: number;
-  /** The failure's message. The first text that it quotes is followed through files. */
-  readonly message: string;
+}
+
+/** What is followed. */
+interface Subjects {
+  readonly nodes: ReadonlySet<NodeId>;
+  /** The first text that this message quotes is looked for in the files that the nodes erase. */
+  readonly failureMessage: string;
 }
 
 /** `execute` makes the run with a witness. Undefined if it then takes other steps, as it may if a program sees a tap. */
 export async function followPrograms(
-  nodes: ReadonlySet<NodeId>,
-  { log, first, last, message }: Window,
+  { nodes, failureMessage }: Subjects,
+  { log, first, last }: Window,
   masker: Masker,
   execute: (witness: Witness) => Promise<unknown>,
 ): Promise<FollowedPrograms | undefined> {
@@ -65,7 +70,7 @@ export async function followPrograms(
     fate: ignore,
     hit: ignore,
   };
-  const stop = tapPrograms(follower, /^[^"\n]*"([^"\n]+)"/u.exec(message)?.[1]);
+  const stop = tapPrograms(follower, /^[^"\n]*"([^"\n]+)"/u.exec(failureMessage)?.[1]);
   await execute(witness).finally(stop);
   if (!progress.isSame || !progress.isOver) return undefined;
 
