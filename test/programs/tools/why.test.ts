@@ -153,6 +153,21 @@ test.each([
   ['a rename', "fs.writeFileSync('new', 'v12'); fs.renameSync('new', 'data')", 'renameSync'],
   ['a truncation', "fs.writeFileSync('data', 'v12')", 'writeFileSync'],
   ['an asynchronous removal', "await fs.promises.unlink('data')", 'unlink'],
+  ['a cut through the value', "fs.truncateSync('data', 1)", 'truncateSync'],
+  ['a rewrite with a longer word', "fs.writeFileSync('data', 'v1-2')", 'writeFileSync'],
+  ['the removal of both names', "fs.linkSync('data', 'b'); fs.rmSync('b'); fs.unlinkSync('data')", 'unlinkSync'],
+  ['a cut of its repetition', "fs.appendFileSync('data', ' v1'); fs.truncateSync('data', 3)", undefined],
+  ['a rewrite across two pages', "fs.writeFileSync('data', ' '.repeat(65_535) + 'v1')", undefined],
+  [
+    'a rename of a copy too large to search',
+    "fs.writeFileSync('new', 'v1'); fs.truncateSync('new', 17e6); fs.renameSync('new', 'data')",
+    undefined,
+  ],
+  [
+    'a rename over one of two names',
+    "fs.linkSync('data', 'b'); fs.writeFileSync('new', ''); fs.renameSync('new', 'data')",
+    undefined,
+  ],
   ['a rewrite that keeps it', "await fs.promises.writeFile('data', 'v1 v2')", undefined],
   ['a rename that keeps it', "fs.writeFileSync('new', 'v1 v2'); fs.renameSync('new', 'data')", undefined],
   ['a compaction', "fs.writeFileSync('snapshot', 'v1'); fs.truncateSync('data')", undefined],
@@ -166,4 +181,14 @@ setTimeout(() => { throw new Error('"v1" is lost'); }, 300);
   const erasures = (await storyOf({ 'main.ts': main })).filter((line) => line.includes('ERASES'));
   const told = expect.stringContaining(`calls ${call} at main.ts:3; ERASES "v1" from /app/data`);
   expect(erasures).toEqual(call === undefined ? [] : [told]);
+});
+
+test('the removal of a scratch copy does not hide the erasure before it', async () => {
+  const main = `import fs from 'node:fs';
+setTimeout(() => { fs.writeFileSync('scratch', 'v1'); fs.writeFileSync('data', 'v1'); }, 100);
+setTimeout(() => fs.truncateSync('data'), 200);
+setTimeout(() => fs.unlinkSync('scratch'), 250);
+setTimeout(() => { throw new Error('"v1" is lost'); }, 300);
+`;
+  expect((await storyOf({ 'main.ts': main })).join('\n')).toMatch(/ERASES "v1" from \/app\/data.*\/app\/scratch/su);
 });
