@@ -57,7 +57,7 @@ export interface FileCall {
   readonly words: string;
   isDone: boolean;
   /** Present if it destroyed the value that the failure names (erasures.ts). */
-  erased?: { readonly value: string; readonly path: string };
+  erased?: { readonly value: string; readonly paths: readonly string[] };
 }
 
 /** What an activity did that can be seen from outside. */

@@ -12,12 +12,25 @@ import type { Follower } from './follower.ts';
 
 const searchedBytesMax = 16 * 1024 * 1024;
 
-/** The pages of a file from the bundle are empty until the program changes it. */
+/** An inode with a target has its contents elsewhere: it is a symbolic link, or an unchanged file of the bundle. */
 const isSearchable = ({ size, target }: Inode): boolean => size <= searchedBytesMax && target === '';
 
 interface ErasedFile {
   readonly file: Inode;
-  readonly path: string;
+  readonly paths: readonly string[];
+}
+
+/** The path of each hard link to a file. `Inode.path` is only that of the latest, which may have been removed. */
+function listPaths(inodes: Tree['inodes'], file: Inode): string[] {
+  if (file.links === 1 && file.parent.entries?.get(file.name) === file) return [file.path];
+
+  const paths: string[] = [];
+  for (const folder of inodes.values()) {
+    for (const [name, entry] of folder.entries ?? []) {
+      if (entry === file) paths.push(posix.join(folder.path, name));
+    }
+  }
+  return paths;
 }
 
 /** Marks at each node the calls that erased a value, unless the node wrote the value again afterwards. */
@@ -71,7 +84,7 @@ export class Erasures {
     const copy = tree.inodes.get(this.#latestCopies.get(node) ?? erased.file.number);
     if (copy !== undefined && copy !== erased.file && copy.links > 0 && !this.#lacks(copy)) return;
 
-    call.erased = { value: this.#value, path: erased.path };
+    call.erased = { value: this.#value, paths: erased.paths };
     this.#marked.set(node, [...(this.#marked.get(node) ?? []), call]);
   }
 
@@ -91,14 +104,14 @@ export class Erasures {
     if (change.type === 'rename' && this.#lacks(file)) {
       return this.#findSoleHolder(inodes.get(change.toFolder), change.toName);
     }
-    if (change.type !== 'resize' || change.size >= file.size) return undefined;
-    return this.#holds(file) && this.#lacks(file, change.size) ? { file, path: file.path } : undefined;
+    if (change.type !== 'resize' || change.size >= file.size || file.links === 0) return undefined;
+    return this.#holds(file) && this.#lacks(file, change.size) ? { file, paths: listPaths(inodes, file) } : undefined;
   }
 
   /** The file of this name, if it holds the value and has no other name. */
   #findSoleHolder(folder: Inode | undefined, name: string): ErasedFile | undefined {
     const file = folder?.entries?.get(name);
-    return file?.links === 1 && this.#holds(file) ? { file, path: posix.join(folder!.path, name) } : undefined;
+    return file?.links === 1 && this.#holds(file) ? { file, paths: [posix.join(folder!.path, name)] } : undefined;
   }
 
   #holds(file: Inode): boolean {
@@ -111,6 +124,7 @@ export class Erasures {
   }
 
   #isIn(bytes: Uint8Array): boolean {
-    return this.#wholeWord.test(new TextDecoder().decode(bytes));
+    const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    return buffer.includes(this.#value) && this.#wholeWord.test(buffer.toString());
   }
 }

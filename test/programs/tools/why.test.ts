@@ -168,6 +168,11 @@ test.each([
     "fs.linkSync('data', 'b'); fs.writeFileSync('new', ''); fs.renameSync('new', 'data')",
     undefined,
   ],
+  [
+    'a rename of a symbolic link to an older copy',
+    "fs.cpSync('data', 'b'); fs.writeFileSync('data', 'v1'); fs.symlinkSync('b', 'c'); fs.renameSync('c', 'data')",
+    undefined,
+  ],
   ['a rewrite that keeps it', "await fs.promises.writeFile('data', 'v1 v2')", undefined],
   ['a rename that keeps it', "fs.writeFileSync('new', 'v1 v2'); fs.renameSync('new', 'data')", undefined],
   ['a compaction', "fs.writeFileSync('snapshot', 'v1'); fs.truncateSync('data')", undefined],
@@ -181,6 +186,23 @@ setTimeout(() => { throw new Error('"v1" is lost'); }, 300);
   const erasures = (await storyOf({ 'main.ts': main })).filter((line) => line.includes('ERASES'));
   const told = expect.stringContaining(`calls ${call} at main.ts:3; ERASES "v1" from /app/data`);
   expect(erasures).toEqual(call === undefined ? [] : [told]);
+});
+
+test.each([
+  ['two names', "fs.linkSync('data', 'b')", '/app/data and /app/b'],
+  ['a former name', "fs.linkSync('data', 'b'); fs.unlinkSync('b')", '/app/data'],
+  ['a new name', "fs.renameSync('data', 'b')", '/app/b'],
+  ['no name', "fs.unlinkSync('data')", undefined],
+])('the truncation of a file with %s is told with its present paths', async (_, code, paths) => {
+  const main = `import fs from 'node:fs';
+const file = fs.openSync('data', 'w');
+setTimeout(() => { fs.writeSync(file, 'v1'); ${code}; }, 100);
+setTimeout(() => fs.ftruncateSync(file), 200);
+setTimeout(() => { throw new Error('"v1" is lost'); }, 300);
+`;
+  const story = (await storyOf({ 'main.ts': main })).join('\n');
+  expect(story).toContain('ERASES');
+  expect(/main\.ts:4; ERASES "v1" from (\S+( and \S+)*)/u.exec(story)?.[1]).toBe(paths);
 });
 
 test('the removal of a scratch copy does not hide the erasure before it', async () => {

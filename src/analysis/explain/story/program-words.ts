@@ -94,7 +94,8 @@ export class ProgramWords {
         const { words, isDone, erased } = deed;
         const call = `calls ${words}${isDone ? '' : ' (still pending)'}`;
         if (erased === undefined) return [call];
-        return [call, this.#written.traffic.masker.maskText(`ERASES "${erased.value}" from ${erased.path}`)];
+        const erasure = `ERASES "${erased.value}" from ${erased.paths.join(' and ')}`;
+        return [call, this.#written.traffic.masker.maskText(erasure)];
       }
       case 'write':
         return [this.#describeWrite(deed)];
