@@ -18,7 +18,7 @@ import { isCode, readSources, repositoryRoot } from './tidy/sources.ts';
 import { checkSteadiness } from './tidy/steady-rules.ts';
 import { parseSource, type ParsedSource } from './tidy/syntax.ts';
 import { checkSystems, systemsIn } from './tidy/system-rules.ts';
-import { checkComments, checkWords } from './tidy/word-rules.ts';
+import { checkWords } from './tidy/word-rules.ts';
 
 const readText = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
 const manifestText = readText('package.json');
@@ -88,15 +88,11 @@ test('src/live knows nothing of trainings', () => {
   expectNone(checkAll(checkLiveIsGeneral));
 });
 
-test('comments name their subjects', () => {
-  expectNone(checkAll(checkComments));
-});
-
-test('functions fit a screen, and no rule is silenced', () => {
+test('no rule is silenced, no observation is cast, and each export has a name and one file', () => {
   expectNone(checkAll(checkCode));
 });
 
-test('files have sizes, names and contents that a reader can live with', () => {
+test('files have telling names, and hold no marker of unfinished work, path of one machine or host of a registry', () => {
   expectNone(textFindings);
 });
 

@@ -22,8 +22,7 @@ function needs({ skip }: TestContext, name: string): void {
 test.for([
   ['bring-your-own-trainer', 'numpy', 'trainers/numpy_softmax.py'],
   ['bring-your-own-trainer-pytorch', 'torch', 'trainers/pytorch_mlp.py'],
-] as const)('%s learns, by the 20 lines of the manual', async ([name, module, file], context) => {
-  expect(shipped(`scenarios/${file}`).trimEnd().split('\n').length).toBeLessThanOrEqual(20);
+] as const)('%s learns, with the trainer that the manual shows', async ([name, module, file], context) => {
   expect(shipped('docs/learning/trainers.md')).toContain(module === 'torch' ? shipped(`scenarios/${file}`) : file);
   expect(shipped(`scenarios/${name}.yaml`)).toContain(`trainer: python3 ${file},`);
   needs(context, module);

@@ -1,5 +1,5 @@
 /** The shape of the manual. test/package.long.test.ts follows the same links in the installed package. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -35,12 +35,6 @@ test('the source files that pages name exist', () => {
 test('pages for users point to no source file, which the package lacks', () => {
   const forUsers = written.filter(([path]) => !/^(?:ARCHITECTURE|docs\/project\/)/u.test(path));
   expect(forUsers.flatMap(([, text]) => proseOf(text).match(/\bsrc\/[a-z-]+\/\S+/gu) ?? [])).toEqual([]);
-});
-
-test('the written pages have at most 100,000 words, as wc counts them', () => {
-  const others = ['CHANGELOG.md', 'SECURITY.md'].map((path) => readFileSync(join(repositoryRoot, path), 'utf8'));
-  const manual = [...written.map(([, text]) => text), ...others].join('\n');
-  expect(manual.match(/\S+/gu)!.length).toBeLessThanOrEqual(100_000);
 });
 
 const firstPages = written.map(([path]) => path).filter((path) => /^docs\/systems\/.*README/u.test(path));

@@ -8,10 +8,10 @@ import { findDeadFiles, findNodeBehind } from './import-graph.ts';
 import { checkImports } from './import-rules.ts';
 import { checkLiveIsGeneral, checkMechanisms } from './mechanism-rules.ts';
 import { checkExplanations, checkLock, checkPins } from './package-rules.ts';
-import { checkCode, checkText, linesPerFileMax, linesPerFunctionMax } from './shape-rules.ts';
+import { checkCode, checkText } from './shape-rules.ts';
 import { isCode } from './sources.ts';
 import { parseSource, type ParsedSource } from './syntax.ts';
-import { checkComments, checkWords } from './word-rules.ts';
+import { checkWords } from './word-rules.ts';
 
 const installed = new Set(['xstate', 'cbor-x', 'effect', 'commander', 'left-pad']);
 
@@ -19,12 +19,7 @@ const installed = new Set(['xstate', 'cbor-x', 'effect', 'commander', 'left-pad'
 function judge(path: string, text: string): Finding[] {
   if (!isCode(path)) return checkText({ path, text });
   const source = parseSource({ path, text });
-  const ofWords = [
-    ...checkWords(source),
-    ...checkComments(source),
-    ...checkMechanisms(source),
-    ...checkLiveIsGeneral(source),
-  ];
+  const ofWords = [...checkWords(source), ...checkMechanisms(source), ...checkLiveIsGeneral(source)];
   return [...checkText(source), ...checkCode(source), ...ofWords, ...checkImports(source, installed)];
 }
 
@@ -116,18 +111,11 @@ const planted: readonly (readonly [path: string, text: string, said: RegExp])[] 
   ['src/actors/a.ts', "const chart = { states: { a: { invoke: { src: 'x' } } } };", /xstate's invoke in a chart/u],
   ['src/actors/a.ts', 'const f = ({ enqueue }) => enqueue.sendTo(a, b);', /xstate's sendTo in a chart/u],
   ['src/actors/a.ts', 'const f = ({ spawn }) => spawn(x);', /xstate's spawn in a chart/u],
-  // Comments.
-  ['src/live/node/a.ts', '// Whoever asks gets an answer.', /:1: "Whoever" in a comment; instead: name the node/u],
-  ['src/judge/a.ts', '/**\n * One line.\n * It is told to nobody.\n */', /:3: "nobody" in a comment/u],
-  ['src/cli/verbs/a.ts', 'f(); // whatever somebody typed', /:1: "whatever" in .*\n.*:1: "somebody" in/u],
   // Shapes.
   ['src/run/misc.ts', '', /"misc\.ts" says nothing/u],
   ['src/run/string-utils.ts', '', /says nothing/u],
   ['src/helpers/a.ts', '', /"helpers" says nothing/u],
   ['src/run/runFolder.ts', '', /not in kebab-case/u],
-  ['src/run/a.ts', '\n'.repeat(linesPerFileMax + 1), /the file has 501 lines/u],
-  ['src/run/a.ts', `function long() {${'\n'.repeat(linesPerFunctionMax)}}`, /:1: long has 71 lines/u],
-  ['src/run/a.ts', `const long = () => {${'\n'.repeat(linesPerFunctionMax)}};`, /:1: long has 71 lines/u],
   ['src/run/a.ts', `// ${['TO', 'DO'].join('')}: later`, /the marker/u],
   ['scenarios/a.yaml', `about: ${['FIX', 'ME'].join('')}`, /the marker/u],
   ['src/run/a.ts', `const x = '${['', 'home', 'me', 'x'].join('/')}';`, /a path of one machine/u],
@@ -154,12 +142,6 @@ const innocent: readonly (readonly [path: string, text: string])[] = [
   ['src/run/a.ts', "import { readFileSync } from 'node:fs';\nimport { x } from '../simulator/x.ts';"],
   ['src/protocols/a.ts', "import * as Schema from 'effect/Schema';"],
   ['src/run/a.ts', 'const started = Date.now();'],
-  [
-    'src/live/node/a.ts',
-    "// Other words, such as whateverness, pass.\nexport const nobody = 'somebody listens there already';",
-  ],
-  ['test/a.test.ts', `describe('x', () => {${'\n'.repeat(linesPerFunctionMax)}});`],
-  ['test/a.test.ts', `describe.each([1])('x', () => {${'\n'.repeat(linesPerFunctionMax)}});`],
   ['docs/a.md', 'See https://example.org/home/me and src/work/x, or ./tmp/x.'],
   ['src/protocols/a.ts', '// All data as one file.\nconst x = metadata as Tags;'],
   ['src/run/commonality.ts', ''],

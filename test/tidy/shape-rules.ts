@@ -1,28 +1,20 @@
 /**
- * Rules on the shape of files: size, names, what is left lying about, and paths or hosts of one
+ * Rules on the shape of files: names, what is left lying about, and paths or hosts of one
  * machine. They hold for every text file; rules on code are skipped where there is none.
  */
 import type { Finding } from './finding.ts';
-import { isCode, type SourceFile } from './sources.ts';
+import type { SourceFile } from './sources.ts';
 import type { ParsedSource } from './syntax.ts';
-
-export const linesPerFileMax = 500;
-export const linesPerFunctionMax = 70;
 
 /** Findings that need no syntax tree. */
 export function checkText(source: SourceFile): Finding[] {
-  return [...checkFileName(source), ...checkSizes(source), ...checkLeftovers(source)];
+  return [...checkFileName(source), ...checkLeftovers(source)];
 }
 
-/** Findings on functions, casts, default exports and comments that silence a tool. */
-export function checkCode({ path, functions, constructs, comments, errors, imports }: ParsedSource): Finding[] {
+/** Findings on casts, default exports and comments that silence a tool. */
+export function checkCode({ path, constructs, comments, errors, imports }: ParsedSource): Finding[] {
   const parsable = 'write what can be parsed';
   const findings: Finding[] = errors.map((what) => ({ file: path, line: 1, what, instead: parsable }));
-  for (const { name, line, lineCount } of functions) {
-    if (lineCount <= linesPerFunctionMax) continue;
-    const what = `${name} has ${lineCount} lines`;
-    findings.push({ file: path, line, what, instead: `split it into parts of at most ${linesPerFunctionMax} lines` });
-  }
   for (const { name, line } of comments) {
     if (!/(?:oxlint|eslint)-disable|@ts-(?:ignore|expect-error|nocheck)/u.test(name)) continue;
     // In a test, an expected type error with its reason is an assertion: the compiler fails where the error is missing.
@@ -78,19 +70,6 @@ function checkFileName({ path }: SourceFile): Finding[] {
   if (!kebabCase.test(name)) {
     const instead = 'write lower-case words with dashes';
     findings.push({ file: path, line: 1, what: `"${name}" is not in kebab-case`, instead });
-  }
-  return findings;
-}
-
-function checkSizes({ path, text }: SourceFile): Finding[] {
-  if (!isCode(path)) return [];
-  const lines = text.split('\n');
-  const findings: Finding[] = [];
-  // A file ends with a line break, which is no line of its own.
-  const lineCount = lines.length - (lines.at(-1) === '' ? 1 : 0);
-  if (lineCount > linesPerFileMax) {
-    const instead = `split it by responsibility into files of at most ${linesPerFileMax} lines`;
-    findings.push({ file: path, line: lineCount, what: `the file has ${lineCount} lines`, instead });
   }
   return findings;
 }

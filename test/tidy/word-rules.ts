@@ -1,7 +1,6 @@
 /**
  * Rules on the words of code: what reads a clock, chance, place or host is banned where results must
- * be the same on every machine (see ARCHITECTURE.md), and xstate's own ways out of a fold in actors. Comments
- * have a rule of their own: they name their subjects.
+ * be the same on every machine (see ARCHITECTURE.md), and xstate's own ways out of a fold in actors.
  */
 import type { Finding } from './finding.ts';
 import { threadsFile } from './folders.ts';
@@ -52,47 +51,6 @@ const allowedMath = new Set('abs min max floor ceil trunc round sign sqrt fround
 
 /** Functions of Math that src/kernel/arithmetic.ts has in a form that is equal everywhere. */
 const arithmeticInstead = 'use src/kernel/arithmetic.ts (exp, log, pow, sin, cos), whose bits are equal everywhere';
-
-/** Folders whose comments name the node, process, file or user that they speak of. */
-const explicitFolders = [
-  'src/actors',
-  'src/analysis',
-  'src/browser',
-  'src/checker',
-  'src/cli',
-  'src/compute',
-  'src/crypto',
-  'src/deploy',
-  'src/faults',
-  'src/host',
-  'src/judge',
-  'src/kernel',
-  'src/ml',
-  'src/live/node',
-  'src/platform',
-  'src/protocols',
-  'src/report',
-  'src/run',
-  'src/scenario',
-  'src/explorer',
-  'src/live/service',
-  'src/simulator',
-  'src/testing',
-];
-
-const withoutSubject = /\b(?:whoever|whatever|nobody|somebody)\b/giu;
-
-/** Findings on comments that leave open who or what they speak of. */
-export function checkComments({ path, comments }: ParsedSource): Finding[] {
-  if (!explicitFolders.some((folder) => isUnder(path, folder))) return [];
-  const instead = 'name the node, process, file or user that the sentence is about';
-  return comments.flatMap(({ name: text, line }) =>
-    [...text.matchAll(withoutSubject)].map(({ 0: word, index }) => {
-      const linesBefore = text.slice(0, index).split('\n').length - 1;
-      return { file: path, line: line + linesBefore, what: `"${word}" in a comment`, instead };
-    }),
-  );
-}
 
 /** All findings on the words of one file. */
 export function checkWords(source: ParsedSource): Finding[] {

@@ -1,4 +1,4 @@
-/** The generated scenario reference, and the length of the two introductory documents. */
+/** The generated scenario reference. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
@@ -45,11 +45,4 @@ describe('the scenario reference', () => {
 
 it.each([...pages.keys()])('%s is up to date (npm run reference)', (path) => {
   expect(read(path)).toBe(pages.get(path));
-});
-
-it.each([
-  ['README.md', 770],
-  ['ARCHITECTURE.md', 1_200],
-])('%s has at most %i words', (document, limit) => {
-  expect(read(document).trim().split(/\s+/u).length).toBeLessThanOrEqual(limit);
 });

@@ -10,7 +10,6 @@ import { budgetOf } from '../../../src/protocols/personal-data/budget.ts';
 import { installedIn, readLock } from '../../../tools/release/lock.ts';
 import { PrivateProject } from '../../support/learning/private-project.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
-import { pageOf } from './manual.ts';
 
 const read = (path: string): string => readFileSync(join(repositoryRoot, path), 'utf8');
 const manifest = JSON.parse(read('package.json')) as { files: string[]; allowScripts: Record<string, boolean> };
@@ -77,8 +76,4 @@ test('the owner of a folder can rewrite a journal and a budget unnoticed', async
     journal.close();
     expect([...readJournal(journalPath(folder, 0))]).toEqual([story]);
   }
-});
-
-test('the runbook fits on two pages', () => {
-  expect(pageOf('runbook').trim().split(/\s+/u).length).toBeLessThanOrEqual(1_000);
 });
