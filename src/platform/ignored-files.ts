@@ -1,14 +1,24 @@
-/** Decides which files git ignores. It reads git's rules itself, so it needs neither git nor a repository. */
+/**
+ * Decides which files git ignores, with neither git nor a repository. The package `ignore` matches the patterns of one
+ * file. This module finds the files that apply to a path, and gives them git's order of precedence.
+ */
 import { existsSync, readFileSync, statSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { homedir } from 'node:os';
 import { dirname, join, relative, resolve, sep } from 'node:path';
+import type ignore from 'ignore';
 
-interface Rule {
-  /** The folder in which the pattern begins. */
+/** The patterns of one file, such as a .gitignore. */
+interface RuleFile {
+  /** The folder in which the patterns begin. */
   readonly base: string;
-  readonly pattern: RegExp;
-  readonly isNegated: boolean;
-  readonly isForFolders: boolean;
+  readonly matcher: ignore.Ignore;
+}
+
+/** Loads the package on first use, because most runs read no file of the user and so never ask. */
+function createMatcher(): ignore.Ignore {
+  const create = createRequire(import.meta.url)('ignore') as typeof ignore;
+  return create({ ignoreCase: false });
 }
 
 /** Like git, this takes a file that cannot be read for an empty one. */
@@ -21,43 +31,13 @@ function readText(path: string): string {
   }
 }
 
-/** Two stars as a whole step, other stars, a class in brackets, or one character, which may be escaped. */
-const globTokenPattern = /(?<=^|\/)\*{2,}(?:\/|$)|\*+|\[[!^]?\]?(?:\[:\w+:\]|[^\]])*\]|\\?./gu;
-const namedClasses: Readonly<Record<string, string>> = { digit: '0-9', lower: 'a-z', upper: 'A-Z', alpha: 'a-zA-Z' };
-
-function translateToken(token: string): string {
-  if (token.startsWith('*')) return token.endsWith('/') ? '(?:.*/)?' : '[^/]*';
-  if (token === '?') return '[^/]';
-  if (!/^\[./u.test(token)) return token.replace(/^\\(?=.)/u, '').replace(/[$()*+.?[\\\]^{|}]/u, '\\$&');
-
-  const members = token
-    .slice(1, -1)
-    .replace(/^!/u, '^')
-    .replaceAll(/\[:(\w+):\]/gu, (_, name: string) => namedClasses[name] ?? 'a-zA-Z0-9');
-  return `(?!/)[${members.replaceAll(']', '\\]')}]`;
-}
-
-function parseRule(base: string, line: string): Rule[] {
-  const written = line.replace(/(?<!\\) +$/u, '');
-  if (written === '' || written.startsWith('#')) return [];
-
-  const glob = written.replaceAll(/^!|\/$/gu, '');
-  const anchored = glob.includes('/') ? glob.replace(/\/\*\*$/u, '/**/*').replace(/^\//u, '') : `**/${glob}`;
-  try {
-    const pattern = new RegExp(`^${anchored.replaceAll(globTokenPattern, translateToken)}$`, 'u');
-    return [{ base, pattern, isNegated: written.startsWith('!'), isForFolders: written.endsWith('/') }];
-  } catch {
-    return []; // A range such as [z-a] matches nothing.
-  }
-}
-
-function readRules(base: string, file: string): Rule[] {
-  const lines = readText(file).split(/\r?\n/u);
-  return lines.flatMap((line) => parseRule(base, line));
+function readRules(base: string, file: string): RuleFile[] {
+  const text = readText(file);
+  return text === '' ? [] : [{ base, matcher: createMatcher().add(text) }];
 }
 
 /** The rules of the user and of info/exclude. In a worktree or submodule, `.git` is a file that names the folder. */
-function readRepositoryRules(root: string): Rule[] {
+function readRepositoryRules(root: string): RuleFile[] {
   const own = resolve(root, /^gitdir: (.+)/u.exec(readText(join(root, '.git')))?.[1] ?? '.git');
   const shared = resolve(own, readText(join(own, 'commondir')).trim());
   const settings = join(process.env['XDG_CONFIG_HOME'] || join(homedir(), '.config'), 'git');
@@ -68,25 +48,42 @@ function readRepositoryRules(root: string): Rule[] {
   return [resolve(root, ofUser), join(shared, 'info', 'exclude')].flatMap((file) => readRules(root, file));
 }
 
-function isExcluded(rules: readonly Rule[], path: string, isFolder: boolean): boolean {
-  const matches = ({ base, pattern, isForFolders }: Rule): boolean =>
-    (isFolder || !isForFolders) && pattern.test(relative(base, path).replaceAll(sep, '/'));
-  return rules.findLast(matches)?.isNegated === false;
+function matchPath({ base, matcher }: RuleFile, path: string, isFolder: boolean): ignore.TestResult {
+  const name = relative(base, path).replaceAll(sep, '/');
+  return matcher.test(isFolder ? `${name}/` : name);
+}
+
+/** The strongest file that has a pattern for the path decides. */
+function isExcluded(rules: readonly RuleFile[], path: string, isFolder: boolean): boolean {
+  const results = rules.map((file) => matchPath(file, path, isFolder));
+  return results.findLast(({ ignored, unignored }) => ignored || unignored)?.ignored === true;
+}
+
+/**
+ * Adapts a file's rules to the entries of a folder that git does not ignore. If these rules exclude the folder, a
+ * stronger file has included it again. The matcher cannot know that, and would exclude every entry with the folder.
+ */
+function enterFolder(file: RuleFile, folder: string): RuleFile {
+  if (!matchPath(file, folder, true).ignored) return file;
+  const depth = relative(file.base, folder).split(sep).length;
+  const includeFoldersAtDepth = `!/${'*/'.repeat(depth)}`;
+  return { base: file.base, matcher: createMatcher().add(file.matcher).add(includeFoldersAtDepth) };
 }
 
 /** The rules of git, as they are when first needed. A file that was added against a rule still counts as ignored. */
 export class IgnoreRules {
   /** By folder, the rules for its entries, the weakest first. */
-  readonly #rules = new Map<string, readonly Rule[] | 'ignored'>();
+  readonly #rules = new Map<string, readonly RuleFile[] | 'ignored'>();
 
   /** Whether an absolute path is ignored. What lies in node_modules is not the user's, and does not count. */
   ignores(path: string, isFolder = false): boolean {
     if (path.split(sep).includes('node_modules')) return false;
+    if (path === dirname(path)) return false; // No pattern can name the root of the file system.
     const rules = this.#rulesIn(dirname(path));
     return rules === 'ignored' || isExcluded(rules, path, isFolder);
   }
 
-  #rulesIn(folder: string): readonly Rule[] | 'ignored' {
+  #rulesIn(folder: string): readonly RuleFile[] | 'ignored' {
     if (!this.#rules.has(folder)) {
       const outer = this.#inherit(folder);
       const rules = outer === 'ignored' ? outer : [...outer, ...readRules(folder, join(folder, '.gitignore'))];
@@ -95,9 +92,11 @@ export class IgnoreRules {
     return this.#rules.get(folder)!;
   }
 
-  #inherit(folder: string): readonly Rule[] | 'ignored' {
+  #inherit(folder: string): readonly RuleFile[] | 'ignored' {
     if (existsSync(join(folder, '.git'))) return readRepositoryRules(folder);
     if (folder === dirname(folder)) return [];
-    return this.ignores(folder, true) ? 'ignored' : this.#rulesIn(dirname(folder));
+    const outer = this.#rulesIn(dirname(folder));
+    if (outer === 'ignored' || this.ignores(folder, true)) return 'ignored';
+    return outer.map((file) => enterFolder(file, folder));
   }
 }

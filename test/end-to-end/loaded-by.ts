@@ -27,7 +27,9 @@ export async function loadedBy(...words: string[]) {
       const lines = readFileSync(join(folder, name), 'utf8').trim().split('\n');
       const systems = lines.flatMap((line) => /\/src\/actors\/(\w+)\/system\.ts$/u.exec(line)?.[1] ?? []);
       const ofPrograms = lines.filter((line) => /\/src\/programs\/|\/node_modules\/esbuild\//u.test(line));
+      const packages = new Set(lines.flatMap((line) => /.*\/node_modules\/([^/]+)\//u.exec(line)?.[1] ?? []));
       return {
+        packages,
         ofPrograms,
         modules: lines.length,
         uncached: lines.filter((line) => line.startsWith('esm ')).length,

@@ -11,6 +11,13 @@ test('a small run loads no system, nothing of programs, and few modules, nearly 
   expect(main!.uncached).toBeLessThan(40);
 });
 
+test('the run of `npm start` does not load the matcher of .gitignore', async () => {
+  const threads = await loadedBy('run', join(repositoryRoot, 'scenarios/kill-five-workers.yaml'));
+  const packages = threads.flatMap((thread) => [...thread.packages]);
+  expect(packages).toContain('yaml');
+  expect(packages).not.toContain('ignore');
+});
+
 test('--help loads little more than the declarations of the verbs', async () => {
   const [main] = await loadedBy('--help');
   expect(main!.modules).toBeLessThan(87);

@@ -153,6 +153,7 @@ export const libraryRules: readonly LibraryRule[] = [
     allowedIn: ['src/crypto/'],
     instead: 'take the digest or signer as a port; src/crypto alone knows @noble',
   },
+  { pattern: /^ignore$/u, allowedIn: ['src/platform/ignored-files.ts'], instead: 'ask IgnoreRules of that file' },
   { pattern: /^seedrandom$/u, allowedIn: ['src/ml/'], instead: 'draw through src/kernel/draws.ts' },
   {
     pattern: /^papaparse$/u,
