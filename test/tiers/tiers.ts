@@ -27,10 +27,11 @@ const alwaysQuick = [
 /** Creating its database takes a tenth of the time of all quick files. */
 const queueTour = 'test/end-to-end/tour/queue.test.ts';
 
-/** Files that every `.ci/run` has: the promises to users, and the main journeys from the packed package. */
+/** Files that every `.ci/run` has: the promises to users, assertions on types, and the main journeys. */
 const alwaysInCi = [
   'test/compatibility/',
   'test/scenarios.test.ts',
+  'test/type-assertions.test.ts',
   'test/end-to-end/journeys/flower.',
   'test/end-to-end/journeys/service.',
   'test/end-to-end/journeys/simulated.',
