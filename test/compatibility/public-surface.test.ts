@@ -38,6 +38,7 @@ test('a list without one of its names is a broken promise, and an addition is no
     'pinned traces: gone altogether, and users of commit 1f64f5b0 rely on it',
     'pinned traces: gone altogether, and users of commit 25e50ced rely on it',
     'pinned traces: gone altogether, and users of commit e45463cb rely on it',
+    'pinned traces: gone altogether, and users of commit 11a91e5c rely on it',
   ]);
 });
 

@@ -1,8 +1,9 @@
 /**
- * `node test/compatibility/record.ts CHECKOUT lists|files`: records a release by running the code of its checkout.
+ * `node test/compatibility/record.ts CHECKOUT lists|files|pins`: records a release by running the code of its checkout.
  *
  * `lists` writes what the release offers into promised.json. `files` runs the project stored/COMMIT, and packs what the
  * release wrote into an archive there. A Flower project needs `flwr` in the Python that ORRERY_PYTHON names.
+ * `pins` pins the scenarios in the folder `editions` that have no pin yet.
  */
 import { execFileSync } from 'node:child_process';
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,10 +12,13 @@ import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import type * as Cli from '../../src/cli/main.ts';
+import type * as Testing from '../../src/testing/run-scenario.ts';
 import { freeRange } from '../support/ports.ts';
 import { python } from '../support/python.ts';
+import { pinnedLines, pinnedText } from '../support/simulations/pinned-traces.ts';
 import type * as Answers from './answers.ts';
 import { portCount, projectMark } from './deployments.ts';
+import { editionPinsFile, editionsFolder, formatPin, listEditionScenarios } from './edition-pins.ts';
 import { jsonAnswers, type Printed } from './json-answers.ts';
 import { archiveName, copyProject, storedFolder } from './projects.ts';
 import { writePromises } from './promises.ts';
@@ -24,8 +28,8 @@ import { Release } from './release.ts';
 import { shipped } from './shipped.ts';
 
 const [given, part] = process.argv.slice(2);
-if (given === undefined || (part !== 'lists' && part !== 'files')) {
-  process.stderr.write('Expected: node test/compatibility/record.ts CHECKOUT lists|files\n');
+if (given === undefined || (part !== 'lists' && part !== 'files' && part !== 'pins')) {
+  process.stderr.write('Expected: node test/compatibility/record.ts CHECKOUT lists|files|pins\n');
   process.exit(2);
 }
 const checkout = resolve(given);
@@ -77,11 +81,22 @@ async function recordFiles(folder: string): Promise<void> {
     const answers = await record(release, firstPort).finally(() => release.stop());
     writeFileSync(`${name}.json`, JSON.stringify({ firstPort, ...answers }));
   }
-  for (const file of globSync(['*/*/*/node.yaml', '*/README.txt'])) {
+  for (const file of globSync(['*/*/*/node.yaml', '*/README.txt', '{swarm,south}/**/last-policy.json'])) {
     const text = readFileSync(file, 'utf8').replaceAll(process.execPath, 'node');
     writeFileSync(file, text.replaceAll(checkout, 'node_modules/orrery').replaceAll(folder, projectMark));
   }
   writeFileSync(join(project, archiveName), pack(globSync([...archived]).toSorted(), folder));
+}
+
+async function recordPins(): Promise<void> {
+  const { runScenario } = await load<typeof Testing>('src/testing/run-scenario.ts');
+  const pins = new Map(pinnedLines(editionPinsFile));
+  for (const name of listEditionScenarios().filter((one) => !pins.has(one))) {
+    const run = await runScenario(join(editionsFolder, name));
+    if (run.verdict !== 'pass') throw new Error(`${name} does not pass: ${run.findings[0]?.message}`);
+    pins.set(name, { line: formatPin(name, run), reason: `made by commit ${commit}` });
+  }
+  writeFileSync(editionPinsFile, pinnedText(pins));
 }
 
 /** Makes an archive that says nothing of this machine. It leaves out the units of systemd, which name its paths. */
@@ -89,14 +104,17 @@ function pack(paths: readonly string[], folder: string): Buffer {
   const flags = ['--owner=0', '--group=0', '--numeric-owner', '--exclude=*.service'];
   const archive = execFileSync('tar', ['-c', ...flags, ...paths], { maxBuffer: Infinity });
   const leaked = [folder, checkout, process.execPath, `"${hostname()}`].find((text) => archive.includes(text));
-  if (leaked !== undefined) throw new Error(`a file of the archive contains ${leaked}`);
+  if (leaked !== undefined) {
+    const files = execFileSync('grep', ['-rlF', '--exclude=*.service', leaked, ...paths], { encoding: 'utf8' });
+    throw new Error(`these files of the archive contain ${leaked}:\n${files}`);
+  }
   return gzipSync(archive, { level: 9 });
 }
 
 const scratch = mkdtempSync(join(tmpdir(), 'orrery-record-'));
 process.chdir(scratch);
 try {
-  await (part === 'lists' ? recordLists : recordFiles)(scratch);
+  await { lists: recordLists, files: recordFiles, pins: recordPins }[part](scratch);
 } finally {
   process.chdir(checkout);
   rmSync(scratch, { recursive: true, force: true });

@@ -65,4 +65,15 @@ export const recordings: Readonly<Record<string, Recording>> = {
     deployments: { swarm: recordSwarm },
     archived: ['runs/{payments,calm,find}', 'hunts', 'swarm{,.json}', 'south', 'backup'],
   },
+  '11a91e5c': {
+    commands: [
+      ['run rounds.yaml --no-report --out runs/rounds', 'verdict=pass'],
+      ['run scenarios/tally.yaml --no-report --out runs/tally', 'verdict=fail'],
+      ['hunt rounds.yaml --seeds 1..3 --jobs 1', 'runs=3'],
+      ['hunt scenarios/tally.yaml --seeds 1..3 --jobs 1', 'hunt=found'],
+    ],
+    deployments: { swarm: recordSwarm },
+    // The backup is left out, because it holds the absolute path of the site's policy under a checksum.
+    archived: ['runs/{rounds,tally}', 'hunts', 'swarm{,.json}', 'south'],
+  },
 };

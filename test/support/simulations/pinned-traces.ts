@@ -28,8 +28,10 @@ export async function traceLine(file: string): Promise<string> {
 }
 
 /** The pinned lines by file, each with the reason above it. */
-export function pinnedLines(): ReadonlyMap<string, { readonly line: string; readonly reason: string }> {
-  const lines = readFileSync(pinnedFile, 'utf8').split('\n');
+export function pinnedLines(
+  list: string = pinnedFile,
+): ReadonlyMap<string, { readonly line: string; readonly reason: string }> {
+  const lines = readFileSync(list, 'utf8').split('\n');
   const pins = new Map<string, { line: string; reason: string }>();
   let reason = '';
   for (const line of lines) {

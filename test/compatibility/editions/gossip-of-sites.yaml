@@ -1,0 +1,14 @@
+name: gossip-of-sites
+about: Gossip averaging has the defaults for sites.
+draws: 5
+nodes: { gossip-learner: 2 }
+gossip-averaging:
+  dataset: sites
+  label: outcome
+  sites:
+    folder: hospitals
+    classes: [well, ill]
+    columns: { age: { mean: 55, deviation: 15 }, pulse: { mean: 80, deviation: 12 } }
+  model: softmax
+  rounds: 2
+expect: [{ eventually: every site has the model }]

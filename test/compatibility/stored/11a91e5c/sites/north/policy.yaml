@@ -1,0 +1,1 @@
+epsilonMax: 2.1

@@ -1,0 +1,3 @@
+columns: [age, outcome]
+epsilonMax: 3
+approval: required
