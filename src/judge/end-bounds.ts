@@ -26,8 +26,10 @@ export type FinalMeasures = {
   readonly whyOmitted?: Readonly<Record<string, string>>;
   /** The round of the delivered model; null where the scenario has no rounds. */
   readonly round: number | null;
-  /** Whether every node that the run waits for has finished. */
+  /** Whether the run waits for no more node. It does not wait for nodes that are gone for good. */
   readonly isFinished: boolean;
+  /** The awaited nodes, if all of them have died for good or left before any had finished. */
+  readonly abandoned?: readonly string[];
 };
 
 const { isKind } = observing<{ [finalMeasuresKind]: FinalMeasures }>();
@@ -56,6 +58,14 @@ export function endProperty(measure: MeasureSource, bound: MeasureBound, isOfMod
 }
 
 function judgeFinalValue(name: string, bound: MeasureBound, end: FinalMeasures, ofModel: Measurement | null): Outcome {
+  const [gone, ...others] = end.abandoned ?? [];
+  if (gone !== undefined) {
+    // No protocol can finish once the faults have removed these nodes, so the run neither meets the bound nor fails.
+    const who = others.length === 0 ? gone : `${gone} and ${others.length} more`;
+    const because = `the work has no final ${name}, because no node that concludes it finished: ${who} stayed dead or left`;
+    return { ...irrelevant, isInconclusive: true, because };
+  }
+
   const value = end.values[name];
   if (value === undefined) return { ...unmet, because: end.whyOmitted?.[name] ?? `${name} was never measured` };
   if (!end.isFinished) return { ...unmet, because: `the work was unfinished, with ${name} at ${rounded(value)}` };

@@ -265,7 +265,13 @@ class RunningScenario {
     const end = await this.#loop();
     const { now, counters, recreation } = this.#world;
     const isQuiet = this.#world.nextAt === undefined;
-    const judged = this.#judged.finish(this.#blobs, { at: now, ...end, isQuiet, unfinished: this.#world.unfinished() });
+    const judged = this.#judged.finish(this.#blobs, {
+      at: now,
+      ...end,
+      isQuiet,
+      unfinished: this.#world.unfinished(),
+      abandoned: this.#world.listAbandoned(),
+    });
     const remarked = (finding: Finding): Finding =>
       withInterruptionRemark(
         withCorruptionRemark(withCookieRemark(finding, this.#scenario), counters.corruptions, this.#scenario),

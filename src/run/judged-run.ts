@@ -70,6 +70,8 @@ export interface JudgedEnd {
   /** Whether no event was left, so that the nodes would have stayed as they are for ever. */
   readonly isQuiet?: boolean;
   readonly unfinished?: readonly string[];
+  /** The awaited nodes, if all of them have died for good or left before any had finished. */
+  readonly abandoned?: readonly string[];
 }
 
 type FirstHit = Pick<Observation, 'at' | 'node'> & { readonly fault: string };
@@ -306,7 +308,7 @@ export class JudgedRun {
     if (end.complete) {
       const isFinished = (end.unfinished ?? []).length === 0;
       const { measures: values, whyOmitted = {}, rounds: round } = outcome;
-      const data: FinalMeasures = { values, whyOmitted, round, isFinished };
+      const data: FinalMeasures = { values, whyOmitted, round, isFinished, abandoned: end.abandoned ?? [] };
       this.#evaluation.observe({ ...ofWorld, kind: finalMeasuresKind, data });
       this.#triggerFields.warnOfUnseen();
     }

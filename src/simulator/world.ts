@@ -441,6 +441,13 @@ export class SimWorld {
     return this.#concluding.filter((node) => this.#lifecycle.isExpected(node)).map((node) => node.id);
   }
 
+  /** The awaited nodes if all of them are gone for good and none has finished; otherwise an empty list. */
+  listAbandoned(): NodeId[] {
+    const mayComplete = (node: SimNode): boolean =>
+      this.#lifecycle.hasFinished(node) || this.#lifecycle.isExpected(node);
+    return this.#concluding.some(mayComplete) ? [] : this.#concluding.map((node) => node.id);
+  }
+
   /** The time of the last progress; undefined if the run has no stall limit. */
   get newsAt(): Micros | undefined {
     return this.#standstill?.newsAt;

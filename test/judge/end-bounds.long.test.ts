@@ -35,3 +35,13 @@ test.for([
   const keys = { training: { ...training, aggregate: 'median', quorum }, wrap, chaos, expect: bound };
   expect(await judge('hunt', keys, '--search', 'guided', '--runs', '60', '--jobs', '1', '--first')).toMatch(verdict);
 });
+
+test.for([
+  ['memory', 'kill'],
+  ['tcp', 'kill'],
+  ['memory', 'leave'],
+] as const)('in the world %s, a %s of the only concluding node leaves the bound unjudged', async ([world, kind]) => {
+  const faults = [{ id: 'gone', at: 'round 3', [kind]: { client: 1 } }];
+  const keys = { world, training: { ...training, rounds: 10_000 }, faults, expect: [{ atEnd: { accuracy: '>= 0' } }] };
+  expect(await judge('run', keys, '--no-report')).toMatch(/client-00\s+stayed[^]*verdict=vacuous/u);
+});

@@ -131,6 +131,7 @@ export class Stage {
       because,
       isQuiet: why === 'quiet',
       unfinished: this.world.unfinished(),
+      abandoned: this.world.listAbandoned(),
     });
   }
 

@@ -295,7 +295,13 @@ class LiveRun {
     const complete = end.kind !== 'crashed' && end.kind !== 'interrupted';
     bringModel(judged, place, cast.keys(), shared);
     return {
-      ...judged.finish(shared, { at: now, complete, because: endWords[end.kind], unfinished: injector.unfinished() }),
+      ...judged.finish(shared, {
+        at: now,
+        complete,
+        because: endWords[end.kind],
+        unfinished: injector.unfinished(),
+        abandoned: injector.listAbandoned(),
+      }),
       findings: finding === undefined ? [] : [finding],
       complete,
       data,

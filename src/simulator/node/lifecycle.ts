@@ -55,6 +55,8 @@ export interface LifecycleParts {
   readonly told: Pick<RecordedEvents, 'inform'> | undefined;
 }
 
+type SavedLifecycle = { restarting: NodeId[]; changes: number; members?: SavedMembers; finished?: NodeId[] };
+
 /** How often the world looks whether a leaving node has completed its saves. */
 const leavingCheckUs = 1_000;
 
@@ -66,6 +68,8 @@ export class Lifecycle {
   readonly #parts: LifecycleParts;
   /** Nodes that are down and whose next start is in the queue. */
   readonly #restarting = new Set<NodeId>();
+  /** The nodes that have finished their work in some incarnation. A node that was told to leave is not among them. */
+  readonly #finished = new Set<NodeId>();
   #changes = 0;
 
   constructor(parts: LifecycleParts) {
@@ -112,6 +116,11 @@ export class Lifecycle {
   isExpected(node: SimNode): boolean {
     if (this.isAbsent(node.id)) return node.up || this.#members.willJoin(node.id);
     return node.up || node.status === 'waiting' || this.#restarting.has(node.id);
+  }
+
+  /** Whether a node has finished its work in any incarnation. */
+  hasFinished(node: SimNode): boolean {
+    return this.#finished.has(node.id);
   }
 
   /** Opens an incarnation: the actor starts, and then learns what its disk kept. */
@@ -177,6 +186,7 @@ export class Lifecycle {
 
   /** A node has reached a final state: it closes its connections gracefully and is gone. */
   leave(node: SimNode): void {
+    if (node.hosted.finished && !this.isAbsent(node.id)) this.#finished.add(node.id);
     this.end(node, 'left', 'leave');
   }
 
@@ -484,14 +494,17 @@ export class Lifecycle {
 
   save(): Value {
     const members = this.#members.save();
-    return { restarting: [...this.#restarting], changes: this.#changes, ...(members && { members }) };
+    const finished = this.#finished.size > 0 && { finished: [...this.#finished] };
+    return { restarting: [...this.#restarting], changes: this.#changes, ...(members && { members }), ...finished };
   }
 
   load(saved: Value): void {
-    const { restarting, changes, members } = saved as { restarting: NodeId[]; changes: number; members?: SavedMembers };
+    const { restarting, changes, members, finished = [] } = saved as SavedLifecycle;
     this.#members.load(members);
     this.#restarting.clear();
     for (const node of restarting) this.#restarting.add(node);
+    this.#finished.clear();
+    for (const node of finished) this.#finished.add(node);
     this.#changes = changes;
   }
 }

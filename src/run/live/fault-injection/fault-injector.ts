@@ -102,6 +102,8 @@ export class FaultInjector {
   /** The zero point of scenario time: the moment when all nodes were up. */
   #origin: Micros = 0;
   #hasBegun = false;
+  /** The nodes that have finished their work before `close`. A node that was told to leave is not among them. */
+  readonly #finished = new Set<NodeId>();
   #unfinishedAtClose: NodeId[] | undefined;
   #isOver = false;
 
@@ -160,6 +162,13 @@ export class FaultInjector {
   /** Nodes whose end is still awaited, or was at `close`: the shutdown after that finishes no node's work. */
   unfinished(): NodeId[] {
     return this.#unfinishedAtClose ?? this.#options.concluding.filter((id) => this.#isExpected(id));
+  }
+
+  /** The awaited nodes if all of them are gone for good and none has finished; otherwise an empty list. */
+  listAbandoned(): NodeId[] {
+    const { concluding } = this.#options;
+    const mayComplete = this.unfinished().length > 0 || concluding.some((id) => this.#finished.has(id));
+    return mayComplete ? [] : [...concluding];
   }
 
   /** For whom the nodes had been waiting when the run ended. */
@@ -254,6 +263,7 @@ export class FaultInjector {
       case 'ended':
         // A node that had finished before it could be killed is not restarted.
         if (!this.#isOver) node.waiting = undefined;
+        if (!this.#isOver && report.how === 'finished' && !this.isAbsent(id)) this.#finished.add(id);
         node.status = 'left';
         node.restarting = false;
         this.#calls?.nodeStopped(id);
