@@ -366,7 +366,7 @@ function refuseDroppedViolation({ name }: Property): void {
   if (dropped === undefined) return;
   throw new PropertyFailed(
     `it called violated(${valueWords(dropped.because)}) and did not return that: ` +
-      'return it from a `for` loop, because every(…) and forEach(…) lose it',
+      'return it at once, from an `if` or a `for` loop, because &&, every(…) and forEach(…) lose it',
   );
 }
 

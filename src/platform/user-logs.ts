@@ -9,7 +9,7 @@ import { readSourcesWith } from '../kernel/user-code/dropped-violations.ts';
 import { withoutColours } from '../kernel/user-code/program-lines.ts';
 import { writeWarningsTo } from '../kernel/user-code/user-calls.ts';
 import { maskKnown, maskText } from './masking.ts';
-import { readStackSource } from './stack-sources.ts';
+import { isOwnSource, readStackSource } from './stack-sources.ts';
 
 const methods = [
   'log',
@@ -106,7 +106,7 @@ export function labelUserLogs(): void {
     writeLines(Buffer.from(chunk).toString());
     return true;
   };
-  readSourcesWith((file) => outsideOfStep(() => readStackSource(file)));
+  readSourcesWith((file) => outsideOfStep(() => readStackSource(file)), isOwnSource);
   writeWarningsTo((line) => hidingCount === 0 && outsideOfStep(() => output(`${maskKnown(line)}\n`)));
 }
 

@@ -5,7 +5,7 @@ import { startNode } from 'orrery/live';
 import { actorHarness, assertScenario, modelTest, runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { checkedModel } from '../../src/checker/checked-model.ts';
-import { forgetStrayViolation } from '../../src/kernel/properties.ts';
+import { forgetStrayViolation, type Outcome } from '../../src/kernel/properties.ts';
 import { capturePrinted } from '../support/printed.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
@@ -103,4 +103,64 @@ test('a constant violation gets a warning only where a handler could drop it', (
   always('drops it', { on: { closed: () => balances.every((balance) => balance >= 0 || negative) } });
   forgetStrayViolation();
   expect(printed().trim().split('\n')).toEqual([expect.stringMatching(/a balance is negative.*"drops it"/u)]);
+});
+
+type Claim = (a: boolean, b: boolean) => boolean | Outcome;
+
+const ensure = (isRight: boolean, otherwise: Outcome): true | Outcome => isRight || otherwise;
+const both: Claim = (a, b) => (a || violated('a is false')) && (b || violated('b is false'));
+
+/** Each function is itself a handler, so that Orrery's own code calls it. */
+const claimsOf = (a: boolean, b: boolean): Record<string, () => boolean | Outcome> => ({
+  '&&': () => (a || violated('a is false')) && (b || violated('b is false')),
+  '&& in a block': () => {
+    const answer = (a || violated('a is false')) && (b || violated('b is false'));
+    return answer;
+  },
+  'two variables': () => {
+    const first = a || violated('a is false');
+    const second = b || violated('b is false');
+    return first && second;
+  },
+  'a condition': () => (a || violated('a is false') ? b : false),
+  'a helper': () => both(a, b),
+  'a helper whose result is compared': () => both(a, b) === true,
+});
+
+async function verdictsOf(handler: () => boolean | Outcome): Promise<string[]> {
+  const properties = [
+    always('is sound', { on: { closed: handler } }),
+    always('is sound', { roles: { clerk: clerkWith() }, states: handler }),
+  ];
+  const verdicts = [];
+  for (const property of properties) {
+    const clerk = { ...clerkWith(), invariants: [property] };
+    verdicts.push((await runScenario(scenario, { roles: [clerk] })).verdict);
+  }
+  return verdicts;
+}
+
+test.for(Object.keys(claimsOf(true, true)))('a violation that a handler loses in %s is no pass', async (name) => {
+  expect(await verdictsOf(claimsOf(false, true)[name]!)).toEqual(['crash', 'crash']);
+  expect(await verdictsOf(claimsOf(true, true)[name]!)).toEqual(['pass', 'pass']);
+});
+
+test('a violation that a handler makes in advance counts only if it is returned, unless && could lose it', async () => {
+  capturePrinted();
+  expect(await verdictsOf(() => ensure(true, violated('late')))).toEqual(['pass', 'pass']);
+  expect(await verdictsOf(() => ensure(false, violated('late')))).toEqual(['fail', 'fail']);
+
+  const [a, b] = [false, true];
+  const losing = [
+    () => ensure(a, violated('a is false')) && ensure(b, violated('b is false')),
+    () => {
+      const late = violated('late');
+      return (a || late) && (b || late);
+    },
+    () => {
+      const first = ensure(a, violated('a is false'));
+      return first && b;
+    },
+  ];
+  for (const handler of losing) expect(await verdictsOf(handler)).toEqual(['crash', 'crash']);
 });

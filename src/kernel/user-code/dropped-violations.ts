@@ -7,16 +7,23 @@
  */
 
 let readSource: (file: string) => string | undefined = () => undefined;
+let isOwnFile: (file: string) => boolean = () => false;
 
-/** Says how this thread reads a file that a stack names. Without sources, only methods of arrays are seen to lose. */
-export function readSourcesWith(read: (file: string) => string | undefined): void {
+/**
+ * Says how this thread reads a file that a stack names, and which files are Orrery's own. Without sources, only methods
+ * of arrays are seen to lose.
+ */
+export function readSourcesWith(read: typeof readSource, isOwn: typeof isOwnFile = isOwnFile): void {
   readSource = read;
+  isOwnFile = isOwn;
 }
 
 /** The code around one call, without strings and comments. */
 interface Call {
   readonly before: string;
   readonly after: string;
+  /** Whether the call is in Orrery's own code. */
+  readonly isOwn: boolean;
 }
 
 /** So many characters on each side of a call are read. */
@@ -36,14 +43,18 @@ function skipArguments(code: string): string {
 function readCall(frame: string): Call | undefined {
   const [, file, line, column] = /^\s*at (?:[^(/]* \()?(.*):(\d+):(\d+)\)?$/u.exec(frame) ?? [];
   const source = file === undefined ? undefined : readSource(file);
-  if (source === undefined) return undefined;
+  if (file === undefined || source === undefined) return undefined;
 
   const linesBefore = source.split('\n', Number(line) - 1);
   const offset = linesBefore.reduce((sum, { length }) => sum + length + 1, Number(column) - 1);
   const before = source.slice(0, offset).replaceAll(stringOrCommentPattern, '').slice(-contextLength);
   const after = source.slice(offset, offset + contextLength).replaceAll(stringOrCommentPattern, '');
   // tsc calls an import as `(0, orrery_1.violated)(…)`.
-  return { before: before.replace(/(?:\(0, [\w$.]+\)|[\w$.]+)$/u, '').trimEnd(), after: skipArguments(after) };
+  return {
+    before: before.replace(/(?:\(0, [\w$.]+\)|[\w$.]+)$/u, '').trimEnd(),
+    after: skipArguments(after),
+    isOwn: isOwnFile(file),
+  };
 }
 
 /** What precedes an argument or element, a field, and the first value of a variable or parameter. */
@@ -58,6 +69,24 @@ function isKeptForLater({ before, after }: Call): boolean {
   if (after.startsWith('.') || /^[\s,]*\)\s*&&/u.test(after)) return false;
   if (/\.(?:push|add)\($|\bholds\s*:$|\b(?:if|return)\s*\($/u.test(before)) return false;
   return keepingPatterns.some((pattern) => pattern.test(before));
+}
+
+/** The code up to the end of the block in which it begins. */
+function takeRestOfBlock(code: string): string {
+  let depth = 0;
+  for (const { 0: sign, index } of code.matchAll(/[{}]/gu)) {
+    depth += sign === '{' ? 1 : -1;
+    if (depth < 0) return code.slice(0, index);
+  }
+  return code;
+}
+
+/** Whether `&&` or `?` takes the result for true, at once or through a variable. No caller can then get it back. */
+function isTakenForTrue(call: Call): boolean {
+  if (!isKeptForLater(call)) return /^[\s,)]*(?:&&|\?(?![.?]))/u.test(call.after);
+  const [, variable] = /\b(?:const|let|var) (\w+)(?:(?!\b(?:const|let|var|return)\b)[^;])*$/u.exec(call.before) ?? [];
+  if (variable === undefined) return false;
+  return new RegExp(String.raw`(?:\|\||\breturn)\s*${variable}[\s)]*&&`, 'u').test(takeRestOfBlock(call.after));
 }
 
 /** Whether the function around a call returns its result without any condition. */
@@ -87,7 +116,10 @@ function losesFailure(frames: readonly string[]): boolean {
 
   const [first, caller] = calls;
   const isReturned = !/(?:^|[;{})]|\belse)$/u.test(first.before);
-  if (isReturned && caller !== undefined && isCompared(caller)) return false;
+  // Orrery compares what a user's function answers, which says nothing about a violation that is not that answer.
+  const isCalledByAuthor = caller !== undefined && caller.isOwn === first.isOwn;
+  if (isTakenForTrue(first)) return true;
+  if (isReturned && isCalledByAuthor && isCompared(caller)) return false;
 
   const use = calls.find((call) => call === undefined || !isAlwaysReturned(call));
   if (use === undefined || !isKeptForLater(use)) return true;
