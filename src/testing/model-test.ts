@@ -11,6 +11,7 @@ import { anObject, callUser, checkedAnswer, warnOnce } from '../kernel/user-code
 import type { ActorHarness } from './actor-harness.ts';
 import { fc } from './fast-check.ts';
 import { replayWords } from './replay-words.ts';
+import { reportEarlyEnd } from './time-limits.ts';
 
 /** One step of the model and the actor. */
 export interface ModelStep<Model> {
@@ -104,6 +105,9 @@ export function modelTest<Model extends object>(
   parameters: FastCheck.Parameters<unknown> = {},
 ): void {
   const { steps, agree, stepsMax = 40, replayPath } = options;
+  if (parameters.timeout !== undefined) {
+    warnOnce('`timeout` has no effect in modelTest, whose runs are synchronous: use `interruptAfterTimeLimit`');
+  }
   const both = steps.map((drawn) => drawn.map((step) => new StepCommand(step, agree)));
   const commands = fc.commands(both, { maxCommands: stepsMax, ...(replayPath === undefined ? {} : { replayPath }) });
   const property = fc.property(commands, (sequence) => {
@@ -114,10 +118,7 @@ export function modelTest<Model extends object>(
     property,
     parameters as FastCheck.Parameters<[Iterable<FastCheck.Command<Model, ActorHarness>>]>,
   );
-  if (!details.failed) return;
-  if (details.counterexample === null) {
-    throw new Error(fc.defaultReportMessage(details) ?? 'the property failed before its first run');
-  }
+  if (details.counterexample === null) return reportEarlyEnd(details);
   // The counterexample is run once more to get its inputs; an actor is a fold, so they are the same.
   const { actor, error } = runOf(details.counterexample[0], options);
   const found = error ?? details.errorInstance;

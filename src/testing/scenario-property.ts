@@ -22,6 +22,7 @@ import { faultsOf, type FaultChoice, type FaultInWords } from './fault-arbitrary
 import { keepDefaults, keepFailure } from './kept-failure.ts';
 import { replayWords } from './replay-words.ts';
 import { runScenario, scenarioOf, type RunOptions, type ScenarioRun, type ScenarioSource } from './run-scenario.ts';
+import { describeEarlyEnd, reportEarlyEnd } from './time-limits.ts';
 
 /** The drawn values of one run. */
 export type ScenarioCase = {
@@ -143,28 +144,25 @@ export async function assertScenario(
   options: ScenarioPropertyOptions,
   parameters: FastCheck.Parameters<[ScenarioCase]> = {},
 ): Promise<void> {
-  let evidence = noEvidence;
-  const property = fc.asyncProperty(await casesOf(options), async (drawn) => {
-    const { execution } = await runCase(options, drawn);
-    evidence = sumEvidence([evidence, countEvidence(execution)]);
-  });
-  const details = await fc.check(property, parameters);
-  if (!details.failed) {
+  const { details, evidence, failed } = await checkCases(options, parameters);
+  if (details.counterexample === null) {
+    reportEarlyEnd(details);
     // A `path` repeats a single case, which need not show everything.
-    if (options.accepted === undefined && parameters.path === undefined) refuseVacuousRuns(evidence);
+    const mustJudge = options.accepted === undefined && parameters.path === undefined;
+    if (mustJudge) refuseVacuousRuns(evidence, describeEarlyEnd(details));
     return;
   }
+  if (failed === undefined) throw describeGivenUpRun(details);
 
-  const [smallest] = details.counterexample ?? [];
-  if (smallest === undefined) {
-    throw new Error(fc.defaultReportMessage(details) ?? 'the property failed before its first run');
-  }
-  const failure = await failureOf(options, smallest);
+  const failure = await failureOf(options, failed.drawn);
   if (failure === undefined) {
     throw new Error('the failing case passes when it is run again: the test keeps state between its runs');
   }
   if (!(failure instanceof ScenarioFailed)) throw failure;
-  const again = replayWords(details);
+  // If a smaller case has timed out, the path leads to that one. The seed alone still draws the failure.
+  const again = replayWords(
+    failed.error === details.errorInstance ? details : { ...details, counterexamplePath: null },
+  );
   const {
     keepIn: folder = keepDefaults.keepIn,
     shrinkMsMax = keepDefaults.shrinkMsMax,
@@ -174,12 +172,64 @@ export async function assertScenario(
   throw new Error([failure.message, ...kept.words, again].join('\n'), { cause: failure });
 }
 
-function refuseVacuousRuns(evidence: Evidence): void {
+/** What fast-check has found, and what the runs that it awaited to their end have shown. */
+interface CheckedCases {
+  readonly details: FastCheck.RunDetails<[ScenarioCase]>;
+  readonly evidence: Evidence;
+  /** The last of these runs that failed, which is the smallest. */
+  readonly failed: { readonly drawn: ScenarioCase; readonly error: unknown } | undefined;
+}
+
+/** At a time limit fast-check only stops waiting for a run. Such a run is interrupted here, and counts for nothing. */
+async function checkCases(
+  options: ScenarioPropertyOptions,
+  parameters: FastCheck.Parameters<[ScenarioCase]>,
+): Promise<CheckedCases> {
+  let evidence = noEvidence;
+  let failed: CheckedCases['failed'];
+  let underWay: AbortController | undefined;
+  const property = fc.asyncProperty(await casesOf(options), async (drawn) => {
+    underWay?.abort();
+    underWay = new AbortController();
+    const givenUp = underWay.signal;
+    const signal = options.signal === undefined ? givenUp : AbortSignal.any([givenUp, options.signal]);
+    try {
+      const { execution } = await runCase({ ...options, signal }, drawn);
+      if (!givenUp.aborted) evidence = sumEvidence([evidence, countEvidence(execution)]);
+    } catch (error) {
+      if (!givenUp.aborted) failed = { drawn, error };
+      throw error;
+    }
+  });
+  try {
+    const details = await fc.check(property, parameters);
+    return { details, evidence, failed };
+  } finally {
+    underWay?.abort();
+  }
+}
+
+/** The error for a case that fast-check has failed by itself, as it does when a run exceeds its `timeout`. */
+function describeGivenUpRun(details: CheckedCases['details']): Error {
+  const { errorInstance: cause, counterexample } = details;
+  const lines = [
+    `fast-check gave up a run before it had a verdict: ${cause instanceof Error ? cause.message : String(cause)}`,
+    `the case: ${fc.stringify(counterexample?.[0])}`,
+    'No run has failed. After a time-out, raise `timeout`, or make the scenario shorter.',
+    replayWords(details),
+  ];
+  return new Error(lines.join('\n'), { cause });
+}
+
+function refuseVacuousRuns(evidence: Evidence, earlyEnd: string | undefined): void {
   const lacks = findUnjudged(evidence).map((name) => explainUnjudged(evidence, name));
   if (lacks.length === 0) return;
+  const remedy =
+    earlyEnd === undefined
+      ? "Change the scenario so that what it expects can happen, or give `accepted: ['pass', 'vacuous']`."
+      : `Allow more time, because ${earlyEnd}.`;
   throw new Error(
-    `the test is vacuous: none of ${counted(evidence.completeRuns, 'run')} judged ${lacks.join(', ')}\n` +
-      "Change the scenario so that what it expects can happen, or give `accepted: ['pass', 'vacuous']`.",
+    `the test is vacuous: none of ${counted(evidence.completeRuns, 'run')} judged ${lacks.join(', ')}\n${remedy}`,
   );
 }
 
