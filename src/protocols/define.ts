@@ -232,6 +232,15 @@ export interface Measure {
   readonly measuredBy?: { readonly task: string; readonly failed: string };
 }
 
+/** Nodes that a key of a scenario makes misbehave on purpose. */
+export interface Misbehaviour {
+  /** The path of that key, within its section. */
+  readonly path: readonly string[];
+  readonly nodes: readonly NodeId[];
+  /** What the nodes will do, as it follows "will": `play the dishonest strategy lazy`. */
+  readonly conduct: string;
+}
+
 /** What a protocol or role lets a scenario set, under one key of the scenario file. */
 export interface SectionDefinition {
   readonly key: string;
@@ -302,6 +311,8 @@ export interface SectionDefinition {
   readonly undeployable?: (section: ValueMap, counts: PrepareInput['counts']) => string | undefined;
   /** Why deployed nodes will not do what they do in a run. `carriers` are the names under `carry`. */
   readonly deploymentWarning?: (section: ValueMap, carriers: readonly string[]) => string | undefined;
+  /** The nodes that this section makes misbehave on purpose. `orrery deploy` names them, and each of them logs it. */
+  readonly misbehaviours?: (section: ValueMap, nodes: Readonly<Record<string, readonly NodeId[]>>) => Misbehaviour[];
   /** Why one of these nodes cannot make its key only when it redeems an invitation. */
   readonly whyNotInvited?: (
     section: ValueMap,

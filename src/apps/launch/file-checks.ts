@@ -10,6 +10,7 @@ import { readNetworkKey, readSecret, readToken } from '../../live/service/config
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { deploymentProblems } from '../../scenario/live-refusals.ts';
+import { describeMisbehaviours } from '../../scenario/misbehaviours.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { controlPortsOf, filesIn, type DeployedNode, type Deployment } from './deployment.ts';
 import { passed, someOf, unchecked, unless, type Outcome } from './outcome.ts';
@@ -143,9 +144,7 @@ export function checkSettings({ loaded, loaded: { scenario }, nodes, peers }: De
       ...(seeded.length === 0
         ? []
         : [`the keys of ${someOf(seeded)} follow from the scenario's seed, so anyone can compute them`]),
-      ...scenario.wrap
-        .filter((wrap) => wrap.nodes.length > 0)
-        .map(({ as, role }) => `\`wrap\` makes a ${role} run as the adversary ${as}`),
+      ...describeMisbehaviours(loaded),
       ...(scenario.buggify === undefined ? [] : ['`buggify` makes roles take rare and slow paths on purpose']),
       ...(debugging.length === 0 ? [] : [`${someOf(debugging)}: \`logLevel: debug\` logs every frame`]),
     ],

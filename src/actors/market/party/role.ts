@@ -7,6 +7,7 @@ import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Call } from '../../../protocols/market/calls.ts';
 import { isDataCall, type DataCall } from '../../../protocols/market/data-leases/calls.ts';
 import { economyProtocol } from '../../../protocols/market/economy/economy.ts';
+import { roleOfSide } from '../../../protocols/market/economy/sides.ts';
 import type { Side, Strategy } from '../../../protocols/market/economy/strategies.ts';
 import { populationOf, workloadOf } from '../../../protocols/market/economy/workload.ts';
 import { marketJobKey, memberKey, uploadsKey, type MarketJob, type Member } from '../../../protocols/market/entries.ts';
@@ -32,8 +33,6 @@ import { changeFolder, endMaking, itemSaved, restoreFolders, takeJob, taskEnded 
 import { payments } from './payments.ts';
 import { partyRecovery } from './recovery.ts';
 import { folderOf, wishOf, without, type Case, type Party, type Wish } from './state.ts';
-
-const roleOf = { sponsor: 'requester', worker: 'provider', auditor: 'auditor' } as const;
 
 /** Half of what a validator gives one client in a status period. The wallet needs proofs too. */
 const proofsPerPeriod = 256;
@@ -83,7 +82,7 @@ export interface Conduct<State extends Party> {
 
 /** The nodes of a side that follow a strategy. */
 export function playersOf(config: ValueMap, side: Side, strategy: Strategy): NodeId[] {
-  const nodes = nodesOf(config, roleOf[side]);
+  const nodes = nodesOf(config, roleOfSide[side]);
   const population = populationOf(workloadOf(config), side, nodes.length);
   return nodes.filter((_, index) => population[index] === strategy);
 }
@@ -92,7 +91,7 @@ export function playersOf(config: ValueMap, side: Side, strategy: Strategy): Nod
 function firstState<State extends Party>({ side, initial }: Conduct<State>, start: StartInput): State | null {
   const [{ market: parameters }, workload] = [genesisPlanOf(start.config), workloadOf(start.config)];
   if (parameters === undefined) return null;
-  const nodes = nodesOf(start.config, roleOf[side]);
+  const nodes = nodesOf(start.config, roleOfSide[side]);
   const player = {
     strategy: populationOf(workload, side, nodes.length)[nodes.indexOf(start.self)] ?? 'honest',
     tactics: workload.tactics,
@@ -299,7 +298,7 @@ function partOf<State extends Party>(conduct: Conduct<State>): Part {
 export const partyRole = <State extends Party>(about: string, conduct: Conduct<State>): RoleDefinition => {
   const { parts = [], protocols = [], tasks = [] } = conduct.beside ?? {};
   const role = clientRole({
-    name: roleOf[conduct.side],
+    name: roleOfSide[conduct.side],
     about,
     protocols: [marketProtocol, economyProtocol, exchangeProtocol, ...protocols],
     knows: marketRoles,

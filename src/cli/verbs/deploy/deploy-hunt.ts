@@ -12,6 +12,7 @@ import {
   objectName,
   type DeploymentFiles,
 } from '../../../deploy/kubernetes-target.ts';
+import { describeMisbehaviours } from '../../../scenario/misbehaviours.ts';
 import { toAsciiName } from '../../../scenario/name.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import {
@@ -101,6 +102,9 @@ async function readScenarios(
   const read: ImagedScenario[] = [];
   for (const file of scenarios) {
     const loaded = await loadForDeployment(file, flags, surroundings);
+    for (const sentence of describeMisbehaviours(loaded)) {
+      surroundings.terminal.words(`${file}: ${sentence}, within the runs of the hunt.`);
+    }
     const data = await findData(loaded, file, flags, surroundings.terminal);
     // Each pod simulates all nodes, so the image has the data that the scenario names.
     const inputs = data.items.flatMap(({ path }) => path ?? []).filter(isInProject);

@@ -19,6 +19,7 @@ import { readText } from '../../../scenario/load.ts';
 import { isDialled } from '../../../scenario/machines/invited-machines.ts';
 import { fixedRosterProblems } from '../../../scenario/machines/joining-refusals.ts';
 import { routeOf } from '../../../scenario/machines/route-scenario.ts';
+import { listMisbehaviourWarnings } from '../../../scenario/misbehaviours.ts';
 import { toAsciiName } from '../../../scenario/name.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
@@ -59,6 +60,7 @@ export async function deployNetwork(
   const [unsafe] = deploymentProblems(loaded);
   if (unsafe !== undefined) throw new CommandRefused(problemText(unsafe));
   for (const note of unappliedKeyNotes(loaded, 'deployment')) surroundings.terminal.words(note);
+  for (const warning of listMisbehaviourWarnings(loaded)) surroundings.terminal.words(warning);
   const { scenario, registry } = loaded;
   await warnOfPolicies(loaded, file!, surroundings.terminal);
   const data = await findData(loaded, file!, flags, surroundings.terminal);

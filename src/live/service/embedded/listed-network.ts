@@ -16,6 +16,7 @@ import { dataFoldersOf } from '../../../scenario/data/data-folders.ts';
 import { codeId, networkId } from '../../../scenario/identity.ts';
 import { deploymentProblems } from '../../../scenario/live-refusals.ts';
 import { loadScenario } from '../../../scenario/load.ts';
+import { listMisbehaviourWarnings } from '../../../scenario/misbehaviours.ts';
 import { prepareSections } from '../../../scenario/prepare.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import type { Peer } from '../../node/transport/transport.ts';
@@ -69,7 +70,7 @@ export async function loadListedNode(
       isWithoutData: false,
       run: networkId({}, scenario.seed, peers),
       code: network.code.slice(0, 12),
-      notes: [...loaded.notes, ...data.notes],
+      notes: [...loaded.notes, ...data.notes, ...listMisbehaviourWarnings(loaded, id)],
     };
   } catch (error) {
     if (error instanceof SectionRefused) refuse([{ path: error.path.join('.'), message: error.message }]);

@@ -21,6 +21,7 @@ import { codeId, networkId, scenarioId } from '../../../scenario/identity.ts';
 import { deploymentProblems } from '../../../scenario/live-refusals.ts';
 import { loadScenario, type Loaded, type LoadRequest } from '../../../scenario/load.ts';
 import { fixedRosterProblems, openingOf } from '../../../scenario/machines/joining-refusals.ts';
+import { listMisbehaviourWarnings } from '../../../scenario/misbehaviours.ts';
 import { prepareSections } from '../../../scenario/prepare.ts';
 import type { Problem } from '../../../scenario/problems.ts';
 import { wordsWithoutPaths, type Registry } from '../../../scenario/registry.ts';
@@ -143,7 +144,12 @@ export async function loadNodeOf(
     };
     const cast = specificationOf(network, id);
     const specification = { ...cast, config: { ...cast.config, ...options.config } };
-    const notes = [...loaded.notes, ...data.notes, ...unappliedKeyNotes(loaded, 'deployment')];
+    const notes = [
+      ...loaded.notes,
+      ...data.notes,
+      ...unappliedKeyNotes(loaded, 'deployment'),
+      ...listMisbehaviourWarnings(loaded, id),
+    ];
     const run = networkId(
       wordsWithoutPaths(loaded.words, registry),
       scenario.seed,

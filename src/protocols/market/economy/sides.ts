@@ -3,3 +3,6 @@
 /** What a participant can be, in the order of reports. */
 export const sides = ['sponsor', 'worker', 'auditor'] as const;
 export type Side = (typeof sides)[number];
+
+/** The role whose nodes are the participants of a side. */
+export const roleOfSide = { sponsor: 'requester', worker: 'provider', auditor: 'auditor' } as const;

@@ -4,10 +4,18 @@
  */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
 import { toBigInt } from '../../../kernel/numbers/integers.ts';
 import { percentagePattern, readPercentage } from '../../../kernel/text/units.ts';
 import { reputationMax } from '../../chain/ledger/reputation.ts';
-import { between, CountSchema, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
+import {
+  between,
+  CountSchema,
+  SectionRefused,
+  type Misbehaviour,
+  type PrepareInput,
+  type SectionDefinition,
+} from '../../define.ts';
 import { idleIf, notWith, onlyBeside, valueAt } from '../../idle-keys.ts';
 import { described, Share, withDefault } from '../../quantities.ts';
 import type { DefaultsInput } from '../../section-defaults.ts';
@@ -17,6 +25,7 @@ import { checkCredits, CreditsSchema, type Credits } from '../members/credit-opt
 import { gasMax, type MarketParameters } from '../parameters.ts';
 import { stakeFor, unitsOf } from '../pricing/prices.ts';
 import { jobKinds, type JobKind } from '../work-proof/kinds.ts';
+import { roleOfSide, sides } from './sides.ts';
 import { strategiesOf, type Side, type Strategy, type Tactics } from './strategies.ts';
 
 /** A count, or a share of the side such as `25%`. */
@@ -184,6 +193,8 @@ export const workloadSection: SectionDefinition = {
   schema: WorkloadSchema as unknown as SectionDefinition['schema'],
   withDefaults,
   prepare,
+  misbehaviours: (section, nodes) =>
+    sides.flatMap((side) => listDeviants(section as unknown as Workload, side, nodes[roleOfSide[side]] ?? [])),
   sizes: ['jobs', 'steps'],
   idleKeys: [
     notWith('jobs', 0, ['jobsPerBlock']),
@@ -219,6 +230,16 @@ export function populationOf({ strategies }: Workload, side: Side, count: number
     })
     .slice(0, count);
   return [...Array.from({ length: count - others.length }, (): Strategy => 'honest'), ...others];
+}
+
+/** The nodes of a side that are not honest, by their strategy. */
+function listDeviants(workload: Workload, side: Side, nodes: readonly NodeId[]): Misbehaviour[] {
+  const population = populationOf(workload, side, nodes.length);
+  return Object.keys(strategiesOf[side]).map((strategy) => ({
+    path: ['strategies', `${side}s`, strategy],
+    nodes: nodes.filter((_, index) => population[index] === strategy),
+    conduct: `play the dishonest strategy ${strategy}`,
+  }));
 }
 
 /**

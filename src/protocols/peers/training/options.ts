@@ -99,6 +99,11 @@ export const peerWorkSection: SectionDefinition = {
     return installingHooks.prepare(section, input);
   },
   withDefaults: (section, { draws = 1 }) => (draws >= 5 ? { result: 'full', ...section } : section),
+  misbehaviours(section, { peer: nodes = [] }) {
+    const { control, rounds } = section as Workload;
+    if (!control || rounds === 0 || nodes.length < 2) return [];
+    return [{ path: ['control'], nodes, conduct: 'try to pause and stop other peers, authorised or not' }];
+  },
   idleKeys: [notWith('rounds', 0, ['authorizing', 'workers', 'samples', 'model', 'timeoutSeconds', 'control'])],
   timeouts: [
     {

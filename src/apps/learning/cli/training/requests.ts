@@ -12,6 +12,7 @@ import { hasEnded, pieceBytes, type ListedTraining } from '../../../../protocols
 import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
 import { deploymentProblems } from '../../../../scenario/live-refusals.ts';
 import { loadScenario, readText } from '../../../../scenario/load.ts';
+import { listMisbehaviourWarnings } from '../../../../scenario/misbehaviours.ts';
 import { toAsciiName } from '../../../../scenario/name.ts';
 import { systemsOnDemand as systems } from '../../../../scenario/systems-on-demand.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
@@ -79,6 +80,7 @@ async function prepare(
     const counts = Object.entries(loaded.scenario.nodes).map(([role, { length }]) => counted(length, role));
     terminal.words(`The roster takes the place of the scenario's nodes: ${counts.join(', ')}.`);
   }
+  for (const warning of listMisbehaviourWarnings(loaded)) terminal.words(warning);
   const placed = { ...loaded, place: written.place };
   const warn = (warning: string): void => terminal.words(warning);
   return { words, summary: await makeSummary(placed, dataFoldersOf(terminal.environment), terminal.interrupted, warn) };
