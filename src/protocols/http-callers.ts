@@ -58,8 +58,12 @@ export const keptIdsMax = 16;
 /** The status in the reason of a call to a program; 0 if there was no response. */
 export const readStatus = (reason = ''): number => Number(/(?:^|: )status (\d{3})\b/u.exec(reason)?.[1] ?? 0);
 
+/** The reason of a call whose caller failed at one part of its login. */
+export const describeLoginFailure = (part: 'signUp' | 'logIn', reason: string): string => `${part} failed: ${reason}`;
+
 /** Whether a call was not made because its caller could not sign up or log in. */
-export const isLoginFailure = (reason = ''): boolean => /^(?:signUp|logIn) failed: /u.test(reason);
+export const isLoginFailure = (reason = ''): boolean =>
+  (['signUp', 'logIn'] as const).some((part) => reason.startsWith(describeLoginFailure(part, '')));
 
 /** Begins the reason of a call that lacks an id or a token. */
 export const lackingWords = 'no earlier answer gave ';

@@ -10,6 +10,7 @@ import type { Model } from '../models/models.ts';
 import { quadraticGradient } from '../models/quadratic.ts';
 import { doubleBytes, KernelMemory } from '../training/kernel-memory.ts';
 import type { LoadedModel } from '../training/objective.ts';
+import { dpSgdFailures } from '../training/public-failures.ts';
 import type { TrainingOptions } from '../training/training.ts';
 import { sensitivity } from './contribution.ts';
 import { chunkRows, loadExampleGradients } from './example-gradients.ts';
@@ -44,8 +45,7 @@ export interface ClippedSum extends Omit<LoadedModel, 'gradient'> {
 /** The factor that clips a gradient and counts it in `clipUnits`. */
 function clippingFactor(squaredNorm: number, clip: number): number {
   if (Number.isFinite(squaredNorm)) return clipUnits / Math.max(clip, Math.sqrt(squaredNorm));
-  const remedy = 'check the data, or lower the learning rate';
-  throw new TaskRefused(`DP-SGD: the gradient of an example is not finite, so nothing is released; ${remedy}`);
+  throw new TaskRefused(dpSgdFailures.infiniteGradient);
 }
 
 /** The caller frees the memory. */
@@ -82,7 +82,7 @@ export function loadClippedSum(
       for (let row = firstRows[person]!; row < firstRows[person + 1]!; row += 1, count += 1) batch[count] = row;
     }
     if (count * persons.length > rowsTimesPersonsMax) {
-      throw new TaskRefused('DP-SGD: a batch has millions of rows, so nothing is released; lower the sampling rate');
+      throw new TaskRefused(dpSgdFailures.hugeBatch);
     }
     const sums = loaded.memory.doublesAt(loaded.sums, weights.length).fill(0);
     const rows = batch.subarray(0, count);

@@ -18,6 +18,7 @@ import { columnsFor, KernelNetwork } from '../training/kernel-network.ts';
 import { loadLayers } from '../training/layer-network.ts';
 import { batchLoss, defaultLoss } from '../training/losses.ts';
 import { loadObjective, type LoadedModel, type Objective } from '../training/objective.ts';
+import { dpSgdFailures } from '../training/public-failures.ts';
 
 /** The most rows that are computed at once. */
 export const chunkRows = 128;
@@ -84,8 +85,7 @@ function rowByRow(loaded: LoadedModel, count: number, skipsUnfit: boolean): Exam
         if (!(error instanceof ModelRefused)) throw error;
         if (skipsUnfit) continue;
         // Its message may quote the row or its gradient.
-        const what = 'the model failed on an example, or gave numbers that are not finite';
-        throw new TaskRefused(`DP-SGD: ${what}, so nothing is released; train it without privacy to see the reason`);
+        throw new TaskRefused(dpSgdFailures.unfitExample);
       }
       const factor = factorOf(row, kernels.squaredNorm(gradients, count));
       if (factor > 0) kernels.addWidened(sums, gradients, count, factor);

@@ -35,6 +35,7 @@ import { permutation, streamOf } from '../streams.ts';
 import { withNote } from '../training/attachments.ts';
 import { kernelsRunHere } from '../training/kernel-memory.ts';
 import { momentsOf, type OptimizerOptions } from '../training/optimizer.ts';
+import { divergedWords } from '../training/public-failures.ts';
 import type { TrainerReport } from '../training/trainer-reports.ts';
 import { limitStatistics, samplesOfSteps, type TrainingOptions, type TrainingResult } from '../training/training.ts';
 import { readDataset, readVector } from './task-blobs.ts';
@@ -284,7 +285,7 @@ function changeSince({ model }: Input, before: Float32Array, after: Float32Array
     throw new TaskRefused(`${printable(tensor.name)} moved by ${limit}: scale the data, or lower the learning rate`);
   }
   throw new TaskRefused(
-    `training diverged: coordinate ${index} of the update is ${update[index]}; lower the learning rate`,
+    `${divergedWords}: coordinate ${index} of the update is ${update[index]}; lower the learning rate`,
   );
 }
 
@@ -317,7 +318,7 @@ function updateByStrategy(
   const own = personal.map(({ offset, length }) => trained.weights.subarray(offset, offset + length));
   if (!own.every((values) => values.every(Number.isFinite))) {
     throw new TaskRefused(
-      'training diverged: personal layers hold numbers that are not finite; lower the learning rate',
+      `${divergedWords}: personal layers hold numbers that are not finite; lower the learning rate`,
     );
   }
   const kept = {

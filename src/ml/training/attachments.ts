@@ -2,6 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { TaskRefused } from '../../kernel/node/tasks.ts';
 import type { ProgramReply } from '../../kernel/user-code/programs.ts';
+import { trainerMistakes } from './public-failures.ts';
 
 export type Attachments = Readonly<Record<string, Uint8Array>>;
 
@@ -29,10 +30,12 @@ export function detach(whole: ProgramReply, who: string): { reply: ProgramReply;
   const listed = head['attached'];
   if (listed === undefined) return { reply: whole };
   if (!Schema.is(Attached)(listed)) {
-    throw new TaskRefused(`${who} gave a wrong answer: "attached" lists name and bytes`);
+    throw new TaskRefused(`${who} ${trainerMistakes.wrongAnswer}: "attached" lists name and bytes`);
   }
   const first = listed.reduce((left, { bytes }) => left - bytes, body.length);
-  if (first < 0) throw new TaskRefused(`${who} gave a wrong answer: "attached" names more bytes than its body has`);
+  if (first < 0) {
+    throw new TaskRefused(`${who} ${trainerMistakes.wrongAnswer}: "attached" names more bytes than its body has`);
+  }
   let at = first;
   const entries = listed.map(({ name, bytes }) => [name, new Uint8Array(body.subarray(at, (at += bytes)))] as const);
   return { reply: { head, body: body.subarray(0, first) }, attached: Object.fromEntries(entries) };

@@ -20,6 +20,7 @@ import { parameterCount, ProcessModel, tensorsOf } from '../models/models.ts';
 import { faultOfTensors, untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { detach, type Attachments } from './attachments.ts';
 import { sumHeldOut, TargetSums } from './held-out-sums.ts';
+import { nameTrainer, trainerMistakes } from './public-failures.ts';
 import { Reported, reportOf, type TrainerReport } from './trainer-reports.ts';
 import { requireBase, requireNoise } from './trainer-statements.ts';
 import { limitStatistics, type TrainingOptions, type TrainingResult } from './training.ts';
@@ -110,7 +111,7 @@ export function trainByProcess(
     localSteps,
   } = options;
   const head = { call: 'train', seed, worker, round, epochs, batch, rate, momentum, optimizer, weightDecay, proximal };
-  const who = `the trainer of ${worker} in round ${round}`;
+  const who = nameTrainer(worker, round);
   const { rowsOfPersons, ...noise } = privacy ?? {};
   const grouping = rowsOfPersons && { rowsOfPersons: Int32Array.from(rowsOfPersons) };
   const parts = { weights, ...(correction && { correction }), ...grouping, ...options.attached };
@@ -136,9 +137,7 @@ export function trainByProcess(
   const terms = [...(proximal === 0 ? [] : ['proximal']), ...(correction === undefined ? [] : ['correction'])];
   const ignored = terms.find((term) => !applied.includes(term));
   if (ignored !== undefined) {
-    throw new TaskRefused(
-      `${who} did not apply the strategy's term "${ignored}": in Python, job.step and job.adjust do`,
-    );
+    throw new TaskRefused(`${who} ${trainerMistakes.ignoredTerm} "${ignored}": in Python, job.step and job.adjust do`);
   }
   const trained = checkTrained(model, weights, weightsOf(reply, model, who), options, who);
   return { ...report, ...trained, lossRms, steps, ...(attached && { attached }) };
@@ -214,13 +213,15 @@ export function outputsByProcess(
   const reply = ask(() => requestOf({ call: 'predict', seed }, model, data, { weights }), who);
   requireBase(reply, model.base, who);
   if (reply.body.length === 4 * data.labels.length * data.classes) return floatsOfBytes(reply.body);
-  throw new TaskRefused(`${who} gave a wrong answer: expected ${data.classes} numbers for each sample, as float32`);
+  throw new TaskRefused(
+    `${who} ${trainerMistakes.wrongAnswer}: expected ${data.classes} numbers for each sample, as float32`,
+  );
 }
 
 function samplesOf({ samples }: TrainerReport, data: TrainerData, who: string): number {
   if (samples !== undefined) return samples;
   if (hasSamples(data)) return data.labels.length;
-  throw new TaskRefused(`${who} reads its own data and gave no count: return "samples" among its metrics`);
+  throw new TaskRefused(`${who} ${trainerMistakes.noCount}: return "samples" among its metrics`);
 }
 
 function ask(request: () => ProgramRequest, who: string): ProgramReply {
@@ -297,7 +298,7 @@ function checked<Head>(schema: Schema.Codec<Head, unknown>, { head }: ProgramRep
   const decoded = Schema.decodeUnknownResult(schema)(head);
   if (Result.isSuccess(decoded)) return decoded.success;
   const words = decoded.failure.message.slice(0, 300).replaceAll(/\s+/gu, ' ').toWellFormed();
-  throw new TaskRefused(`${who} gave a wrong answer: ${printable(words)}`);
+  throw new TaskRefused(`${who} ${trainerMistakes.wrongAnswer}: ${printable(words)}`);
 }
 
 export const finiteWeightsOf = (reply: ProgramReply, model: ProcessModel, who: string): Float32Array =>

@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import { TaskRefused } from '../../kernel/node/tasks.ts';
 import type { ProgramReply } from '../../kernel/user-code/programs.ts';
 import { Base, baseWords } from '../models/base.ts';
+import { describeUnconfirmed, trainerMistakes } from './public-failures.ts';
 
 /** The key `privacy` of a request to train by DP-SGD. */
 export type TrainerPrivacy = {
@@ -32,9 +33,9 @@ export function unconfirmedSetting(
 export function requireNoise(reply: ProgramReply, wanted: Partial<TrainerPrivacy>, who: string): void {
   const key = unconfirmedSetting(reply, wanted);
   if (key === 'persons') {
-    throw new TaskRefused(`${who} did not group the rows by person for DP-SGD: use serve_torch of this Orrery`);
+    throw new TaskRefused(`${who} ${trainerMistakes.ungrouped}: use serve_torch of this Orrery`);
   }
-  if (key !== undefined) throw new TaskRefused(`${who} did not confirm the ${key} of DP-SGD`);
+  if (key !== undefined) throw new TaskRefused(`${who} ${describeUnconfirmed(key)}`);
 }
 
 function statedBase(head: ProgramReply['head']): Base | undefined {
@@ -48,5 +49,7 @@ export const hasBase = (head: ProgramReply['head'], wanted: Base | undefined): b
 export function requireBase({ head }: ProgramReply, wanted: Base | undefined, who: string): void {
   if (hasBase(head, wanted)) return;
   const found = `it has ${baseWords(statedBase(head))}, and the training has ${baseWords(wanted)}`;
-  throw new TaskRefused(`${who} has another base: ${found}. Load the same weights, in the same precision, everywhere`);
+  throw new TaskRefused(
+    `${who} ${trainerMistakes.otherBase}: ${found}. Load the same weights, in the same precision, everywhere`,
+  );
 }

@@ -4,7 +4,14 @@
  */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { abridged } from '../../kernel/text/plain-words.ts';
-import { lackingWords, readStatus, type CallerReport, type Ids, type Session } from '../../protocols/http-callers.ts';
+import {
+  describeLoginFailure,
+  lackingWords,
+  readStatus,
+  type CallerReport,
+  type Ids,
+  type Session,
+} from '../../protocols/http-callers.ts';
 import {
   fieldsOf,
   keptBy,
@@ -164,7 +171,7 @@ export class UserCall {
         reasonOf(reply) !== undefined && status !== undefined
           ? `status ${status}`
           : (reasonOf(reply) ?? (lacking && `its answer has no ${lacking[1]}`));
-      if (reason !== undefined) return { ...reply, outcome: { reason: `${part} failed: ${reason}` } };
+      if (reason !== undefined) return { ...reply, outcome: { reason: describeLoginFailure(part, reason) } };
     }
     return undefined;
   }

@@ -162,6 +162,9 @@ export async function importRole(
 /** Orrery's own files, Node's and those of packages. */
 const isForeign = (file: string): boolean => isInside(sourceRoot, file) || /[\\/]node_modules[\\/]/u.test(file);
 
+/** What `wrongWithRole` says of a value that is no role at all, unlike a role with one invalid part. */
+const noRoleWords = 'has no role: its default export must come from defineRole';
+
 /** What is wrong with a module that has no role of the name and no default one, as the end of a sentence. */
 function wrongWithExports(module: Readonly<Record<string, unknown>>, name: string, wrong: string): string {
   const exported = Object.entries(module).filter(([key]) => key !== 'module.exports');
@@ -177,7 +180,7 @@ function wrongWithExports(module: Readonly<Record<string, unknown>>, name: strin
   }
   // An export with only one invalid part is taken as the intended role, under any name.
   const parts = module['default'] === undefined ? exported.map(([, value]) => wrongWithRole(value)!) : [];
-  return parts.find((words) => !words.startsWith('has no role')) ?? wrong;
+  return parts.find((words) => words !== noRoleWords) ?? wrong;
 }
 
 interface FoundModule {
@@ -265,7 +268,7 @@ const isAbsentOr = (value: unknown, isRight: (value: unknown) => boolean): boole
 /** What is wrong with a role file's default export, as the end of a sentence; undefined for a role. */
 export function wrongWithRole(value: unknown): string | undefined {
   if (!isFields(value) || !isText(value['name']) || !isMachine(value['machine'])) {
-    return 'has no role: its default export must come from defineRole';
+    return noRoleWords;
   }
   const { protocols, knows, knowsKeysOf, tasks } = value;
   if (!isListOf(knows, isText)) return 'has a role whose "knows" is not a list of role names';

@@ -10,6 +10,7 @@ import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { giveUpLead } from '../../../protocols/learning/round-commit/committee.ts';
 import { earlyEndWords, type Evaluation } from '../../../protocols/learning/training/early-stopping.ts';
+import { describeRequestedStop } from '../../../protocols/learning/training/invariants.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { compute, record, reject, send } from '../../define.ts';
 import { settle } from './agreement.ts';
@@ -149,7 +150,7 @@ export const noteStop = step((draft, event) => {
     return void draft.commands.push(reject('foreignStop', { from: event.from }));
   }
   follow(draft, event.from);
-  patch(draft, { stopReason: `${event.from} asked for it` });
+  patch(draft, { stopReason: describeRequestedStop(event.from) });
 });
 
 /**

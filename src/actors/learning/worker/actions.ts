@@ -2,6 +2,7 @@
 import { present } from '../../../kernel/assert.ts';
 import { choose } from '../../../kernel/draws.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { nameTrainer } from '../../../ml/training/public-failures.ts';
 import { isAtSites } from '../../../protocols/learning/private-training/options.ts';
 import { failedTrialReason } from '../../../protocols/learning/private-training/trial.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
@@ -213,9 +214,10 @@ export const recordFailure = act<WorkerContext, WorkerEvent>(({ context, event }
 /** Gives up the round and reports why: the training task or the vault refused, and a retry would be refused too. */
 export const giveUpRound = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computeFailed' && event.type !== 'vaultRefused') return {};
+  const trainer = nameTrainer(context.presence.self, context.round);
   const told = tellFailure(
     isPrivate(context) || context.options.sites !== undefined
-      ? { ...context, opened: null, failure: wordsOf(failureWords(event)) }
+      ? { ...context, opened: null, failure: wordsOf(failureWords(event, trainer)) }
       : { ...context, failure: wordsOf(event.reason) },
   );
   return { wholeContext: told.context, commands: told.commands };

@@ -10,6 +10,7 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { VaultCall, VaultEvent } from '../../../kernel/vault.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
+import { describePublicly } from '../../../ml/training/public-failures.ts';
 import type { Spending } from '../../../protocols/artifacts.ts';
 import {
   beginAccess,
@@ -24,7 +25,7 @@ import {
 import { countingTicket, requestSpending, spendingCalls } from '../../../protocols/learning/learner/site-limit.ts';
 import { spendingOf } from '../../../protocols/learning/private-training/spending.ts';
 import type { OwnSpending } from '../../../protocols/learning/private-training/step-count.ts';
-import { trainPrivatelyTask, zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
+import { zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { checkSum, maskUpdate, refusalWords } from '../../../protocols/learning/private-training/worker-acts.ts';
 import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
 import type { Place } from '../../../protocols/learning/secure-sum/messages.ts';
@@ -182,14 +183,14 @@ export const noteRefusal = act<WorkerContext, WorkerEvent>(({ context: { round }
 );
 
 /**
- * Why there is no update, as the aggregators are told it. The details of a plain task or a trainer may quote the data,
- * so they stay in the worker's log.
+ * Why there is no update, as the aggregators are told it. The reason of a task may quote the data, so it stays in the
+ * worker's log. `trainer` is the name of the round's trainer, should the model have one.
  */
-export function failureWords(event: Extract<WorkerEvent, { type: 'computeFailed' | 'vaultRefused' }>): string {
-  if (event.type === 'vaultRefused') return refusalWords(event.reason);
-  return event.task === trainPrivatelyTask.name && !event.reason.startsWith('the trainer')
-    ? event.reason
-    : `${event.reason.split(/:| "/u, 1)[0]}, so nothing is released`;
+export function failureWords(
+  event: Extract<WorkerEvent, { type: 'computeFailed' | 'vaultRefused' }>,
+  trainer?: string,
+): string {
+  return event.type === 'vaultRefused' ? refusalWords(event.reason) : describePublicly(event.reason, trainer);
 }
 
 /**

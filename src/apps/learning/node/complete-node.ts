@@ -6,6 +6,7 @@ import type { NodeConfiguration } from '../../../live/service/configuration/node
 import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
 import { specificationOf } from '../../../live/service/network/live-network.ts';
 import type { LoadedNode, NodeLoaded } from '../../../live/service/start/load-node.ts';
+import { ownersNoteSeparator } from '../../../protocols/learning/learner/site-limit.ts';
 import { federatedRounds } from '../../../protocols/learning/training/site-options.ts';
 import { withSite, type WithSite } from './site.ts';
 
@@ -56,8 +57,7 @@ function applySite(node: LoadedNode, configuration: NodeConfiguration, site: Wit
   const message = tellsOthers && site.refused !== undefined ? null : whyUnwilling(specification, configuration);
   if (message !== null) {
     if (!tellsOthers || site.refusing === undefined) return refusedBy(configuration, message);
-    // Further sentences are about the owner's settings.
-    const [refused = message, ...notes] = message.split('. ');
+    const [refused = message, ...notes] = message.split(ownersNoteSeparator);
     return applySite(node, configuration, site.refusing({ refused, notes }));
   }
 

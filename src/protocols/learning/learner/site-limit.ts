@@ -57,11 +57,14 @@ function bypassesNoise(options: Options): boolean {
   return !isNoised || consent !== undefined || sharesMetrics(options) || sendsLoss;
 }
 
+/** In a result of `whySiteDeclines`, it ends the reason for other nodes. What follows is about the owner's settings. */
+export const ownersNoteSeparator = '. ';
+
 /** A further sentence about a limit that the owner's settings do not show. */
 function originOfLimit({ epsilonMax }: SiteUse, vault: Pick<ActContext, 'get'>): string {
   const { limit } = siteAccountIn(vault);
   if (epsilonMax !== null || limit === null) return '';
-  return `. No epsilonMax is set: the site's first private training, or an earlier epsilonMax, set the limit of ε = ${limit.epsilon}`;
+  return `${ownersNoteSeparator}No epsilonMax is set: the site's first private training, or an earlier epsilonMax, set the limit of ε = ${limit.epsilon}`;
 }
 
 /** A site stays out of a training whose first round it cannot pay for, so it sends no metrics either. */

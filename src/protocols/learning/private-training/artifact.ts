@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { capitalized, counted, printable } from '../../../kernel/text/plain-words.ts';
+import { fillForm, readForm } from '../../../kernel/text/stored-forms.ts';
 import type { Spending } from '../../artifacts.ts';
 import { CountSchema, DigestSchema, type ArtifactDefinition, type RunWithModel } from '../../define.ts';
 import { boundWords, Delta, Epsilon, type Charge } from '../../personal-data/budget.ts';
@@ -96,7 +97,7 @@ export function privateTermsOf(options: PrivateTraining): PrivateTerms {
   return terms;
 }
 
-/** Assumptions that stand for fields which the frozen schema lacks. */
+/** Assumptions that stand for fields which the frozen schema lacks. Stored artifacts are read by these exact texts. */
 const caveats = {
   row: "a person has one row at one site: the unit is a row, or an example of the site's trainer",
   counted:
@@ -107,11 +108,13 @@ const caveats = {
 } as const;
 
 /** The frozen schema has no field for the version either, so the last assumption of each guarantee names it. */
-const versionAssumption = (orrery: string): string => `Orrery ${orrery}, which wrote this artifact, accounts correctly`;
+const versionForm = 'Orrery {}, which wrote this artifact, accounts correctly';
+const versionAssumption = (orrery: string): string => fillForm(versionForm, orrery);
 
 /** Finds the version of Orrery that an artifact names. Those of 0.1.0, of data leases and without noise name none. */
 export function findVersion({ guarantees }: Artifact): string | undefined {
-  return /^Orrery ([\w.+-]{1,64}), which wrote /u.exec(guarantees[0]?.assumes.at(-1) ?? '')?.[1];
+  const [version = ''] = readForm(versionForm, guarantees[0]?.assumes.at(-1) ?? '') ?? [];
+  return /^[\w.+-]{1,64}$/u.test(version) ? version : undefined;
 }
 
 const ofNamedPersons = "where a site's policy names persons, Orrery from 0.3.0 on gives that ε to a whole person";

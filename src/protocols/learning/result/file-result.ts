@@ -1,10 +1,12 @@
 /** The result of a job, a data lease or peers' work. One node has both the model and the held-out rows, and scores it. */
 import { compareText } from '../../../kernel/ids.ts';
+import { readForm } from '../../../kernel/text/stored-forms.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
 import { fittedTo, LayersModel, type DataModel, type NetworkModel } from '../../../ml/models/models.ts';
 import type { DeliveredResult, ResultWords } from '../../result.ts';
 import { defined } from '../round-commit/carried.ts';
 import { sumWeights, type Contributions } from '../training/contributions.ts';
+import { modelForms } from '../training/provenance.ts';
 import { measureModel } from './dealt-data.ts';
 import { readSums, type ResultFigures, type TrainingResult } from './training-result.ts';
 import { listWarnings } from './warnings.ts';
@@ -20,10 +22,10 @@ export function parseModelWords(words: string, data: Dataset): BuiltInModel | un
   if (words === 'softmax') return { name: 'softmax', inputs: fitted.inputs, classes };
   if (words === 'cnn') return { name: 'cnn', channels, height, width, classes };
 
-  const hidden = /^mlp with (\d{1,5}) /u.exec(words)?.[1];
-  if (hidden !== undefined) return { name: 'mlp', inputs: fitted.inputs, hidden: Number(hidden), classes };
+  const [hidden = ''] = readForm(modelForms.mlp, words) ?? [];
+  if (/^\d{1,5}$/u.test(hidden)) return { name: 'mlp', inputs: fitted.inputs, hidden: Number(hidden), classes };
 
-  const [, layers = '', written] = /^layers \((.*)\) with the loss (.*)$/u.exec(words) ?? [];
+  const [layers = '', written] = readForm(modelForms.layers, words) ?? [];
   const loss = LayersModel.fields.loss.literals.find((name) => name === written);
   return loss && { name: 'layers', layers: layers.split(', '), loss, ...fitted };
 }

@@ -5,6 +5,7 @@
  * past rounds are dropped where possible.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, satisfied, unmet, violated, type Property } from '../../../kernel/properties.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 
@@ -83,6 +84,15 @@ export const closedWithoutFullAttendance: Property<null> = {
 /** What an observation `training-stopped` says. */
 export const stoppedWords = ({ round, reason }: ValueMap): string =>
   `the training was stopped ${round === 0 ? 'before a round was closed' : `after round ${String(round)}`}: ${String(reason)}`;
+
+/** The reason of a stop that a node has asked for. Pinned traces contain it, and have no room for a code beside it. */
+export const describeRequestedStop = (asker: NodeId): string => `${asker} asked for it`;
+
+/** Whether the data of `training-stopped` have that reason. */
+export function isRequestedStop({ reason }: ValueMap): boolean {
+  const [asker = ''] = String(reason).split(' ', 1);
+  return parseNodeId(asker) !== undefined && reason === describeRequestedStop(asker);
+}
 
 export const trainingFinished: Property<null> = {
   name: 'training finished',

@@ -12,6 +12,7 @@ import {
   closedWithoutFullAttendance,
   committedRoundsOnlyGrow,
   finishedEarly,
+  isRequestedStop,
   oneModelPerRound,
   stoppedWords,
   trainingFinished,
@@ -113,7 +114,7 @@ export const trainingProtocol = defineProtocol({
     stopped: {
       kind: 'training-stopped',
       words: stoppedWords,
-      isRequested: ({ reason }) => /^\S+ asked for it$/u.test(String(reason)),
+      isRequested: isRequestedStop,
     },
     modelFile: (section, weights) => federatedModelFile(section as ValueMap & TrainingOptions, weights),
     isBest: isBestRound,

@@ -1,6 +1,7 @@
 /** The settings that a model file carries in its metadata, and how a later training finds them. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { fillForm } from '../../../kernel/text/stored-forms.ts';
 import { parseEncoding, parseJson, type Encoding } from '../../../ml/data/encoding.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { modelFileMarks, modelFileOf } from '../../../ml/models/model-file.ts';
@@ -55,9 +56,12 @@ export const trainedOf = (section: ValueMap): ValueMap & Trained => section as V
 export const withMisfit = (message: string, { misfit }: SectionProvenance = {}): string =>
   misfit === undefined ? message : `${message}; ${misfit}`;
 
+/** How a model file names a model that has settings. Stored files are read by these forms, so they must not change. */
+export const modelForms = { mlp: 'mlp with {} hidden units', layers: 'layers ({}) with the loss {}' } as const;
+
 export function modelWords(model: Model): string {
-  if (model.name === 'layers') return `layers (${model.layers.join(', ')}) with the loss ${model.loss}`;
-  return model.name === 'mlp' ? `mlp with ${model.hidden} hidden units` : model.name;
+  if (model.name === 'layers') return fillForm(modelForms.layers, model.layers.join(', '), model.loss);
+  return model.name === 'mlp' ? fillForm(modelForms.mlp, model.hidden) : model.name;
 }
 
 export function marksOf({ model, dataset, consent, modelProvenance = {} }: Trained): Metadata {
