@@ -64,7 +64,8 @@ export const ownersNoteSeparator = '. ';
 function originOfLimit({ epsilonMax }: SiteUse, vault: Pick<ActContext, 'get'>): string {
   const { limit } = siteAccountIn(vault);
   if (epsilonMax !== null || limit === null) return '';
-  return `${ownersNoteSeparator}No epsilonMax is set: the site's first private training, or an earlier epsilonMax, set the limit of ε = ${limit.epsilon}`;
+  const origin = "the site's first private training, or an earlier epsilonMax";
+  return `${ownersNoteSeparator}No epsilonMax is set: ${origin}, set the limit of ε = ${limit.epsilon}`;
 }
 
 /** A site stays out of a training whose first round it cannot pay for, so it sends no metrics either. */
