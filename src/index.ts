@@ -36,7 +36,11 @@ export type { Selection } from './faults/faults.ts';
 export { addFaultKind } from './faults/registry.ts';
 export { selectorWordsOf } from './faults/selector-words.ts';
 
-// Roles with their own chart
+// Roles with states
+export { chart } from './actors/chart/chart.ts';
+export type { ChartStep, EventOf, StepOf } from './actors/chart/chart-types.ts';
+
+// Charts that xstate itself sets up
 export { defineRole, roleSetup, raise, stampOf, type RoleDefinition, type RoleEvent } from './actors/define.ts';
 export type { Message, StartInput } from './kernel/contract.ts';
 export { saveAll } from './kernel/storage/saves.ts';

@@ -46,14 +46,21 @@ export type IssuedCommand =
 type VaultRoleEvent = 'vaultDone' | 'vaultRefused' | 'openFailed' | 'operation' | 'deviceRead' | 'rosterChanged';
 
 /** The events of a role: its messages by kind, host events, and events that it raises itself. */
-export type RoleEvent<Messages extends Message = Message, Raised extends { type: string } = never> =
-  | (Messages extends Message ? MessageEvent<Messages> : never)
+export type RoleEvent<Messages extends { readonly kind: string } = Message, Raised extends { type: string } = never> =
+  | (Messages extends Message ? MessageEvent<Messages> : MessageEvent<PlainForm<Messages>>)
   | (Stamp & Exclude<HostEvent, { type: Raised['type'] & VaultRoleEvent }>)
   | (Raised extends never ? never : Stamp & Raised);
 
+/** What `toPlain` makes of a value: each Map, Set, BigInt and typed array is a tagged object, which `fromPlain` reads. */
+type PlainForm<Rich> = Rich extends Value
+  ? Rich
+  : Rich extends bigint | ArrayBufferView | ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>
+    ? ValueMap
+    : { readonly [Key in keyof Rich]: PlainForm<Rich[Key]> };
+
 /** A message that arrived, under the type of its kind. */
-type MessageEvent<Received extends Message> = Stamp & {
-  readonly type: Received['kind'];
+type MessageEvent<Received> = Stamp & {
+  readonly type: Received['kind' & keyof Received];
   readonly from: NodeId;
   readonly message: Received;
   /** The frame as proof for others, where the kind is a signed one (protocols/signed-frames). */

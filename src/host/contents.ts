@@ -19,8 +19,12 @@ export function contentOf(vocabulary: Vocabulary, ports: HostPorts, message: Mes
   const blobs = messageWriter.mayNameBlobs ? blobsIn(ports, message) : noBlobs;
   const isData = !blobs.areThere && vocabulary.mayBeData(message.kind);
   const blobBytes = isData ? 0 : blobs.blobBytes;
+  // Only the receiver knows which size its blobs must have.
   const isSound =
-    blobs.areThere && ports.transport.peerOf !== undefined && (isValid || word.definition.accepts(message));
+    word.definition.blobBytes === undefined &&
+    blobs.areThere &&
+    ports.transport.peerOf !== undefined &&
+    (isValid || word.definition.accepts(message));
   const urgent = blobBytes === 0 && word.definition.isUrgent(message);
   return { message, word, key, bytes, blobBytes, urgent, isSound, isData };
 }

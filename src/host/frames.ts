@@ -13,7 +13,7 @@ import type { DrawKey } from '../kernel/draws.ts';
 import { ShortHash } from '../kernel/hashing/short-hash.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
-import { namesBlobs } from '../kernel/storage/blobs.ts';
+import { forEachBlobRef, namesBlobs } from '../kernel/storage/blobs.ts';
 import { addLate, makerOf } from '../kernel/values/late-fields.ts';
 import { digitsOf } from '../kernel/values/rich-values.ts';
 import { declaredKey, type MessageDefinition, type ProtocolDefinition } from '../protocols/define.ts';
@@ -232,6 +232,14 @@ export class Vocabulary {
   blobsOf(kind: string, config: ValueMap): BlobBounds {
     const { blobsMax = Infinity, largestBlob } = this.#words.get(kind)?.definition ?? {};
     return { blobsMax, bytesMax: largestBlob?.(config) ?? limits.blobBytesMax };
+  }
+
+  /** Whether a message names a blob of another size than its kind requires of it at a node of this configuration. */
+  hasWrongSize(message: Message, config: ValueMap): boolean {
+    const expected = this.#words.get(message.kind)?.definition.blobBytes?.(config);
+    let isWrong = false;
+    if (expected !== undefined) forEachBlobRef(message, ({ bytes }) => void (isWrong ||= bytes !== expected));
+    return isWrong;
   }
 
   /** Why an incoming message is rejected; undefined if it is valid. */

@@ -17,6 +17,7 @@ import { isSealedMessage, openMessage } from './sealing.ts';
 /** What these checks need of a node. */
 interface Receiver {
   readonly vocabulary: Vocabulary;
+  readonly config: ValueMap;
   isSealed(message: Message): boolean;
   blobsOf(kind: string): BlobBounds;
 }
@@ -33,6 +34,7 @@ export function refusalOfFrame(node: Receiver, ports: HostPorts, frame: Received
   if (refusal !== undefined) return refusal;
   if (node.vocabulary.isSealed(message.kind)) return 'notSealed';
   if (node.vocabulary.isSigned(message.kind) !== hasSignature) return 'badSignature';
+  if (node.vocabulary.hasWrongSize(message, node.config)) return 'wrongSize';
   if (frame.isData === true) return node.vocabulary.mayBeData(message.kind) ? undefined : 'malformed';
   return namesBlobs(message) && !blobsIn(ports, message).areThere ? 'missingBlob' : undefined;
 }
@@ -55,6 +57,7 @@ export function openSealed(
         const refusal =
           node.vocabulary.refusalOf(kind, message) ?? (node.vocabulary.isSigned(kind) ? 'badSignature' : undefined);
         if (refusal !== undefined || blobs.length === 0) return refusal;
+        if (node.vocabulary.hasWrongSize(message, node.config)) return 'wrongSize';
         const { blobsMax, bytesMax } = node.blobsOf(kind);
         if (blobs.length > blobsMax || blobs.some(({ bytes }) => bytes > bytesMax)) return 'tooLarge';
         return blobsIn(ports, sealed).areThere ? undefined : 'missingBlob';

@@ -29,6 +29,7 @@ import type { OrderedWork, ResultDefinition } from './result.ts';
 import type { DefaultsInput } from './section-defaults.ts';
 import type { NetworkOpening, ProgramDefinition, SummaryUse } from './section-supplies.ts';
 import type { SiteDefinition, SiteRead, SiteRules } from './sites.ts';
+import type { BlobSize } from './sized-blobs.ts';
 import type { StatisticsDefinition } from './statistics.ts';
 import type { Thief } from './thief.ts';
 
@@ -66,6 +67,8 @@ export interface MessageDefinition {
   readonly large?: boolean;
   /** The size limit of the blobs that it references; undefined if only the global limit applies. */
   readonly largestBlob: LargestBlob | undefined;
+  /** Set if every blob that it references has one exact size. A message with any other blob is refused as `wrongSize`. */
+  readonly blobBytes?: BlobSize | undefined;
   /**
    * The maximum number of blobs that it references, for messages that embed other nodes' frames and so have no bound in
    * their schema.
@@ -86,7 +89,10 @@ export interface MessageDefinition {
 export type LargestBlob = (config: ValueMap) => number;
 
 type MessageOptions = Partial<
-  Pick<MessageDefinition, 'signed' | 'sealed' | 'private' | 'largestBlob' | 'blobsMax' | 'isUrgent' | 'exact' | 'large'>
+  Pick<
+    MessageDefinition,
+    'signed' | 'sealed' | 'private' | 'largestBlob' | 'blobBytes' | 'blobsMax' | 'isUrgent' | 'exact' | 'large'
+  >
 >;
 
 const neverUrgent = (): boolean => false;
@@ -135,7 +141,8 @@ export function defineMessage(
     signed = false,
     sealed = false,
     private: privateField,
-    largestBlob,
+    blobBytes,
+    largestBlob = blobBytes && ((config: ValueMap) => blobBytes(config) ?? limits.blobBytesMax),
     blobsMax = Infinity,
     isUrgent = neverUrgent,
   } = options;
@@ -166,6 +173,7 @@ export function defineMessage(
     large: options.large === true,
     private: privateField,
     largestBlob,
+    ...(blobBytes && { blobBytes }),
     blobsMax,
     isUrgent,
   });
@@ -393,6 +401,10 @@ export interface RunOutcome {
   readonly isBest?: (data: ValueMap) => boolean;
   /** A kind with the same fields, which reports a model again where it is evaluated after its round. */
   readonly evaluatedKind?: string;
+  /** Whether the first node in id order gives the run its model, where several report one in the highest round. */
+  readonly prefersFirstNode?: boolean;
+  /** A kind with the same fields and a `name`. The last model of each name becomes a further file. */
+  readonly namedKind?: string;
   readonly delivery?: DeliveryDefinition;
   /** What a run states of its final model, also in metrics.json. */
   readonly result?: ResultDefinition;

@@ -16,6 +16,7 @@ import { fromPlain, statePartOf } from '../../kernel/values/rich-values.ts';
 import { timerId } from '../alarms.ts';
 import { isCarrying } from '../carrier.ts';
 import { roleSetup, type RoleAction } from '../define.ts';
+import { dataOfJobEnd, makeJobTransitions, type Jobs } from '../jobs.ts';
 import { stepActions } from '../step-actions.ts';
 import {
   copyContext,
@@ -35,11 +36,11 @@ import { definitionsOf, isTyped, resultChecksOf, serving, settleCalls } from './
 import type { AnyParts } from './parts.ts';
 import { commandsOf, type Protocol } from './protocol.ts';
 import { diskEvents, restoring, saveTransitions } from './saves.ts';
-import { optionsOf } from './spoken.ts';
+import { readOptions } from './spoken.ts';
 import { enterStep, firstState, sparingDrafts, StepState } from './state.ts';
 import { cancelAllTimers, payloadChecksOf, timerTransitions } from './timers.ts';
 
-export function chartOf(name: string, parts: AnyParts, protocols: readonly Protocol[]): AnyStateMachine {
+export function chartOf(name: string, parts: AnyParts, protocols: readonly Protocol[], jobs?: Jobs): AnyStateMachine {
   const { protocol, disk = {}, timers = {}, concludes = false } = parts;
   const events = new Map(Object.keys(timers).map((timer) => [timer, timerId(name, timer)]));
   const keep = sparingDrafts(parts.immutable === true ? frozen : frozenWithOwnBytes);
@@ -49,6 +50,7 @@ export function chartOf(name: string, parts: AnyParts, protocols: readonly Proto
     checked,
     timers: events,
     disk,
+    jobs,
     concludes,
     keep,
     immutable: parts.immutable,
@@ -59,14 +61,17 @@ export function chartOf(name: string, parts: AnyParts, protocols: readonly Proto
   };
   const state = firstState(facts.owner, parts.state ?? {});
   const restore = restoring(parts, facts);
-  const on = Object.fromEntries(
+  const own = Object.fromEntries(
     Array.from(transitionsOf(parts, facts), ([type, handler, handle]) => [
       type,
       { actions: actionOf(facts, handler, handle) },
     ]),
   );
+  const on = jobs === undefined ? own : addJobs(own, jobs);
+  const isFinished = (context: HandlerContext): boolean =>
+    context.finished && Object.keys(context.saving).length === 0 && jobs?.describeUnfinished(context) === undefined;
   const chart = roleSetup<HandlerContext, AnyEvent>()
-    .extend({ guards: { finished: ({ context }) => context.finished && Object.keys(context.saving).length === 0 } })
+    .extend({ guards: { finished: ({ context }) => isFinished(context) } })
     .createMachine({
       id: name,
       context: ({ input }) => firstContext(name, { ...parts, state }, protocols, input),
@@ -81,6 +86,13 @@ export function chartOf(name: string, parts: AnyParts, protocols: readonly Proto
   return chart;
 }
 
+/** The transitions of `running`, with those that take the answers to jobs and the events that have no handler. */
+function addJobs<Transitions extends Readonly<Record<string, object>>>(own: Transitions, jobs: Jobs): Transitions {
+  const { first, last } = makeJobTransitions(jobs);
+  const before = Object.entries(first).map(([type, transition]) => [type, [transition, own[type] ?? []].flat()]);
+  return { ...last, ...own, ...Object.fromEntries(before) };
+}
+
 function firstContext(
   name: string,
   parts: AnyParts,
@@ -89,13 +101,12 @@ function firstContext(
 ): HandlerContext {
   const { self, incarnation, config } = input;
   const { options, state = {} } = parts;
-  const sections = [...protocols.map((protocol) => optionsOf(protocol, config)), options && config[name]];
   const known = (config['known'] ?? {}) as HandlerContext['known'];
   return {
     self,
     incarnation,
     known,
-    options: Object.assign({}, ...sections),
+    options: readOptions(name, options, protocols, config),
     state,
     periods: {},
     saving: {},
@@ -115,6 +126,8 @@ function* transitionsOf(parts: AnyParts, facts: RoleFacts): Generator<Transition
     if (Object.hasOwn(parts.protocol.fields.messages, type)) {
       // Without its kind, a message can be passed on as the fields of another one or of an observation.
       yield [type, type, (node, { message }) => handler(readFields(message as ValueMap, type), node)];
+    } else if (facts.jobs?.events.includes(type) === true) {
+      yield [type, type, (node, event) => handler(frozen(dataOfJobEnd(event), type), node)];
     } else if (!diskEvents.includes(type)) {
       yield [type, type, (node, event) => handler(withRichData(event), node)];
     }

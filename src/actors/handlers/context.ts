@@ -5,6 +5,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Step, StepCommand } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { frozen } from '../../kernel/values/plain-values.ts';
+import type { JobContext, Jobs } from '../jobs.ts';
 import type { OperationDefinitions } from '../role-definition.ts';
 import type { Lookup } from './lookup.ts';
 import type { RoleNode, RoleTypes, Speaker } from './node-types.ts';
@@ -15,11 +16,9 @@ import type { CheckedCommands, Kinds } from './protocol.ts';
 export type RunningTimer = { readonly payload?: Value; readonly periodUs?: Micros };
 
 /** A new field also needs its place in `copyContext`. */
-export interface HandlerContext {
-  readonly self: NodeId;
+export interface HandlerContext extends JobContext {
   readonly incarnation: number;
   readonly known: Readonly<Record<string, readonly NodeId[]>>;
-  readonly options: ValueMap;
   isCarrying?: true;
   state: object;
   /** Of the timers that repeat. */
@@ -52,6 +51,8 @@ export interface RoleFacts {
   /** The typed operations of a role with a vault, whose results may hold private content. */
   readonly revealing?: OperationDefinitions | undefined;
   readonly labels?: AnyParts['labels'];
+  /** The library that runs the jobs of one of the role's protocols. */
+  readonly jobs?: Jobs | undefined;
   readonly concludes: boolean;
   readonly immutable?: boolean | undefined;
   /** Protects a value from later changes: freezes it and, unless the role is `immutable`, copies its bytes. */
@@ -67,13 +68,14 @@ export type Transition = readonly [type: string, handler: string, handle: Handle
 /** A shallow copy. The optional fields give contexts so many shapes that a spread would take V8's slow path. */
 export function copyContext(context: HandlerContext): HandlerContext {
   const { self, incarnation, known, options, state, periods, saving, finished } = context;
-  const { calls, isCarrying, $labels, timers, olderCalls } = context;
+  const { calls, isCarrying, $labels, timers, olderCalls, jobs } = context;
   const copy: HandlerContext = { self, incarnation, known, options, state, periods, saving, finished };
   if (calls !== undefined) copy.calls = calls;
   if (isCarrying !== undefined) copy.isCarrying = isCarrying;
   if ($labels !== undefined) copy.$labels = $labels;
   if (timers !== undefined) copy.timers = timers;
   if (olderCalls !== undefined) copy.olderCalls = olderCalls;
+  if (jobs !== undefined) copy.jobs = jobs;
   return copy;
 }
 

@@ -20,7 +20,8 @@ export type Frozen<T> = T extends ArrayBufferView
         ? { readonly [Key in keyof T]: Frozen<T[Key]> }
         : T;
 
-type DurationText = `${number}${'us' | 'ms' | 's' | 'm' | 'h'}`;
+/** A duration with its unit, such as `'100ms'`. */
+export type DurationText = `${number}${'us' | 'ms' | 's' | 'm' | 'h'}`;
 /**
  * `'100ms'`, or computed microseconds, as a `Duration` option holds them. A literal number is refused: it shows no
  * unit.

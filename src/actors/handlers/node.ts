@@ -9,6 +9,7 @@ import { copyOf, frozen } from '../../kernel/values/plain-values.ts';
 import { toPlain } from '../../kernel/values/rich-values.ts';
 import type { SignedFrame } from '../../protocols/signed-frames.ts';
 import { reject } from '../define.ts';
+import { jobStepKey, type JobStep } from '../jobs.ts';
 import { speakerInto, type HandlerStep, type RoleFacts } from './context.ts';
 import type { RoleNode, RoleTypes } from './node-types.ts';
 import { answerOf, declineOf, outcomeUnknown } from './operations.ts';
@@ -128,6 +129,10 @@ class HandlerNode implements Node, WithState {
   /** It is inherited, so a step does not pay for defining it, and `{ ...node }` opens no draft. */
   get draft(): object {
     return this[stateKey].draft.root.proxy;
+  }
+
+  get [jobStepKey](): JobStep {
+    return this[stateKey].step;
   }
 }
 

@@ -5,6 +5,7 @@ import type { Property } from '../../kernel/properties.ts';
 import type { RecoveryRule } from '../../kernel/storage/recovery.ts';
 import type { SignedFrame } from '../../protocols/signed-frames.ts';
 import type { OperationDefinition, OperationDefinitions, RoleDefinition } from '../define.ts';
+import type { JobEventsIn, JobRecordsIn } from '../jobs.ts';
 import type { Call, RoleNode, RoleTypes } from './node-types.ts';
 import type { DataOf, Fields, None, Protocol } from './protocol.ts';
 import type { RestoredDisk, SavedRecord } from './records.ts';
@@ -90,6 +91,10 @@ type Handlers<T extends RoleTypes> = {
   readonly saveFailed?: (record: SavedRecord<T['disk']> & { readonly reason: string }, node: RoleNode<T>) => Nothing;
 };
 
+type JobHandlers<T extends RoleTypes, Events> = {
+  readonly [Type in keyof Events]?: (data: Events[Type], node: RoleNode<T>) => Nothing;
+};
+
 export type TypesOf<P extends Protocols, State, Disk, Options extends Fields, Known, Timer, Operations, Payloads> = {
   messages: FieldsIn<P, 'messages'>;
   observations: FieldsIn<P, 'observations'>;
@@ -134,9 +139,11 @@ export interface RoleParts<
   /** How a node is restored from a backup. */
   readonly recovery?: RecoveryRule;
   /** Runs first, at every start and restart. `damaged` names the records that could not be read. */
-  readonly start?: NoInfer<(node: RoleNode<T>, disk: RestoredDisk<Disk>, damaged: readonly string[]) => Nothing>;
+  readonly start?: NoInfer<
+    (node: RoleNode<T>, disk: RestoredDisk<Disk> & JobRecordsIn<P>, damaged: readonly string[]) => Nothing
+  >;
   /** A message without a handler is ignored. */
-  readonly on?: NoInfer<Handlers<T>>;
+  readonly on?: NoInfer<Handlers<T> & JobHandlers<T, JobEventsIn<P>>>;
   /** By name, what runs when a timer of `after` or `every` fires. */
   readonly timers?: { readonly [Name in Timer]: NoInfer<TimerHandler<T, Name>> };
   /** By the name of a timer, the schema or the fields of its payload. `after` and `every` then check it. */

@@ -19,6 +19,7 @@ import {
   type SectionDefinition,
 } from '../../protocols/define.ts';
 import { acceptingPlain } from '../../protocols/rich-schemas.ts';
+import { findBlobSize } from '../../protocols/sized-blobs.ts';
 import { observe, send } from '../define.ts';
 import { checkCall, checkKeys, checkSchemas, unknownName, wrongFields } from './mistakes.ts';
 
@@ -140,6 +141,7 @@ export function protocol<Messages extends Kinds, Observations extends Kinds = No
           sealed: sealed.includes(kind),
           signed: signed.includes(kind),
           private: privateFieldOf(kind, fields),
+          blobBytes: findBlobSize(Schema.Struct(fields).ast),
         }),
       ),
     ),

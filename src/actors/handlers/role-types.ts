@@ -26,7 +26,8 @@ export type FieldsIn<P extends Protocols, Table extends keyof Protocol['fields']
 export interface Role<_Parts = unknown> extends RoleDefinition {}
 
 type PartsOf<Source> = Source extends Role<infer Parts> ? Parts : Source;
-type Part<Source, Name extends string, Bound, Absent> =
+/** One part of a role or of its parts, or `Absent` if there is none that fits `Bound`. */
+export type Part<Source, Name extends string, Bound, Absent> =
   PartsOf<Source> extends { readonly [_ in Name]: infer Given extends Bound } ? Given : Absent;
 type ProtocolsOf<Source> = Part<Source, 'protocol', Protocols, Protocol>;
 

@@ -3,6 +3,7 @@ import { labelKinds } from '../../kernel/node/labels.ts';
 import { frozen } from '../../kernel/values/plain-values.ts';
 import { toPlain } from '../../kernel/values/rich-values.ts';
 import { defineRole, type OperationDefinitions } from '../define.ts';
+import { findJobs, type Jobs } from '../jobs.ts';
 import { chartOf } from './chart.ts';
 import { checkLabels } from './labels.ts';
 import { checkCall, checkHandlers, checkKeys } from './mistakes.ts';
@@ -48,7 +49,7 @@ const partNames = [
 ];
 
 /**
- * Defines a role by its handlers. A role with states of its own writes a chart and calls `defineRole`.
+ * Defines a role by its handlers. A role with states of its own is written with `chart`.
  *
  * @example
  * ```ts
@@ -98,7 +99,8 @@ export function role<
   const protocols = listOfProtocols(owner, given.protocol);
   for (const noun of ['message', 'observation', 'option'] as const) checkDisjoint(owner, protocols, noun);
   const parts = { ...given, protocol: joined(protocols) } as unknown as AnyParts;
-  checkParts(owner, parts);
+  const jobs = findJobs(owner, protocols, parts.disk);
+  checkParts(owner, parts, jobs);
   checkOperations(owner, parts);
   checkLabels(owner, parts);
   const {
@@ -114,11 +116,11 @@ export function role<
     about,
     protocols,
     knows,
-    tasks,
+    tasks: [...tasks, ...(jobs?.tasks ?? [])],
     concludes,
     ticks,
-    adversaries,
-    machine: chartOf(name, parts, protocols),
+    adversaries: [...adversaries, ...(jobs?.adversaries ?? [])],
+    machine: chartOf(name, parts, protocols, jobs),
     ...sectionOf(name, parts.options),
     ...byStanding(parts.properties),
     ...(parts.labels && { labels: Object.keys(parts.labels), records: labelKinds }),
@@ -135,8 +137,9 @@ export function role<
 function checkParts(
   owner: string,
   { protocol, on, timers = {}, payloads = {}, start, leave, state = {}, disk = {}, options = {} }: AnyParts,
+  jobs: Jobs | undefined,
 ): void {
-  const kinds = [...Object.keys(protocol.fields.messages), ...hostEvents, ...diskEvents];
+  const kinds = [...Object.keys(protocol.fields.messages), ...(jobs?.events ?? []), ...hostEvents, ...diskEvents];
   checkKeys(`${owner} can receive no message`, on ?? {}, kinds);
   for (const handlers of [on ?? {}, timers, start === undefined ? {} : { start }]) checkHandlers(owner, handlers);
   if (leave !== undefined) checkHandlers(owner, { leave });

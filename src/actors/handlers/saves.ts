@@ -7,6 +7,7 @@ import { frozenRich, readOnlyFromPlain } from '../../kernel/values/read-only.ts'
 import { toPlain } from '../../kernel/values/rich-values.ts';
 import { rememberedByIdentity } from '../../protocols/remembered.ts';
 import { save } from '../define.ts';
+import { splitRecords, type JobContext } from '../jobs.ts';
 import { speakerInto, type Handle, type HandlerStep, type RoleFacts, type Transition } from './context.ts';
 import { unknownName } from './mistakes.ts';
 import type { AfterSave, RoleNode, RoleTypes } from './node-types.ts';
@@ -36,7 +37,7 @@ export function saveRecords(
     return beginSave(role, step, save(what, keep(plain, what)), { value: keep(plain, what), commands: [] });
   }
   const given = typeof what === 'string' ? [[what, value]] : pairsOf(what);
-  const command = saveAll(given.map((pair) => changeOf(role, pair)));
+  const command = saveAll(given.map((pair) => checkRecord(role, pair)));
   if (Object.keys(disk).length === 0) throw new Error(`${owner} calls save(): declare its records under \`disk\``);
   return beginSave(role, step, command, { value: null, changes: changesOf(command), commands: [] });
 }
@@ -54,7 +55,11 @@ function pairsOf(changes: unknown): readonly unknown[] {
   return isIterable(changes) ? [...changes] : Object.entries(changes);
 }
 
-function changeOf({ owner, disk, keep }: RoleFacts, pair: unknown): RecordChange {
+/** What reading and writing records needs to know of a role. */
+type DiskFacts = Pick<RoleFacts, 'owner' | 'disk' | 'keep' | 'jobs'>;
+
+/** A key and a value as a disk stores them. Throws for a key that the role's `disk` does not declare. */
+export function checkRecord({ owner, disk, keep }: DiskFacts, pair: unknown): RecordChange {
   const [key, value]: readonly unknown[] = Array.isArray(pair) ? pair : [];
   if (typeof key !== 'string') throw new Error(usage);
   if (isFixed(disk, key)) return [key, keep(toPlain(value), key)];
@@ -123,26 +128,41 @@ function writtenKey(disk: object, key: string): string {
   return unescaped === key || prefixOf(disk, key) === undefined ? key : unescaped;
 }
 
-/** Gives the records of the disk to `start`. */
-export function restoring({ start }: AnyParts, role: RoleFacts): Handle {
-  const { owner, disk } = role;
+/** Throws if `records()` is declared under a name that cannot begin a key. */
+export function checkDiskNames(owner: string, disk: object): void {
   for (const name of Object.keys(disk).filter((key) => !isFixed(disk, key))) {
     // The second copy of an adversary's role keeps its records below `twin/`.
     if (/^[A-Za-z][\w-]*$/u.test(name) && name !== 'twin') continue;
     throw new Error(`${owner} has records named "${name}": name them with a word other than "twin", such as "log"`);
   }
-  return (node, { records, damaged }) => {
-    warnOfUndeclared(role, Object.keys(records ?? {}));
-    return start?.(
-      node,
-      restoredDisk(role, records as ValueMap),
-      (damaged as readonly string[]).map((key) => writtenKey(disk, key)),
-    );
+}
+
+/** Gives the records of the disk to `start`. */
+export function restoring({ start }: AnyParts, role: RoleFacts): Handle {
+  checkDiskNames(role.owner, role.disk);
+  return (node, event, step) => {
+    const { records, damaged } = readDisk(role, step.state, event);
+    return start?.(node, records, damaged);
+  };
+}
+
+/** The `records` and the `damaged` keys of the event `restored`, as the role's own code gets them. */
+export function readDisk(
+  role: DiskFacts,
+  context: JobContext,
+  restored: ValueMap,
+): { readonly records: object; readonly damaged: readonly string[] } {
+  const { ofRole, ofJobs } = splitRecords(role.jobs, context, (restored['records'] ?? {}) as ValueMap);
+  const damaged = (restored['damaged'] ?? []) as readonly string[];
+  warnOfUndeclared(role, Object.keys(ofRole));
+  return {
+    records: restoredDisk(role, { ...ofRole, ...ofJobs }),
+    damaged: damaged.map((key) => writtenKey(role.disk, key)),
   };
 }
 
 /** Only another version of the role can have saved a record that this one does not declare. */
-function warnOfUndeclared({ owner, disk }: RoleFacts, keys: readonly string[]): void {
+function warnOfUndeclared({ owner, disk }: DiskFacts, keys: readonly string[]): void {
   const undeclared = keys.filter((key) => !isFixed(disk, key) && prefixOf(disk, key) === undefined);
   for (const name of new Set(undeclared.map((key) => key.replace(/\/.*/su, '/…')))) {
     if (name === 'twin/…') continue;
@@ -153,7 +173,7 @@ function warnOfUndeclared({ owner, disk }: RoleFacts, keys: readonly string[]): 
   }
 }
 
-function restoredDisk({ disk, keep }: RoleFacts, records: ValueMap): object {
+function restoredDisk({ disk, keep }: DiskFacts, records: ValueMap): object {
   const restored: Record<string, unknown> = {};
   const lists = new Map<string, [string, unknown][]>();
   for (const [name, declared] of Object.entries(disk)) {

@@ -1,6 +1,6 @@
 /** Joins the protocols of a role or of a property, so that handlers see one set of kinds and options. */
 import type { ValueMap } from '../../kernel/codec.ts';
-import { checkProtocol, type Protocol } from './protocol.ts';
+import { checkProtocol, type Fields, type Protocol } from './protocol.ts';
 import type { Protocols } from './role-types.ts';
 
 export function listOfProtocols(owner: string, given: Protocols): readonly Protocol[] {
@@ -53,10 +53,20 @@ export function joined(protocols: readonly Protocol[]): Protocol {
 }
 
 /** What a protocol adds to `node.options`. One of `typedProtocol` adds its section under that section's key. */
-export function optionsOf(
+function optionsOf(
   { name, section, nestsOptions }: Protocol & { readonly nestsOptions?: boolean },
   config: ValueMap,
 ): unknown {
   if (section === undefined) return undefined;
   return nestsOptions === true ? { [section.key]: config[section.configures ?? section.key] } : config[name];
+}
+
+/** All options of a node: those of its protocols, and those of the role `name` itself if it declares `own` ones. */
+export function readOptions(
+  name: string,
+  own: Fields | undefined,
+  protocols: readonly Protocol[],
+  config: ValueMap,
+): ValueMap {
+  return Object.assign({}, ...protocols.map((protocol) => optionsOf(protocol, config)), own && config[name]);
 }

@@ -67,6 +67,10 @@ export class StepState implements DraftStep {
     return this.#role.owner;
   }
 
+  get step(): HandlerStep {
+    return this.#step;
+  }
+
   get loans(): Loans {
     return (this.#loans ??= new Loans(this.#role.immutable === true));
   }

@@ -70,7 +70,8 @@ export function cancelAllTimers(role: RoleFacts, step: HandlerStep): void {
 
 const durationUsOf = rememberedByText(256, (text) => readQuantity(text, dimensions.duration));
 
-function microsOf(delay: string | number, repeats: boolean): Micros {
+/** A delay as microseconds. Throws for a delay that no timer can have. */
+export function microsOf(delay: string | number, repeats: boolean): Micros {
   const delayUs = typeof delay === 'number' ? Math.round(delay) : durationUsOf(String(delay));
   if (delayUs !== undefined && delayUs < 0) {
     throw new Error(`a timer cannot wait for "${delay}": the delay is negative; write Math.max(1, delay)`);
