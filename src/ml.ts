@@ -1,8 +1,25 @@
 /**
- * Your own trainable models, strategies and aggregation rules, for the section `training` of a scenario.
+ * Your own ways of training, models, strategies and aggregation rules, for the section `training` of a scenario.
  *
  * @module orrery/ml
  */
+
+// Roles of your own that train
+export { learning, type LearningParts } from './actors/learning/own-roles/learning.ts';
+export { deliver, draw, evaluate, fit, merge, sum, train } from './actors/learning/own-roles/jobs.ts';
+export type {
+  DeliveredModels,
+  DeliverJob,
+  EvaluateJob,
+  LearningEvents,
+  LearningNode,
+  MergeJob,
+  MergePart,
+  SumJob,
+  TrainJob,
+} from './actors/learning/own-roles/job-types.ts';
+export type { TrainingOptions } from './protocols/learning/own-roles/section.ts';
+export { Vector } from './protocols/learning/own-roles/vector.ts';
 
 // Models
 export {

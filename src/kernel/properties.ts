@@ -177,6 +177,8 @@ export function handlerOf(handlers: { readonly [kind: string]: unknown }, kind: 
 
 /** An observation as a stored run has it. */
 export type SeenObservation = Pick<Observation, 'at' | 'node' | 'kind' | 'data'> & {
+  /** For a scorer: false if an adversary has made the observation. */
+  readonly honest?: boolean;
   /** In a report, where `data.round` counts on through several jobs: the job, and its own number of the round. */
   readonly job?: { readonly number: number; readonly round: number };
 };

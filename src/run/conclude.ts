@@ -66,7 +66,7 @@ export async function concludeRun(
     if (result !== undefined) folder.writeMetrics(result.document);
     if (statistics !== undefined) folder.writeStatistics(statistics);
     writeJobs(folder, scenario, jobs, verdict.virtualSeconds);
-    outputNotes = writeOutput(folder, execution.outcome);
+    outputNotes = [...writeNamedModels(folder, execution.outcome), ...writeOutput(folder, execution.outcome)];
     folder.close(verdict, execution.hashes);
     reportLines = await reportWhatCanBe(options, folder.writtenPath, registry);
     const settled = folder.settle();
@@ -137,6 +137,17 @@ async function rememberIfOwn(folder: string, { files }: RunOptions): Promise<voi
 
   const { rememberOwnRun } = await import('../scenario/subprocesses/own-runs.ts');
   rememberOwnRun(join(folder, runFiles.scenario), pool.folder);
+}
+
+/** Writes the further models of a run, and returns a note on where they are. */
+function writeNamedModels(folder: RunFolder, { namedModelFiles }: Outcome): string[] {
+  if (namedModelFiles === undefined) return [];
+
+  // A role may observe any name, which must not lead out of the folder.
+  for (const [name, file] of namedModelFiles) {
+    folder.writeInput(join(modelsFolder, join('/', `${name}.safetensors`)), addVersion(file));
+  }
+  return [`The run's folder ${modelsFolder} has ${counted(namedModelFiles.size, 'further model')}.`];
 }
 
 /** Writes the files of a project, and returns notes on where its results are. */

@@ -285,6 +285,11 @@ export class JudgedRun {
     return this.#outcome.model;
   }
 
+  /** The SHA-256 of each further model. */
+  get namedModels(): readonly string[] {
+    return this.#outcome.namedModels;
+  }
+
   progress(): Pick<RunProgress, 'round' | 'rounds' | 'measures' | 'findings'> {
     return { ...this.#outcome.progress(), findings: () => [...this.#found(), ...this.#evaluation.broken()] };
   }

@@ -1,6 +1,7 @@
 /** Tracks the outcome of a run: rounds, measures, and the final model. */
 import type { ProgressDefinition } from '../actors/system.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import { compareNodeIds, type NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { factOf, type Fact, type Observation, type Scorer } from '../kernel/properties.ts';
 import type { BlobRef, BlobStore } from '../kernel/storage/blobs.ts';
@@ -12,6 +13,7 @@ import type {
   Measure,
   ProtocolDefinition,
   RunArtifact,
+  RunOutcome,
   RunWithModel,
 } from '../protocols/define.ts';
 import { namedValuesIn } from '../protocols/named-measures.ts';
@@ -34,6 +36,8 @@ export interface Outcome extends Pick<DeliveredResult, 'legacyMeasures' | 'whyOm
   readonly modelHash: string | null;
   /** The final model as a file; null when its bytes are gone or no role in the run can write it. */
   readonly modelFile: Uint8Array | null;
+  /** Further models as files, by name. */
+  readonly namedModelFiles?: ReadonlyMap<string, Uint8Array>;
   /** What the protocol states of that model. */
   readonly result?: DeliveredResult['stated'];
   /** Set if nothing was learned, and neither a user nor the scenario wanted the work to stop. */
@@ -109,6 +113,10 @@ export class OutcomeWatch {
   #opened: number | null = null;
   #finished: number | null = null;
   #model: string | null = null;
+  /** The node that has reported `#model`. */
+  #reporter: NodeId = '';
+  /** By name, the last of each further model. */
+  readonly #named = new Map<string, { readonly round: number; readonly model: string }>();
   #stopped: Fact | undefined;
   #isStopRequested = false;
 
@@ -146,6 +154,7 @@ export class OutcomeWatch {
       ...this.#measures.keys(),
       this.#progress?.opened,
       outcome?.kind,
+      outcome?.namedKind,
       outcome?.delivery?.kind,
       outcome?.warned,
       outcome?.stopped?.kind,
@@ -184,14 +193,30 @@ export class OutcomeWatch {
     if (outcome?.warned === kind && this.#warnings.size < warningsMax) {
       this.#warnings.add(`warning: ${String(data['warning'])}.`);
     }
-    if (outcome === undefined) return;
-    const isDelivered = outcome.delivery?.isOutcome === true && outcome.delivery.kind === kind;
-    if (outcome.kind !== kind && !isDelivered) return;
+    if (outcome !== undefined) this.#noteModel(outcome, observation);
+  }
+
+  #noteModel(outcome: RunOutcome, { kind, data, node }: Observation): void {
     const round = data[outcome.roundField];
     const model = data[outcome.modelField];
-    if (typeof round !== 'number' || typeof model !== 'string' || round < this.#finished!) return;
+    if (typeof round !== 'number' || typeof model !== 'string') return;
+    if (kind === outcome.namedKind) {
+      const name = String(data['name']);
+      if (round >= (this.#named.get(name)?.round ?? 0)) this.#named.set(name, { round, model });
+    }
+
+    const isDelivered = outcome.delivery?.isOutcome === true && outcome.delivery.kind === kind;
+    if ((outcome.kind !== kind && !isDelivered) || round < this.#finished!) return;
+    const isTie = round === this.#finished && this.#model !== null;
+    if (isTie && outcome.prefersFirstNode === true && compareNodeIds(node, this.#reporter) > 0) return;
     this.#finished = round;
     this.#model = model;
+    this.#reporter = node;
+  }
+
+  /** The SHA-256 of each further model. */
+  get namedModels(): readonly string[] {
+    return Array.from(this.#named.values(), ({ model }) => model);
   }
 
   /** The latest model by its SHA-256; null where there is none yet. */
@@ -239,6 +264,10 @@ export class OutcomeWatch {
       const kept = blobs.named(content.blob);
       return kept === undefined ? [] : { path, bytes: kept };
     });
+    const namedFiles = [...this.#named].flatMap(([name, { model }]) => {
+      const weights = blobs.named(model);
+      return weights === undefined || write === undefined ? [] : [[name, write(section, weights)] as const];
+    });
     const read = (name: string): Uint8Array | undefined => blobs.named(name);
     const delivered: DeliveredResult = this.#result?.end(this.#model, this.#latest, read) ?? { measures: this.#latest };
     for (const watch of this.#orders) {
@@ -252,6 +281,7 @@ export class OutcomeWatch {
       ...(this.#wroteKind !== undefined && { files }),
       ...(artifact && { artifact: (run) => artifact.make(section, { ...run, ...counted }) }),
       ...(statistics && { statistics }),
+      ...(namedFiles.length > 0 && { namedModelFiles: new Map(namedFiles) }),
       ...(this.#warnings.size > 0 && { warnings: [...this.#warnings] }),
       rounds: this.#finished,
       quality: measures[this.#quality] ?? null,
@@ -298,6 +328,10 @@ export class JobOutcomeWatch implements Pick<OutcomeWatch, keyof OutcomeWatch> {
 
   get model(): string | null {
     return this.#latest.model;
+  }
+
+  get namedModels(): readonly string[] {
+    return this.#latest.namedModels;
   }
 
   get stopped(): Fact | undefined {

@@ -151,7 +151,7 @@ export class SimWorld {
     const forActs = { primitives, blobs: blobsForActs(blobs) };
     const attacked = { ...forActs, timeline, chance, recorder, nodes, network: this.#network };
     this.#attackers = hasAttacker(options.faults) ? new Attackers(attacked) : undefined;
-    this.#addNodes(specifications, forActs);
+    this.#addNodes(specifications, forActs, taps);
     this.#attackers?.add(options.faults);
     this.#calls = options.calls?.({ ...shared, chance, lifecycle, world: this });
     this.#restarts = makeRestarts(specifications, { ...shared, chance, lifecycle });
@@ -172,6 +172,7 @@ export class SimWorld {
   #addNodes(
     specifications: readonly NodeSpecification[],
     forActs: Pick<NodeSurroundings['vaults'], 'primitives' | 'blobs'>,
+    taps: Taps,
   ): void {
     const { blobs, signer, pure, environment } = this.#options;
     const attackers = this.#attackers;
@@ -179,6 +180,7 @@ export class SimWorld {
     const store: NodeSurroundings['vaults']['store'] = (id, command) => this.#lifecycle.store(this.#node(id), command);
     const surroundings: NodeSurroundings = {
       attackers,
+      taps,
       floods: this.#floods,
       vaults: { ...forActs, pure, transport, store, keepsMarks: attackers !== undefined },
       ports: {

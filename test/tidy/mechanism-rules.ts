@@ -70,6 +70,7 @@ const mechanisms: readonly Mechanism[] = [
       `${learner}/training.ts`,
       'src/actors/learning/worker/actions.ts', // Only on a share of a public data set.
       'src/actors/chain/contributor.ts', // Likewise.
+      'src/actors/learning/own-roles/job-kinds.ts', // Its section refuses sites, consents and privacy.
     ],
   },
   {

@@ -13,9 +13,10 @@
 import type { AnyAct } from '../../crypto/acts.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import type { InputEvent, Message, Stamp, StartInput } from '../../kernel/contract.ts';
+import type { InputEvent, Message, RecordCommand, Stamp, StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { notePrefix } from '../../kernel/verdicts/notes.ts';
 import type { IssuedCommand } from '../define.ts';
 import type { OptionName, OptionValues } from './options.ts';
 
@@ -71,6 +72,17 @@ export interface Overheard {
   readonly message: Message;
 }
 
+/** The kind of the note that `announce` makes. */
+export const announcementKind: string = `${notePrefix}frame-announced`;
+
+/**
+ * The command with which an adversary tells its colluders of a frame that it has yet to send. Their taps overhear the
+ * message at once, and no other node learns of it.
+ */
+export function announce(to: NodeId, message: Message): RecordCommand {
+  return { type: 'record', kind: announcementKind, data: { to, message } };
+}
+
 /**
  * What the tap `traffic` shows of a frame that has crossed a link, as the fields of an `overheard` event. Times are the
  * world's.
@@ -106,6 +118,8 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   readonly acts?: readonly AnyAct[];
   /** It attacks only secrets, so it may wrap a role whose protocols tolerate no Byzantine node. */
   readonly isCurious?: boolean;
+  /** It changes only the data that a node learns from or sends, and so may wrap such a role too. */
+  readonly attacksOnlyData?: boolean;
   /** Options of `wrap` that it reads, with their defaults. */
   readonly reads: { readonly [name in OptionName]?: OptionValues[name] };
   /** Why it cannot work in a scenario with these sections; undefined where it can. */

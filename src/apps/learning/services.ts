@@ -11,7 +11,7 @@ import { isPublished, knownDataFiles, type KnownDataFile } from './data/data-cat
 const resultNames = [...(trainingWork.results ?? []), 'earlier-models'];
 
 const nodeFiles: NodeFiles = {
-  ofNetwork: ['models', ...resultNames],
+  ofNetwork: ['models', 'trained-models', ...resultNames],
   ofMember: ['trainings.json', 'trainings', 'approval-request.json', 'approval.json'],
   kept: ['releases.jsonl', 'last-policy.json'],
   backedUp: ['trainings.json', 'releases.jsonl', 'last-policy.json'],

@@ -141,6 +141,20 @@ export function settleModel(
   return untrainedTensorsOf(model).length === 0 ? after : settleTensors(tensorsOf(model), before, after, update?.());
 }
 
+/** The update that leads from the weights `before` to the weights `after`. */
+export function computeUpdate(model: Model, before: Float32Array, after: Float32Array): Float32Array {
+  return encodeDifference(
+    untrainedTensorsOf(model),
+    after.map((weight, index) => weight - before[index]!),
+  );
+}
+
+/** The weights after an update. */
+export function applyUpdate(model: Model, before: Float32Array, update: Float32Array): Float32Array {
+  const after = before.map((weight, index) => weight + update[index]!);
+  return settleModel(model, before, after, () => update);
+}
+
 /** What is contradictory in the tensors of a user's model; undefined if nothing is. */
 export function faultOfTensors(tensors: readonly ListedTensor[]): string | undefined {
   const wide = tensors.find((tensor) => tensor.wide !== undefined && !isStatistic(tensor));

@@ -16,12 +16,14 @@ import { forgeUpdate, type Forged } from '../attacks/forge.ts';
 import { smallFactors, type Rehearsal } from '../attacks/optimised.ts';
 import { Compression } from '../compression/compression.ts';
 import { Model, parameterCount } from '../models/models.ts';
+import { applyUpdate, computeUpdate } from '../models/tensor-kinds.ts';
 import { AggregationRule, refusalOf, type RobustRule } from '../rules/aggregation-rule.ts';
 import { excessOf } from '../rules/rule-work.ts';
 import { Strategy, noteBytesOf } from '../strategies/strategy.ts';
 import { withNote } from '../training/attachments.ts';
 import { readUpdate } from './compressed-updates.ts';
 import { aggregateReports, ruleOfRound } from './rule-merging.ts';
+import { readVector } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { Blob, integer, Round, Seed } from './task-inputs.ts';
 import { readVectors, writeVectors } from './vector-blobs.ts';
@@ -43,6 +45,8 @@ const ForgeInput = Schema.Struct({
   /** Given where those are compressed. `own` and the forgery are not: the worker compresses what it is handed. */
   compression: Schema.optionalKey(Compression),
   strategy: Schema.optionalKey(Strategy),
+  /** Given where `own`, `honest` and the forgery are whole models. The attack works on their differences from it. */
+  origin: Schema.optionalKey(Blob),
   /** All workers of the round, Byzantine ones included. */
   workers: integer(1, limits.nodesMax),
   /** How many of them are Byzantine. */
@@ -88,6 +92,7 @@ export const forgeTask = defineLearningTask({
   work: ({ model, attack, honest }) => parameterCount(model) * operationsOf(attack, honest.length),
   run(input, context) {
     if (noteBytesOf(input.strategy) > 0) return forgeWithNote(input, context);
+    if (input.origin !== undefined) return forgeModel(input, input.origin, context);
     const { model, own, honest } = input;
     const dimensions = parameterCount(model);
     // Under a strategy such as SCAFFOLD an update has a second vector, which is forged in the same way.
@@ -122,6 +127,18 @@ export const forgeTask = defineLearningTask({
     };
   },
 });
+
+/** Forges the update that leads from `origin` to a model, and gives the model to which the forged update leads. */
+function forgeModel(given: ForgeInput, origin: BlobRef, context: TaskContext): ValueMap {
+  const { origin: _, ...input } = given;
+  const { model, own, honest } = input;
+  const read = (vector: BlobRef): Float32Array => readVector(model, vector, 'a model', context);
+  const updateTo = (weights: BlobRef): BlobRef =>
+    writeVectors([computeUpdate(model, read(origin), read(weights))], context);
+  const ofUpdates = { ...input, own: own && updateTo(own), honest: honest.map(updateTo) };
+  const forged = forgeTask.run(ofUpdates, context) as { readonly update: BlobRef };
+  return { ...forged, update: writeVectors([applyUpdate(model, read(origin), read(forged.update))], context) };
+}
 
 /** Forges the numbers of an update, and passes an honest note on with them. */
 function forgeWithNote(given: ForgeInput, context: TaskContext): ValueMap {

@@ -18,7 +18,7 @@ import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { coordinateMax, isMergeable } from '../merging/merge.ts';
 import { tensorsOf } from '../models/models.ts';
 import { quadraticSamplesPerWorker } from '../models/quadratic.ts';
-import { encodeDifference, unitOf, untrainedTensorsOf } from '../models/tensor-kinds.ts';
+import { clearRanges, encodeDifference, unitOf, untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { Answer } from '../strategies/checks.ts';
 import type { BeforeTraining } from '../strategies/definition.ts';
 import type { Hyperparameters } from '../strategies/schedules.ts';
@@ -71,6 +71,8 @@ export type TrainResult = {
   readonly samples: number;
   readonly loss: number;
   readonly kept?: Kept;
+  /** Where the input has `addsWeights`. */
+  readonly weights?: BlobRef;
   /** The numerics tag of a node with an accelerator, where the same input may give another update the next time. */
   readonly numerics?: string;
   /** Where the input has it; null from a trainer that cannot carry it. */
@@ -98,11 +100,27 @@ export function beginTraining(input: Input, context: TaskContext): BegunTraining
     ...(optimizer && { optimizer }),
     ...(weightDecay !== undefined && { weightDecay }),
     ...(strategy && objectiveOf(strategy, input, weights, context)),
+    ...pullOf(input, weights, context),
     ...carriedOf(input, context),
     ...attachedOf(input, context),
   };
   const begun = { weights, options, ...dataOf(input, context) };
   return input.steps === undefined ? begun : inSteps(begun, input.steps, model);
+}
+
+/**
+ * The objective for `near`. Optimisers and trainers know a proximal term around the weights w₀ that they begin with, and
+ * a constant correction of the gradient. Together these give a term around any point: λ(w − p) = λ(w − w₀) + λ(w₀ − p).
+ */
+function pullOf({ model, near }: Input, weights: Float32Array, context: TaskContext): Objective {
+  if (near === undefined || near.strength === 0) return {};
+  const point = readVector(model, near.weights, 'near.weights', context);
+  const correction = weights.map((weight, index) => near.strength * (weight - point[index]!));
+  const isAroundStart = correction.every((value) => value === 0);
+  return {
+    proximal: near.strength,
+    ...(!isAroundStart && { correction: clearRanges(correction, untrainedTensorsOf(model)) }),
+  };
 }
 
 function attachedOf(
@@ -155,15 +173,20 @@ function dataOf(input: Input, context: TaskContext): Pick<BegunTraining, 'data' 
   }
   const given = readDataset(model, input.shard, 'shard', context);
   const data = labels === 'flipped' ? flipLabels(given) : given;
-  const samples = data.labels.length;
-  const tested = input.heldOut ? Math.min(samples - 1, Math.max(1, Math.round(input.heldOut * samples))) : 0;
-  if (tested === 0) return { data, heldOut: null, samples };
-  const order = [...permutation(samples, streamOf(childKey(seedKey(input.seed, 0), 'held out')))];
-  return {
-    data: selectSamples(data, order.slice(tested)),
-    heldOut: selectSamples(data, order.slice(0, tested)),
-    samples,
-  };
+  return { ...holdOut(data, input.heldOut ?? 0, input.seed), samples: data.labels.length };
+}
+
+/** Sets a share of some rows aside for testing. At least one row is left to train on. */
+export function holdOut(
+  rows: Dataset,
+  share: number,
+  seed: number,
+): { readonly data: Dataset; readonly heldOut: Dataset | null } {
+  const samples = rows.labels.length;
+  const tested = share > 0 ? Math.min(samples - 1, Math.max(1, Math.round(share * samples))) : 0;
+  if (tested === 0) return { data: rows, heldOut: null };
+  const order = [...permutation(samples, streamOf(childKey(seedKey(seed, 0), 'held out')))];
+  return { data: selectSamples(rows, order.slice(tested)), heldOut: selectSamples(rows, order.slice(0, tested)) };
 }
 
 /** The shared model with the personal tensors that the worker kept. */
@@ -251,6 +274,7 @@ export function finishTraining(
     samples: begun.samples,
     loss,
     ...sent,
+    ...(input.addsWeights === true && { weights: writeVectors([trained.weights], context) }),
     ...(ofTrainer && { kept: { ...sent.kept, trainer: context.write(ofTrainer) } }),
     ...(input.isReported === true && {
       report: { loss, accuracy, metrics: trained.metrics ?? {}, unmeasured: trained.unmeasured ?? [] },

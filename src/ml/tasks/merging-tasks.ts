@@ -26,7 +26,7 @@ import {
   type WeightedUpdate,
 } from '../merging/merge.ts';
 import { parameterCount, type Model } from '../models/models.ts';
-import { settleModel } from '../models/tensor-kinds.ts';
+import { applyUpdate, settleModel } from '../models/tensor-kinds.ts';
 import { refusalOf, type RobustRule } from '../rules/aggregation-rule.ts';
 import { noteBytesOf, takesEachUpdate } from '../strategies/strategy.ts';
 import { kernelsRunHere } from '../training/kernel-memory.ts';
@@ -161,8 +161,7 @@ export function applyRule(
   const weights = readVector(model, input.weights, 'weights', context);
   if (strategy === undefined) {
     const change = aggregateByRule(rule, input, updates, context);
-    const after = weights.map((weight, index) => weight + change[index]!);
-    return { weights: context.write(bytesOfFloats(settleModel(model, weights, after, () => change))) };
+    return { weights: context.write(bytesOfFloats(applyUpdate(model, weights, change))) };
   }
   const aggregate = new Float64Array(lengthOf(input));
   const changes = updates.map((update) => ({ ...update, delta: update.delta.subarray(0, weights.length) }));

@@ -61,6 +61,10 @@ export const TrainInput = Schema.Struct({
   optimizer: Schema.optionalKey(Schema.Literals(optimizerNames)),
   weightDecay: Schema.optionalKey(number(0, 1_000)),
   strategy: Schema.optionalKey(Strategy),
+  /** In place of a strategy: adds `strength / 2 · ‖w − weights‖²` to the loss. */
+  near: Schema.optionalKey(Schema.Struct({ weights: Blob, strength: number(0, 1_000) })),
+  /** Whether the result also has the trained `weights`. */
+  addsWeights: Schema.optionalKey(Schema.Boolean),
   /** What the strategy's server sent with the model. */
   broadcast: Schema.optionalKey(Blob),
   /** The `kept` field of this worker's previous training result. */

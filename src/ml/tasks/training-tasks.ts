@@ -64,14 +64,15 @@ export const trainTask = defineLearningTask({
     const { model } = input;
     if (model.name === 'statistics') return sumAtSite({ ...input, model }, context);
     // Plain SGD on the quadratic model has a closed form, on which the speed of hunts rests.
-    const givesOnlyUpdate = (input.strategy ?? input.measure) === undefined && input.optimizerState === undefined;
+    const extra = input.strategy ?? input.measure ?? input.near ?? input.addsWeights;
+    const givesOnlyUpdate = extra === undefined && input.optimizerState === undefined;
     if (model.name === 'bowl' && givesOnlyUpdate && input.labels !== 'flipped' && isPlainSgd(input)) {
       const training = input.steps === undefined ? input : { ...input, epochs: input.steps };
       const { update, loss } = trainQuadratic(readVector(model, input.weights, 'weights', context), training);
       return { update: context.write(bytesOfFloats(update)), samples: quadraticSamplesPerWorker, loss };
     }
     const begun = beginTraining(input, context);
-    const wantsUpdate = model.name === 'process' && input.strategy === undefined;
+    const wantsUpdate = model.name === 'process' && input.strategy === undefined && input.addsWeights !== true;
     const options = wantsUpdate ? { ...begun.options, wantsUpdate } : begun.options;
     return finishTraining(input, begun, trainLocally(model, begun.weights, begun.data, options), context);
   },

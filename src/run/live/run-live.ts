@@ -341,10 +341,12 @@ function findingOf(
   return { ...base, class: 'stalled', node: unfinished[0]!, message: [message, ...awaited].join('\n') };
 }
 
-/** Looks for the last model and its checkpoint among what nodes kept on their disks, and puts them into the store. */
+/** Looks for the last models and the checkpoint among what nodes kept on their disks, and puts them into the store. */
 function bringModel(judged: JudgedRun, place: string, nodes: Iterable<NodeId>, blobs: BlobStore): void {
   for (const node of nodes) {
-    if (judged.model === null || (blobs.named(judged.model) !== undefined && !judged.lacksCheckpoint)) return;
+    const models = [judged.model ?? [], judged.namedModels].flat();
+    const isComplete = models.every((model) => blobs.named(model) !== undefined) && !judged.lacksCheckpoint;
+    if (models.length === 0 || isComplete) return;
     const folder = openNodeFolder(join(place, node));
     folder.records.restore((bytes) => void blobs.put(bytes));
     folder.close();

@@ -68,8 +68,10 @@ export function resolveWrap(words: WrapWords, expect: readonly Expectation[], co
       const id = index === 0 ? `wrap.${role}` : `wrap.${role}.${index + 1}`;
       wraps.push(new EntryResolver(role, entry, id, path, context).resolve(taken));
     }
-    const isHarmful = ({ role: wrapped, as, nodes }: Wrap): boolean =>
-      wrapped === role && nodes.length > 0 && context.vocabulary.adversaries.get(as)?.isCurious !== true;
+    const isHarmful = ({ role: wrapped, as, nodes }: Wrap): boolean => {
+      const { isCurious = false, attacksOnlyData = false } = context.vocabulary.adversaries.get(as) ?? {};
+      return wrapped === role && nodes.length > 0 && !isCurious && !attacksOnlyData;
+    };
     if (wraps.some(isHarmful)) checkTolerance(role, expect, context);
   }
   return wraps;

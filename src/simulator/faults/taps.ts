@@ -8,7 +8,9 @@
 import type { Sighting, Tap, Wrapping } from '../../actors/adversaries/define.ts';
 import type { Frame } from '../../host/frames.ts';
 import type { NodeSpecification } from '../../host/node.ts';
-import { childKey } from '../../kernel/draws.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { Message } from '../../kernel/contract.ts';
+import { childKey, seedKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Timeline } from '../timeline.ts';
@@ -18,6 +20,7 @@ interface Listener {
   readonly kinds: ReadonlySet<string>;
   /** The nodes whose frames it hears; undefined means all. */
   readonly senders: ReadonlySet<NodeId> | undefined;
+  readonly colluders: readonly NodeId[];
 }
 
 export class Taps {
@@ -55,6 +58,17 @@ export class Taps {
     if (this.#listeners.length > 0) this.#tell(frame);
   }
 
+  /** Tells the colluders of `from` about a frame that it has announced (`announce` of actors/adversaries/define.ts). */
+  overhearAnnounced(from: NodeId, announced: ValueMap): void {
+    const { to, message } = announced as { readonly to: NodeId; readonly message: Message };
+    for (const { node, kinds, colluders } of this.#listeners) {
+      if (!kinds.has(message.kind) || from === node || !colluders.includes(from)) continue;
+      const key = childKey(seedKey(0, 0), `tap ${node} ${from} ${to}`);
+      const event = { type: 'overheard', from, to, message };
+      this.#timeline.push(this.#timeline.now, key, { kind: 'overheard', node, event });
+    }
+  }
+
   #tell(frame: Frame): void {
     for (const { node, kinds, senders } of this.#listeners) {
       if (!kinds.has(frame.kind) || frame.from === node || senders?.has(frame.from) === false) continue;
@@ -71,5 +85,5 @@ export class Taps {
 
 function listenerOf(node: NodeId, { definition, liars }: Wrapping): Listener {
   const kinds = new Set(definition.overhears);
-  return { node, kinds, senders: definition.tap === 'colluders' ? new Set(liars) : undefined };
+  return { node, kinds, colluders: liars, senders: definition.tap === 'colluders' ? new Set(liars) : undefined };
 }

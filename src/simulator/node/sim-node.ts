@@ -6,6 +6,7 @@
  *
  * A node is its own host's port for timers and records, so that no event looks a node up by its id.
  */
+import { announcementKind } from '../../actors/adversaries/define.ts';
 import { usesVault } from '../../crypto/vault.ts';
 import type { NodeClock } from '../../faults/clocks.ts';
 import type { ComputeFault, DiskFault } from '../../faults/faults.ts';
@@ -56,6 +57,7 @@ export interface NodeSurroundings {
   readonly pure: boolean;
   readonly vaults: VaultSurroundings;
   readonly attackers: { observed(node: NodeId, kind: string, data: ValueMap): void } | undefined;
+  readonly taps?: { overhearAnnounced(node: NodeId, announced: ValueMap): void };
   readonly floods?: { handled(frame: Frame): void } | undefined;
   readonly ownerOf?: ((node: NodeId) => NonNullable<HostPorts['owner']>) | undefined;
   readonly chance: Chance;
@@ -384,6 +386,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     if (kind === lookUpKind) for (const fault of this.dnsFaults.keys()) recorder.hit(fault, 'lookUp', this.id);
     // A fault triggered by this observation applies here, before the step's next command.
     if (honest) triggers.recorded(kind, data, this.id);
+    else if (kind === announcementKind) this.#world.taps?.overhearAnnounced(this.id, data);
     return this.up;
   }
 

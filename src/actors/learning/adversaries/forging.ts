@@ -31,6 +31,9 @@ import { weakenedKind } from './weakened.ts';
 export const forgeTask = 'learning/forge';
 const patienceTimer = `${ownPrefix}patience`;
 
+/** How long an attack waits for honest updates, unless the scenario sets `patience`. */
+export const patienceDefaultUs: Micros = 1_000_000;
+
 /** A kind of forged update. */
 export interface Forgery {
   readonly name: string;
@@ -81,7 +84,7 @@ export function forging(forgery: Forgery): AdversaryDefinition {
     tap: readsHonest ? 'allHonest' : 'own',
     overhears: readsHonest ? ['UpdateSubmitted'] : [],
     copies: 1,
-    reads: readsHonest ? { ...reads, patience: 1_000_000 } : reads,
+    reads: readsHonest ? { ...reads, patience: patienceDefaultUs } : reads,
     refuses: (sections, wrapped) =>
       readsHonest && sumsSecurely(sections['training'] ?? {})
         ? `${name} forges from honest updates, and masks hide them: use an adversary that needs only its own, such as sign-flip`
@@ -165,7 +168,7 @@ function keyOf({ round }: Training): string {
 }
 
 /** Colluders ask for these costly forgeries with one input, so that the cache of tasks computes each once. */
-function isShared({ name, against }: ValueMap): boolean {
+export function isShared({ name, against }: ValueMap): boolean {
   return against === 'krum' || ['min-max', 'min-sum', 'mimic', 'optimal-alie', 'optimal-ipm'].includes(name as string);
 }
 
@@ -173,7 +176,7 @@ function isShared({ name, against }: ValueMap): boolean {
  * Converts the index of mimic's victim among all honest workers into its index among the overheard ones, which the task
  * needs.
  */
-function attackOn({ attack, honest }: Memory, sources: readonly NodeId[]): ValueMap {
+export function attackOn({ attack, honest }: Pick<Memory, 'attack' | 'honest'>, sources: readonly NodeId[]): ValueMap {
   const victim = typeof attack['victim'] === 'number' ? honest[attack['victim']] : undefined;
   return victim === undefined
     ? attack

@@ -42,8 +42,8 @@ function setAside(folder: string, name: string): void {
   publishDraft(path, join(folder, 'earlier-models', `${digest.slice(0, 12)}-${name}`));
 }
 
-/** Leaves this content under a name, or no file if there is no content. */
-function put(folder: string, name: string, content: Uint8Array | undefined): void {
+/** Leaves this content under a name, or no file if there is no content. Another file of that name is set aside. */
+export function putFile(folder: string, name: string, content: Uint8Array | undefined): void {
   const path = join(folder, name);
   if (content !== undefined && holds(path, content)) return;
   if (existsSync(path)) setAside(folder, name);
@@ -102,16 +102,16 @@ export function writeDelivered(folder: string, delivered: DeliveredModel): strin
   // A restarted node receives its model again. The artifact keeps its first date, unless more has been charged since.
   const stored = join(folder, 'artifact.json');
   const hasArtifact = existsSync(stored) && holds(path, model) && claimsNoMore(readFileSync(stored, 'utf8'), artifact);
-  if (!hasArtifact) put(folder, 'artifact.json', artifact && jsonOf(artifact));
-  put(folder, 'metrics.json', jsonOf(metrics(data, delivered.section)));
-  put(folder, 'best-model.safetensors', preferStored(join(folder, 'best-model.safetensors'), bestModel));
-  put(folder, 'model.safetensors', model);
+  if (!hasArtifact) putFile(folder, 'artifact.json', artifact && jsonOf(artifact));
+  putFile(folder, 'metrics.json', jsonOf(metrics(data, delivered.section)));
+  putFile(folder, 'best-model.safetensors', preferStored(join(folder, 'best-model.safetensors'), bestModel));
+  putFile(folder, 'model.safetensors', model);
   return path;
 }
 
 /** Returns the path of the document. Throws the system's errors. */
 export function writeStatistics(folder: string, { document, lines }: RunStatistics): string {
-  put(folder, 'statistics.txt', Buffer.from(`${lines.join('\n')}\n`));
-  put(folder, 'statistics.json', jsonOf(document));
+  putFile(folder, 'statistics.txt', Buffer.from(`${lines.join('\n')}\n`));
+  putFile(folder, 'statistics.json', jsonOf(document));
   return join(folder, 'statistics.json');
 }

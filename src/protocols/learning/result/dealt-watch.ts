@@ -129,7 +129,7 @@ function weighByRows(rows: ReadonlyMap<NodeId, number>, { batch, privacy }: Valu
 }
 
 /** Replaces the figures of whichever model was evaluated last. */
-function replaceScores(latest: Measures, scores: Scores | undefined): DeliveredResult {
+export function replaceScores(latest: Measures, scores: Scores | undefined): DeliveredResult {
   const { accuracy: observed, loss: _, ...others } = latest;
   if (observed === undefined) return { measures: latest };
   if (scores === undefined) {

@@ -46,6 +46,16 @@ const SiteResult = Schema.Struct({
   reason: optional(Schema.String),
 });
 
+/** A personal model is scored on the `samples` rows that its learner holds out, and any other on the test rows. */
+const NamedModel = Schema.Struct({
+  name: Schema.String,
+  round: Int,
+  isPersonal: optional(Schema.Boolean),
+  samples: optional(Int),
+  accuracy: optional(Finite),
+  loss: optional(Finite),
+});
+
 /** The content of metrics.json. */
 export type TrainingResult = typeof TrainingResult.Type;
 export const TrainingResult = Schema.Struct({
@@ -62,6 +72,8 @@ export const TrainingResult = Schema.Struct({
   /** Whether the weights differ from the first ones. */
   hasMoved: optional(Schema.Boolean),
   sites: optional(Schema.Array(SiteResult)),
+  /** The further models that a user's own roles have delivered. */
+  models: optional(Schema.Array(NamedModel)),
   warnings: optional(Schema.Array(Schema.String)),
 });
 

@@ -50,8 +50,23 @@ function tabulateSites(sites: readonly SiteResult[]): Table {
   );
 }
 
+function tabulateModels(models: NonNullable<TrainingResult['models']>): Table {
+  const show = (figure: number | undefined): number | string => (figure === undefined ? '' : rounded(figure));
+  return tableOf(
+    ['model', 'round', 'scored on', 'accuracy', 'loss'],
+    models.map(({ name, round, isPersonal, samples = 0, accuracy, loss }) => ({
+      model: printable(name),
+      round,
+      'scored on': isPersonal === true ? `${counted(samples, 'row')} of its own` : 'the test rows',
+      accuracy: show(accuracy),
+      loss: show(loss),
+    })),
+  );
+}
+
 /** All that the result states. */
-export function describeResult({ evaluation, note, privacy, sites = [], warnings = [] }: TrainingResult): ResultWords {
+export function describeResult(result: TrainingResult): ResultWords {
+  const { evaluation, note, privacy, sites = [], models = [], warnings = [] } = result;
   const classes = (evaluation?.classes ?? []).map((one) => ({
     class: printable(one.class),
     rows: one.samples,
@@ -59,7 +74,9 @@ export function describeResult({ evaluation, note, privacy, sites = [], warnings
   }));
   return {
     sentences: [describeFigures(evaluation), note ?? [], privacy ?? []].flat().map((text) => printable(text)),
-    tables: [tableOf(['class', 'rows', 'recall'], classes), tabulateSites(sites)].filter(({ rows }) => rows.length > 0),
+    tables: [tableOf(['class', 'rows', 'recall'], classes), tabulateSites(sites), tabulateModels(models)].filter(
+      ({ rows }) => rows.length > 0,
+    ),
     warnings: warnings.map((text) => printable(text)),
   };
 }

@@ -1,0 +1,81 @@
+/**
+ * The attacks of federated rounds, for a user's own roles.
+ *
+ * They act on what a node sends, and not on what it trains. So any role that sends a vector can be Byzantine, such as an
+ * edge that merges for others, and a node can send each of its neighbours another lie. forger.ts has the forgeries.
+ */
+import type { Message } from '../../../kernel/contract.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
+import { defineAdversary, type AdversaryDefinition } from '../../adversaries/define.ts';
+import { forgeryKinds } from '../adversaries/forgery-kinds.ts';
+import { labelFlip } from '../adversaries/label-flip.ts';
+import { staleReplay } from '../adversaries/stale-replay.ts';
+import { findAttack, makeForger, type AttackedMessage } from './forger.ts';
+
+export type { AttackedMessage };
+
+/** The vectors that went to each receiver in messages of one kind, oldest first. */
+type Past = { readonly lag: number; readonly sent: Readonly<Record<`${string} ${NodeId}`, readonly Vector[]>> };
+
+function makeStaleReplay(attacked: readonly AttackedMessage[]): AdversaryDefinition {
+  return defineAdversary<Past>({
+    name: staleReplay.name,
+    about: 'Sends each receiver the vector that it should have got `lag` messages earlier. At first it is honest.',
+    roles: null,
+    tap: 'own',
+    overhears: [],
+    copies: 1,
+    reads: staleReplay.reads,
+    start: ({ options }) => ({ lag: options.lag ?? 1, sent: {} }),
+    speak({ lag, sent }, command) {
+      const target = findAttack(attacked, command);
+      if (target === undefined || command.type !== 'send') return undefined;
+      const key = `${target.kind} ${command.to}` as const;
+      const vectors = [...(sent[key] ?? []), command.message[target.field] as Vector].slice(-lag - 1);
+      const memory = { lag, sent: { ...sent, [key]: vectors } };
+      if (vectors.length <= lag) return { memory };
+      const message: Message = { ...command.message, [target.field]: vectors[0]! };
+      return {
+        memory,
+        say: [
+          { ...command, message },
+          { type: 'act', what: 'sent an old update' },
+        ],
+      };
+    },
+  });
+}
+
+function makeSilence(attacked: readonly AttackedMessage[]): AdversaryDefinition {
+  return defineAdversary<null>({
+    name: 'silence',
+    about: 'Sends all other messages, but no update or model.',
+    roles: null,
+    tap: 'own',
+    overhears: [],
+    copies: 1,
+    reads: {},
+    start: () => null,
+    speak: (_, command) => findAttack(attacked, command) && { say: [{ type: 'act', what: 'kept an update back' }] },
+  });
+}
+
+function refuseForNoMessage(adversary: AdversaryDefinition): AdversaryDefinition {
+  const remedy = "name the message that carries it, as in learning(…, { learners, updates: 'Update' }) or with models";
+  return { ...adversary, refuses: () => `${adversary.name} changes the vector that a node sends: ${remedy}` };
+}
+
+/** The adversaries of the roles of one `learning` protocol, whose `attacked` messages carry updates or models. */
+export function makeAttacks(attacked: readonly AttackedMessage[]): AdversaryDefinition[] {
+  const onMessages = [
+    ...forgeryKinds.map((forgery) => makeForger(forgery, attacked)),
+    makeStaleReplay(attacked),
+    makeSilence(attacked),
+  ];
+  const all = [
+    ...(attacked.length === 0 ? onMessages.map(refuseForNoMessage) : onMessages),
+    { ...labelFlip, roles: null },
+  ];
+  return all.map((adversary) => ({ ...adversary, attacksOnlyData: true }));
+}

@@ -1,0 +1,42 @@
+/** The records in which a node keeps the models that it has delivered. docs/compatibility.md lists their format. */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { shortNameOf } from '../../../protocols/learning/own-roles/observations.ts';
+import type { PreparedTraining } from '../../../protocols/learning/own-roles/section.ts';
+import type { DeliveredModels, DeliverJob, RoundModel } from './job-types.ts';
+
+/** The keys of the records. The 1 is the version of their format. */
+const keys = { model: '1/model', personal: '1/personal', namedPrefix: '1/named/' } as const;
+
+type DeliveryRecord = RoundModel & { readonly training: string };
+
+/** The first weights change with the model and the seed, and the test rows with the data. More rounds change neither. */
+function identifyTraining({ firstWeights, test }: PreparedTraining): string {
+  return [firstWeights, test].map((blob) => shortNameOf(blob?.blob ?? '')).join(' ');
+}
+
+/** The record that a delivery writes. */
+export function makeDeliveryRecord(
+  training: PreparedTraining,
+  { round, weights, name, personal }: DeliverJob,
+): { readonly key: string; readonly value: DeliveryRecord } {
+  const sharedKey = name === undefined ? keys.model : keys.namedPrefix + name;
+  const value = { round, weights, training: identifyTraining(training) };
+  return { key: personal === true ? keys.personal : sharedKey, value };
+}
+
+/** Reads those records at a start. Throws if they are those of another training, from which a node must not go on. */
+export function readDeliveryRecords(training: PreparedTraining, records: ValueMap): DeliveredModels {
+  const read = (key: string): RoundModel => {
+    const record = records[key] as DeliveryRecord | undefined;
+    if (record === undefined) return { round: 0, weights: training.firstWeights };
+    if (record.training === identifyTraining(training)) return { round: record.round, weights: record.weights };
+    const why = 'its records have a model of a training with other data or other first weights';
+    throw new Error(`this node cannot go on, because ${why}: give it an empty data folder, or its earlier scenario`);
+  };
+  const named = Object.keys(records).filter((key) => key.startsWith(keys.namedPrefix));
+  return {
+    delivered: read(keys.model),
+    deliveredPersonal: read(keys.personal),
+    deliveredByName: Object.fromEntries(named.map((key) => [key.slice(keys.namedPrefix.length), read(key)])),
+  };
+}

@@ -1,0 +1,274 @@
+/**
+ * A node of a user's own roles that forges the vectors which it sends.
+ *
+ * It holds a message back, has the task `learning/forge` compute what the attack makes of its vector, and then sends the
+ * message with that vector. An omniscient attack first waits for the honest vectors that go to the same receiver
+ * (overheard.ts). A whole model is forged through its difference from the weights that the node last trained or merged.
+ */
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { InputEvent, Message, SendCommand } from '../../../kernel/contract.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import { notesKey } from '../../../kernel/verdicts/notes.ts';
+import type { Weakening } from '../../../ml/attacks/forge.ts';
+import { shortNameOf, type JobDone } from '../../../protocols/learning/own-roles/observations.ts';
+import { drawNameOf, type PreparedTraining } from '../../../protocols/learning/own-roles/section.ts';
+import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
+import {
+  announce,
+  defineAdversary,
+  ownPrefix,
+  type AdversaryCommand,
+  type AdversaryDefinition,
+  type AdversaryStart,
+  type Turn,
+} from '../../adversaries/define.ts';
+import { compute, observe, type IssuedCommand } from '../../define.ts';
+import { attackOn, forgeTask, isShared, patienceDefaultUs, type Forgery } from '../adversaries/forging.ts';
+import { weakenedKind } from '../adversaries/weakened.ts';
+import {
+  addSpeech,
+  findInputs,
+  listAwaited,
+  nothingOverheard,
+  type Exchange,
+  type Overheard,
+  type Speech,
+} from './overheard.ts';
+
+/** A kind of message whose `field` has an update, or a whole model. */
+export interface AttackedMessage {
+  readonly kind: string;
+  readonly field: string;
+  readonly isModel: boolean;
+}
+
+/** The attacked kind of message that a command sends; undefined for any other command. */
+export function findAttack(attacked: readonly AttackedMessage[], command: IssuedCommand): AttackedMessage | undefined {
+  return command.type === 'send' ? attacked.find(({ kind }) => kind === command.message.kind) : undefined;
+}
+
+/** The weights that the node has last trained or merged, and those of its round before. */
+type Base = { readonly round: number; readonly weights: Vector; readonly before: Vector | null };
+
+/** A message that waits for its forgery. */
+type Held = Exchange & {
+  /** The id of its timer, and the key of its task. */
+  readonly id: string;
+  readonly command: SendCommand & ValueMap;
+  readonly field: string;
+  readonly isModel: boolean;
+  readonly base: Base;
+  /** The honest senders that its forgery is made of; null until its task has begun. */
+  readonly sources: readonly NodeId[] | null;
+};
+
+type Memory = {
+  readonly self: NodeId;
+  readonly attack: ValueMap;
+  /** Null for an attack that reads no other node's vector. */
+  readonly patienceUs: Micros | null;
+  readonly honest: readonly NodeId[];
+  readonly liars: readonly NodeId[];
+  readonly training: { readonly model: Value; readonly seed: number; readonly rule: Value };
+  readonly base: Base;
+  readonly overheard: Overheard;
+  readonly held: readonly Held[];
+  /** The latest forgeries that it has begun, so that it notices an honest vector which comes too late for one. */
+  readonly begun: readonly (Exchange & { readonly to: NodeId; readonly sources: readonly NodeId[] })[];
+  /** How many messages it has held in this incarnation. */
+  readonly count: number;
+};
+
+const begunMax = 256;
+
+/** One step may send to several receivers, and each frame is overheard apart. This wait lets all of them come. */
+const settleUs = 1;
+
+const roundOf = ({ round }: Message): number => (Number.isSafeInteger(round) ? Math.max(0, Number(round)) : 0);
+
+function makeFirstMemory(forgery: Forgery, { self, options, honest, liars, config }: AdversaryStart): Memory {
+  const { model, seed, aggregate, firstWeights } = config['training'] as ValueMap & PreparedTraining;
+  return {
+    self,
+    attack: forgery.attack(options, aggregate),
+    patienceUs: forgery.readsHonest ? (options.patience ?? 0) : null,
+    honest,
+    liars,
+    training: { model, seed, rule: aggregate },
+    base: { round: 0, weights: firstWeights, before: null },
+    overheard: nothingOverheard,
+    held: [],
+    begun: [],
+    count: 0,
+  };
+}
+
+const arm = (id: string, delayUs: Micros): AdversaryCommand => ({ type: 'arm', id, delayUs, event: id });
+
+function noteWeakening({ attack }: Memory, round: number, weakening: Weakening): AdversaryCommand {
+  return observe(weakenedKind, { attack: attack['name']!, round, ...weakening });
+}
+
+function listAwaitedFor({ self, overheard, honest, liars }: Memory, held: Held): NodeId[] {
+  return listAwaited(overheard, held, [...honest, ...liars]).filter((node) => node !== self);
+}
+
+/** Shortens the wait of each held message for which `after` awaits no node any more, although `before` did. */
+function endWaits(before: Memory, after: Memory): AdversaryCommand[] {
+  const isReady = (held: Held): boolean =>
+    held.sources === null && listAwaitedFor(after, held).length === 0 && listAwaitedFor(before, held).length > 0;
+  return after.held.filter(isReady).map(({ id }) => arm(id, settleUs));
+}
+
+/** Follows the weights that the node trains or merges. A message that is still held by then has missed its round. */
+function followBase(memory: Memory, command: IssuedCommand): Turn<Memory> | undefined {
+  if (command.type !== 'compute' || !['learning/train', 'learning/combine'].includes(command.task)) return undefined;
+  const { round, weights } = command.input as Omit<Base, 'before'>;
+  // A peer merges its own trained model with those of others. That is not the model from which its round began.
+  if (round === memory.base.round && command.task === 'learning/combine') return undefined;
+
+  const before =
+    round === memory.base.round ? memory.base.before : memory.base.round === 0 ? null : memory.base.weights;
+  const late: Weakening = {
+    cause: 'late',
+    detail: 'its next round began before the forgery was ready; lower patience',
+  };
+  const missed = memory.held.filter((held) => held.sources === null && held.round > 0 && held.round === round - 1);
+  return {
+    memory: { ...memory, base: { round, weights, before } },
+    say: [command, ...missed.map((held) => noteWeakening(memory, held.round, late))],
+  };
+}
+
+function hold(memory: Memory, command: SendCommand, { kind, field, isModel }: AttackedMessage): Turn<Memory> {
+  const { patienceUs, count, base } = memory;
+  const round = roundOf(command.message);
+  const held = {
+    id: `${ownPrefix}forgery-${count}`,
+    kind,
+    round,
+    command: { ...command },
+    field,
+    isModel,
+    base,
+    sources: null,
+  };
+  const holding = { ...memory, held: [...memory.held, held], count: count + 1 };
+  if (patienceUs === null) return beginForgery(holding, held);
+
+  const waitUs = listAwaitedFor(memory, held).length === 0 ? settleUs : patienceUs;
+  // Colluders hold their messages too, so none would overhear that the others speak to the same receiver.
+  const announcement = announce(command.to, { kind, round });
+  return { memory: holding, say: [announcement, arm(held.id, waitUs)] };
+}
+
+function overhear(memory: Memory, event: InputEvent, attacked: readonly AttackedMessage[]): Turn<Memory> {
+  const { from, to, message } = event as InputEvent & { from: NodeId; to: NodeId; message: Message };
+  const isColluder = memory.liars.includes(from);
+  const isOfOtherRole = parseNodeId(from)?.role !== parseNodeId(memory.self)?.role;
+  if (!isColluder && !isOfOtherRole && !memory.honest.includes(from)) return {};
+
+  const { field } = attacked.find(({ kind }) => kind === message.kind)!;
+  const vector = isColluder ? null : (message[field] as Vector);
+  const speech: Speech = { kind: message.kind, round: roundOf(message), from, to, vector };
+  const roundMin = Math.min(memory.base.round, ...memory.held.map(({ round }) => round)) - 1;
+  const next = { ...memory, overheard: addSpeech(memory.overheard, speech, roundMin) };
+
+  const isMissed = memory.begun.some(
+    (begun) =>
+      begun.kind === speech.kind && begun.round === speech.round && begun.to === to && !begun.sources.includes(from),
+  );
+  const partial: Weakening = {
+    cause: 'partial knowledge',
+    detail: `${from} spoke to ${to} after the forgery had begun`,
+  };
+  const notes = isMissed && !isColluder ? [noteWeakening(memory, speech.round, partial)] : [];
+  return { memory: next, say: [...endWaits(memory, next), ...notes] };
+}
+
+function beginForgery(memory: Memory, held: Held): Turn<Memory> {
+  const { self, attack, patienceUs, training, overheard } = memory;
+  const { kind, round, base, command } = held;
+  const { honest, liars } = findInputs(overheard, held, self, command.to);
+  const sources = honest.map(({ from }) => from);
+  const defence = { rule: training.rule, weights: base.weights, before: base.before, senders: [...sources, ...liars] };
+  const input = {
+    model: training.model,
+    seed: training.seed,
+    round: round === 0 ? memory.count : round,
+    attack: attackOn(memory, sources),
+    honest: honest.map(({ vector }) => vector),
+    workers: honest.length + liars.length,
+    liars: liars.length,
+    ...(isShared(attack)
+      ? { worker: drawNameOf(memory.liars[0]!), own: null }
+      : { worker: drawNameOf(self), own: command.message[held.field]! }),
+    ...(held.isModel && { origin: base.weights }),
+    ...('evaluations' in attack && { defence }),
+  };
+  const absent = patienceUs === null ? [] : [...overheard.absent, ...listAwaitedFor(memory, held)];
+  const next = {
+    ...memory,
+    overheard: { ...overheard, absent },
+    held: memory.held.map((one) => (one.id === held.id ? { ...one, sources } : one)),
+    begun: patienceUs === null ? [] : [...memory.begun, { kind, round, to: command.to, sources }].slice(-begunMax),
+  };
+  return { memory: next, say: [compute(forgeTask, held.id, input), ...endWaits(memory, next)] };
+}
+
+type Forged = { readonly update: Vector; readonly victim?: number; readonly [notesKey]?: readonly Weakening[] };
+
+function sendForgery(memory: Memory, held: Held, { update, victim, [notesKey]: notes = [] }: Forged): Turn<Memory> {
+  const { command, field, round, sources } = held;
+  // The forgery takes the place of the node's own vector in the lineage of the model.
+  const terms = [[shortNameOf((command.message[field] as Vector).blob), 1, memory.self] as const];
+  const done: JobDone = { job: 'forge', round, made: [{ name: shortNameOf(update.blob), terms, isTrained: false }] };
+  // Mimic stays with the victim that it has found first.
+  const found = victim === undefined ? -1 : memory.honest.indexOf(sources![victim]!);
+  const attack = memory.attack['victim'] === null && found >= 0 ? { ...memory.attack, victim: found } : memory.attack;
+  return {
+    memory: { ...memory, attack },
+    say: [
+      observe('job-done', done),
+      { ...command, message: { ...command.message, [field]: update } },
+      { type: 'act', what: 'sent a forged update' },
+      ...notes.map((weakening) => noteWeakening(memory, round, weakening)),
+    ],
+  };
+}
+
+function notice(memory: Memory, event: InputEvent): Turn<Memory> {
+  const held = memory.held.find(({ id }) => id === (event['key'] ?? event.type));
+  if (held === undefined) return {};
+  if (event.type === held.id) return held.sources === null ? beginForgery(memory, held) : {};
+
+  const released = { ...memory, held: memory.held.filter(({ id }) => id !== held.id) };
+  if (event.type === 'computed') return sendForgery(released, held, event['result'] as Forged);
+  const why = event['reason'] === deviceFailed ? 'its device failed' : String(event['reason']);
+  const unforged: Weakening = { cause: 'not forged', detail: `it sent its honest vector: ${why}` };
+  return { memory: released, say: [held.command, noteWeakening(memory, held.round, unforged)] };
+}
+
+/** The adversary that sends this forgery in the `attacked` messages. */
+export function makeForger(forgery: Forgery, attacked: readonly AttackedMessage[]): AdversaryDefinition {
+  const { name, about, reads, refuses } = forgery;
+  const overhears = forgery.readsHonest ? attacked.map(({ kind }) => kind) : [];
+  return defineAdversary<Memory>({
+    name,
+    about,
+    roles: null,
+    tap: overhears.length > 0 ? 'allHonest' : 'own',
+    overhears,
+    copies: 1,
+    reads: forgery.readsHonest ? { ...reads, patience: patienceDefaultUs } : reads,
+    ...(refuses && { refuses }),
+    start: (start) => makeFirstMemory(forgery, start),
+    speak(memory, command) {
+      const target = findAttack(attacked, command);
+      return target && command.type === 'send' ? hold(memory, command, target) : followBase(memory, command);
+    },
+    notice: (memory, event) => (event.type === 'overheard' ? overhear(memory, event, attacked) : notice(memory, event)),
+  });
+}

@@ -1,0 +1,175 @@
+/**
+ * Carries the jobs of one node from their start to their event.
+ *
+ * A job runs one task, and a delivery then saves its model. A failure of the device or of the disk is no fault of the
+ * job, so the runner repeats that stage after a wait. A task that refuses its input would do so again, so the job then
+ * ends with `jobFailed`. job-kinds.ts says what each kind of job computes.
+ */
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { deviceFailed } from '../../../kernel/node/tasks.ts';
+import { backOff, microsPerMs } from '../../../kernel/time.ts';
+import { taskFailed } from '../../../protocols/learning/learner/observations.ts';
+import type { PreparedTraining } from '../../../protocols/learning/own-roles/section.ts';
+import { entriesOf, lookUp, sizeOf, withItem, type Lookup } from '../../handlers/lookup.ts';
+import { jobPrefix, jobTimer, type JobContext, type JobEnd, type JobInput, type JobStep } from '../../jobs.ts';
+
+/** What every job is given, and its event repeats. */
+export type Label = { readonly round: number; readonly tag?: string };
+
+/** The node that runs a job. */
+export interface JobNode {
+  readonly step: JobStep;
+  readonly training: PreparedTraining;
+}
+
+/** How a job ends. The runner saves `record` first, unless it has saved that record for a later round. */
+export interface Ending {
+  readonly event: JobEnd;
+  readonly record?: { readonly key: string; readonly value: Value };
+}
+
+/** One kind of job. A request is plain data, and has been checked. */
+export interface JobKind<Request extends Label = Label, Result = never> {
+  /** The task that the job runs, and its input. */
+  plan(node: JobNode, request: Request): { readonly task: string; readonly input: object };
+  /** Observes what the task has made. */
+  end(node: JobNode, request: Request, result: Result): Ending;
+}
+
+/** The kinds of job, by name. */
+export type JobKinds = Readonly<Record<string, JobKind<never>>>;
+
+type Job = {
+  readonly kind: string;
+  readonly request: Label;
+  /** How often the device or the disk has failed it. */
+  readonly failures: number;
+  /** Whether it waits for the timer, which then repeats its stage. */
+  readonly isWaiting: boolean;
+  /** Set once its task is done, while its record is being saved. */
+  readonly ending?: Ending;
+};
+
+/** The part of `context.jobs` that the runner keeps. */
+type Memory = {
+  /** By the key of its task, which is also the ticket of its save. */
+  readonly running?: Lookup<Job>;
+  /** By the key of a record, the highest round that this incarnation has saved there. */
+  readonly savedRounds?: Lookup<number>;
+};
+
+/** A node that has so many jobs under way starts them faster than it can ever compute them. */
+const runningJobsMax = 100_000;
+
+const firstWaitUs = 100 * microsPerMs;
+const waitDoublingsMax = 5;
+
+/** What the jobs of a node remember. Each part of the library reads its own fields. */
+export const readMemory = <Fields>({ jobs = {} }: JobContext): Fields => jobs as Fields;
+
+/** Replaces some fields of what the jobs of a node remember. */
+export function changeMemory(step: JobStep, changes: object): void {
+  step.state.jobs = { ...readMemory<ValueMap>(step.state), ...changes };
+}
+
+/** The section `training` of a node. */
+export const trainingOf = ({ options }: JobContext): PreparedTraining =>
+  options['training'] as ValueMap & PreparedTraining;
+
+const jobNodeOf = (step: JobStep): JobNode => ({ step, training: trainingOf(step.state) });
+
+function putJob(step: JobStep, key: string, job: Job | undefined): void {
+  changeMemory(step, { running: withItem(readMemory<Memory>(step.state).running, key, job) });
+}
+
+/** The jobs of a node that have not ended, each as its kind and its request. */
+export function listRunning(context: JobContext): Pick<Job, 'kind' | 'request'>[] {
+  return entriesOf(readMemory<Memory>(context).running).map(([, job]) => job);
+}
+
+/** Runs the jobs of these kinds. It keeps nothing itself: all state is in the node's context. */
+export class JobRunner {
+  readonly #kinds: JobKinds;
+
+  constructor(kinds: JobKinds) {
+    this.#kinds = kinds;
+  }
+
+  start(step: JobStep, kind: string, request: Label): void {
+    const { running } = readMemory<Memory>(step.state);
+    let number = sizeOf(running);
+    if (number >= runningJobsMax) {
+      throw new Error(`more than ${runningJobsMax} jobs are under way: wait for their events before you start others`);
+    }
+    // A key that names the round keeps the draws of its task when other jobs come or go, as shrinking needs.
+    const keyOf = (): string => `${jobPrefix}${kind} ${request.round} ${number}`;
+    while (lookUp(running, keyOf()) !== undefined) number += 1;
+    this.#beginStage(step, keyOf(), { kind, request, failures: 0, isWaiting: false });
+  }
+
+  /** Starts the task of a job, or its save if the task is done. */
+  #beginStage(step: JobStep, key: string, job: Job): void {
+    const record = job.ending?.record;
+    if (record === undefined) {
+      const { task, input } = this.#kinds[job.kind]!.plan(jobNodeOf(step), job.request as never);
+      step.compute(task, key, input as ValueMap);
+    } else {
+      step.save(jobPrefix + record.key, record.value, key);
+    }
+    putJob(step, key, { ...job, isWaiting: false });
+  }
+
+  /** Takes the next step of the job that has waited for `input`. */
+  advance(step: JobStep, input: JobInput): JobEnd | undefined {
+    const { running } = readMemory<Memory>(step.state);
+    if (input.type === 'timer') {
+      for (const [key, job] of entriesOf(running)) if (job.isWaiting) this.#beginStage(step, key, job);
+      return undefined;
+    }
+
+    const key = 'ticket' in input ? input.ticket : input.key;
+    const job = lookUp(running, key);
+    if (job === undefined) return undefined;
+    switch (input.type) {
+      case 'computed':
+        return this.#takeResult(step, key, job, input.result);
+      case 'saved':
+        return this.#finish(step, key, job, job.ending!.event);
+      case 'saveFailed':
+        return this.#repeatLater(step, key, job);
+      case 'computeFailed':
+        step.issue(taskFailed(input.task, input.reason, job.request.round));
+        return input.reason === deviceFailed
+          ? this.#repeatLater(step, key, job)
+          : this.#fail(step, key, job, input.reason);
+    }
+  }
+
+  #takeResult(step: JobStep, key: string, job: Job, result: Value): JobEnd | undefined {
+    const ending = this.#kinds[job.kind]!.end(jobNodeOf(step), job.request as never, result as never);
+    const { savedRounds } = readMemory<Memory>(step.state);
+    const { record } = ending;
+    if (record === undefined || job.request.round < (lookUp(savedRounds, record.key) ?? 0)) {
+      return this.#finish(step, key, job, ending.event);
+    }
+    changeMemory(step, { savedRounds: withItem(savedRounds, record.key, job.request.round) });
+    this.#beginStage(step, key, { ...job, ending });
+    return undefined;
+  }
+
+  #repeatLater(step: JobStep, key: string, job: Job): undefined {
+    putJob(step, key, { ...job, failures: job.failures + 1, isWaiting: true });
+    step.arm(jobTimer, backOff(firstWaitUs, job.failures, waitDoublingsMax));
+    return undefined;
+  }
+
+  #fail(step: JobStep, key: string, job: Job, reason: string): JobEnd {
+    step.observe('job-failed', { job: job.kind, round: job.request.round, reason });
+    return this.#finish(step, key, job, { type: 'jobFailed', job: job.kind, reason });
+  }
+
+  #finish(step: JobStep, key: string, { request: { round, tag = '' } }: Job, event: JobEnd): JobEnd {
+    putJob(step, key, undefined);
+    return { ...event, round, tag };
+  }
+}

@@ -1,0 +1,108 @@
+/** What the jobs of `orrery/ml` take, and the events with which they end. */
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { TrainingOptions } from '../../../protocols/learning/own-roles/section.ts';
+import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
+
+/** The `node` of a handler or the `step` of a chart, in a role whose protocol comes from `learning`. */
+export interface LearningNode {
+  readonly self: NodeId;
+  readonly options: { readonly training: TrainingOptions };
+}
+
+/** What every job takes. Its event repeats both fields. */
+type JobLabel = {
+  /** It decides the learning rate and the order of the batches, and faults can aim at it. */
+  readonly round: number;
+  /** Any text, to tell the jobs of one round apart. It is empty by default. */
+  readonly tag?: string;
+};
+
+/** The second argument of `train` and `fit`. Its settings replace those of the scenario for this job alone. */
+export type TrainJob = JobLabel & {
+  readonly weights: Vector;
+  /** Adds `strength / 2 · ‖w − weights‖²` to the loss, as FedProx and Ditto do. */
+  readonly near?: { readonly weights: Vector; readonly strength: number };
+  readonly rate?: number;
+  readonly localEpochs?: number;
+  readonly localSteps?: number;
+};
+
+/**
+ * One part of a merge: an update, or a whole model, which counts as its difference from the weights of the merge. The
+ * mean weighs it by `samples`, which is 1 by default. A part with 0 samples is left out.
+ */
+export type MergePart = { readonly from: NodeId; readonly samples?: number } & (
+  | { readonly update: Vector }
+  | { readonly weights: Vector }
+);
+
+/** The second argument of `merge`. */
+export type MergeJob = JobLabel & {
+  readonly weights: Vector;
+  /** Their order does not matter. */
+  readonly updates: Iterable<MergePart>;
+  /** Takes the mean in place of the scenario's rule, as for the results of merges that were robust already. */
+  readonly rule?: 'mean';
+};
+
+/** The second argument of `sum`. */
+export type SumJob = JobLabel & { readonly terms: Iterable<readonly [factor: number, vector: Vector]> };
+
+/** The second argument of `draw`. The index 0 gives the first weights of the scenario. */
+export type DrawJob = { readonly index: number };
+
+/** The second argument of `evaluate`. `train` and `heldOut` are the two parts of the node's own share. */
+export type EvaluateJob = JobLabel & { readonly weights: Vector; readonly on: 'train' | 'heldOut' | 'test' };
+
+/** The second argument of `deliver`. Without `name` and `personal`, the weights become the model of the run. */
+export type DeliverJob = JobLabel & {
+  readonly weights: Vector;
+  /** Makes them a further model, whose file has this name: up to 64 lower-case letters, digits, `-` and `_`. */
+  readonly name?: string;
+  /** Makes them this learner's own model, which is scored on its held-out rows and named after the node. */
+  readonly personal?: boolean;
+};
+
+type Ended = Required<JobLabel>;
+type Trained = Ended & { readonly update: Vector; readonly samples: number; readonly loss: number };
+type Scored = Ended & {
+  readonly weights: Vector;
+  /** R² for a regression. It and `loss` are 0 if there was no row. */
+  readonly accuracy: number;
+  readonly loss: number;
+  readonly samples: number;
+};
+
+/** By type, the data of the events with which jobs end. */
+export type LearningEvents = {
+  /** `update` is the trained weights minus the given ones, and `samples` counts the rows of the node. */
+  readonly trained: Trained;
+  readonly fitted: Trained & { readonly weights: Vector };
+  /** `weights` is the given weights plus `update`. `counted` names the senders of the parts that the rule got. */
+  readonly merged: Ended & {
+    readonly weights: Vector;
+    readonly update: Vector;
+    readonly samples: number;
+    readonly counted: readonly NodeId[];
+  };
+  readonly summed: Ended & { readonly vector: Vector };
+  readonly drawn: Ended & { readonly index: number; readonly weights: Vector };
+  readonly evaluated: Scored;
+  /** The model is on the node's disk. `name` is empty for the model of the run. */
+  readonly delivered: Scored & { readonly name: string };
+  /** The job cannot succeed with its input. A role that does not handle this event fails the run. */
+  readonly jobFailed: Ended & {
+    readonly job: 'train' | 'fit' | 'merge' | 'sum' | 'draw' | 'evaluate' | 'deliver';
+    readonly reason: string;
+  };
+};
+
+/** A model with the round that gave it. */
+export type RoundModel = { readonly round: number; readonly weights: Vector };
+
+/** What a node finds among its records at a start. A model that it has never delivered is the first weights, of round 0. */
+export type DeliveredModels = {
+  readonly delivered: RoundModel;
+  readonly deliveredPersonal: RoundModel;
+  readonly deliveredByName: Readonly<Record<string, RoundModel>>;
+};

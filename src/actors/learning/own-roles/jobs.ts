@@ -1,0 +1,212 @@
+/** The functions with which a user's role starts the jobs of `orrery/ml`. Each checks what it is given. */
+import * as Schema from 'effect/Schema';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { limits } from '../../../kernel/limits.ts';
+import { isObject } from '../../../kernel/user-code/user-calls.ts';
+import { copyOf } from '../../../kernel/values/plain-values.ts';
+import { toPlain } from '../../../kernel/values/rich-values.ts';
+import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
+import { acceptanceOf } from '../../../protocols/acceptance.ts';
+import { between, CountSchema, listOf } from '../../../protocols/define.ts';
+import { roundOpened } from '../../../protocols/learning/learner/observations.ts';
+import { Vector } from '../../../protocols/learning/own-roles/vector.ts';
+import { wrongFields } from '../../handlers/mistakes.ts';
+import { jobStepKey, type JobStep } from '../../jobs.ts';
+import { jobKinds } from './job-kinds.ts';
+import { JobRunner, type Label } from './job-runner.ts';
+import type { DeliverJob, DrawJob, EvaluateJob, LearningNode, MergeJob, SumJob, TrainJob } from './job-types.ts';
+
+/** It runs the jobs of every node. */
+export const jobRunner: JobRunner = new JobRunner(jobKinds);
+
+const optional = Schema.optionalKey;
+const Rate = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1_000 }));
+
+/** The name becomes that of a file, also where the file system ignores case. */
+const ModelName = Schema.String.check(
+  Schema.isPattern(/^[a-z0-9][a-z0-9_-]{0,63}$/u, { expected: 'up to 64 lower-case letters, digits, - and _' }),
+);
+
+const label = { round: CountSchema, tag: optional(Schema.String) };
+const trainingFields = {
+  ...label,
+  weights: Vector,
+  near: optional(Schema.Struct({ weights: Vector, strength: Rate })),
+  rate: optional(Rate),
+  localEpochs: optional(between(1, 1_000)),
+  localSteps: optional(between(1, localStepsMax)),
+};
+
+// A sender chooses its `samples`. The merge leaves out a part with a wrong number, so that a liar cannot crash a node.
+const sender = { from: Schema.String, samples: optional(Schema.Number) };
+const Part = Schema.Union([
+  Schema.Struct({ ...sender, update: Vector }),
+  Schema.Struct({ ...sender, weights: Vector }),
+]);
+const Terms = listOf(Schema.Tuple([Schema.Finite, Vector]), limits.nodesMax).check(Schema.isMinLength(1));
+
+const fieldsOfJobs = {
+  train: trainingFields,
+  fit: trainingFields,
+  merge: { ...label, weights: Vector, updates: listOf(Part, limits.nodesMax), rule: optional(Schema.Literal('mean')) },
+  sum: { ...label, terms: Terms },
+  draw: { index: CountSchema },
+  evaluate: { ...label, weights: Vector, on: Schema.Literals(['train', 'heldOut', 'test']) },
+  deliver: { ...label, weights: Vector, name: optional(ModelName), personal: optional(Schema.Boolean) },
+} satisfies Record<keyof typeof jobKinds, Schema.Struct.Fields>;
+
+type JobName = keyof typeof fieldsOfJobs;
+
+const acceptors = new Map(
+  Object.entries(fieldsOfJobs).map(([job, fields]) => [job, acceptanceOf(Schema.Struct(fields))]),
+);
+
+function stepOf(node: LearningNode, job: JobName): JobStep {
+  const step = (node as { readonly [jobStepKey]?: JobStep } | undefined)?.[jobStepKey];
+  if (step === undefined) {
+    throw new Error(`${job} takes the node of a handler or the step of a chart, and then the job: ${job}(node, { … })`);
+  }
+  if (!isObject(step.state.options['training']) || !('firstWeights' in step.state.options['training'])) {
+    throw new Error(`${job} needs a role whose protocol comes from learning(protocol, { learners }) of orrery/ml`);
+  }
+  return step;
+}
+
+/** A copy of a job as plain data, with a list in place of each iterable. Throws for a wrong field. */
+function readRequest(job: JobName, given: unknown): ValueMap {
+  if (!isObject(given)) throw new Error(`${job} takes a node and an object: write ${job}(node, { … })`);
+  const fields = Object.entries(given)
+    .filter(([, value]) => value !== undefined)
+    .map(([field, value]) => [
+      field,
+      isObject(value) && Symbol.iterator in value ? [...(value as Iterable<unknown>)] : value,
+    ]);
+  const request = copyOf(toPlain(Object.fromEntries(fields) as Record<string, unknown>));
+  if (!acceptors.get(job)!(request)) throw wrongFields(`the job ${job}`, fieldsOfJobs[job], request);
+  return request;
+}
+
+function startJob(node: LearningNode, job: JobName, given: object): void {
+  const step = stepOf(node, job);
+  const request = { round: 0, ...readRequest(job, given) } as Label & ValueMap;
+  if (request['localEpochs'] !== undefined && request['localSteps'] !== undefined) {
+    throw new Error(`the job ${job} has both localEpochs and localSteps: give it one of them`);
+  }
+  if (request['personal'] === true && request['name'] !== undefined) {
+    throw new Error('a personal model is named after its node: give the job deliver either personal or name');
+  }
+  if (job === 'train' || job === 'fit') {
+    if (request.round === 0) throw new Error(`the job ${job} has the round 0, and rounds count from 1`);
+    step.issue(roundOpened(request.round));
+  }
+  jobRunner.start(step, job, request);
+}
+
+/**
+ * Trains on the node's own rows, as a built-in worker does. The event `trained` follows, with the update. A learner that
+ * was dealt no rows gets an update of zeros, with 0 samples.
+ *
+ * @example
+ * ```ts
+ * import { train, type LearningNode, type Vector } from 'orrery/ml';
+ *
+ * export const beginRound = (node: LearningNode, round: number, weights: Vector) => train(node, { round, weights });
+ * ```
+ */
+export function train(node: LearningNode, job: TrainJob): void {
+  startJob(node, 'train', job);
+}
+
+/**
+ * Trains like `train`, for a node that keeps or sends whole models. The event `fitted` follows, with the trained weights.
+ *
+ * @example
+ * ```ts
+ * import { fit, type LearningNode, type Vector } from 'orrery/ml';
+ *
+ * export const personalise = (node: LearningNode, round: number, own: Vector, shared: Vector) =>
+ *   fit(node, { round, weights: own, near: { weights: shared, strength: 0.1 } });
+ * ```
+ */
+export function fit(node: LearningNode, job: TrainJob): void {
+  startJob(node, 'fit', job);
+}
+
+/**
+ * Merges updates or whole models into `weights`, by the scenario's `training.aggregate`. The event `merged` follows. A
+ * part that is not finite or too large is rejected, and the job fails if fewer than `updatesMin` parts remain.
+ *
+ * @example
+ * ```ts
+ * import { merge, type LearningNode, type MergePart, type Vector } from 'orrery/ml';
+ *
+ * export const closeRound = (node: LearningNode, round: number, weights: Vector, updates: MergePart[]) =>
+ *   merge(node, { round, weights, updates });
+ * ```
+ */
+export function merge(node: LearningNode, job: MergeJob): void {
+  startJob(node, 'merge', job);
+}
+
+/**
+ * Adds vectors with factors, in the order of the terms. The event `summed` follows. The job fails if the sum is not
+ * finite.
+ *
+ * @example
+ * ```ts
+ * import { sum, type LearningNode, type Vector } from 'orrery/ml';
+ *
+ * export const addMomentum = (node: LearningNode, round: number, momentum: Vector, update: Vector) =>
+ *   sum(node, { round, terms: [[0.9, momentum], [1, update]] });
+ * ```
+ */
+export function sum(node: LearningNode, job: SumJob): void {
+  startJob(node, 'sum', job);
+}
+
+/**
+ * Draws further first weights from the training's seed. The event `drawn` follows. One index gives the same weights at
+ * every node.
+ *
+ * @example
+ * ```ts
+ * import { draw, type LearningNode } from 'orrery/ml';
+ *
+ * export function drawThreeModels(node: LearningNode): void {
+ *   for (const index of [0, 1, 2]) draw(node, { index });
+ * }
+ * ```
+ */
+export function draw(node: LearningNode, job: DrawJob): void {
+  startJob(node, 'draw', job);
+}
+
+/**
+ * Scores weights for the role's own use, and changes nothing in the run's result. The event `evaluated` follows.
+ *
+ * @example
+ * ```ts
+ * import { evaluate, type LearningNode, type Vector } from 'orrery/ml';
+ *
+ * export const tryModel = (node: LearningNode, round: number, weights: Vector) =>
+ *   evaluate(node, { round, weights, on: 'train' });
+ * ```
+ */
+export function evaluate(node: LearningNode, job: EvaluateJob): void {
+  startJob(node, 'evaluate', job);
+}
+
+/**
+ * Makes weights the result of a round: it scores them, and saves them on the node's disk. The event `delivered` follows.
+ * After a restart, the node finds the round and the weights in the record `delivered`.
+ *
+ * @example
+ * ```ts
+ * import { deliver, type LearningNode, type Vector } from 'orrery/ml';
+ *
+ * export const publish = (node: LearningNode, round: number, weights: Vector) => deliver(node, { round, weights });
+ * ```
+ */
+export function deliver(node: LearningNode, job: DeliverJob): void {
+  startJob(node, 'deliver', job);
+}

@@ -1,0 +1,132 @@
+/** Lets a user's own roles train: the protocol that brings the section `training`, the jobs and the attacks. */
+import { combineTask } from '../../../ml/tasks/combine-task.ts';
+import { sumVectorsTask } from '../../../ml/tasks/sum-vectors.ts';
+import { acceptanceOf } from '../../../protocols/acceptance.ts';
+import { defineProtocol } from '../../../protocols/define.ts';
+import {
+  jobsCanSucceed,
+  learningMeasures,
+  learningObservations,
+  learningRecords,
+} from '../../../protocols/learning/own-roles/observations.ts';
+import { learningOutcome } from '../../../protocols/learning/own-roles/result.ts';
+import { makeTrainingSection, type TrainingOptions } from '../../../protocols/learning/own-roles/section.ts';
+import { Vector } from '../../../protocols/learning/own-roles/vector.ts';
+import { checkKeys, unknownName } from '../../handlers/mistakes.ts';
+import type { None, Protocol } from '../../handlers/protocol.ts';
+import { sectionType } from '../../handlers/typed-protocol.ts';
+import type { Jobs } from '../../jobs.ts';
+import { frequentTasks } from '../frequent-tasks.ts';
+import { makeAttacks, type AttackedMessage } from './attacks.ts';
+import { readDeliveryRecords } from './delivery-records.ts';
+import { listRunning, trainingOf } from './job-runner.ts';
+import type { DeliveredModels, LearningEvents } from './job-types.ts';
+import { jobRunner } from './jobs.ts';
+
+/** The second argument of `learning`. `Kind` are the messages of the protocol. */
+export interface LearningParts<Kind extends string = string> {
+  /** The role whose nodes share the training rows. */
+  readonly learners: string;
+  /** The roles that get the test rows. By default they are all other roles, or the learners if there is no other. */
+  readonly testers?: readonly string[];
+  /** The messages in which a node sends its update. An attack replaces their first `Vector`. */
+  readonly updates?: Kind | readonly Kind[];
+  /** The messages in which a node sends its whole model, for attacks too. */
+  readonly models?: Kind | readonly Kind[];
+}
+
+const fields = {
+  messages: {} as None,
+  observations: learningObservations,
+  options: { training: sectionType<TrainingOptions>() },
+};
+
+/** The protocol that `learning` adds to a user's own. It has no messages. */
+export interface LearningProtocol extends Protocol<None, typeof fields.observations, typeof fields.options> {
+  readonly jobs: Jobs<LearningEvents, DeliveredModels>;
+}
+
+/** The tasks of all jobs, and of the attacks on them. */
+const tasks = [...frequentTasks, combineTask.checkedBy(acceptanceOf), sumVectorsTask.checkedBy(acceptanceOf)];
+
+/** What the jobs of all `learning` protocols have in common. */
+const library: Omit<LearningProtocol['jobs'], 'adversaries'> = {
+  tasks,
+  events: ['trained', 'fitted', 'merged', 'summed', 'drawn', 'evaluated', 'delivered', 'jobFailed'],
+  restoredNames: ['delivered', 'deliveredPersonal', 'deliveredByName'],
+  advance: (step, input) => jobRunner.advance(step, input),
+  ignore(step, { type, job, round, reason }) {
+    if (type === 'jobFailed') step.observe('job-abandoned', { job: job!, round: round!, reason: reason! });
+  },
+  restore: (context, records) => readDeliveryRecords(trainingOf(context), records),
+  describeUnfinished(context) {
+    const delivery = listRunning(context).find(({ kind }) => kind === 'deliver');
+    return delivery && `the job deliver of round ${delivery.request.round}`;
+  },
+};
+
+function findAttacked({ name, fields: { messages } }: Protocol, kind: string, isModel: boolean): AttackedMessage {
+  if (!Object.hasOwn(messages, kind)) {
+    throw unknownName(`the protocol "${name}" has no message`, kind, Object.keys(messages));
+  }
+  const field = Object.keys(messages[kind]!).find((one) => messages[kind]![one] === Vector);
+  if (field === undefined) {
+    throw new Error(
+      `learning() names the message ${kind}, which has no vector: give it a field such as update: Vector`,
+    );
+  }
+  return { kind, field, isModel };
+}
+
+function checkParts(protocol: Protocol | undefined, parts: LearningParts | undefined): void {
+  if (protocol?.fields === undefined || typeof parts?.learners !== 'string') {
+    throw new Error("learning takes a protocol and the role that has the rows: learning(mine, { learners: 'device' })");
+  }
+  checkKeys('learning(…) has no part', parts, ['learners', 'testers', 'updates', 'models']);
+  if (parts.testers !== undefined && !Array.isArray(parts.testers)) {
+    throw new Error("the testers of learning() are a list of roles, such as testers: ['server']");
+  }
+  const twice = [parts.updates ?? []].flat().find((kind) => [parts.models].flat().includes(kind));
+  if (twice !== undefined) throw new Error(`learning() names the message ${twice} under both updates and models`);
+}
+
+/**
+ * Lets the roles of a protocol train. Give the result to each of them as its `protocol`, and call this function once for
+ * a scenario. The scenario then has the section `training`, the attacks under `wrap`, and a model as its result.
+ *
+ * @example
+ * ```ts
+ * import { Count, protocol } from 'orrery';
+ * import { learning, Vector } from 'orrery/ml';
+ *
+ * const messages = { Train: { round: Count, weights: Vector }, Update: { round: Count, update: Vector, samples: Count } };
+ * export const averaging = learning(protocol('averaging', { messages }), { learners: 'device', updates: 'Update' });
+ * ```
+ */
+export function learning<Own extends Protocol>(
+  protocol: Own,
+  parts: LearningParts<keyof Own['fields']['messages'] & string>,
+): readonly [Own, LearningProtocol] {
+  checkParts(protocol, parts);
+  const { learners, updates = [], models = [] } = parts as LearningParts;
+  const attacked = [
+    ...[updates].flat().map((kind) => findAttacked(protocol, kind, false)),
+    ...[models].flat().map((kind) => findAttacked(protocol, kind, true)),
+  ];
+  const definition = defineProtocol({
+    name: 'learning',
+    about: `The nodes of the role ${learners} train on their shares of a data set.`,
+    version: 1,
+    transport: protocol.transport,
+    tolerates: { crash: 'any node', byzantine: 'as many in each merge as training.byzantine says' },
+    messages: [],
+    records: learningRecords,
+    section: makeTrainingSection(parts),
+    invariants: [jobsCanSucceed],
+    phrases: [],
+    measures: learningMeasures,
+    outcome: learningOutcome,
+  });
+  const jobs = { ...library, adversaries: makeAttacks(attacked) };
+  return Object.freeze([protocol, Object.freeze({ ...definition, fields, nestsOptions: true, jobs })] as const);
+}

@@ -1,0 +1,127 @@
+/**
+ * `learning/combine`: the merge of a user's own roles. It does the arithmetic of `learning/merge`, and differs in three
+ * ways. It takes whole models as well as updates. It leaves out what cannot be merged, so that one liar cannot stop a
+ * round. And it gives the aggregate too, which a node can pass on as its own update.
+ */
+import * as Schema from 'effect/Schema';
+import { compareNodeIds } from '../../kernel/ids.ts';
+import { limits } from '../../kernel/limits.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../kernel/storage/blobs.ts';
+import { bytesOfFloats } from '../floats.ts';
+import {
+  faultOfDelta,
+  meanOf,
+  samplesUnitFor,
+  sumUpdates,
+  type DeltaFault,
+  type WeightedUpdate,
+} from '../merging/merge.ts';
+import { Model, parameterCount } from '../models/models.ts';
+import { applyUpdate, computeUpdate } from '../models/tensor-kinds.ts';
+import { AggregationRule, refusalOf } from '../rules/aggregation-rule.ts';
+import { addUp } from '../training/held-out-sums.ts';
+import { applyMean } from './merging-tasks.ts';
+import { aggregateByRule, workOfRule } from './rule-merging.ts';
+import { readVector } from './task-blobs.ts';
+import { defineLearningTask } from './task-definition.ts';
+import { Blob, Round } from './task-inputs.ts';
+
+const Part = Schema.Struct({ from: Schema.String, vector: Blob, isModel: Schema.Boolean, samples: Schema.Number });
+
+const CombineInput = Schema.Struct({
+  model: Model,
+  weights: Blob,
+  /** The weights of the merge before this one, from which centered clipping derives its centre; null at first. */
+  before: Schema.NullOr(Blob),
+  rule: AggregationRule,
+  round: Round,
+  parts: Schema.Array(Part).check(Schema.isMaxLength(limits.nodesMax)),
+});
+type CombineInput = typeof CombineInput.Type;
+
+/** Why a part was left out of a merge. */
+type Rejection = DeltaFault | 'wrongSize' | 'wrongSamples';
+
+/** The result of `learning/combine`. `counted` and `rejected` name parts by their index in the input. */
+export type Combined = {
+  readonly update: BlobRef;
+  readonly weights: BlobRef;
+  readonly samples: number;
+  readonly counted: readonly number[];
+  readonly rejected: readonly { readonly index: number; readonly reason: Rejection }[];
+};
+
+/** The samples of `limits.nodesMax` parts of this size still add up to a safe integer. */
+const samplesMax = 4_294_967_296;
+
+function readPart(
+  { model, weights }: CombineInput,
+  { from, vector, isModel, samples }: typeof Part.Type,
+  context: TaskContext,
+): Float32Array | Rejection {
+  if (vector.bytes !== weights.bytes) return 'wrongSize';
+  if (!Number.isInteger(samples) || samples < 0 || samples > samplesMax) return 'wrongSamples';
+  const values = readVector(model, vector, `the vector of ${from}`, context);
+  const delta = isModel ? computeUpdate(model, readVector(model, weights, 'weights', context), values) : values;
+  return faultOfDelta(delta) ?? delta;
+}
+
+/** Applies the rule to updates that are in id order, and writes the aggregate and the new weights. */
+function aggregate(
+  input: CombineInput,
+  updates: readonly WeightedUpdate[],
+  context: TaskContext,
+): Pick<Combined, 'update' | 'weights'> {
+  const { model, rule } = input;
+  const write = (vector: Float32Array): BlobRef => context.write(bytesOfFloats(vector));
+  if (rule.name === 'mean') {
+    const unit = samplesUnitFor(addUp(updates.map(({ samples }) => samples)));
+    const sum = sumUpdates(updates, parameterCount(model), unit === 1 ? undefined : unit);
+    return { update: write(new Float32Array(meanOf(sum))), weights: applyMean(input, sum, context).weights };
+  }
+  const change = aggregateByRule(rule, input, updates, context);
+  const weights = applyUpdate(model, readVector(model, input.weights, 'weights', context), change);
+  return { update: write(change), weights: write(weights) };
+}
+
+function combine(input: CombineInput, context: TaskContext): Combined {
+  const updates: (WeightedUpdate & { readonly index: number })[] = [];
+  const rejected: Combined['rejected'][number][] = [];
+  for (const [index, part] of input.parts.entries()) {
+    // A learner without rows has nothing to add, and is not at fault.
+    if (part.samples === 0) continue;
+    const delta = readPart(input, part, context);
+    if (typeof delta === 'string') rejected.push({ index, reason: delta });
+    else updates.push({ index, worker: part.from, samples: part.samples, delta });
+  }
+  updates.sort((a, b) => compareNodeIds(a.worker, b.worker));
+
+  const refusal = updates.length === 0 ? 'there is no update to merge' : refusalOf(input.rule, updates.length);
+  if (refusal !== undefined) {
+    const reasons = [...new Set(rejected.map(({ reason }) => reason))].join(', ');
+    throw new TaskRefused(
+      rejected.length === 0 ? refusal : `${refusal}; ${rejected.length} were left out (${reasons})`,
+    );
+  }
+  return {
+    ...aggregate(input, updates, context),
+    samples: addUp(updates.map(({ samples }) => samples)),
+    counted: updates.map(({ index }) => index),
+    rejected,
+  };
+}
+
+/** Gives a `Combined`. It is refused if too few parts remain for the rule. */
+export const combineTask = defineLearningTask({
+  name: 'combine',
+  version: 1,
+  input: CombineInput,
+  work({ model, rule, parts }) {
+    // The mean scales, weighs and adds each coordinate of each part.
+    const merging =
+      rule.name === 'mean' ? 3 * parts.length * parameterCount(model) : workOfRule(rule, { model }, parts.length);
+    return merging + 2 * parameterCount(model);
+  },
+  run: combine,
+});

@@ -1,0 +1,149 @@
+/** What the jobs of a user's own roles observe, and the measures and the invariant that follow from that. */
+import * as Schema from 'effect/Schema';
+import type { NodeId } from '../../../kernel/ids.ts';
+import {
+  factOf,
+  irrelevant,
+  observing,
+  satisfied,
+  violated,
+  type Fact,
+  type Property,
+  type Scorer,
+  type SeenObservation,
+} from '../../../kernel/properties.ts';
+import { addUp } from '../../../ml/training/held-out-sums.ts';
+import { CountSchema, type DataByKind, type Measure } from '../../define.ts';
+import { learnerMeasures, learnerRecords } from '../learner/observations.ts';
+
+const scoreFields = {
+  round: CountSchema,
+  /** The SHA-256 of the weights. It is the `blob` of their `Vector`. */
+  weights: Schema.String,
+  accuracy: Schema.Finite,
+  loss: Schema.optionalKey(Schema.Finite),
+};
+
+/** The fields of the observations that a user's expectations may watch. */
+export const learningObservations = {
+  'round-opened': { round: CountSchema },
+  'round-finished': { round: CountSchema },
+  'round-evaluated': scoreFields,
+  'model-evaluated': { ...scoreFields, name: Schema.String, isPersonal: Schema.Boolean, samples: CountSchema },
+} as const;
+
+/** The data of `model-evaluated`. The accuracy of a personal model means nothing if `samples` is 0. */
+export type ModelEvaluated = Schema.Struct.Type<(typeof learningObservations)['model-evaluated']>;
+
+/** A part of a vector: the short name of another vector, its factor, and the node that is said to have made it. */
+export type Term = readonly [name: string, factor: number, maker: NodeId | null];
+
+/** A vector that a job has made: the sum of its terms, and of the update that the node has trained, if `isTrained`. */
+export type MadeVector = { readonly name: string; readonly terms: readonly Term[]; readonly isTrained: boolean };
+
+/** The data of `job-done`. */
+export type JobDone = { readonly job: string; readonly round: number; readonly made: readonly MadeVector[] };
+
+/** The data of `job-failed` and of `job-abandoned`. */
+export type JobFailure = { readonly job: string; readonly round: number; readonly reason: string };
+
+/** The data of the kinds that the result and the invariant read. */
+export type LearningData = DataByKind<typeof learningObservations> & {
+  'job-done': JobDone;
+  'job-failed': JobFailure;
+  'job-abandoned': JobFailure;
+};
+
+const { isKind, property } = observing<LearningData>();
+
+/** The first 64 bits of a vector's SHA-256. They tell the vectors of one run apart, and keep observations small. */
+export const shortNameOf = (sha256: string): string => sha256.slice(0, 16);
+
+/** Every kind of observation, with its description. */
+export const learningRecords: Readonly<Record<string, string>> = {
+  ...learnerRecords,
+  'model-evaluated': 'accuracy and loss of a named or personal model that a node has delivered',
+  'job-done': 'a job of the training has ended, and of which other vectors it has made its own',
+  'job-failed': 'a job of the training cannot succeed with its input, and why',
+  'job-abandoned': 'a job of the training has failed, and the role has no handler for that',
+};
+
+/** The mean of the last personal model of each honest learner, weighted by the learner's held-out rows. */
+function scorePersonalModels(observations: readonly SeenObservation[]): Readonly<Record<string, number>> {
+  const latest = new Map<NodeId, ModelEvaluated>();
+  for (const observation of observations) {
+    if (!isKind(observation, 'model-evaluated')) continue;
+    const { node, data: scored, honest } = observation;
+    const isNewest = scored.round >= (latest.get(node)?.round ?? 0);
+    if (honest !== false && scored.isPersonal && scored.samples > 0 && isNewest) latest.set(node, scored);
+  }
+  // The order of a sum of floats must not depend on the order of the observations, which differs in a live run.
+  const models = [...latest.keys()].sort().map((node) => latest.get(node)!);
+  const samples = addUp(models.map((model) => model.samples));
+  const meanOf = (field: 'accuracy' | 'loss'): number =>
+    addUp(models.map((model) => (model[field] ?? NaN) * model.samples)) / samples;
+  const means = { personalAccuracy: meanOf('accuracy'), personalLoss: meanOf('loss') };
+  return Object.fromEntries(Object.entries(means).filter(([, mean]) => Number.isFinite(mean)));
+}
+
+const personalScorer: Scorer = { watches: ['model-evaluated'], score: scorePersonalModels };
+const ofPersonalModels = { kind: 'world-run-ended', scorer: personalScorer } as const;
+
+/** Accuracy and loss of the run's model, and of the learners' personal models. */
+export const learningMeasures: readonly Measure[] = [
+  ...learnerMeasures,
+  {
+    ...ofPersonalModels,
+    name: 'personalAccuracy',
+    field: 'personalAccuracy',
+    about: "Share of all learners' held-out rows that their own last personal models get right.",
+    unit: 'share',
+    bounds: { min: 0, max: 1 },
+  },
+  {
+    ...ofPersonalModels,
+    name: 'personalLoss',
+    field: 'personalLoss',
+    about: "Mean loss of the learners' last personal models on their own held-out rows.",
+    unit: 'nats',
+    bounds: { min: 0 },
+  },
+];
+
+/** By kind of job: true once one has succeeded at any node, and until then its first failure. */
+type Fates = Record<string, true | Pick<Fact, keyof Fact>>;
+
+const describeFailure = ({ job, round, reason }: JobFailure): string =>
+  `the job ${job} of round ${round} failed: ${reason}`;
+
+/**
+ * A task refuses the same input every time, so a failed job is not repeated. If its role does not handle the failure,
+ * the node would wait for ever, so the run ends at once. If the role does, the run may still learn nothing, which shows
+ * only at the end: no job of that kind has ever succeeded.
+ */
+export const jobsCanSucceed: Property<Fates> = property({
+  name: 'every job can succeed',
+  kind: 'always',
+  watches: ['job-done', 'job-failed', 'job-abandoned', 'world-run-ended'],
+  start: (): Fates => ({}),
+  observe(fates, observation) {
+    switch (observation.kind) {
+      case 'job-done':
+        fates[observation.data.job] = true;
+        return satisfied;
+      case 'job-failed':
+        fates[observation.data.job] ??= factOf(observation, describeFailure(observation.data));
+        return satisfied;
+      case 'job-abandoned':
+        return violated(
+          `${describeFailure(observation.data)}. To go on after such a failure, handle the event jobFailed`,
+          factOf(observation, 'has no handler for jobFailed'),
+        );
+      case 'world-run-ended': {
+        const [job, first = true] = Object.entries(fates).find(([, fate]) => fate !== true) ?? [];
+        if (first === true || !observation.data.complete) return irrelevant;
+        return violated(`no job ${job} has ever succeeded, and ${first.words}`, first);
+      }
+    }
+  },
+});

@@ -1,0 +1,111 @@
+/** Finds the result of a training by a user's own roles in the observations of a run. */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { compareText, type NodeId } from '../../../kernel/ids.ts';
+import { observing, type Observation } from '../../../kernel/properties.ts';
+import type { RunOutcome } from '../../define.ts';
+import type { DeliveredResult, ReadBlob, ResultWatch } from '../../result.ts';
+import { learnerOutcome } from '../learner/observations.ts';
+import { scoreModel, type DealtOptions, type Scores } from '../result/dealt-data.ts';
+import { replaceScores } from '../result/dealt-watch.ts';
+import { makeResult, type TrainingResult } from '../result/training-result.ts';
+import { describeResult, isTrainingResult, listBriefLines } from '../result/words.ts';
+import { defined } from '../round-commit/carried.ts';
+import { listedSitesMax, type Contributions } from '../training/contributions.ts';
+import { Lineage } from './lineage.ts';
+import type { LearningData, ModelEvaluated } from './observations.ts';
+import type { PreparedTraining } from './section.ts';
+
+type Section = ValueMap & PreparedTraining & { readonly ofNodes: Readonly<Record<NodeId, { samples: number }>> };
+type Delivery = Scores & { readonly round: number };
+
+const { isKind } = observing<LearningData>();
+
+class OwnRolesWatch implements ResultWatch {
+  readonly #section: Section;
+  /** Undefined where the result lists no learners, because they are too many. */
+  readonly #lineage: Lineage | undefined;
+  /** The models of the highest round, by their SHA-256. Each node of a decentralised training may deliver its own. */
+  readonly #deliveries = new Map<string, Delivery>();
+  readonly #named = new Map<string, ModelEvaluated>();
+  #round = 0;
+
+  constructor(section: ValueMap) {
+    this.#section = section as Section;
+    const { learners, firstWeights } = this.#section;
+    this.#lineage = learners.count <= listedSitesMax ? new Lineage(firstWeights.blob) : undefined;
+  }
+
+  observe(observation: Observation): void {
+    // An adversary's vectors are parts of the model too.
+    if (isKind(observation, 'job-done')) this.#lineage?.add(observation.node, observation.data);
+    if (!observation.honest) return;
+    if (isKind(observation, 'round-evaluated')) this.#noteDelivery(observation.data.weights, observation.data);
+    if (isKind(observation, 'model-evaluated')) this.#noteNamed(observation.data);
+  }
+
+  #noteDelivery(model: string, delivery: Delivery): void {
+    if (delivery.round > this.#round) this.#deliveries.clear();
+    this.#round = Math.max(this.#round, delivery.round);
+    if (delivery.round === this.#round) this.#deliveries.set(model, delivery);
+  }
+
+  #noteNamed(model: ModelEvaluated): void {
+    if (model.round >= (this.#named.get(model.name)?.round ?? 0)) this.#named.set(model.name, model);
+  }
+
+  end(model: string | null, latest: DeliveredResult['measures'], read: ReadBlob): DeliveredResult {
+    const delivery = model === null ? undefined : this.#deliveries.get(model);
+    const measured = delivery === undefined ? { measures: latest } : replaceScores(latest, delivery);
+    const ofModel = delivery && this.#describe(model!, delivery, read);
+    const models = this.#listNamed();
+    if (ofModel === undefined && models.length === 0) {
+      const warnings = ['warning: no honest node has delivered a model, so the run has none: call the job deliver.'];
+      return { ...measured, ...(model === null && { warnings }) };
+    }
+
+    const round = models.reduce((highest, named) => Math.max(highest, named.round), 0);
+    const result: TrainingResult = { format: 1, round, ...ofModel, ...(models.length > 0 && { models }) };
+    return { ...measured, stated: { document: result, lines: listBriefLines(result) } };
+  }
+
+  /** Undefined for the quadratic model, which has no rows, and for a model that no node has kept. */
+  #describe(model: string, delivery: Delivery, read: ReadBlob): TrainingResult | undefined {
+    const section = this.#section;
+    const weights = read(model);
+    if (weights === undefined || section.test === null) return undefined;
+
+    const { round } = delivery;
+    const scored = scoreModel(section as ValueMap & DealtOptions, { round, weights, scores: delivery }, read);
+    const lineage = { sites: this.#countLearners(model), hasMoved: model !== section.firstWeights.blob };
+    return makeResult({ round, ...scored, lineage }, section, { key: 'training' });
+  }
+
+  #countLearners(model: string): Contributions | null {
+    const counted = this.#lineage?.count(model) ?? null;
+    const withoutRows = Object.entries(this.#section.ofNodes)
+      .filter(([, { samples }]) => samples === 0)
+      .map(([site]) => ({ site, rounds: 0, weight: 0, reason: 'it was dealt no rows' }));
+    return counted && [...counted, ...withoutRows];
+  }
+
+  #listNamed(): NonNullable<TrainingResult['models']> {
+    const models = [...this.#named.values()].sort((a, b) => compareText(a.name, b.name));
+    return models.map(({ name, round, isPersonal, samples, accuracy, loss }) => ({
+      name,
+      round,
+      ...(isPersonal && { isPersonal, samples }),
+      ...((!isPersonal || samples > 0) && defined({ accuracy, loss })),
+    }));
+  }
+}
+
+/** The model of a run is the one that was delivered in the highest round, by the first node in id order. */
+export const learningOutcome: RunOutcome = {
+  ...learnerOutcome,
+  prefersFirstNode: true,
+  namedKind: 'model-evaluated',
+  result: {
+    watch: (section) => new OwnRolesWatch(section),
+    describe: (document) => (isTrainingResult(document) ? describeResult(document) : undefined),
+  },
+};

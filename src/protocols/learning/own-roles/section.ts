@@ -1,0 +1,209 @@
+/**
+ * The section `training` of a user's own roles. Its keys mean what they mean for federated rounds.
+ *
+ * Preparing it draws the first weights and cuts the shares, so that a role needs no job for either, and so that a
+ * deployment can give each learner its own rows alone.
+ */
+import * as Schema from 'effect/Schema';
+import { present } from '../../../kernel/assert.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import type { TaskContext } from '../../../kernel/node/tasks.ts';
+import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { decodeDataset, encodeDataset, selectSamples, type Dataset } from '../../../ml/data/dataset.ts';
+import { samplesOfShares } from '../../../ml/data/partitions.ts';
+import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
+import { leastUpdates, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { holdOut } from '../../../ml/tasks/local-training.ts';
+import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
+import { firstWeightsTask } from '../../../ml/tasks/training-tasks.ts';
+import { datasetWord } from '../../data-sets/words.ts';
+import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
+import { idleIf } from '../../idle-keys.ts';
+import { described, Share, withDefault } from '../../quantities.ts';
+import { learnerSection, learnersOf, learnerWords, type LearnerOptions } from '../learner/options.ts';
+import {
+  aggregationAdvice,
+  aggregationModules,
+  aggregationWords,
+  prepareAggregation,
+  refuseUnservable,
+} from '../training/aggregation.ts';
+import { isFlower } from '../training/flower.ts';
+import { idleRuleKeys } from '../training/idle-keys.ts';
+import { unsupportedWords, whyNoSites } from './unsupported.ts';
+
+const OwnWords = Schema.Struct({
+  ...learnerWords,
+  ...aggregationWords,
+  // The word `sites` passes here, so that the check below can refuse it with a reason.
+  dataset: datasetWord('sites'),
+  rounds: described(learnerWords.rounds, 'How many rounds the roles are to train. They read it from their options.'),
+  localEpochs: described(withDefault(between(1, 1_000), 2), 'Passes over its share that a learner makes in one job.'),
+  localSteps: described(Schema.optionalKey(between(1, localStepsMax)), 'So many batches, in place of localEpochs.'),
+  clientTest: described(Schema.optionalKey(Share), 'The part of its share that each learner holds out of training.'),
+});
+type OwnWords = typeof OwnWords.Type;
+
+const whyNoFlower =
+  'a Flower client has its own loop and its own state: write a trainer with orrery_trainer, or use the built-in roles';
+
+const Words = Schema.Struct({ ...OwnWords.fields, ...unsupportedWords }).check(
+  Schema.makeFilter(({ dataset, trainer }) => {
+    if (dataset === 'sites') return { path: ['dataset'], issue: whyNoSites };
+    return isFlower(trainer) ? { path: ['trainer'], issue: whyNoFlower } : undefined;
+  }),
+);
+
+/** What a role reads in `options.training`. */
+export interface TrainingOptions {
+  /** The scenario's `training.rounds`. Rounds count from 1. */
+  readonly rounds: number;
+  /** The weights with which the training begins. They are the same at every node. */
+  readonly firstWeights: BlobRef;
+  /** f: how many of the updates of one merge may be Byzantine. */
+  readonly byzantine: number;
+  /** The fewest updates that the scenario's rule can merge. */
+  readonly updatesMin: number;
+  /** The rows that this node trains on; 0 at a node that is no learner. */
+  readonly samples: number;
+  readonly rate: number;
+  readonly batch: number;
+  readonly localEpochs: number;
+  /** If it is set, a training takes so many batches, in place of `localEpochs` passes. */
+  readonly localSteps?: number;
+}
+
+/** The rows of one learner. Either part is null if it has no row, and both are for the quadratic model. */
+export type OwnShare = { readonly train: BlobRef | null; readonly heldOut: BlobRef | null };
+
+/** The prepared section, as the jobs of one node read it. */
+export type PreparedTraining = Omit<LearnerOptions, 'localSteps'> &
+  TrainingOptions & {
+    readonly aggregate: AggregationRule;
+    readonly clientTest?: number;
+    /** The roles whose nodes have the test rows. */
+    readonly testers: readonly string[];
+    /** Only a learner has one. */
+    readonly share?: OwnShare;
+    readonly heldOutSamples: number;
+    readonly testSamples: number;
+  };
+
+/** Which roles get which rows. */
+export interface DataRoles {
+  /** The nodes of this role share the training rows. */
+  readonly learners: string;
+  /** The roles that get the test rows. By default they are all other roles, or the learners if there is no other. */
+  readonly testers?: readonly string[] | undefined;
+}
+
+/**
+ * The name under which a learner's share and batches are drawn: that of the built-in worker with the same index. The
+ * result therefore does not depend on the name of the role, and can equal that of federated rounds.
+ */
+export function drawNameOf(node: NodeId): NodeId {
+  const index = parseNodeId(node)?.index;
+  return index === undefined ? node : makeNodeId('worker', index);
+}
+
+function listTesters({ learners, testers }: DataRoles, indices: PrepareInput['indices'] = {}): readonly string[] {
+  const others = Object.keys(indices).filter((role) => role !== learners && indices[role]!.length > 0);
+  return testers ?? (others.length === 0 ? [learners] : others.sort());
+}
+
+type OfLearner = Pick<PreparedTraining, 'share' | 'samples' | 'heldOutSamples'>;
+
+const withoutRows: OfLearner = { share: { train: null, heldOut: null }, samples: 0, heldOutSamples: 0 };
+
+/** Cuts the share of each learner, as `learning/cut-shards` does, and holds out the part that `clientTest` names. */
+function cutShares(options: LearnerOptions, clientTest: number, blobs: TaskContext): Record<NodeId, OfLearner> {
+  const { train, partition, seed } = options;
+  const nodes = learnersOf(options);
+  if (train === null) {
+    const own = { ...withoutRows, samples: options.samplesEach ?? quadraticSamplesPerWorker };
+    return Object.fromEntries(nodes.map((node) => [node, own]));
+  }
+
+  const all = decodeDataset(blobs.read(train), 'training set');
+  const shares = samplesOfShares({ partition, seed, workers: nodes.map(drawNameOf), data: train.blob }, all);
+  const write = (rows: Dataset | null): BlobRef | null => rows && blobs.write(encodeDataset(rows));
+  const cutShare = (node: NodeId): OfLearner => {
+    const rows = present(shares.get(drawNameOf(node)), `the share of ${node}`);
+    if (rows.length === 0) return withoutRows;
+    const { data, heldOut } = holdOut(selectSamples(all, rows), clientTest, seed);
+    const share = { train: write(data), heldOut: write(heldOut) };
+    return { share, samples: data.labels.length, heldOutSamples: heldOut?.labels.length ?? 0 };
+  };
+  return Object.fromEntries(nodes.map((node) => [node, cutShare(node)]));
+}
+
+/** Writes blobs through `input`, and reads those that it has written. */
+function rememberWrites(input: PrepareInput): TaskContext {
+  const written = new Map<string, Uint8Array>();
+  return {
+    read: ({ blob }) => present(written.get(blob), 'a blob of the section'),
+    write(bytes) {
+      const ref = input.write(bytes);
+      written.set(ref.blob, bytes);
+      return ref;
+    },
+  };
+}
+
+function refuseUnfitHoldOut({ clientTest, model }: OwnWords): void {
+  if (clientTest === 1) {
+    throw new SectionRefused('holding out 100% leaves nothing to train on; 20% is usual', ['clientTest']);
+  }
+  if (clientTest && model === 'bowl') {
+    throw new SectionRefused('the quadratic model has no data to hold out', ['clientTest']);
+  }
+}
+
+function prepare(common: SectionDefinition, roles: DataRoles, section: ValueMap, input: PrepareInput): ValueMap {
+  const words = section as ValueMap & OwnWords;
+  refuseUnfitHoldOut(words);
+  const blobs = rememberWrites(input);
+  // The common preparation checks that the rows of `localSteps` fit into memory. Whole passes need no such room.
+  const prepared = common.prepare!({ localSteps: 1, ...section }, { ...input, write: blobs.write });
+  const options = prepared as ValueMap & LearnerOptions & Pick<OwnWords, 'localEpochs'>;
+  const { model, seed, start, learners, test } = options;
+
+  refuseUnservable(words, learners.count);
+  const asInRounds = { ...input, counts: { worker: learners.count }, read: blobs.read };
+  const aggregate = prepareAggregation(words, options, learners.count, asInRounds);
+  const { weights: firstWeights } = firstWeightsTask.run({ model, seed, start }, blobs) as { weights: BlobRef };
+  const { localSteps: _, ...others } = prepared;
+  return {
+    ...others,
+    ...(words.localSteps !== undefined && { localSteps: words.localSteps }),
+    aggregate,
+    updatesMin: leastUpdates(aggregate),
+    firstWeights,
+    testers: listTesters(roles, input.indices),
+    // No node may name the whole training set.
+    train: null,
+    samples: 0,
+    heldOutSamples: 0,
+    testSamples: test === null ? 0 : decodeDataset(blobs.read(test), 'test set').labels.length,
+    ofNodes: cutShares(options, words.clientTest ?? 0, blobs),
+  };
+}
+
+/** The section `training` for the roles of one `learning` protocol. */
+export function makeTrainingSection(roles: DataRoles): SectionDefinition {
+  const wordsOf = (section: object): OwnWords => section as OwnWords;
+  const common = learnerSection({
+    key: 'training',
+    about: `What the nodes of the role ${roles.learners} train, and how updates are merged.`,
+    role: roles.learners,
+    schema: OwnWords as never,
+    modules: (words) => aggregationModules(wordsOf(words)),
+    advise: (words, counts) => aggregationAdvice({ ...wordsOf(words), quorum: 1 }, counts[roles.learners] ?? 0),
+    idleKeys: [
+      ...idleRuleKeys,
+      idleIf(['localEpochs'], ({ at }) => at('localSteps') !== undefined, 'localSteps takes its place'),
+    ],
+  });
+  return { ...common, schema: Words as never, prepare: (section, input) => prepare(common, roles, section, input) };
+}

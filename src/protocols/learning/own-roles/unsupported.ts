@@ -1,0 +1,56 @@
+/**
+ * The keys of federated rounds that the section `training` of a user's own roles refuses, each with its reason.
+ *
+ * A role can send anything, so Orrery cannot promise a policy or a privacy budget for it. Other keys describe decisions
+ * that the roles now make themselves.
+ */
+import * as Schema from 'effect/Schema';
+
+const builtIn = 'use the built-in roles';
+
+/** Why `dataset: sites` and the keys of sites are refused. */
+export const whyNoSites: string = `your own roles can send anything, so they cannot keep to a site's policy: name a data set, or ${builtIn}`;
+
+const keysByReason: readonly (readonly [reason: string, keys: readonly string[]])[] = [
+  [whyNoSites, ['sites', 'siteMetrics', 'result', 'statistics']],
+  [
+    `your own roles can send anything, so Orrery cannot promise this protection for them: ${builtIn}`,
+    ['privacy', 'consent', 'secureAggregation'],
+  ],
+  [
+    `your own roles are the strategy: write its steps with the jobs train, merge and sum, or ${builtIn}`,
+    ['strategy', 'strategies', 'serverRate', 'serverRateSchedule', 'personal', 'averagePersonal'],
+  ],
+  [`your own roles send each vector whole: leave this key out, or ${builtIn}`, ['compression']],
+  [
+    'your own roles decide when a model is evaluated, by the jobs deliver and evaluate: leave this key out',
+    ['evaluateEvery', 'clientMetrics', 'earlyStopping'],
+  ],
+  [
+    'your own roles decide who takes part in a round, and how long they wait: give your protocol an option for that',
+    [
+      'quorum',
+      'selection',
+      'roundTimeout',
+      'joinTimeout',
+      'bandwidth',
+      'stretched',
+      'heartbeatEvery',
+      'suspectAt',
+      'deviationMin',
+      'followEvery',
+      'retryAfter',
+      'resendAfter',
+    ],
+  ],
+  ['your own roles write no checkpoint: to go on from a model, name its file under start', ['resume', 'saveEvery']],
+  ['a merge of your own roles need not have this worker: leave this key out', ['trustedWorker']],
+];
+
+/** Fields for the schema of the section. Each refuses every value. */
+export const unsupportedWords: Schema.Struct.Fields = Object.fromEntries(
+  keysByReason.flatMap(([reason, keys]) => {
+    const refusing = Schema.Unknown.check(Schema.makeFilter(() => reason));
+    return keys.map((key) => [key, Schema.optionalKey(refusing)]);
+  }),
+);
